@@ -220,3 +220,15 @@ test('random bytes are read or refused, and never anything else', () => {
     }),
   );
 });
+
+test('a text field is the bytes field of its UTF-8, wherever the first character beyond ASCII is', () => {
+  const beyond = fc.oneof(fc.constantFrom('', '\x7f', '\x80', '\ud800'), fc.string({ unit: 'binary' }));
+  fc.assert(
+    fc.property(fc.string({ maxLength: 300, size: 'max' }), beyond, (head, tail) => {
+      const writer = () => new WireWriter(1).varintField(1, 7);
+      const expected = writer().bytesField(2, new TextEncoder().encode(head + tail));
+      const written = writer().textField(2, head + tail);
+      assert.deepEqual(written.finish(), expected.finish());
+    }),
+  );
+});

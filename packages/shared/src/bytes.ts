@@ -203,6 +203,8 @@ export function fieldTag(number: number, wireType: number): number {
   return number * 8 + wireType;
 }
 
+const encoder = new TextEncoder();
+
 /** Grows as needed; for small messages and headers, not for record bytes. */
 export class WireWriter {
   #bytes: Uint8Array;
@@ -268,7 +270,23 @@ export class WireWriter {
     return this.bytesHeader(number, value.length).raw(value);
   }
 
-  /** Tag and length of such a field, when its `length` bytes follow as pieces of their own. */
+  /** A string field, in UTF-8; written even when it is empty. */
+  textField(number: number, value: string): this {
+    // Names and ids are ASCII, which needs no encoder: a call of it costs more than the rest of a small message.
+    const start = this.#length;
+    this.bytesHeader(number, value.length).#reserve(value.length);
+    for (let i = 0; i < value.length; i++) {
+      const unit = value.charCodeAt(i);
+      if (unit >= 0x80) {
+        this.#length = start;
+        return this.bytesField(number, encoder.encode(value));
+      }
+      this.#bytes[this.#length++] = unit;
+    }
+    return this;
+  }
+
+  /** Tag and length of a bytes field, when its `length` bytes follow as pieces of their own. */
   bytesHeader(number: number, length: number): this {
     return this.varint(fieldTag(number, wireBytes)).varint(length);
   }

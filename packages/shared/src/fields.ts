@@ -65,7 +65,6 @@ export function property<Message, Key extends keyof Message>(
 
 // A byte order mark is text like any other: two names that differ stay two.
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-const encoder = new TextEncoder();
 
 /** Text of a string field, at most `bytesMax` bytes of UTF-8. */
 export function readText(reader: WireReader, name: string, bytesMax: number): string {
@@ -127,7 +126,7 @@ export function assertWireType(reader: WireReader, expected: number, name: strin
 
 /** A string field; left out when it is empty. */
 export function writeText(writer: WireWriter, field: number, value: string): WireWriter {
-  return value === '' ? writer : writer.bytesField(field, encoder.encode(value));
+  return value === '' ? writer : writer.textField(field, value);
 }
 
 export function writeBool(writer: WireWriter, field: number, value: boolean): WireWriter {
