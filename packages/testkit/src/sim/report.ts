@@ -1,6 +1,7 @@
 /** What runs have covered and found, counted, as lines for people or as one value for programs. */
 import { Counts } from './counts.ts';
 import { exitCodes, type Failure } from './failure.ts';
+import type { JournalEntry } from './journal.ts';
 import type { SeedDone } from './tasks.ts';
 
 export interface FailedSeed extends Failure {
@@ -11,22 +12,32 @@ export interface FailedSeed extends Failure {
 
 export class Report {
   readonly #counts = new Counts();
+  /** Seeds of earlier runs, by commit. */
+  readonly #earlier = new Counts();
   readonly #startedMs = performance.now();
   readonly failures: FailedSeed[] = [];
   #seeds = 0;
   #virtualMs = 0;
   #events = 0;
+  #processorMs = 0;
 
   /** How it failed, if it did. */
-  add({ task, failure, traceHash, counts, virtualMs, events }: SeedDone): FailedSeed | undefined {
+  add({ task, failure, traceHash, counts, virtualMs, events, processorMs }: SeedDone): FailedSeed | undefined {
     for (const [name, count] of counts) this.#counts.add(name, count);
     this.#seeds++;
     this.#virtualMs += virtualMs;
     this.#events += events;
+    this.#processorMs += processorMs;
     if (failure === undefined) return undefined;
     const failed = { scenario: task.scenario, seed: task.seed, traceHash, ...failure };
     this.failures.push(failed);
     return failed;
+  }
+
+  /** One that has passed in an earlier run: it counts for all but the seeds per second. */
+  addEarlier(entry: JournalEntry): void {
+    this.add(entry);
+    this.#earlier.add(entry.commit);
   }
 
   /** 0, or what was found first. */
@@ -44,24 +55,34 @@ export class Report {
   lines(): readonly string[] {
     const { seeds, seconds, seedsPerSecond } = this.#rates();
     const failed = this.failures.length;
+    const secondsEach = (totalMs: number): number => totalMs / 1_000 / Math.max(1, seeds);
     return [
       ...this.#counts.entries().map(([name, count]) => `${name.padEnd(44)} ${count}`),
+      ...this.#earlier.entries().map(([commit, count]) => `${count} seeds are from the journal, of commit ${commit}`),
       `${seeds} seeds, ${this.#events} events, ${(this.#virtualMs / 1_000).toFixed(0)} virtual seconds in ` +
         `${seconds.toFixed(1)} s: ${seedsPerSecond.toFixed(1)} seeds/s, ` +
-        `${(this.#virtualMs / 1_000 / Math.max(1, seeds)).toFixed(1)} virtual seconds each`,
+        `${secondsEach(this.#virtualMs).toFixed(1)} virtual seconds and ` +
+        `${secondsEach(this.#processorMs).toFixed(2)} s of a processor each`,
       `simulation: ${seeds - failed} passed, ${failed} failed`,
     ];
   }
 
   toJSON(): object {
-    const counts = Object.fromEntries(this.#counts.entries());
-    const { failures } = this;
-    return { ...this.#rates(), events: this.#events, virtualSeconds: this.#virtualMs / 1_000, counts, failures };
+    return {
+      ...this.#rates(),
+      events: this.#events,
+      virtualSeconds: this.#virtualMs / 1_000,
+      processorSeconds: this.#processorMs / 1_000,
+      earlierSeeds: Object.fromEntries(this.#earlier.entries()),
+      counts: Object.fromEntries(this.#counts.entries()),
+      failures: this.failures,
+    };
   }
 
   #rates(): { readonly seeds: number; readonly seconds: number; readonly seedsPerSecond: number } {
     const seconds = (performance.now() - this.#startedMs) / 1_000;
-    return { seeds: this.#seeds, seconds, seedsPerSecond: this.#seeds / seconds };
+    const earlier = this.#earlier.entries().reduce((sum, [, count]) => sum + count, 0);
+    return { seeds: this.#seeds, seconds, seedsPerSecond: (this.#seeds - earlier) / seconds };
   }
 }
 

@@ -32,6 +32,8 @@ export interface SeedDone {
   readonly counts: readonly (readonly [string, number])[];
   readonly virtualMs: number;
   readonly events: number;
+  /** That its thread has spent on one run of it. */
+  readonly processorMs: number;
 }
 
 export interface MutantDone {
@@ -53,7 +55,9 @@ async function runSeed(task: SeedTask, print: ((line: string) => void) | undefin
   const { seed, twice, faultsMs } = task;
   const scenario = requireScenario(task.scenario);
   const run = (): Promise<RunResult> => scenario.run({ seed, faultsMs, print });
+  const before = process.threadCpuUsage();
   const { traceHash, failure, counts, virtualMs, events } = await run();
+  const { user, system } = process.threadCpuUsage(before);
   const again = twice && failure === undefined ? (await run()).traceHash : traceHash;
   return {
     task,
@@ -62,6 +66,7 @@ async function runSeed(task: SeedTask, print: ((line: string) => void) | undefin
     counts: counts.entries(),
     virtualMs,
     events,
+    processorMs: (user + system) / 1_000,
   };
 }
 

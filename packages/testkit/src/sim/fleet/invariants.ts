@@ -171,7 +171,8 @@ export class FleetInvariants {
 
   #lookAtReplica(seat: BrokerSeat, replica: Replica): void {
     const { log, state } = replica;
-    if (this.lost.has(placeName(replica))) return;
+    // Mostly none is lost, and the name would cost as much as the rest of the look.
+    if (this.lost.size > 0 && this.lost.has(placeName(replica))) return;
     const seen = this.#seen.get(replica);
     if (seen?.leads === true || state.leader !== undefined) {
       const committed = seen?.committed ?? this.#logOf(replica.topicId, replica.partition);

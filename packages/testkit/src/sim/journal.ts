@@ -1,0 +1,74 @@
+/**
+ * What has come of each seed of a long run, a line of JSON per seed, so that hours of work outlive the process that did them.
+ * Every line names the commit that it is true of: a run that goes on after a change says so in its report.
+ */
+import { execFileSync } from 'node:child_process';
+import { appendFileSync, readFileSync, truncateSync } from 'node:fs';
+import type { SeedDone, SeedTask } from './tasks.ts';
+
+export interface JournalEntry extends SeedDone {
+  /** Of the code that ran, as `currentCommit` gives it. */
+  readonly commit: string;
+}
+
+const lineStart = '{"commit":';
+
+export class Journal {
+  readonly #path: string;
+  readonly #commit: string;
+  /** The last one of each task. */
+  readonly #entries = new Map<string, JournalEntry>();
+
+  /** Makes the file, or reads it and drops a torn last line. Throws, and changes nothing, if it holds anything else. */
+  constructor(path: string, commit: string) {
+    this.#path = path;
+    this.#commit = commit;
+    const bytes = readFileSync(path, { flag: 'a+' });
+    const lines = bytes.toString().split('\n');
+    const torn = lines.pop() ?? '';
+    for (const [index, line] of lines.entries()) {
+      const entry = entryOf(line);
+      if (entry === undefined) throw notAJournal(path, index + 1);
+      this.#entries.set(keyOf(entry.task), entry);
+    }
+    if (!lineStart.startsWith(torn.slice(0, lineStart.length))) throw notAJournal(path, lines.length + 1);
+    truncateSync(path, bytes.lastIndexOf('\n') + 1);
+  }
+
+  /** Undefined unless this very task has passed in an earlier run: what has failed is to be tried again. */
+  passed(task: SeedTask): JournalEntry | undefined {
+    const entry = this.#entries.get(keyOf(task));
+    return entry?.failure === undefined ? entry : undefined;
+  }
+
+  append(done: SeedDone): void {
+    appendFileSync(this.#path, `${JSON.stringify({ commit: this.#commit, ...done })}\n`);
+  }
+}
+
+/** Of this checkout, abbreviated; ends in `-dirty` when files are changed. `unknown` without Git. */
+export function currentCommit(): string {
+  try {
+    const options = { cwd: import.meta.dirname, encoding: 'utf8', stdio: 'pipe' } as const;
+    return execFileSync('git', ['describe', '--always', '--dirty', '--exclude=*'], options).trim();
+  } catch {
+    return 'unknown';
+  }
+}
+
+function keyOf({ scenario, seed, twice, faultsMs }: SeedTask): string {
+  return `${scenario} ${seed} ${twice} ${faultsMs}`;
+}
+
+function entryOf(line: string): JournalEntry | undefined {
+  try {
+    const entry = JSON.parse(line) as JournalEntry;
+    return entry.task.kind === 'seed' ? entry : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function notAJournal(path: string, line: number): Error {
+  return new Error(`${path} is no journal of seeds (line ${line}): name another file`);
+}
