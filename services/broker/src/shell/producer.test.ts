@@ -12,15 +12,19 @@ import { Producer, type ProducerOptions } from './producer.ts';
 function outcomesOf(
   log: object,
   enlistPartition: ProducerOptions['enlister']['enlistPartition'],
-  transactional = true,
+  { transactional = true, topicId = (): string => 'f' } = {},
 ): ProduceOutcome[] {
   const leader = { leaderEpoch: 1, replicas: [1], assertCanAck: () => undefined };
   const replica = {
-    ...{ name: 't-0', topic: 't', topicId: 'f', partition: 0, config: { maxMessageBytes: 10_000 } },
+    ...{ name: 't-0', topic: 't', partition: 0, config: { maxMessageBytes: 10_000 } },
     ...{ acks: { hasRoom: () => true }, state: { leader }, openLog: () => log },
   };
   const producer = new Producer({
-    ...{ localId: 1, partitions: { leading: () => replica }, pendingBudget: { bytes: 0, fits: () => true } },
+    ...{
+      localId: 1,
+      partitions: { leading: () => ({ ...replica, topicId: topicId() }) },
+      pendingBudget: { bytes: 0, fits: () => true },
+    },
     ...{ checksum: nodeChecksum, clock: { monotonicMs: () => 0, wallMs: () => 0 }, bounds: defaultProduceBounds },
     ...{ batchLimits: defaultBatchLimits, assertServing: () => undefined },
     ...{ onProduced: () => undefined, onRefused: () => undefined },
@@ -52,6 +56,20 @@ test('a batch whose transaction was aborted after its coordinator was asked is n
   );
 });
 
+test('a topic that was made anew while the coordinator was asked takes nothing until it is enlisted itself', () => {
+  const log = { opensTransaction: () => true, appendAsLeader: () => assert.fail('nobody would end the transaction') };
+  const asked: string[] = [];
+  outcomesOf(
+    log,
+    (_caller, { topicId }, _bytes, tell) => {
+      asked.push(topicId);
+      if (topicId === 'old') tell(undefined);
+    },
+    { topicId: () => (asked.length === 0 ? 'old' : 'new') },
+  );
+  assert.deepEqual(asked, ['old', 'new']);
+});
+
 test('a producer for whom the log has no room takes no part: the marker of its abort would take the room all the same', () => {
   const full = new DomainError('LIMIT_EXCEEDED', 'the log remembers 10000 producer ids, no more');
   const log = {
@@ -67,7 +85,7 @@ test('a producer for whom the log has no room takes no part: the marker of its a
 
 test('records that name a transaction and are not marked as part of it are refused: they would count if it is aborted', () => {
   const never = () => assert.fail('nothing is to be written');
-  const told = outcomesOf({ opensTransaction: never, appendAsLeader: never }, never, false);
+  const told = outcomesOf({ opensTransaction: never, appendAsLeader: never }, never, { transactional: false });
   assert.deepEqual(
     told.map((outcome) => (outcome as DomainError).code),
     ['INVALID_REQUEST'],

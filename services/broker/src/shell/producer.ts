@@ -16,6 +16,7 @@ import {
   isDomainError,
   type LeaderEpoch,
   type Lease,
+  type TopicId,
   type TopicPartitionName,
   WireReader,
 } from '@fleetmq/shared';
@@ -66,8 +67,8 @@ export interface AppendAsk {
   readonly isOwn?: boolean;
   /** Of a transactional producer; empty or absent: none. */
   readonly transactionalId?: string;
-  /** The coordinator of the transaction knows that the partition takes part. Default: it is asked where that matters. */
-  readonly isEnlisted?: boolean;
+  /** The coordinator of the transaction knows that the partition of this topic takes part. Default: it is asked where that matters. */
+  readonly enlistedTopicId?: TopicId;
 }
 
 export type TellOutcome = (outcome: ProduceOutcome) => void;
@@ -147,7 +148,9 @@ export class Producer {
     const batch = this.#validate(replica, batchOf(replica), appendTimeMs);
     assertPartOfTransaction(ask.transactionalId ?? '', batch.attributes);
     this.#assertRoom(batch.bytes.length);
-    if (batch.attributes !== 0 && ask.isEnlisted !== true && log.opensTransaction(batch, appendTimeMs)) {
+    // While the coordinator was asked the name may have gone to another topic, where nobody would end the transaction.
+    const isEnlisted = ask.enlistedTopicId === replica.topicId;
+    if (batch.attributes !== 0 && !isEnlisted && log.opensTransaction(batch, appendTimeMs)) {
       this.#enlist(replica, ask, batch, tell, lease);
       return;
     }
@@ -170,7 +173,8 @@ export class Producer {
     };
     lease?.retain();
     this.#options.enlister.enlistPartition(caller, replica, bytes.length, (refusal) => {
-      if (refusal === undefined) this.#append({ ...ask, isEnlisted: true }, () => bytes, tellWhy, lease);
+      if (refusal === undefined)
+        this.#append({ ...ask, enlistedTopicId: replica.topicId }, () => bytes, tellWhy, lease);
       else this.#refuse(refusal, tell);
       lease?.release();
     });
