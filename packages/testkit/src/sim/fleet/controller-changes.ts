@@ -4,7 +4,7 @@
  */
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { SimCluster } from '../controllers/cluster.ts';
-import { membersOf } from '../controllers/configurations.ts';
+import { isMemberOf, membersOf } from '../controllers/configurations.ts';
 import type { Invariants } from '../controllers/invariants.ts';
 import type { MemberHistory } from '../controllers/member-history.ts';
 import { SimOperator } from '../controllers/operators.ts';
@@ -23,6 +23,7 @@ export interface ControllerChangeParts {
 }
 
 export class ControllerChanges {
+  readonly #world: FleetWorld;
   readonly #parts: ControllerChangeParts;
   readonly #operator: SimOperator;
   readonly #settlement: Settlement;
@@ -30,6 +31,7 @@ export class ControllerChanges {
   constructor(world: FleetWorld, parts: ControllerChangeParts) {
     const { cluster, invariants, history } = parts;
     const survival = new Survival(cluster, invariants, history);
+    this.#world = world;
     this.#parts = parts;
     this.#operator = new SimOperator(world, { cluster, reference: invariants.reference, history, survival });
     this.#settlement = new Settlement({ cluster, invariants, survival, operator: this.#operator });
@@ -41,6 +43,31 @@ export class ControllerChanges {
 
   rest(): void {
     this.#operator.rest();
+  }
+
+  /** Who was away while all controllers were replaced has nobody to ask: an operator starts it again with today's (docs/operations.md). */
+  restartStranded(): void {
+    const { brokers, gateway } = this.#parts;
+    const { counts } = this.#world;
+    for (const seat of brokers.seats.filter(({ life }) => this.#isStranded(life?.node?.watch))) {
+      counts.add('brokers that knew no controller any more');
+      brokers.crash(seat, 'kill');
+      brokers.start(seat);
+    }
+    if (!this.#isStranded(gateway.watch)) return;
+    counts.add('gateways that knew no controller any more');
+    gateway.kill();
+    gateway.start();
+  }
+
+  /** It knows no member, and could not: none of them was one at the version that it has. */
+  #isStranded(watch: MetadataWatch | undefined): boolean {
+    if (watch === undefined) return false;
+    const { configurations } = this.#parts.invariants.reference;
+    const told = watch.version === 0 ? [] : membersOf(configurations.at(watch.version).confState);
+    // Here the port of a controller is its id.
+    const known = [...told, ...watch.controllers.map(({ port }) => port)];
+    return !known.some((id) => isMemberOf(configurations.newest, id));
   }
 
   /** What is not well yet. */

@@ -182,6 +182,7 @@ export class Convergence {
     const { scheduler, counts, trace, seed } = this.#world;
     scheduler.time.after(operatorEveryMs, () => {
       if (looks > 1) this.#giveUpRotten();
+      this.#parts.controllerChanges?.restartStranded();
       for (const seat of this.#parts.brokers.seats) {
         const failed = [...(seat.life?.node?.partitions.all() ?? [])].filter(({ failure }) => failure !== undefined);
         if (failed.length === 0 || this.#restarted.has(seat.id)) continue;
