@@ -152,6 +152,8 @@ export class GroupLedger {
         if (offset < committed) this.#fail('no committed offset is lost', `${name}: ${offset}, after ${committed}`);
         if (offset > owned.asked)
           this.#fail('a committed offset was asked for', `${name}: ${offset} of ${owned.asked}`);
+        // Of a commit whose answer was lost this is the only word.
+        owned.committed = Math.max(owned.committed, offset);
       },
     };
   }
