@@ -158,6 +158,7 @@ export type ReplicateDataRequest = Message<"rustmq.broker.ReplicateDataRequest">
   /**
    * What the receiver has to know of the partition before it confirms anything: it was added to the replicas in this partition epoch. With older
    * metadata it may still have a log from before that, which it is about to remove: NOT_AVAILABLE. 0: it was among them all the while.
+   * With may_rebuild it is the sender's partition epoch: older metadata may not show that the receiver is eligible, and has to keep its log.
    *
    * @generated from field: uint32 since_partition_epoch = 19;
    */

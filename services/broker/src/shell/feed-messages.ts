@@ -80,6 +80,8 @@ export class FeedMessages {
     const log = replica.log;
     if (log === undefined) return undefined;
     const correlationId = this.#nextCorrelationId++;
+    const { leader } = replica.state;
+    const mayRebuild = leader?.mayRebuild(this.#followerId) === true;
     const message = encodeReplicate({
       clusterId: this.#options.clusterId(),
       leaderId: this.#options.localId,
@@ -96,9 +98,9 @@ export class FeedMessages {
       correlationId,
       reset: part.reset,
       leaderEndOffset: log.endOffset,
-      mayRebuild: replica.state.leader?.mayRebuild(this.#followerId) === true,
+      mayRebuild,
       producerState: part.producerState,
-      sincePartitionEpoch: feed.sinceEpoch,
+      sincePartitionEpoch: mayRebuild ? leader.isr.partitionEpoch : feed.sinceEpoch,
     });
     feed.sent(log, part, correlationId);
     const bytes = part.bytes.length + part.producerState.length;

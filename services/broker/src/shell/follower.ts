@@ -81,7 +81,7 @@ export class ReplicationReceiver {
     try {
       this.#assertSender(message);
       const replica = this.#replicaOf(message);
-      if (message.mayRebuild) replica.onMayRebuild(message.leaderEpoch);
+      if (message.mayRebuild) replica.onMayRebuild(message);
       if (!replica.isBusy && this.#tryAppend(replica, message, answer, lease)) lease?.release();
       else void replica.runJob(() => this.#process(replica, message, { answer, refused, lease }));
     } catch (error) {
@@ -129,7 +129,7 @@ export class ReplicationReceiver {
     }
     if (message.sincePartitionEpoch > (state.assignment?.partitionEpoch ?? 0)) {
       // It may have been removed before: then this log goes, too, as soon as that is known here.
-      const text = `${replica.name} is known here in an epoch before ${message.sincePartitionEpoch}, in which this replica was added`;
+      const text = `${replica.name} is known here in an epoch before ${message.sincePartitionEpoch}, which its leader goes by`;
       throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 50 });
     }
     return log;

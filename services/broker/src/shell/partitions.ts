@@ -34,6 +34,7 @@ import {
   type TopicId,
 } from '@fleetmq/shared';
 import { RebuildPauses } from '../domain/rebuild-pauses.ts';
+import { mayBeginAnew } from '../domain/rebuild-permit.ts';
 import { locatePartition, mayLead, notLeader } from '../domain/topics.ts';
 import type { ByteBudget } from './byte-budget.ts';
 import { folderOf, LogFolders } from './log-folders.ts';
@@ -156,7 +157,8 @@ export class Partitions {
       if (replica.failure === undefined) continue;
       hasFailed = true;
       const partition = image.partition(replica.topicId as TopicId, replica.partition);
-      if (partition === undefined || !(hadNoRoom(replica) || mayBeginAnew(replica, partition, localId))) continue;
+      if (partition === undefined) continue;
+      if (!hadNoRoom(replica) && !mayBeginAnew(replica.rebuildPermit, partition, localId)) continue;
       if (!this.#rebuilds.begin(folderOf(replica), clock.monotonicMs())) continue;
       this.#rebuild(replica);
     }
@@ -362,10 +364,4 @@ export class Partitions {
  */
 function hadNoRoom({ failure }: Replica): boolean {
   return isDomainError(failure?.cause) && isOutOfRoom(failure.cause);
-}
-
-/** Whether another broker leads, and neither needs this log nor counts it any more. */
-function mayBeginAnew({ rebuildEpoch }: Replica, partition: PartitionImage, localId: number): boolean {
-  const { leaderId, leaderEpoch } = partition;
-  return leaderId !== 0 && leaderId !== localId && !mayLead(partition, localId) && rebuildEpoch === leaderEpoch;
 }

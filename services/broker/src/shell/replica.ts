@@ -11,6 +11,7 @@ import type { TopicConfig } from '@fleetmq/metadata';
 import { assert, DomainError, formatTopicPartition } from '@fleetmq/shared';
 import { Exposure } from '../domain/exposure.ts';
 import { type Assignment, PartitionState, type RoleChange } from '../domain/partition.ts';
+import type { RebuildPermit } from '../domain/rebuild-permit.ts';
 import { Acknowledgments } from './acknowledgments.ts';
 import type { ByteBudget } from './byte-budget.ts';
 import { DurabilityWaiters, type TellDurable } from './durability-waiters.ts';
@@ -56,7 +57,7 @@ export class Replica {
   #log: PartitionLog | undefined;
   #failure: DomainError | undefined;
   #damage: DomainError | undefined;
-  #rebuildEpoch = 0;
+  #rebuildPermit: RebuildPermit | undefined;
   readonly #exposure = new Exposure();
   readonly #pending: PendingBytes;
   #readers = new Set<() => void>();
@@ -100,9 +101,9 @@ export class Replica {
     return this.#damage;
   }
 
-  /** Leader epoch whose leader does not count the failed log any more, so that an empty one may take its place; 0: none. */
-  get rebuildEpoch(): number {
-    return this.#rebuildEpoch;
+  /** Undefined until a leader has said that an empty log may take the place of the failed one. */
+  get rebuildPermit(): RebuildPermit | undefined {
+    return this.#rebuildPermit;
   }
 
   /** Whether a job that changes the log is under way or waits. */
@@ -250,8 +251,9 @@ export class Replica {
   }
 
   /** The leader of that epoch has said that it does not count the failed log any more. */
-  onMayRebuild(leaderEpoch: number): void {
-    if (this.#failure !== undefined && leaderEpoch >= this.state.leaderEpoch) this.#rebuildEpoch = leaderEpoch;
+  onMayRebuild({ leaderEpoch, sincePartitionEpoch }: RebuildPermit): void {
+    if (this.#failure === undefined || leaderEpoch < this.state.leaderEpoch) return;
+    this.#rebuildPermit = { leaderEpoch, sincePartitionEpoch };
   }
 
   /** A follower has confirmed its end, and that its log begins at `startOffset` or later. */

@@ -39,7 +39,7 @@ export interface ReplicateMessage {
   readonly mayRebuild: boolean;
   /** What a log that is reset is to know of producers (`PartitionLog.exportProducers`); empty: nothing. */
   readonly producerState: Uint8Array;
-  /** In which the target was added to the replicas; 0: it was among them all the while. */
+  /** In which the target was added to the replicas; 0: it was among them all the while. With `mayRebuild`: the leader's. */
   readonly sincePartitionEpoch: number;
 }
 
