@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { Seat } from '../../controllers/seat.ts';
 import { repairDisk } from '../../disk.ts';
 import type { Stage } from '../stage.ts';
+import { addressesOfBroker } from '../world.ts';
 import { play } from './play-fixture.ts';
 
 const all = [1, 2, 3, 4, 5];
@@ -142,6 +143,16 @@ async function grow(stage: Stage): Promise<void> {
   await stage.until('more records are committed', () => stage.committedEnd > end + 20);
 }
 
+/** The broker's disk fails until its log of the first partition has. */
+async function failLog(stage: Stage, id: number): Promise<void> {
+  const { disk, life } = stage.broker(id);
+  disk.failureRate = 1;
+  await stage.until('its log has failed', () => {
+    return life?.node?.partitions.find(stage.partition.topicId, 0)?.failure !== undefined;
+  });
+  repairDisk(disk);
+}
+
 for (const isKilled of [false, true]) {
   const what = isKilled ? 'killed' : 'cut off';
   test(`a leader whose log is dead gives way to the eligible replica, which was ${what} meanwhile`, async () => {
@@ -152,13 +163,7 @@ for (const isKilled of [false, true]) {
       await stage.until('records are committed', () => stage.committedEnd > 50);
       if (isKilled) stage.kill(other);
       else stage.cutOff(other);
-      const { disk } = stage.broker(leader);
-      Object.assign(disk, { failureRate: 1 });
-      await stage.until('its log has failed', () => {
-        const { partitions } = stage.broker(leader).life?.node ?? {};
-        return partitions?.find(stage.partition.topicId, 0)?.failure !== undefined;
-      });
-      repairDisk(disk);
+      await failLog(stage, leader);
       await stage.until('the other one is given up', () => !stage.partition.inSyncReplicas.includes(other as never));
       await stage.pass(5_000);
       if (isKilled) stage.start(other);
@@ -168,3 +173,26 @@ for (const isKilled of [false, true]) {
     }, options);
   });
 }
+
+test('P14: a replica that is eligible, and has not heard of it, keeps its failed log', async () => {
+  await play(
+    async (stage) => {
+      const [unaware, other] = stage.followers as [number, number];
+      const isInSync = (id: number): boolean => stage.partition.inSyncReplicas.some((each) => each === id);
+      const controllers = stage.controllers.map(({ id }) => id);
+      await grow(stage);
+      stage.cutOff(unaware, addressesOfBroker(stage.leader));
+      await stage.until('it is out of sync', () => !isInSync(unaware));
+      await stage.pass(500);
+      stage.reconnect();
+      stage.cutOff(unaware, controllers);
+      await stage.until('it is in sync again', () => isInSync(unaware));
+      stage.kill(other);
+      await stage.until('two are left', () => !isInSync(other));
+      await failLog(stage, unaware);
+      await stage.pass(5_000);
+      assert.deepEqual(stage.partition.eligibleReplicas, [unaware]);
+    },
+    { sessionTimeoutMs: 30_000 },
+  );
+});
