@@ -192,7 +192,9 @@ export class FleetInvariants {
     if (seen === undefined) {
       const committed = this.#logOf(replica.topicId, replica.partition);
       const ends = { startOffset: 0, highWatermark, endOffset, durableEnd };
-      this.#seen.set(replica, { ...ends, compared: 0, epoch: leaderEpoch, leads, committed });
+      const first = { ...ends, compared: 0, epoch: leaderEpoch, leads, committed };
+      this.#seen.set(replica, first);
+      this.#copies.opened(seat, replica, first);
       this.#deletions.appended(replica, endOffset);
     } else {
       if (highWatermark < seen.highWatermark) {

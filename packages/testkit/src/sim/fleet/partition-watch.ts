@@ -54,6 +54,10 @@ export class PartitionWatch {
     if (left > 0) counts.add('ISR shrinks');
     if (joined > 0) counts.add('ISR expands');
     if (after.move === undefined && before.move !== undefined) counts.add('partitions moved');
-    trace.note(`partition ${placeName(after)}`, [after.leaderId, after.leaderEpoch, ...after.inSyncReplicas]);
+    trace.note(
+      `partition ${placeName(after)}`,
+      [after.leaderId, after.leaderEpoch, ...after.inSyncReplicas],
+      () => `of ${after.replicas}`,
+    );
   }
 }
