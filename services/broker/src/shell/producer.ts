@@ -16,7 +16,6 @@ import {
   isDomainError,
   type LeaderEpoch,
   type Lease,
-  type TopicId,
   type TopicPartitionName,
   WireReader,
 } from '@fleetmq/shared';
@@ -68,7 +67,7 @@ export interface AppendAsk {
   /** Of a transactional producer; empty or absent: none. */
   readonly transactionalId?: string;
   /** The coordinator of the transaction knows that the partition of this topic takes part. Default: it is asked where that matters. */
-  readonly enlistedTopicId?: TopicId;
+  readonly enlistedTopicId?: string;
 }
 
 export type TellOutcome = (outcome: ProduceOutcome) => void;
@@ -171,10 +170,10 @@ export class Producer {
       if (!isFenced) return tell(outcome);
       this.#options.enlister.enlistPartition(caller, replica, 0, (reason) => this.#refuse(reason ?? outcome, tell));
     };
+    const enlisted = { ...ask, enlistedTopicId: replica.topicId };
     lease?.retain();
     this.#options.enlister.enlistPartition(caller, replica, bytes.length, (refusal) => {
-      if (refusal === undefined)
-        this.#append({ ...ask, enlistedTopicId: replica.topicId }, () => bytes, tellWhy, lease);
+      if (refusal === undefined) this.#append(enlisted, () => bytes, tellWhy, lease);
       else this.#refuse(refusal, tell);
       lease?.release();
     });
