@@ -2,6 +2,7 @@
  * What a fleet owes once all faults are over (P25): each partition takes writes again, then all replicas are in sync and equal,
  * then everything can be read. An operator helps: brokers with logs that have failed are started again. A partition whose last in-sync copy has rotted is lost, and nothing more is asked of it.
  */
+import { transactionsTopic } from '@fleetmq/metadata';
 import { isDomainError } from '@fleetmq/shared';
 import type { Reference } from '../controllers/reference.ts';
 import type { SimBrokers } from './brokers.ts';
@@ -226,6 +227,8 @@ export class Convergence {
       if (!ends.flat().every((each) => each === end) || end === undefined || ends.some(({ length }) => length === 0)) {
         return `${this.#describe(image)}: ends and watermarks ${JSON.stringify(ends)}`;
       }
+      // Without the log of its coordinator nobody knows how a transaction is to end.
+      if (this.lost.has(placeName({ topic: transactionsTopic, partition: 0 }))) continue;
       const { log } = brokers.seat(image.leaderId).life?.node?.partitions.find(image.topicId, image.partition) ?? {};
       const [open] = log?.openTransactions() ?? [];
       if (open !== undefined) return `${placeName(image)}: a transaction is open since ${open.firstOffset}`;

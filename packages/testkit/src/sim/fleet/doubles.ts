@@ -11,14 +11,20 @@ const repeatable: ReadonlySet<string> = new Set([
   ...['GroupHeartbeat', 'CommitOffsets'],
 ]);
 /** Most come soon, and some when much has changed. */
-export const lateMaxMs = 10_000;
+const lateMaxMs = 10_000;
+
+/** A commit without a member has no epoch: once the group is empty nothing tells it from a new one. */
+function isRepeatable(method: string, request: object): boolean {
+  const isPlainCommit = method === 'CommitOffsets' && 'memberId' in request && request.memberId === '';
+  return repeatable.has(method) && !isPlainCommit;
+}
 
 export function withDoubles(lane: LaneTransport, { seed, random, counts }: FleetWorld, process: SimProcess) {
   if (seed.doubledRate === 0) return lane;
   const chance = random(`doubles of ${process.name}`);
   const real = lane.unary;
   const unary: LaneTransport['unary'] = (method, signal, timeoutMs, header, input, values) => {
-    if (repeatable.has(method.name) && chance.next() < seed.doubledRate) {
+    if (isRepeatable(method.name, input) && chance.next() < seed.doubledRate) {
       process.after(lateMaxMs * chance.next() ** 3, () => {
         counts.add(`calls that came twice: ${method.name}`);
         real(method, undefined, timeoutMs, header, input, values).catch(() => undefined);

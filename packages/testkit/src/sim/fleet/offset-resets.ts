@@ -5,7 +5,6 @@
 import type { Client } from '@fleetmq/client';
 import { isDomainError, type Random } from '@fleetmq/shared';
 import { exponential } from '../../exponential.ts';
-import { lateMaxMs } from './doubles.ts';
 import { groupId } from './group-calls.ts';
 import type { GroupLedger } from './group-ledger.ts';
 import type { SimMember } from './members.ts';
@@ -33,9 +32,8 @@ export class OffsetResets {
     this.#client = openClient(world, clientNumberOf('offset resets'), this.#random.next() < 0.5);
   }
 
-  /** Not as long as commits of before the first member may come twice: nothing tells them from new ones once the group is empty. */
   start(): void {
-    this.#world.scheduler.time.after(lateMaxMs, () => this.#later());
+    this.#later();
   }
 
   /** What has begun is brought to its end. */

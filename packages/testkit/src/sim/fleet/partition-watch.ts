@@ -57,7 +57,7 @@ export class PartitionWatch {
     trace.note(
       `partition ${placeName(after)}`,
       [after.leaderId, after.leaderEpoch, ...after.inSyncReplicas],
-      () => `of ${after.replicas}`,
+      () => `of ${after.replicas}, eligible ${after.eligibleReplicas ?? 'none'}`,
     );
   }
 }
