@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
+import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { TestFleet } from './testing/fleet.fuzz.ts';
 import { record, textsOf, topicOf } from './testing/one-broker.fuzz.ts';
 
@@ -25,7 +26,7 @@ test('who has read all records that are deleted reads on, though the marker behi
   const deleted = await consumer.deleteRecords({ partitions: [{ topicPartition, beforeOffset: 3n }] });
   assert.equal(deleted.partitions[0]?.logStartOffset, 3n);
   assert.deepEqual(await fetch(2n), [ErrorCode.OK, 3n, []]);
-  await producer.produce({ topicPartition, records: [record('c')] });
+  await producer.produce({ topicPartition, records: [record('c')], acks: AcknowledgmentLevel.ACK_ALL });
   assert.deepEqual(await fetch(2n), [ErrorCode.OK, 4n, ['c']]);
   assert.equal((await fetch(1n))[0], ErrorCode.OFFSET_OUT_OF_RANGE);
 });
