@@ -38,7 +38,7 @@ export function encodeHeader(fields: BatchFields): Uint8Array {
   writer.varintField(batchField.baseSequence, fields.baseSequence);
   writer.varintField(batchField.attributes, fields.attributes);
   if (fields.idempotencyKey !== '') {
-    writer.bytesField(batchField.idempotencyKey, new TextEncoder().encode(fields.idempotencyKey));
+    writer.textField(batchField.idempotencyKey, fields.idempotencyKey);
   }
   return writer.finish();
 }

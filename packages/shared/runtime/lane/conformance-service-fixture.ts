@@ -90,7 +90,7 @@ export function decodeAnswer(kind: Kind, bytes: Uint8Array): string {
 }
 
 function textField(field: number, text: string): Uint8Array {
-  return text === '' ? new Uint8Array() : new WireWriter().bytesField(field, new TextEncoder().encode(text)).finish();
+  return text === '' ? new Uint8Array() : new WireWriter().textField(field, text).finish();
 }
 
 function readText(field: number, bytes: Uint8Array): string {

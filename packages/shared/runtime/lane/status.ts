@@ -49,12 +49,9 @@ export function errorTrailers(error: DomainError): Record<string, string> {
   const status = statusOf(error.code);
   const message = boundText(error.message);
   const any = new WireWriter()
-    .bytesField(1, new TextEncoder().encode(typeUrl))
+    .textField(1, typeUrl)
     .bytesField(2, toBinary(ErrorResponseSchema, toErrorResponse(error)));
-  const details = new WireWriter()
-    .varintField(1, status)
-    .bytesField(2, new TextEncoder().encode(message))
-    .bytesField(3, any.finish());
+  const details = new WireWriter().varintField(1, status).textField(2, message).bytesField(3, any.finish());
   return {
     'grpc-status': String(status),
     'grpc-message': encodeStatusMessage(message),
