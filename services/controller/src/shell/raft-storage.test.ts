@@ -214,6 +214,21 @@ describe('Raft storage', () => {
     assert.ok(refused > 10, `${refused} were refused`);
   });
 
+  test('P20: a log that was refused for its lost end is refused after a loss of power, too', async () => {
+    for (const failsFirst of [false, true]) {
+      const disk = new MemoryDisk();
+      const storage = await openStorage(disk, 4_096);
+      const segment = await disk.open('raft/wal/0000000001.wal', 'read-write');
+      const emptyBytes = await segment.size();
+      for (const index of [2, 3]) await storage.persist(write({ entries: [entry(index, 1)] }));
+      await segment.truncate(emptyBytes);
+      await segment.sync();
+      if (failsFirst) disk.journal.push({ kind: 'failed-sync', path: 'raft/wal/end' });
+      await assert.rejects(openStorage(disk), /its end is damaged/);
+      await assert.rejects(openStorage(new MemoryDisk(durableFilesAfter(disk.journal))), /its end is damaged/);
+    }
+  });
+
   test('P21: after a failed fsync nothing is accepted any more', async () => {
     const disk = new MemoryDisk();
     const storage = await openStorage(disk);

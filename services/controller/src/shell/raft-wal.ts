@@ -225,6 +225,10 @@ async function refuseIfShorter(endFile: DiskFile, recovered: RecoveredWal, check
   const bytes = await endFile.read(0, 2 * endSlotBytes);
   const noted = Math.max(decodeEndSlot(bytes, 0, checksum), decodeEndSlot(bytes, 1, checksum));
   if (noted > recovered.lastBatch) {
+    // The note is the only proof, and may be in the page cache alone: without it the next start would take the log for whole.
+    // Written anew, since after a failed sync no further one would keep it.
+    await endFile.write([bytes], 0);
+    await endFile.sync();
     throw new DomainError(
       'CORRUPT_LOG',
       `the write-ahead log ends with batch ${recovered.lastBatch}, but batch ${noted} was durable: its end is damaged; ` +
