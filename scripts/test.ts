@@ -11,6 +11,8 @@ import { checkTypes } from './types.ts';
 
 const filters = process.argv.slice(2);
 const totals = { passed: 0, failed: 0, skipped: 0 };
+/** The first lines of each failure, said again at the end, where people look. */
+const reminders: string[] = [];
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.once(signal, () => {
     stopRunningTests();
@@ -26,6 +28,7 @@ if (beside.length + across.length === 0) {
   totals.failed++;
   print(`no test file matches ${filters.join(' ')}`);
 }
+print(...reminders);
 process.exitCode = totals.failed === 0 ? 0 : 1;
 print(`${totals.passed} passed, ${totals.failed} failed${totals.skipped === 0 ? '' : `, ${totals.skipped} skipped`}`);
 
@@ -75,7 +78,9 @@ function showFailures(result: FileResult): void {
   totals.failed += result.failed;
   totals.skipped += result.skipped;
   if (result.failed === 0) return;
-  print('', ...result.failures.map(formatFailure));
+  const failures = result.failures.map(formatFailure);
+  reminders.push(...failures.flatMap((text) => text.split('\n').slice(0, 10)));
+  print('', ...failures);
   if (result.output !== '') print(`  -- printed by ${result.file}:`, result.output.trimEnd().replace(/^/gm, '  | '));
   print('');
 }

@@ -125,10 +125,11 @@ async function catchMutants({ name: scenario, mutants }: Scenario): Promise<bool
       return true;
     },
   });
-  const caught = results.filter(({ failure }) => failure !== undefined).length;
+  const missed = results.filter(({ failure }) => failure === undefined);
+  const summary = `planted bugs: ${results.length - missed.length} passed, ${missed.length} failed`;
   if (isJson) print(JSON.stringify(results.map(({ task, ...rest }) => ({ name: task.name, ...rest }))));
-  else print(`planted bugs: ${caught} passed, ${results.length - caught} failed`);
-  return caught === results.length;
+  else print([...missed.map(describeMutant), summary].join('\n'));
+  return missed.length === 0;
 }
 
 function describeMutant({ task, seed, failure, seconds }: MutantDone): string {

@@ -51,7 +51,7 @@ export class Report {
     return `${seeds} seeds in ${seconds.toFixed(0)} s, ${seedsPerSecond.toFixed(1)} seeds/s, ${this.failures.length} failed`;
   }
 
-  /** Coverage, rates, and last how many passed and failed. */
+  /** Coverage, rates, the seeds that failed (coverage fills several screens), and last how many passed and failed. */
   lines(): readonly string[] {
     const { seeds, seconds, seedsPerSecond } = this.#rates();
     const failed = this.failures.length;
@@ -63,6 +63,7 @@ export class Report {
         `${seconds.toFixed(1)} s: ${seedsPerSecond.toFixed(1)} seeds/s, ` +
         `${secondsEach(this.#virtualMs).toFixed(1)} virtual seconds and ` +
         `${secondsEach(this.#processorMs).toFixed(2)} s of a processor each`,
+      ...this.failures.map(describeFailure),
       `simulation: ${seeds - failed} passed, ${failed} failed`,
     ];
   }
