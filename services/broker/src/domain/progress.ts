@@ -205,6 +205,12 @@ export class Progress {
     this.#sentHighWatermark = -1;
   }
 
+  /** The follower has started again: what it refused before says nothing of when it will take records now. */
+  onRestarted(): void {
+    this.#failures = 0;
+    this.#pausedUntilMs = 0;
+  }
+
   /** The leader's log start has passed the place: what the follower lacks is gone. */
   onLogStartPassed(startOffset: number, nextCorrelationId: number): void {
     this.#realign(nextCorrelationId - 1, startOffset, true);

@@ -173,6 +173,9 @@ export class FollowerLink {
   /** One stream, from its opening to its end. Whether the follower has answered anything. */
   async #stream(address: FollowerAddress): Promise<boolean> {
     const { logger, transportOf } = this.#options;
+    if (address.brokerEpoch !== this.#brokerEpoch) {
+      for (const { progress } of this.#feeds.values()) progress.onRestarted();
+    }
     this.#brokerEpoch = address.brokerEpoch;
     this.#realignAll();
     let answers = 0;

@@ -47,11 +47,12 @@ function replicaOf(partition: number): Replica {
 }
 
 /** A follower that opens its logs, and has none yet. */
-function refusals(): { send(message: RawMessage): boolean; responses: AsyncIterable<Uint8Array> } {
+function refusingCall() {
+  let isOpen = true;
   const asked: ReplicateMessage[] = [];
   let wake = (): void => undefined;
   async function* answers(): AsyncGenerator<Uint8Array> {
-    for (;;) {
+    while (isOpen) {
       for (const { topicId, partition, correlationId } of asked.splice(0)) {
         const place = { topicId, partition, correlationId, leaderEpoch: 1, brokerEpoch: 1 };
         const nothing = {
@@ -74,22 +75,47 @@ function refusals(): { send(message: RawMessage): boolean; responses: AsyncItera
     wake();
     return true;
   };
-  return { send, responses: answers() };
+  const close = (): void => {
+    isOpen = false;
+    wake();
+  };
+  return { send, close, drained: async () => undefined, responses: answers() };
+}
+
+function replicatorOf(time: Time, follower = { brokerEpoch: 1 }): Replicator {
+  let turn = 0;
+  const unary = async () => ({ message: { brokerEpoch: BigInt(follower.brokerEpoch), errorCode: 0 } });
+  return new Replicator({
+    ...{ localId: 1, clock: { monotonicMs: () => time.nowMs, wallMs: () => 0 }, timers: time, logger: silentLogger },
+    ...{ random: { next: () => (turn++ % 997) / 997 }, limits: defaultLinkLimits, catchUpBytesPerSecond: 0 },
+    ...{ moveLimitOf: () => undefined, clusterId: () => 'c', brokerEpoch: () => 1, metadataVersion: () => 1 },
+    addressOf: () => ({ url: 'http://follower', ...follower }),
+    transportOf: () => ({ rawBidi: refusingCall, unary }),
+  } as unknown as ConstructorParameters<typeof Replicator>[0]);
 }
 
 test('thousands of partitions that pause until different moments are looked at together', async () => {
   const time = new Time();
-  let turn = 0;
-  const call = { ...refusals(), drained: async () => undefined, close: () => undefined };
-  const replicator = new Replicator({
-    ...{ localId: 1, clock: { monotonicMs: () => time.nowMs, wallMs: () => 0 }, timers: time, logger: silentLogger },
-    ...{ random: { next: () => (turn++ % 997) / 997 }, limits: defaultLinkLimits, catchUpBytesPerSecond: 0 },
-    ...{ moveLimitOf: () => undefined, clusterId: () => 'c', brokerEpoch: () => 1, metadataVersion: () => 1 },
-    addressOf: () => ({ url: 'http://follower', brokerEpoch: 1 }),
-    transportOf: () => ({ rawBidi: () => call, unary: async () => ({ message: { brokerEpoch: 1n, errorCode: 0 } }) }),
-  } as unknown as ConstructorParameters<typeof Replicator>[0]);
+  const replicator = replicatorOf(time);
   for (let partition = 0; partition < 500; partition++) replicator.refresh(replicaOf(partition));
   await time.pass(1_000);
   assert.ok(replicator.totals().messages > 1_000, 'they are tried again');
   assert.ok(time.fired < 60, `${time.fired} timers in a second`);
+});
+
+test('a follower that has started again does not wait for the refusals of its earlier life', async () => {
+  const time = new Time();
+  const follower = { brokerEpoch: 1 };
+  const replicator = replicatorOf(time, follower);
+  const messagesAfterChange = async (): Promise<number> => {
+    const before = replicator.totals().messages;
+    replicator.onBrokerChanged(2);
+    await time.pass(1_000);
+    return replicator.totals().messages - before;
+  };
+  replicator.refresh(replicaOf(0));
+  await time.pass(20_000);
+  assert.ok((await messagesAfterChange()) <= 1, 'in the same life the pauses stay long');
+  follower.brokerEpoch = 2;
+  assert.ok((await messagesAfterChange()) >= 3, 'in a new one they begin with the shortest');
 });
