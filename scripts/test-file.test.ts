@@ -45,6 +45,7 @@ describe('the verdict on a test file', () => {
   test('an error after the tests, or in a hook, has failed', async () => {
     const late = await run(`test('a', () => { setTimeout(() => { throw new Error('late'); }, 20); });`);
     assert.ok(late.failed >= 1, JSON.stringify(late));
+    assert.match(late.failures.map(formatFailure).join('\n'), /\.test\.ts\n.*Error: late/);
     const hook = await run(
       `describe('s', () => { before(() => { throw new Error('hook'); }); test('a', () => {}); });`,
     );

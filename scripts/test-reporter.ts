@@ -22,6 +22,15 @@ function toLine(event: TestEvent): ReportLine | undefined {
     const { tests, passed, skipped, todo } = event.data.counts;
     return { kind: 'totals', passed, failed: tests - passed - skipped - todo, skipped: skipped + todo };
   }
+  // An error that nobody caught and that belongs to no test is told in this way alone.
+  if (event.type === 'test:diagnostic' && event.data.message.startsWith('Error: ')) {
+    return {
+      kind: 'failure',
+      name: 'an error that nobody caught',
+      place: process.argv[1] ?? '?',
+      error: event.data.message,
+    };
+  }
   if (event.type !== 'test:fail' || event.data.todo !== undefined) return undefined;
   const { name, file, line, details } = event.data;
   // A suite fails because a test in it does, which has its own line; what a suite's hooks throw comes as the cause.

@@ -48,8 +48,9 @@ export async function startHttp2(
   };
 }
 
-/** One message and status OK. */
+/** One message and status OK; nothing if the caller has given up meanwhile. */
 export function answerOk(stream: http2.ServerHttp2Stream, body: string): void {
+  if (stream.destroyed || stream.closed) return;
   stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
   stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
   stream.end(Buffer.concat([Buffer.from([0, 0, 0, 0, body.length]), Buffer.from(body)]));
