@@ -229,6 +229,17 @@ describe('Raft storage', () => {
     }
   });
 
+  test('P20: damage to a batch that was made durable by a start is not taken for a torn write', async () => {
+    const disk = new MemoryDisk();
+    const storage = await openStorage(disk);
+    disk.syncFailure = new DomainError('STORAGE_FAILED', 'EIO');
+    await assert.rejects(storage.persist(write({ entries: [entry(2, 1)] })), /EIO/);
+    disk.syncFailure = undefined;
+    assert.equal((await openStorage(disk)).lastIndex(), 2);
+    disk.files.get('raft/wal/0000000001.wal')?.fill(0, -4);
+    await assert.rejects(openStorage(disk), /its end is damaged/);
+  });
+
   test('P21: after a failed fsync nothing is accepted any more', async () => {
     const disk = new MemoryDisk();
     const storage = await openStorage(disk);

@@ -5,8 +5,8 @@
  * Invariants: one append at a time, each one batch: written, then made durable, then acknowledged; a new segment is durable
  * in its folder before anything is written to it; segments go only from the front, and only when all of their entries are
  * in a durable snapshot. After the first failure every further call is refused: what is on disk is not known any more.
- * The file `end` holds the number of the last durable batch, written after it and never waited for: when the log is found
- * to end before that, its tail was damaged, not torn.
+ * The file `end` holds the number of the last durable batch, written after it and at each start, without a sync: when the
+ * log is found to end before that, its tail was damaged, not torn.
  */
 import type { Entry } from '@fleetmq/raft';
 import { type Checksum, type Disk, type DiskFile, DomainError, type Logger, viewOf } from '@fleetmq/shared';
@@ -113,6 +113,7 @@ export class RaftWal {
     await file.write([bytes.subarray(last.tail, last.end)], last.tail);
     await file.sync();
     await disk.syncFolder(folder);
+    await writeEnd(endFile, lastBatch, checksum);
     const state = { segments, file, endFile, position: last.end, lastBatch, lastIndex };
     return { wal: new RaftWal(options, state), recovered };
   }
@@ -180,8 +181,7 @@ export class RaftWal {
   /** Waits for the note before, not for this one. */
   async #noteEnd(): Promise<void> {
     await this.#endWrite;
-    const slot = encodeEndSlot(this.#lastBatch, this.#options.checksum);
-    this.#endWrite = this.#endFile.write([slot], (this.#lastBatch % 2) * endSlotBytes);
+    this.#endWrite = writeEnd(this.#endFile, this.#lastBatch, this.#options.checksum);
     // Its failure is thrown where it is awaited, by the next append.
     this.#endWrite.catch(() => undefined);
   }
@@ -237,12 +237,13 @@ async function refuseIfShorter(endFile: DiskFile, recovered: RecoveredWal, check
   }
 }
 
-function encodeEndSlot(batch: number, checksum: Checksum): Uint8Array {
+/** Notes a batch that is durable. Two slots take turns, so that a torn note leaves the one before. */
+function writeEnd(endFile: DiskFile, batch: number, checksum: Checksum): Promise<void> {
   const bytes = new Uint8Array(endSlotBytes);
   const view = viewOf(bytes);
   view.setBigUint64(0, BigInt(batch), true);
   view.setUint32(8, checksum.crc32(bytes.subarray(0, 8)), true);
-  return bytes;
+  return endFile.write([bytes], (batch % 2) * endSlotBytes);
 }
 
 /** 0 for a slot that was never written, or is torn. */
