@@ -40,6 +40,8 @@ export interface RaftCore {
   pendingConfIndex: LogIndex;
   /** The active configuration holds all changes up to here: the last one that was applied, or came with a snapshot. */
   configIndex: LogIndex;
+  /** By member: the change that added it, if that was applied here; for the others the snapshot is new enough. */
+  readonly addedAt: Map<NodeId, LogIndex>;
   /** Payload bytes of the leader's uncommitted tail: never too high, may be too low after a change of leader. */
   uncommittedBytes: number;
   /** Ticks since the last contact with a leader (follower), or since the last check of the quorum (leader). */
@@ -69,6 +71,7 @@ export function createCore(config: RaftConfig): RaftCore {
     leadTransferee: noNode,
     pendingConfIndex: noIndex,
     configIndex: noIndex,
+    addedAt: new Map(),
     uncommittedBytes: 0,
     electionElapsed: 0,
     heartbeatElapsed: 0,

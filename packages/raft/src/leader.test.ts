@@ -54,6 +54,24 @@ describe('a leader', () => {
     );
   });
 
+  test('sends no snapshot that knows an earlier member of the same id', () => {
+    const node = createNode();
+    elect(node);
+    node.raft.propose(emptyBytes);
+    perform(node);
+    acknowledge(node, 2, 7);
+    perform(node);
+    const change = { kind: 'one-step', nodeId: 3, context: emptyBytes } as const;
+    node.raft.applyConfChange({ ...change, type: 'ConfChangeRemoveNode' }, index(6));
+    node.raft.applyConfChange({ ...change, type: 'ConfChangeAddLearnerNode' }, index(7));
+    perform(node);
+    node.raft.step(createMessage('MsgAppResp', { from: 3, term: term(1), index: index(6), reject: true }));
+    assert.deepEqual(perform(node).sent, []);
+    node.storage.createSnapshot(index(7), { ...emptyConfState, voters: [1, 2], learners: [3] }, emptyBytes);
+    node.raft.step(createMessage('MsgHeartbeatResp', { from: 3, term: term(1) }));
+    assert.equal(perform(node).sent[0]?.snapshot?.index, 7);
+  });
+
   test('steps down when it hears nobody, however often it is asked to hand over', () => {
     const node = createNode();
     elect(node);

@@ -25,7 +25,10 @@ export function applyConfChange(core: RaftCore, change: ConfChange, index: LogIn
   if (index <= core.configIndex) return undefined;
   core.configIndex = index;
   try {
-    return switchConfig(core, applyToConfig(core, asJointChange(change)));
+    const next = applyToConfig(core, asJointChange(change));
+    for (const id of core.addedAt.keys()) if (!next.progress.has(id)) core.addedAt.delete(id);
+    for (const id of next.progress.keys()) if (!core.tracker.progress.has(id)) core.addedAt.set(id, index);
+    return switchConfig(core, next);
   } catch (error) {
     if (!isDomainError(error)) throw error;
     throw new AssertionFailure(`a committed configuration change cannot be applied: ${error.message}`);

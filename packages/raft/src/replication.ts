@@ -45,8 +45,9 @@ function maybeSendSnapshot(core: RaftCore, to: NodeId, progress: Progress): bool
     return false;
   }
   const snapshot = core.log.snapshot();
-  // A snapshot from before the member was added would be refused by it, and it would wait for another one for ever.
-  if (snapshot === undefined || !isMember(snapshot.confState, to)) {
+  // A snapshot from before the member was added would be refused by it, and it would wait for another one for ever. Or it has an
+  // earlier member of the same id, whose removal the new one would apply as its own.
+  if (snapshot === undefined || !isMember(snapshot.confState, to) || snapshot.index < (core.addedAt.get(to) ?? 0)) {
     logger.debug(`${hex(core.id)} failed to send snapshot to ${hex(to)} because snapshot is temporarily unavailable`);
     return false;
   }

@@ -102,6 +102,17 @@ describe('the Raft driver', () => {
     assert.ok(sent.every(({ type }) => type !== 'MsgPreVote' && type !== 'MsgVote'));
   });
 
+  test('who is quiet and is handed the lead all the same does not sit on it in silence', async () => {
+    await using opened = await openDriver(new MemoryDisk(), [1, 2]);
+    const { driver, sent } = opened;
+    driver.start();
+    driver.quiet();
+    driver.step(createMessage('MsgTimeoutNow', { from: 2, to: 1, term: 5 as Term }));
+    await eventually('a request for a vote', () => sent.some(({ type }) => type === 'MsgVote'));
+    driver.step(createMessage('MsgVoteResp', { from: 2, to: 1, term: 6 as Term }));
+    await eventually('a heartbeat', () => sent.some(({ type }) => type === 'MsgHeartbeat'));
+  });
+
   test('a new term is not told before it is durable', async () => {
     const disk = Promise.withResolvers<void>();
     await using opened = await openDriver(new MemoryDisk(), [1, 2], (point) =>

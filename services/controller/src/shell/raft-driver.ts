@@ -197,7 +197,8 @@ export class RaftDriver {
 
   #tick(): void {
     // Somebody who does not know of the removal yet may need its vote: no lease of a leader may keep it from that.
-    if (this.#isQuiet) this.#raft.forgetLeader();
+    // If it was made leader all the same, it needs its ticks: without them it would neither be heard nor step down.
+    if (this.#isQuiet && this.#leadership.role !== 'StateLeader') this.#raft.forgetLeader();
     else this.#raft.tick();
     this.#snapshots.tick();
   }
