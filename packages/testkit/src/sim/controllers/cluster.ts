@@ -20,6 +20,7 @@ import { openSimFolder } from '../folder.ts';
 import { SimProcess } from '../process.ts';
 import type { Invariants } from './invariants.ts';
 import { isStranger, type Life, newSeat, type Seat } from './seat.ts';
+import { endPath } from './wal-layout.ts';
 import type { World } from './world.ts';
 
 /** What planted bugs change in a node's surroundings. */
@@ -101,7 +102,9 @@ export class SimCluster {
     network.ended(life.process, kind === 'power-loss');
     seat.life = undefined;
     seat.armed = undefined;
+    const keptEnd = seat.isEndKept ? seat.memory.peek(endPath)?.slice() : undefined;
     seat.memory = diskAfterCrash(seat.memory, kind, this.#random, this.#world.seed.keptOnPowerLoss);
+    if (keptEnd !== undefined) seat.memory.damage(endPath, () => keptEnd.slice());
     this.#invariants.ended(seat.id);
   }
 
@@ -128,6 +131,7 @@ export class SimCluster {
     seat.memory = emptyDisk();
     Object.assign(seat, { diskId: undefined, isWiped: true, isDamaged: false, isLogDamaged: false, isBroken: false });
     Object.assign(seat.disk, { misdirects: undefined, mustKeep: undefined });
+    seat.isEndKept = false;
     seat.joins = joins;
   }
 
@@ -224,6 +228,7 @@ export class SimCluster {
   #ended(seat: Seat, error: unknown): void {
     const errors = errorsIn(error);
     seat.isBroken = seat.isDamaged && errors.some((each) => isDomainError(each) && each.code === 'CORRUPT_LOG');
+    seat.isEndKept &&= !seat.isBroken;
     const isExpected = (each: unknown): boolean =>
       isDiskError(each) || (isDomainError(each) && (seat.isBroken || isStranger(seat)));
     if (!errors.every(isExpected)) {

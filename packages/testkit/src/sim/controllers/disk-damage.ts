@@ -9,7 +9,7 @@
 import type { Random } from '@fleetmq/shared';
 import { chooseDamage, type Damage, type DamageKind, damaged, reachOf } from '../rot.ts';
 import type { Seat } from './seat.ts';
-import { batchesOf, notedEnd, segmentsOf, walFolder } from './wal-layout.ts';
+import { batchesOf, endPath, notedEnd, segmentsOf, walFolder } from './wal-layout.ts';
 import type { World } from './world.ts';
 
 /** What there is, each as often as it is likely. */
@@ -45,7 +45,11 @@ export class DiskDamage {
     const length = path === undefined ? 0 : (seat.memory.peek(path)?.length ?? 0);
     if (kind === undefined || path === undefined || length === 0) return;
     const damage = chooseDamage(kind, length, this.#random);
-    if (isOfLog(path) && (seat.isLogDamaged || !isProvable(seat, path, damage))) return;
+    if (isOfLog(path)) {
+      const proof = proofOf(seat, path, damage);
+      if (seat.isLogDamaged || proof === undefined) return;
+      seat.isEndKept = proof === 'end';
+    }
     if (damage.kind === 'lost') seat.memory.lose(path);
     else seat.memory.damage(path, (bytes) => damaged(bytes, damage));
     this.#note(seat, path, kind);
@@ -60,7 +64,7 @@ export class DiskDamage {
       seat.disk.misdirects = undefined;
       this.#note(seat, path, 'misdirected write');
       // What a log that ends there can know, it knows from this file.
-      seat.disk.mustKeep = isOfLog(path) ? `${walFolder}/end` : undefined;
+      seat.disk.mustKeep = isOfLog(path) ? endPath : undefined;
       return this.#random.next();
     };
   }
@@ -87,16 +91,16 @@ function isOfLog(path: string): boolean {
   return path.startsWith(`${walFolder}/`);
 }
 
-/** Whether what is left proves that something durable is damaged. */
-function isProvable({ memory, life }: Seat, path: string, damage: Damage): boolean {
+/** What is left to prove that something durable is damaged: the segments, or the file `end` alone. Undefined: nothing. */
+function proofOf({ memory, life }: Seat, path: string, damage: Damage): 'segments' | 'end' | undefined {
   const segments = segmentsOf(memory);
-  if (path !== segments[segments.length - 1]) return true;
+  if (path !== segments[segments.length - 1]) return 'segments';
   const bytes = (life === undefined ? memory.peek(path) : memory.peekDurable(path)) ?? new Uint8Array(0);
   const batches = batchesOf(bytes);
   const { from, to } = reachOf(damage, bytes.length);
   const first = batches.find(({ end }) => end > from);
   const last = batches[batches.length - 1];
-  if (first === undefined || last === undefined) return true;
+  if (first === undefined || last === undefined || to <= last.start) return 'segments';
   // While a node runs the note may be lost with the power.
-  return to <= last.start || (life === undefined && notedEnd(memory) >= first.number);
+  return life === undefined && notedEnd(memory) >= first.number ? 'end' : undefined;
 }

@@ -103,6 +103,7 @@ export class Invariants {
     if (seen?.node === undefined) return;
     this.#replication.lookAtCommit(seen, seen.node);
     this.#leases.look(seen, seen.node);
+    this.#members.look(seen, seen.node);
   }
 
   readonly observeMessage: NetworkObserver = ({ from, to, method, kind, stage, message }) => {

@@ -35,6 +35,8 @@ export interface Seat {
   isDamaged: boolean;
   /** And that is the write-ahead log. */
   isLogDamaged: boolean;
+  /** Nothing but the file `end` proves that damage, and no node has refused the log yet: till then the file outlasts the power. */
+  isEndKept: boolean;
   /** Its node has refused to start with what it found. */
   isBroken: boolean;
   /** A crash that waits for its moment. */
@@ -54,6 +56,7 @@ export function newSeat(id: number, isFirst: boolean): Seat {
     isWiped: false,
     isDamaged: false,
     isLogDamaged: false,
+    isEndKept: false,
     isBroken: false,
     armed: undefined,
   };

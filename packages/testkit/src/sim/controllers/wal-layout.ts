@@ -8,6 +8,7 @@ import { viewOf } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime';
 
 export const walFolder = 'raft/wal';
+export const endPath = `${walFolder}/end`;
 
 interface Batch {
   readonly number: number;
@@ -44,7 +45,7 @@ export function batchesOf(bytes: Uint8Array): readonly Batch[] {
 
 /** Number of the last batch that is noted as durable; 0: none. */
 export function notedEnd(memory: MemoryDisk): number {
-  const bytes = memory.peek(`${walFolder}/end`) ?? new Uint8Array(0);
+  const bytes = memory.peek(endPath) ?? new Uint8Array(0);
   const slots = [0, endSlotBytes].map((start) => {
     if (bytes.length < start + 12) return 0;
     const view = viewOf(bytes);

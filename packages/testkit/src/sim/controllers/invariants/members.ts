@@ -40,6 +40,14 @@ export class Members {
     this.#fail('the configuration is that of the log', text);
   }
 
+  /** Who takes itself for removed starts no election ever again, while the others count on it. */
+  look(seen: Observed, { standing }: ControllerNode): void {
+    const { newest } = this.#reference.configurations;
+    if (standing.state !== 'removed' || !isMemberOf(newest, seen.id)) return;
+    if (this.#disks.holderOf(seen.id, newest) !== seen) return;
+    this.#fail('no member takes itself for removed', `${nameOf(seen)} is in ${describeConfState(newest.confState)}`);
+  }
+
   /** A leader has begun to write a change of its own term, behind `before` of the same write. */
   proposed(seen: Observed, node: ControllerNode, entry: Entry, before: readonly Entry[]): void {
     this.#world.counts.add('changes of members proposed');
