@@ -132,7 +132,7 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'committed-before-noted',
     about: 'a change of the members takes effect before it is noted that it is committed',
-    seed: 64,
+    seed: 477,
     fixed: {
       operators: 'change',
       controllers: 1,

@@ -40,8 +40,11 @@ export class Members {
     this.#fail('the configuration is that of the log', text);
   }
 
-  /** Who takes itself for removed starts no election ever again, while the others count on it. */
-  look(seen: Observed, { standing }: ControllerNode): void {
+  /** Who has applied its removal leads no more; who is a member knows it, or it would never start an election again. */
+  look(seen: Observed, { driver, standing }: ControllerNode): void {
+    if (!membersOf(driver.confState).includes(seen.id) && driver.summary().role === 'StateLeader') {
+      this.#fail('a removed leader steps down', `${nameOf(seen)} leads ${describeConfState(driver.confState)}`);
+    }
     const { newest } = this.#reference.configurations;
     if (standing.state !== 'removed' || !isMemberOf(newest, seen.id)) return;
     if (this.#disks.holderOf(seen.id, newest) !== seen) return;
