@@ -3,7 +3,7 @@
  * brokers after events, by what clients are told, and by the disks themselves. Nothing in here changes what is observed.
  */
 import type { BrokerNode, Replica } from '@fleetmq/broker/sim';
-import { isInternalTopic } from '@fleetmq/metadata';
+import { isInternalTopic, replicationFactorOf } from '@fleetmq/metadata';
 import type { Reference } from '../controllers/reference.ts';
 import type { BrokerSeat } from './broker-seat.ts';
 import { CommittedLog } from './committed.ts';
@@ -132,7 +132,7 @@ export class FleetInvariants {
       return !seat.isWiped && !seat.isDamaged && (replica.log?.durableEndOffset ?? 0) <= offset;
     }).length;
     const durable = image.replicas.length - lacking;
-    const needed = Math.floor(image.replicas.length / 2) + 1;
+    const needed = Math.floor(replicationFactorOf(image) / 2) + 1;
     // It counted among the replicas of that time, if the answer was on its way for long.
     const isMoved = this.#world.scheduler.time.nowMs - image.movedAtMs < answersLastMs;
     if (acks === 'majority' && durable < needed && !isMoved) {

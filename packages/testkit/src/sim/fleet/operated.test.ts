@@ -19,3 +19,7 @@ test('a throttled move takes as long as its bound asks for, and holds up nobody'
   const producers = [{ acks: 'all', viaGateway: false, compression: 'none' }] as const;
   await assertShown({ throttlesMoves: true, cleanup: 'none', producers }, ['move trial: held up by its bound']);
 });
+
+test('a move that stands still for long does not raise the majority that an acknowledgment needs', async () => {
+  assert.equal((await runFleet({ seed: 29001192 })).failure, undefined);
+});
