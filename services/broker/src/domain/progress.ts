@@ -205,8 +205,8 @@ export class Progress {
     this.#sentHighWatermark = -1;
   }
 
-  /** The follower has started again: what it refused before says nothing of when it will take records now. */
-  onRestarted(): void {
+  /** For when the reason of the refusals so far is gone: the pause ends, and the next one is the shortest. */
+  resetBackoff(): void {
     this.#failures = 0;
     this.#pausedUntilMs = 0;
   }

@@ -90,8 +90,8 @@ export class FollowerLink {
     const sinceEpoch = leader.sinceEpochOf(this.#brokerId);
     const known = this.#feeds.get(replica);
     if (known?.leaderEpoch === leaderEpoch && known.sinceEpoch === sinceEpoch) {
-      // Its follower waits for this word.
-      if (leader.mayRebuild(this.#brokerId)) known.progress.pause(0);
+      // Its follower waits for this word, and has an empty log soon after.
+      if (leader.mayRebuild(this.#brokerId)) known.progress.resetBackoff();
       this.#markReady(known);
       return;
     }
@@ -174,7 +174,7 @@ export class FollowerLink {
   async #stream(address: FollowerAddress): Promise<boolean> {
     const { logger, transportOf } = this.#options;
     if (address.brokerEpoch !== this.#brokerEpoch) {
-      for (const { progress } of this.#feeds.values()) progress.onRestarted();
+      for (const { progress } of this.#feeds.values()) progress.resetBackoff();
     }
     this.#brokerEpoch = address.brokerEpoch;
     this.#realignAll();

@@ -35,10 +35,10 @@ class Time {
   }
 }
 
-function replicaOf(partition: number): Replica {
+function replicaOf(partition: number, mayRebuild = () => false): Replica {
   const leader = {
     ...{ leaderEpoch: 1, followerIds: [2], isr: { maximal: [1, 2] } },
-    ...{ sinceEpochOf: () => 0, mayRebuild: () => false, durableEndOf: () => 0 },
+    ...{ sinceEpochOf: () => 0, mayRebuild, durableEndOf: () => 0 },
   };
   const log = { startOffset: 0, endOffset: 0, epochs: [] };
   const told = { onFollowerSilent: () => undefined, onFollowerHeard: () => undefined };
@@ -118,4 +118,16 @@ test('a follower that has started again does not wait for the refusals of its ea
   assert.ok((await messagesAfterChange()) <= 1, 'in the same life the pauses stay long');
   follower.brokerEpoch = 2;
   assert.ok((await messagesAfterChange()) >= 3, 'in a new one they begin with the shortest');
+});
+
+test('a follower that is told to begin its log anew is asked again soon, however long it has waited for that', async () => {
+  const time = new Time();
+  const replicator = replicatorOf(time);
+  const replica = replicaOf(0, () => time.nowMs >= 20_000);
+  replicator.refresh(replica);
+  await time.pass(20_000);
+  const before = replicator.totals().messages;
+  replicator.refresh(replica);
+  await time.pass(1_000);
+  assert.ok(replicator.totals().messages - before >= 3);
 });
