@@ -60,6 +60,8 @@ export class MoveTrial {
   readonly #client: Client;
   #step = 'records are written';
   #isOver = false;
+  /** Of the brokers, when it began. */
+  #lives: readonly unknown[] = [];
 
   constructor(world: FleetWorld, parts: MoveTrialParts) {
     this.#world = world;
@@ -74,9 +76,10 @@ export class MoveTrial {
 
   /** Once all replicas are in sync. Nothing is tried where no whole copy is left. */
   async run(): Promise<void> {
-    const { producer, invariants } = this.#parts;
+    const { producer, invariants, brokers } = this.#parts;
     this.#isOver = invariants.lost.size > 0;
     if (this.#isOver) return;
+    this.#lives = brokers.seats.map(({ life }) => life);
     await Promise.all(Array.from({ length: recordCount }, () => producer.probe(this.#partition)));
     await this.#makeRoom();
     await this.#callOff();
@@ -129,7 +132,7 @@ export class MoveTrial {
     // Each leader begins with a message of its own.
     const isBound = leastMs > 0 && this.#route.place.leaderEpoch === place.leaderEpoch;
     if (isBound) this.#world.counts.add('move trial: held up by its bound');
-    if (tookMs > wantedMs + slackMs || (isBound && tookMs < leastMs)) this.#fail(`it took ${tookMs} ms`);
+    if (this.#isLate(tookMs, wantedMs + slackMs) || (isBound && tookMs < leastMs)) this.#fail(`it took ${tookMs} ms`);
   }
 
   /** Until the partition has moved; asked of the broker that gets it. */
@@ -154,7 +157,7 @@ export class MoveTrial {
       const beganMs = time.nowMs;
       await this.#attempt(what, work);
       const tookMs = time.nowMs - beganMs;
-      if (tookMs > standsStillMs) this.#fail(`${what} took ${tookMs} ms meanwhile`);
+      if (this.#isLate(tookMs, standsStillMs)) this.#fail(`${what} took ${tookMs} ms meanwhile`);
       await this.#world.scheduler.time.pass(restMs);
     }
   }
@@ -178,6 +181,13 @@ export class MoveTrial {
   #bytesOn(brokerId: number): number {
     const { node } = this.#parts.brokers.seat(brokerId).life ?? {};
     return node?.partitions.byName(topicName, this.#partition)?.log?.sizeBytes ?? 0;
+  }
+
+  /** Damage may show only now. A broker that an operator kills for it is away for a session, which is not the move's doing. */
+  #isLate(tookMs: number, limitMs: number): boolean {
+    const restarts = this.#parts.brokers.seats.filter(({ life }) => !this.#lives.includes(life)).length;
+    const { sessionTimeoutMs, brokerHeartbeatMs } = this.#world.seed;
+    return tookMs > limitMs + restarts * (sessionTimeoutMs + brokerHeartbeatMs);
   }
 
   get #isRunning(): boolean {

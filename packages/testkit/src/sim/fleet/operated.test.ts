@@ -23,3 +23,9 @@ test('a throttled move takes as long as its bound asks for, and holds up nobody'
 test('a move that stands still for long does not raise the majority that an acknowledgment needs', async () => {
   assert.equal((await runFleet({ seed: 29001192 })).failure, undefined);
 });
+
+test('a broker that the operator kills during a throttled move is not held against the move', async () => {
+  const fleetFaults = ['bit-rot', 'misdirected-write', 'isolate'] as const;
+  const fixed = { throttlesMoves: true, fleetFaults, faultsMs: 12_000, faultEveryMs: 2_000 };
+  assert.equal((await runFleet({ seed: 2000262, fixed })).failure, undefined);
+});
