@@ -270,8 +270,16 @@ describe('failed logs', { timeout: 120_000 }, () => {
     assert.deepEqual(shapeOf((await admin.describeCluster({})).failedReplicas), told);
     assert.deepEqual(shapeOf((await admin.describeTopic({ name: 'orders' })).failedReplicas), told);
     assert.deepEqual((await admin.describeTopic({ name: 'other' })).failedReplicas, []);
+    // It is the preferred leader, and in sync until the new leader says otherwise.
+    assert.deepEqual((await admin.electLeaders({})).results, []);
+    const { results } = await admin.electLeaders({ choices: [{ topicPartition: topicPartition(0) }] });
+    assert.equal(results[0]?.errorCode, ErrorCode.NOT_AVAILABLE);
+    const transfer = { topicPartition: topicPartition(0), targetId: leaderId };
+    const replication = fleet.cluster.client(BrokerReplicationService, 1);
+    await rejectsWith(replication.transferLeadership(transfer), 'NOT_AVAILABLE', /its log has failed/);
     await fleet.play(leaderId, {});
     assert.deepEqual((await admin.describeCluster({})).failedReplicas, []);
+    assert.equal((await admin.electLeaders({})).results[0]?.leaderId, leaderId);
   });
 });
 

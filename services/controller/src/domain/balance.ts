@@ -36,6 +36,20 @@ export function requireLed({ leaderId }: PartitionImage, { topic, partition }: T
   throw new DomainError('NOT_AVAILABLE', text);
 }
 
+/** What brokers tell with their heartbeats: a replica whose log has failed is in sync until its leader says otherwise. */
+export interface FailedLogs {
+  hasFailed(brokerId: BrokerId, place: Pick<PartitionImage, 'topicId' | 'partition'>): boolean;
+}
+
+/** As `requireLed`, and NOT_AVAILABLE for a target whose log has failed. */
+export function requireElectable(now: PartitionImage, choice: LeaderChoice, logs: FailedLogs): void {
+  requireLed(now, choice.topicPartition);
+  const targetId = choice.targetId === noBroker ? now.replicas[0] : choice.targetId;
+  if (targetId === undefined || !logs.hasFailed(targetId, now)) return;
+  const name = formatTopicPartition(choice.topicPartition.topic, now.partition);
+  throw new DomainError('NOT_AVAILABLE', `broker ${targetId} cannot lead ${name}: its log has failed`);
+}
+
 /** Leaderships that could go back to their preferred replicas, by topic name, then number. */
 export function preferredElections(view: MetadataView): readonly ElectLeader[] {
   return view.topics().flatMap(({ topicId }) => view.partitions(topicId).flatMap((each) => electionOf(view, each)));

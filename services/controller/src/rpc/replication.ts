@@ -14,7 +14,7 @@ import { checkVersion, inBand, partitionToProto } from '@fleetmq/metadata/wire';
 import { type BrokerId, DomainError, type LeaderEpoch, type TopicId } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { requirePartition } from '../domain/apply-partitions.ts';
-import { requireLed } from '../domain/balance.ts';
+import { type FailedLogs, requireElectable } from '../domain/balance.ts';
 import { requireTopicByName } from '../domain/plan.ts';
 import type { LeaderView } from '../shell/leader-view.ts';
 import type { Proposals } from '../shell/propose.ts';
@@ -25,9 +25,10 @@ export interface ReplicationRoutesOptions {
   readonly image: () => MetadataImage;
   readonly proposals: Proposals;
   readonly leader: LeaderView;
+  readonly sessions: FailedLogs;
 }
 
-export function replicationRoutes({ image, proposals, leader }: ReplicationRoutesOptions): ServiceRoutes {
+export function replicationRoutes({ image, proposals, leader, sessions }: ReplicationRoutesOptions): ServiceRoutes {
   /** As it is now; absent when there is no such partition. */
   const current = (topicId: TopicId, number: number) => {
     const partition = image().partition(topicId, number);
@@ -60,14 +61,14 @@ export function replicationRoutes({ image, proposals, leader }: ReplicationRoute
     async transferLeadership(request, { signal }) {
       checkVersion(request.version);
       const asked = topicPartitionFromProto(request.topicPartition);
+      const targetId = request.targetId as BrokerId;
       const { topicId } = await leader.plan({ signal, validateOnly: false }, (image) => {
         const topic = requireTopicByName(image, asked.topic);
         const now = image.partition(topic.topicId, asked.partition);
-        if (now !== undefined) requireLed(now, asked);
+        if (now !== undefined) requireElectable(now, { topicPartition: asked, targetId }, sessions);
         return topic;
       });
       const leaderEpoch = request.leaderEpoch === 0 ? undefined : (request.leaderEpoch as LeaderEpoch);
-      const targetId = request.targetId as BrokerId;
       const { partition } = asked;
       const outcome = await proposals.submit(
         { kind: 'elect-leader', topicId, partition, targetId, leaderEpoch },

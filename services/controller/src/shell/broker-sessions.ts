@@ -147,6 +147,15 @@ export class BrokerSessions implements Disposable {
     );
   }
 
+  /** Whether the broker, in its present life, could do nothing with the lead of this partition. */
+  hasFailed(brokerId: BrokerId, { topicId, partition }: Pick<FailedReplica, 'topicId' | 'partition'>): boolean {
+    const told = this.#failures.get(brokerId);
+    if (told === undefined || told.brokerEpoch !== this.#options.view().broker(brokerId)?.brokerEpoch) return false;
+    return told.replicas.some(
+      (each) => each.partition === partition && each.topicId === topicId && !each.needsNewEpoch,
+    );
+  }
+
   /**
    * Of two processes with copies of one data folder the second would end the first, and lead with a log that may lack its records.
    * One that has crashed is silent before it is there again, and one that has stopped in order says so.

@@ -9,9 +9,10 @@ import { requirePartition } from '../domain/apply-partitions.ts';
 import {
   balancingElections,
   type ElectedLeader,
+  type FailedLogs,
   type LeaderChoice,
   preferredElections,
-  requireLed,
+  requireElectable,
 } from '../domain/balance.ts';
 import type { ElectLeader } from '../domain/commands.ts';
 import { requireTopicByName } from '../domain/plan.ts';
@@ -27,6 +28,7 @@ export interface LeaderAdminOptions {
   readonly leader: LeaderView;
   readonly leadership: LeadershipState;
   readonly proposals: Pick<Proposals, 'propose'>;
+  readonly sessions: FailedLogs;
   readonly timers: Timers;
   readonly logger: Logger;
   /** Between two balances. 0: never. Default 5 minutes. */
@@ -57,18 +59,25 @@ export class LeaderAdmin implements Disposable {
       throw new DomainError('INVALID_REQUEST', `${choices.length} partitions: there may be ${choicesMax} at once`);
     }
     const image = await this.#options.leader.confirmed(signal);
-    const wanted = choices.length > 0 ? choices : preferredElections(image).slice(0, choicesMax).map(choiceOf(image));
+    const wanted =
+      choices.length > 0
+        ? choices
+        : this.#withoutFailed(preferredElections(image)).slice(0, choicesMax).map(choiceOf(image));
     return await inTurns(wanted, (choice) => this.#electOne(choice, signal));
   }
 
+  #withoutFailed(elections: readonly ElectLeader[]): readonly ElectLeader[] {
+    return elections.filter((each) => !this.#options.sessions.hasFailed(each.targetId, each));
+  }
+
   async #electOne({ topicPartition, targetId }: LeaderChoice, signal: AbortSignal): Promise<ElectedLeader> {
-    const { leader, proposals } = this.#options;
+    const { leader, proposals, sessions } = this.#options;
     let oldLeaderId = 0 as BrokerId;
     try {
       const { topicId } = requireTopicByName(leader.image, topicPartition.topic);
       const { partition: before } = requirePartition(leader.image, topicId, topicPartition.partition);
       oldLeaderId = before.leaderId;
-      requireLed(before, topicPartition);
+      requireElectable(before, { topicPartition, targetId }, sessions);
       const { partition, leaderEpoch } = before;
       const command: ElectLeader = { kind: 'elect-leader', topicId, partition, targetId, leaderEpoch };
       const { leaderId } = await proposals.propose(command, signal);
@@ -84,7 +93,7 @@ export class LeaderAdmin implements Disposable {
     if (this.#isBalancing || !leadership.isReady) return;
     this.#isBalancing = true;
     try {
-      const due = balancingElections(leader.image, imbalancePercentMax);
+      const due = this.#withoutFailed(balancingElections(leader.image, imbalancePercentMax));
       const done = await inTurns(due, (command) =>
         proposals.propose(command).then(
           () => 1,

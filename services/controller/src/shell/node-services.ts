@@ -74,7 +74,7 @@ export function createServices(
   const removal = new BrokerRemoval({ leader, proposals, logger });
   const leaders = opened.use(
     new LeaderAdmin({
-      ...{ leader, leadership, proposals, timers, logger },
+      ...{ leader, leadership, proposals, sessions, timers, logger },
       balanceIntervalMs: config.balance['interval-ms'],
       imbalancePercentMax: config.balance['imbalance-percent'],
     }),
