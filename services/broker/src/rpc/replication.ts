@@ -12,6 +12,7 @@ import {
 import { checkVersion } from '@fleetmq/metadata/wire';
 import { type BrokerId, DomainError, type LeaderEpoch } from '@fleetmq/shared';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
+import { requireAddressee } from '../domain/addressee.ts';
 import { runReplicationStream } from '../shell/replication-stream.ts';
 import { decodeReplicate, encodeReplicateAnswer } from '../wire/replicate.ts';
 import type { RpcContext } from './context.ts';
@@ -40,13 +41,7 @@ export function replicationRoutes(context: RpcContext): ServiceRoutes {
     {
       sendHeartbeat(request) {
         checkVersion(request.version);
-        const { clusterId } = image.cluster;
-        if (request.clusterId !== clusterId) {
-          throw new DomainError('WRONG_CLUSTER', `this is cluster ${clusterId}, not ${request.clusterId}`);
-        }
-        if (request.targetId !== localId) {
-          throw new DomainError('WRONG_TARGET', `this is broker ${localId}, not ${request.targetId}`);
-        }
+        requireAddressee(request, image.cluster.clusterId, localId);
         const known = image.broker(request.brokerId as BrokerId)?.brokerEpoch ?? 0;
         if (request.brokerEpoch < BigInt(known)) {
           const text = `broker ${request.brokerId} is known under registration ${known}`;

@@ -11,6 +11,7 @@
 
 import type { PartitionLog } from '@fleetmq/log';
 import { assert, DomainError, isDomainError, type Lease, type Logger, type Offset } from '@fleetmq/shared';
+import { requireAddressee } from '../domain/addressee.ts';
 import { type FollowerStep, followerStep } from '../domain/follower.ts';
 import type { ReplicateAnswer, ReplicateMessage } from '../wire/replicate.ts';
 import { followerView } from './log-view.ts';
@@ -92,12 +93,7 @@ export class ReplicationReceiver {
 
   #assertSender(message: ReplicateMessage): void {
     const { localId, clusterId, knownEpochOf, brokerEpoch } = this.#options;
-    if (message.clusterId !== clusterId()) {
-      throw new DomainError('WRONG_CLUSTER', `this is cluster ${clusterId()}, the message is for ${message.clusterId}`);
-    }
-    if (message.targetId !== localId) {
-      throw new DomainError('WRONG_TARGET', `this is broker ${localId}, the message is for broker ${message.targetId}`);
-    }
+    requireAddressee(message, clusterId(), localId);
     if (brokerEpoch() === 0) throw new DomainError('NOT_AVAILABLE', 'this broker is not registered yet');
     const known = knownEpochOf(message.leaderId);
     if (message.leaderBrokerEpoch < known) {
