@@ -211,7 +211,10 @@ export class Convergence {
     const { reference, brokers, producers, keyedCaller, transactors, remade } = this.#parts;
     const away = reference.image.brokers().find(({ state }) => state !== 'active');
     if (away !== undefined) return `broker ${away.brokerId} is ${away.state}`;
-    const isWaiting = keyedCaller?.isIdle === false || producers.some(({ isIdle }) => !isIdle);
+    // The keyed caller tries for as long as the healing may take, also where nobody can answer any more.
+    const keyed = keyedCaller?.waitsFor;
+    const isWaiting =
+      (keyed !== undefined && !this.lost.has(placeName(keyed))) || producers.some(({ isIdle }) => !isIdle);
     if (isWaiting) return 'a producer waits for an answer';
     if (transactors.some(({ isIdle }) => !isIdle)) return 'a producer has a transaction open';
     if (remade?.isIdle === false) return 'a topic is being made anew, or written to';

@@ -29,7 +29,8 @@ export class KeyedCaller {
   readonly #process: SimProcess;
   readonly #gateway: LaneTransport;
   #isOver = false;
-  isIdle = true;
+  /** Where the record goes for whose answer it waits. */
+  waitsFor: { readonly topic: string; readonly partition: number } | undefined;
 
   constructor(world: FleetWorld, history: FleetHistory) {
     this.#world = world;
@@ -51,9 +52,10 @@ export class KeyedCaller {
   async #run(): Promise<void> {
     const { sendEveryMs, partitions } = this.#world.seed;
     for (let count = 0; !this.#isOver; count++) {
-      this.isIdle = false;
-      await this.#send(Math.floor(this.#random.next() * partitions), `${this.#number}-${count}`);
-      this.isIdle = true;
+      const partition = Math.floor(this.#random.next() * partitions);
+      this.waitsFor = { topic: topicName, partition };
+      await this.#send(partition, `${this.#number}-${count}`);
+      this.waitsFor = undefined;
       await this.#pass(exponential(this.#random, sendEveryMs));
     }
   }
