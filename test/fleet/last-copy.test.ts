@@ -1,0 +1,59 @@
+/** What docs/operations.md tells an operator to do when the last in-sync copy of a partition is damaged, step by step. */
+import assert from 'node:assert/strict';
+import { cp, readFile, rename, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { codec } from '@fleetmq/client/node';
+import { startTestFleet } from '@fleetmq/testkit';
+import { waitFor } from './wait.ts';
+
+const topic = 'last-copy';
+
+async function damage(logFolder: string, value: string): Promise<void> {
+  const segment = path.join(logFolder, `${'0'.repeat(20)}.log`);
+  const bytes = await readFile(segment);
+  bytes.write('?', bytes.indexOf(value));
+  await writeFile(segment, bytes);
+}
+
+test('P11: a replica that is behind does not lead, but its log can replace the last one', {
+  timeout: 120_000,
+}, async () => {
+  await using fleet = await startTestFleet({ controllers: 1, brokers: 2 });
+  const { client, processes } = fleet;
+  await client.admin.createTopic(topic, {
+    partitions: 1,
+    replicationFactor: 2,
+    config: { 'min.insync.replicas': '1' },
+  });
+  const described = () => client.admin.describeTopic(topic);
+  const { topicId } = (await described()).topic;
+  const logOf = (id: number) => path.join(processes.dataFolder, `broker-${id}`, 'partitions', `${topicId}-0`);
+  const inSync = async () => (await described()).topic.partitions[0]?.inSyncReplicas;
+  await using producer = client.producer();
+  await producer.send(topic, 'on both');
+  await processes.kill('broker', 2, 'SIGTERM');
+  await producer.send(topic, 'on one');
+  await processes.kill('broker', 1);
+  await damage(logOf(1), 'on both');
+  await Promise.all([1, 2].map((id) => processes.restart('broker', id)));
+  await waitFor('the damage to be told', async () => (await described()).failedReplicas.length === 1, 30_000);
+  await fleet.waitForActiveBrokers(2);
+  assert.deepEqual(await inSync(), [1]);
+  assert.notEqual((await described()).topic.partitions[0]?.leaderId, 2);
+
+  await processes.kill('broker', 2, 'SIGTERM');
+  await cp(logOf(2), path.join(processes.dataFolder, 'whole'), { recursive: true });
+  await processes.restart('broker', 2);
+  await processes.kill('broker', 1, 'SIGTERM');
+  await rename(logOf(1), path.join(processes.dataFolder, 'damaged'));
+  await rename(path.join(processes.dataFolder, 'whole'), logOf(1));
+  await processes.restart('broker', 1);
+
+  await waitFor('both replicas in sync', async () => (await inSync())?.length === 2, 30_000);
+  await producer.send(topic, 'afterwards');
+  const read: string[] = [];
+  const everything = client.consumer({ topic, from: 'earliest', until: 'end', value: codec.string });
+  for await (const { offset, value } of everything) read.push(`${offset}: ${value}`);
+  assert.deepEqual(read, ['0: on both', '1: afterwards']);
+});
