@@ -16,3 +16,16 @@ test('a last attempt that runs out of time does not hide why the others failed',
     outcomeUnknown: true,
   });
 });
+
+test('a process that stood still beyond the deadline does not try again', async () => {
+  let nowMs = 0;
+  let attempts = 0;
+  const clock = { ...ambientPorts.clock, monotonicMs: () => nowMs };
+  const call = (): Promise<never> => Promise.reject(new DomainError('NOT_AVAILABLE', `attempt ${++attempts}`));
+  const onRetry = (): void => {
+    nowMs += 8_000;
+  };
+  await assert.rejects(withRetries(call, { timeoutMs: 6_000, onRetry }, { ...ambientPorts, clock }), {
+    message: 'attempt 1',
+  });
+});

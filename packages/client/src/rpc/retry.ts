@@ -53,6 +53,8 @@ export async function withRetries<Result>(
       if (!error.retriable || !(clock.monotonicMs() + delayMs < deadlineMs)) throw error;
       await options.onRetry?.(error);
       await sleep(delayMs, timers, options.signal);
+      // The process may have stood still: a call that comes so late could undo what has been done since.
+      if (clock.monotonicMs() >= deadlineMs) throw error;
     }
   }
 }
