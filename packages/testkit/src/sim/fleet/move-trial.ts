@@ -77,6 +77,9 @@ export class MoveTrial {
   /** Once all replicas are in sync. Nothing is tried where no whole copy is left. */
   async run(): Promise<void> {
     const { producer, invariants, brokers } = this.#parts;
+    // Calls of other operators, begun before the healing, may still move the partition.
+    await this.#world.scheduler.time.pass(timeoutMs);
+    await this.#until(() => this.#route.place.move === undefined);
     this.#isOver = invariants.lost.size > 0;
     if (this.#isOver) return;
     this.#lives = brokers.seats.map(({ life }) => life);
