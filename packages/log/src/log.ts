@@ -77,6 +77,10 @@ export class Log implements PartitionLog {
     return this.#state.spoiledEpoch;
   }
 
+  get isRestoring(): boolean {
+    return this.#state.undone !== undefined;
+  }
+
   get epochs(): readonly EpochEntry[] {
     return this.#state.parts.epochs.entries;
   }

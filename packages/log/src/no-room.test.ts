@@ -298,3 +298,28 @@ test('a cut, a reset or a roll that has begun waits for open files, and the log 
     }
   }
 });
+
+test('a batch that was undone is not answered as a duplicate while the log still remembers it', async () => {
+  const disk = new MemoryDisk();
+  const seen: unknown[] = [];
+  const append = () => log.appendAsLeader(batch(['b'], { producerId: 1n, baseSequence: 1 }), at(2)).kind;
+  const onRollback = (): void => {
+    try {
+      seen.push(log.isRestoring);
+      seen.push(append());
+    } catch (error) {
+      seen.push((error as DomainError).code);
+    }
+  };
+  const log: PartitionLog = await openTestLog(disk, {}, { onRollback });
+  log.appendAsLeader(batch(['a'], { producerId: 1n }), at(1));
+  await log.flush();
+  disk.capacityBytes = 0;
+  append();
+  await assert.rejects(log.flush(), { code: 'DISK_FULL' });
+  assert.deepEqual(seen, [true, 'DISK_FULL']);
+  disk.capacityBytes = Number.POSITIVE_INFINITY;
+  // Changes have their turn after the restoring.
+  await log.advanceStartOffset(toOffset(0));
+  assert.deepEqual([log.isRestoring, append()], [false, 'appended']);
+});

@@ -88,6 +88,8 @@ export interface PartitionLog {
   readonly lastEpoch: LeaderEpoch;
   /** Appends of leader epochs up to this one are refused: somebody had read what was undone in it. -1: of none. */
   readonly spoiledEpoch: number;
+  /** Appends were undone, and `producerState` may still name them. No append is taken or answered meanwhile. */
+  readonly isRestoring: boolean;
   /** Every leader epoch of the log with its first offset, rising. */
   readonly epochs: readonly EpochEntry[];
   /** Bytes of the segments. */

@@ -17,8 +17,6 @@ import { type FleetWorld, type Place, placeName, topicName } from './world.ts';
 const thoroughLookEvery = 8;
 /** And so often the disks of all brokers. */
 const compareEveryMs = 2_000;
-/** Where appends were undone, a log may need so long to know its producers again once it can open files. Until then it takes nothing. */
-const restoringMs = 3_000;
 /** An answer may be held back on its way for so long. */
 const answersLastMs = 10_000;
 
@@ -47,8 +45,6 @@ export class FleetInvariants {
   readonly #leaders = new Map<string, number>();
   /** By broker: its turns when its replicas were looked at. */
   readonly #turns: number[] = [];
-  /** By broker: how often it could open no file, as of the last comparison, and until when that counts. */
-  readonly #refusals: { readonly count: number; readonly untilMs: number }[] = [];
   #looks = 0;
   #compareAtMs = compareEveryMs;
 
@@ -306,7 +302,7 @@ export class FleetInvariants {
 
   #compareSeat(seat: BrokerSeat): void {
     const node = seat.life?.node;
-    if (node === undefined || this.#isRestoring(seat)) return;
+    if (node === undefined) return;
     for (const replica of node.partitions.all()) {
       const seen = this.#seen.get(replica);
       if (this.lost.has(placeName(replica))) continue;
@@ -320,15 +316,6 @@ export class FleetInvariants {
       if (typeof compared === 'number') seen.compared = compared;
       else this.#fail('replicas are equal below their watermarks', `${where(seat, replica)}: ${compared}`);
     }
-  }
-
-  #isRestoring({ id, life, disk: { refusedOpens: count } }: BrokerSeat): boolean {
-    const { nowMs } = this.#world.scheduler.time;
-    const known = this.#refusals[id] ?? { count: 0, untilMs: 0 };
-    // Who is paused has no time for it.
-    const isHeldUp = nowMs < known.untilMs && life?.process.isPaused === true;
-    if (count !== known.count || isHeldUp) this.#refusals[id] = { count, untilMs: nowMs + restoringMs };
-    return nowMs < (this.#refusals[id]?.untilMs ?? 0);
   }
 
   #logOf(topicId: string, partition: number): CommittedLog {

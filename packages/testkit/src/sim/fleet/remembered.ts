@@ -29,7 +29,7 @@ export class RememberedBatches {
 
   /** What the log has forgotten, or remembers wrongly, of the producers whose batches were looked at; undefined when nothing. */
   wrongIn({ log }: Replica, from: number, upTo: number): string | undefined {
-    if (log === undefined) return undefined;
+    if (log === undefined || log.isRestoring) return undefined;
     for (const [producerId, { offset: newest, epoch }] of this.#newest) {
       const { producerEpoch = 0, batches = [] } = log.producerState(producerId) ?? {};
       // Its transaction has ended since: nothing of that epoch can come again.
