@@ -17,6 +17,8 @@ import { clientNumberOf, type FleetWorld, topicName } from './world.ts';
 const timeoutMs = 5_000;
 /** Between two attempts to let a broker serve again when all is healed. */
 const retryMs = 500;
+/** An attempt that was given up may take effect so late. */
+const callsLastMs = 10_000;
 
 export interface ChangeParts {
   readonly brokers: SimBrokers;
@@ -30,6 +32,7 @@ export class LiveChanges {
   readonly #client: Client;
   /** Brokers that were told to hand over what they have. */
   readonly #drained = new Set<number>();
+  readonly #everDrained = new Set<number>();
   #isOver = false;
 
   constructor(world: FleetWorld, parts: ChangeParts) {
@@ -51,6 +54,11 @@ export class LiveChanges {
   rest(): void {
     this.#isOver = true;
     void this.#serveAgain();
+    // An attempt to drain may arrive behind the call that takes it back.
+    this.#world.scheduler.time.after(callsLastMs, () => {
+      for (const id of this.#everDrained) this.#drained.add(id);
+      void this.#serveAgain();
+    });
   }
 
   async #serveAgain(): Promise<void> {
@@ -85,16 +93,8 @@ export class LiveChanges {
       const id = 1 + Math.floor(this.#random.next() * this.#world.seed.brokers);
       // Also when no answer comes: it may have been done.
       this.#drained.add(id);
-      try {
-        await this.#client.admin.drainBroker(id, { moveReplicas: this.#random.next() < 0.5, timeoutMs });
-      } finally {
-        // All was healed meanwhile, and the broker told to serve before it heard of this.
-        if (this.#isOver) {
-          this.#drained.add(id);
-          void this.#serveAgain();
-        }
-      }
-      return undefined;
+      this.#everDrained.add(id);
+      return this.#client.admin.drainBroker(id, { moveReplicas: this.#random.next() < 0.5, timeoutMs });
     },
     unregister: async () => {
       const away = this.#parts.brokers.seats.filter(({ life }) => life === undefined);

@@ -79,7 +79,7 @@ export class MoveTrial {
     const { producer, invariants, brokers } = this.#parts;
     // Calls of other operators, begun before the healing, may still move the partition.
     await this.#world.scheduler.time.pass(timeoutMs);
-    await this.#until(() => this.#route.place.move === undefined);
+    await this.#until(() => invariants.lost.size > 0 || this.#route.place.move === undefined);
     this.#isOver = invariants.lost.size > 0;
     if (this.#isOver) return;
     this.#lives = brokers.seats.map(({ life }) => life);
