@@ -6,7 +6,7 @@
  * one can get into it. One transaction at a time. A producer that was fenced stays so.
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
-import { DomainError, isDomainError } from '@fleetmq/shared';
+import { DomainError, isDomainError, randomId } from '@fleetmq/shared';
 import { checkNextOffsets, GroupCalls, type GroupMemberRef, type PartitionOffset } from '../consumer/group/calls.ts';
 import type { GroupConsumer } from '../consumer/group/group-consumer.ts';
 import type { TransactedPosition, TransactionOutcome } from '../consumer/group/transacted.ts';
@@ -61,7 +61,9 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
   readonly #deps: ProducerDeps;
   readonly #coordinator: CoordinatorCalls;
   #identity: ProducerIdentity | undefined;
-  /** When the coordinator has given it. */
+  /** Of all attempts to take the id until one is answered: one that comes late must not fence this producer. */
+  #incarnationId: string | undefined;
+  /** When the coordinator has given the identity. */
   #identifiedAtMs = 0;
   /** It is not known that the transaction of this identity is over. */
   #mayBeOpen = false;
@@ -257,7 +259,9 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
   async #init(known?: ProducerIdentity): Promise<ProducerIdentity> {
     const { transactionalId } = this.#options;
     const timeout = toDuration(this.#timeoutMs);
-    const request = { clientId: this.#deps.clientId, transactionalId, timeout, ...known };
+    this.#incarnationId ??= randomId(this.#deps.ports.random);
+    const who = known ?? { incarnationId: this.#incarnationId };
+    const request = { clientId: this.#deps.clientId, transactionalId, timeout, ...who };
     return await this.#identify(async (channel, call) =>
       checkBody(await channel.unary(ProducerService.method.initTransaction, request, call), 'producer id'),
     );
@@ -269,6 +273,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
       const { producerId, producerEpoch } = await this.#coordinator.call(this.#bounds, run);
       this.#identifiedAtMs = this.#deps.ports.clock.monotonicMs();
       this.#identity = { producerId, producerEpoch };
+      this.#incarnationId = undefined;
       return this.#identity;
     } catch (error) {
       if (isDomainError(error) && error.code === 'PRODUCER_FENCED') this.#fenced = error;

@@ -84,17 +84,20 @@ export class TransactionCoordinator {
 
   /**
    * A producer begins, or begins anew: what an older one has open is aborted, and its epoch is over.
-   * INVALID_REQUEST for an id or a timeout out of bounds, LIMIT_EXCEEDED; PRODUCER_FENCED for who renews an epoch that is not the last.
+   * INVALID_REQUEST for an id or a timeout out of bounds, LIMIT_EXCEEDED; PRODUCER_FENCED for who renews an epoch that is not the last;
+   * DUPLICATE_REQUEST for a late attempt of the producer that has the id.
    */
   init(request: InitRequest): TransactionDecision<NextIdentity> {
-    const { transactionalId, newProducerId } = request;
+    const { transactionalId, newProducerId, incarnationId = '' } = request;
     assertId(transactionalId, 'transactional_id');
+    assertId(incarnationId, 'incarnation_id', 0);
     const timeoutMs = this.#timeoutMs(request.timeoutMs);
+    const fresh = idle({ transactionalId, producerId: newProducerId, incarnationId, timeoutMs });
     const known = this.find(transactionalId);
     if (known === undefined) {
       if (request.producerId !== 0n) throw unknownProducer(transactionalId);
       this.#assertRoom();
-      return ready(newProducer(transactionalId, newProducerId, timeoutMs));
+      return ready(fresh);
     }
     const { producerId, producerEpoch, ended } = known;
     if (request.producerId !== 0n) {
@@ -105,12 +108,13 @@ export class TransactionCoordinator {
       }
       if (isAhead(known, request)) return { answer: undefined, records: [] };
       if (!isSame || request.producerEpoch !== producerEpoch) throw fenced(known, request);
-    }
+    } else if (incarnationId !== '' && incarnationId === known.incarnationId) return repeatedInit(known);
     if (isEnding(known)) return { answer: undefined, records: [] };
     if (known.phase === 'open') return { answer: undefined, records: [recordOf({ ...known, phase: 'aborting' })] };
-    if (producerEpoch >= epochMax) return ready(newProducer(transactionalId, newProducerId, timeoutMs));
-    const renewed = request.producerId === 0n ? undefined : ({ producerEpoch, outcome: 'renewed' } as const);
-    return ready({ ...known, timeoutMs, producerEpoch: producerEpoch + 1, ended: renewed });
+    if (producerEpoch >= epochMax) return ready(fresh);
+    const next = { ...known, timeoutMs, producerEpoch: producerEpoch + 1 };
+    if (request.producerId === 0n) return ready({ ...next, incarnationId, ended: undefined });
+    return ready({ ...next, ended: { producerEpoch, outcome: 'renewed' } });
   }
 
   /**
@@ -251,9 +255,20 @@ function isAhead(known: TransactionalProducer, { producerId, producerEpoch }: Pr
   return isEnding(known) && known.producerId === producerId && known.producerEpoch + 1 === producerEpoch;
 }
 
-function newProducer(transactionalId: string, producerId: bigint, timeoutMs: number): TransactionalProducer {
+/** A producer that has gone on has had its answer; anybody else must not share its epoch. */
+function repeatedInit(known: TransactionalProducer): TransactionDecision<NextIdentity> {
+  const { transactionalId, producerId, producerEpoch, phase, ended } = known;
+  if (phase === 'idle' && ended === undefined) return { answer: { producerId, producerEpoch }, records: [] };
+  const text = `${transactionalId} has begun with this incarnation_id before: each start needs a new one`;
+  throw new DomainError('DUPLICATE_REQUEST', text);
+}
+
+/** In epoch 0, with nothing open or ended. */
+function idle(
+  who: Pick<TransactionalProducer, 'transactionalId' | 'producerId' | 'incarnationId' | 'timeoutMs'>,
+): TransactionalProducer {
   const nothing = { partitions: new Map(), groups: new Set<string>(), ended: undefined };
-  return { transactionalId, producerId, producerEpoch: 0, timeoutMs, phase: 'idle', ...nothing };
+  return { ...who, producerEpoch: 0, phase: 'idle', ...nothing };
 }
 
 function isEnding({ phase }: TransactionalProducer): boolean {
@@ -269,8 +284,8 @@ function endOf({ phase, producerEpoch }: TransactionalProducer): EndedEpoch {
 }
 
 function finished(producer: TransactionalProducer): TransactionalProducer {
-  const { transactionalId, producerId, producerEpoch, timeoutMs } = producer;
-  const next = newProducer(transactionalId, producerId, timeoutMs);
+  const { producerEpoch } = producer;
+  const next = idle(producer);
   return { ...next, producerEpoch: producerEpoch + 1, ended: endOf(producer) };
 }
 

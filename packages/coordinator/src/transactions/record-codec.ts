@@ -3,7 +3,7 @@
  *
  *     value  1 producer id   2 producer epoch   3 timeout, ms   4 phase (0 idle, 1 open, 2 committing, 3 aborting)
  *            5 topic (1 name, 2 topic id, 3 partition numbers, packed), repeated   6 group id, repeated
- *            7 outcome of the epoch before (1 committed, 2 aborted, 3 renewed)   8 that epoch
+ *            7 outcome of the epoch before (1 committed, 2 aborted, 3 renewed)   8 that epoch   9 incarnation id
  */
 import {
   formatTopicPartition,
@@ -60,11 +60,12 @@ function encodeProducer(producer: TransactionalProducer): Uint8Array {
   if (ended !== undefined) {
     writer.varintField(7, outcomes.indexOf(ended.outcome)).varintField(8, ended.producerEpoch);
   }
+  if (producer.incarnationId !== '') writeText(writer, 9, producer.incarnationId);
   return writer.finish();
 }
 
 function decodeProducer(reader: WireReader, transactionalId: string): TransactionalProducer {
-  const numbers = { producerEpoch: 0, timeoutMs: 0 };
+  const plain = { producerEpoch: 0, timeoutMs: 0, incarnationId: '' };
   const partitions = new Map<string, EnlistedPartition>();
   const groups = new Set<string>();
   const before = { outcome: 0, producerEpoch: 0 };
@@ -72,18 +73,19 @@ function decodeProducer(reader: WireReader, transactionalId: string): Transactio
   let phase = 0;
   visitFields(reader, (field, value) => {
     if (field === 1) producerId = readUint64(value, 'producer_id');
-    else if (field === 2) numbers.producerEpoch = readUint53(value, 'producer_epoch');
-    else if (field === 3) numbers.timeoutMs = readUint53(value, 'timeout');
+    else if (field === 2) plain.producerEpoch = readUint53(value, 'producer_epoch');
+    else if (field === 3) plain.timeoutMs = readUint53(value, 'timeout');
     else if (field === 4) phase = readUint53(value, 'phase');
     else if (field === 5) {
       for (const each of readTopic(value)) partitions.set(formatTopicPartition(each.topic, each.partition), each);
     } else if (field === 6) groups.add(readText(value, 'group_id', textMax));
     else if (field === 7) before.outcome = readUint53(value, 'outcome');
     else if (field === 8) before.producerEpoch = readUint53(value, 'ended_epoch');
+    else if (field === 9) plain.incarnationId = readText(value, 'incarnation_id', textMax);
   });
   const outcome = outcomes[before.outcome];
   const ended = outcome && { outcome, producerEpoch: before.producerEpoch };
-  return { ...numbers, transactionalId, producerId, phase: phases[phase] ?? 'idle', partitions, groups, ended };
+  return { ...plain, transactionalId, producerId, phase: phases[phase] ?? 'idle', partitions, groups, ended };
 }
 
 function readTopic(value: WireReader): EnlistedPartition[] {

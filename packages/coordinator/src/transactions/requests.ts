@@ -14,6 +14,8 @@ export interface TransactionCaller extends ProducerIdentity {
 export interface InitRequest extends TransactionCaller {
   /** `producerId` 0: whoever had the transactional id before is fenced. Otherwise only its own epoch is renewed. */
   readonly producerId: bigint;
+  /** The same in all attempts of one producer to begin. Default empty: each is another producer's. */
+  readonly incarnationId?: string;
   /** The id that a new producer gets; nobody else has it. */
   readonly newProducerId: bigint;
   /** Undefined: the default. */

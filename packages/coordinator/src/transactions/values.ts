@@ -22,6 +22,8 @@ export interface EndedEpoch {
 export interface TransactionalProducer {
   readonly transactionalId: string;
   readonly producerId: bigint;
+  /** Of the call by which the producer took the id; may be empty. */
+  readonly incarnationId: string;
   /** Of the open transaction, or of the next one. Rises with each transaction (KIP-890). */
   readonly producerEpoch: number;
   /** So long a transaction may be open. */

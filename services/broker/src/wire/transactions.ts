@@ -14,9 +14,9 @@ import { DomainError } from '@fleetmq/shared';
 const participantsMax = 1_000;
 
 export function initFromProto(request: InitTransactionRequest, newProducerId: bigint): InitRequest {
-  const { transactionalId, producerId, producerEpoch } = request;
+  const { transactionalId, producerId, producerEpoch, incarnationId } = request;
   const timeoutMs = durationFromProto(request.timeout, 'timeout');
-  return { transactionalId, producerId, producerEpoch, newProducerId, timeoutMs };
+  return { transactionalId, producerId, producerEpoch, incarnationId, newProducerId, timeoutMs };
 }
 
 /** CommitTransactionRequest and AbortTransactionRequest have the same fields. */

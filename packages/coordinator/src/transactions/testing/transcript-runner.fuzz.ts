@@ -1,7 +1,7 @@
 /**
  * The commands of transcripts. Producer ids are 1, 2 ... as they are given out; a producer is written `id:producer/epoch`.
  *
- *     init orders [timeout=ms] [known=1/0]      enlist orders:1/0 [partitions=(a-0,b-1)] [groups=(g)]
+ *     init orders [timeout=ms] [known=1/0] [incarnation=a]      enlist orders:1/0 [partitions=(a-0,b-1)] [groups=(g)]
  *     commit orders:1/0       abort orders:1/0       finish orders epoch=0 (everybody has been told)      force-abort orders
  *     wait 1000 (ms, then what is open too long is aborted)       settle (stores who is finished)       move (another coordinator)       state
  */
@@ -35,7 +35,8 @@ export class TransactionTranscript {
       case 'init': {
         const { producerId, producerEpoch } = callerOf(`:${option('known')[0] ?? '0/0'}`);
         const timeoutMs = Number(option('timeout')[0] ?? 0);
-        const request = { transactionalId: first, producerId, producerEpoch, timeoutMs };
+        const [incarnationId = ''] = option('incarnation');
+        const request = { transactionalId: first, producerId, producerEpoch, timeoutMs, incarnationId };
         return formatNext(stored.carryOut(live.init({ ...request, newProducerId: ++this.#producers })));
       }
       case 'enlist': {

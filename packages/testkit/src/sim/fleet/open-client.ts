@@ -35,10 +35,13 @@ function partsOf(world: FleetWorld, number: number, entrance: Entrance, process:
   const brokers = typeof entrance === 'object' ? [entrance.broker] : all;
   const urls = brokers.map((id) => urlOf(clientListener + id));
   const { clock, timers } = process;
+  const { next } = world.random(`client ${number}`);
+  // Ids differ from one life of a client to the next.
+  const { bytes } = world.random(`ids of client ${number} since ${world.scheduler.time.nowMs}`);
   return {
     entrance:
       entrance === true ? ({ kind: 'gateway', urls: [gatewayUrl] } as const) : ({ kind: 'brokers', urls } as const),
     transportAt: transportsOf(world, process, clientAddress + number),
-    ports: { clock, timers, random: world.random(`client ${number}`) },
+    ports: { clock, timers, random: { next, bytes } },
   };
 }
