@@ -59,6 +59,15 @@ describe('transactions', () => {
       records: [{ value: new TextEncoder().encode(text) }],
     });
 
+  test('an attempt to begin that comes late does not fence its own producer', async () => {
+    const { transactionalId } = await begin('late-init');
+    const init = () => producer.initTransaction({ transactionalId, incarnationId: 'second start' });
+    const { producerId, producerEpoch } = await init();
+    assert.equal((await init()).producerEpoch, producerEpoch);
+    await producer.commitTransaction({ transactionalId, producerId, producerEpoch });
+    await assert.rejects(init(), { code: 'DUPLICATE_REQUEST' });
+  });
+
   test('P17: readers of committed transactions see all of one or nothing', async () => {
     const topic = await newTopic();
     const one = await begin('whole');
