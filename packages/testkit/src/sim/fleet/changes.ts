@@ -12,13 +12,11 @@ import { openClient } from './open-client.ts';
 import { attempt, oneOf, shuffledBrokers } from './operations.ts';
 import type { WatchedPartition } from './partition-watch.ts';
 import type { ChangeKind } from './seed.ts';
-import { clientNumberOf, type FleetWorld, topicName } from './world.ts';
+import { callsLastMs, clientNumberOf, type FleetWorld, topicName } from './world.ts';
 
 const timeoutMs = 5_000;
 /** Between two attempts to let a broker serve again when all is healed. */
 const retryMs = 500;
-/** An attempt that was given up may take effect so late. */
-const callsLastMs = 10_000;
 
 export interface ChangeParts {
   readonly brokers: SimBrokers;

@@ -2,7 +2,7 @@
  * Static members, as the ledger of their group sees them. An instance has one member, the one that joined last: its older self is refused from then on. Who
  * comes back before its session is over has its partitions at once, unless others have joined meanwhile.
  */
-import { type Place, placeName } from './world.ts';
+import { callsLastMs, type Place, placeName } from './world.ts';
 
 interface Joining {
   readonly memberId: string;
@@ -20,9 +20,6 @@ interface Kept {
   /** When its last call was sent that was answered. */
   readonly heardMs: number;
 }
-
-/** A call that nobody has heard the answer of may take effect so late. */
-const callsLastMs = 10_000;
 
 export class Instances {
   readonly #joinings: Joining[] = [];

@@ -12,7 +12,7 @@ import { SimProcess } from '../process.ts';
 import { drawRecord } from './clients.ts';
 import type { FleetHistory } from './history.ts';
 import { transportsOf } from './transports.ts';
-import { clientAddress, clientNumberOf, type FleetWorld, gatewayUrl, topicName } from './world.ts';
+import { clientAddress, clientNumberOf, type FleetWorld, gatewayUrl, type Place, topicName } from './world.ts';
 
 const attemptMs = 2_000;
 const retryMs = 200;
@@ -30,7 +30,7 @@ export class KeyedCaller {
   readonly #gateway: LaneTransport;
   #isOver = false;
   /** Where the record goes for whose answer it waits. */
-  waitsFor: { readonly topic: string; readonly partition: number } | undefined;
+  waitsFor: Place | undefined;
 
   constructor(world: FleetWorld, history: FleetHistory) {
     this.#world = world;

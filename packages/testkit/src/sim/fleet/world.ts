@@ -14,6 +14,9 @@ export const internalListener = 120;
 export const gatewayAddress = 150;
 export const clientAddress = 200;
 
+/** A call that nobody has heard the answer of may take effect so late. */
+export const callsLastMs = 10_000;
+
 /** Of the load. */
 export const topicName = 't';
 
