@@ -13,7 +13,7 @@ import { DomainError, formatTopicPartition, type Offset, toOffset } from '@fleet
 import type { Metadata } from './metadata.ts';
 import type { Channel, UnaryCall } from './rpc/channel.ts';
 import { checkBody, errorOfResult, toClientError, toDuration, type WireResult } from './rpc/errors.ts';
-import { Reasons, retryDelayMs, sleep } from './rpc/retry.ts';
+import { awaitRetry, Reasons } from './rpc/retry.ts';
 
 export interface PartitionRef {
   readonly topic: string;
@@ -119,7 +119,7 @@ async function askLeaders<Extra, Result extends WireResult>(
   bounds: Bounds,
   ask: (channel: Channel, asked: readonly Question<Extra>[], call: UnaryCall) => Promise<readonly Result[]>,
 ): Promise<Result[]> {
-  const { clock, timers, random } = metadata.ports;
+  const { clock } = metadata.ports;
   const deadlineMs = clock.monotonicMs() + bounds.timeoutMs;
   const answers = new Array<Result | undefined>(questions.length);
   const reasons = new Reasons();
@@ -163,10 +163,8 @@ async function askLeaders<Extra, Result extends WireResult>(
     const final = failures.find(({ retriable }) => !retriable);
     if (final !== undefined) throw final;
     if (failures.length === 0) continue;
-    const delayMs = retryDelayMs(attempt, failures[0] as DomainError, random);
-    if (clock.monotonicMs() + delayMs >= deadlineMs) throw failures[0];
-    metadata.rotate();
-    await sleep(delayMs, timers, bounds.signal);
+    const retry = { attempt, deadlineMs, signal: bounds.signal, onRetry: () => metadata.rotate() };
+    await awaitRetry(failures[0] as DomainError, retry, metadata.ports);
   }
   return answers as Result[];
 }

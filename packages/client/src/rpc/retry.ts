@@ -36,8 +36,9 @@ export function retryDelayMs(
 export async function withRetries<Result>(
   call: (left: { readonly timeoutMs: number; readonly signal: AbortSignal | undefined }) => Promise<Result>,
   options: RetryOptions,
-  { clock, timers, random }: ClientPorts,
+  ports: ClientPorts,
 ): Promise<Result> {
+  const { clock } = ports;
   const deadlineMs = clock.monotonicMs() + options.timeoutMs;
   const reasons = new Reasons();
   for (let attempt = 1; ; attempt++) {
@@ -47,16 +48,27 @@ export async function withRetries<Result>(
       const timeoutMs = Math.min(leftMs, options.attemptTimeoutMs ?? leftMs);
       return await call({ timeoutMs, signal: options.signal });
     } catch (thrown) {
-      const error = reasons.explain(toClientError(thrown));
-      const delayMs = retryDelayMs(attempt, error, random, options.backoff);
-      // Written so that a time that is no number is over, too.
-      if (!error.retriable || !(clock.monotonicMs() + delayMs < deadlineMs)) throw error;
-      await options.onRetry?.(error);
-      await sleep(delayMs, timers, options.signal);
-      // The process may have stood still: a call that comes so late could undo what has been done since.
-      if (clock.monotonicMs() >= deadlineMs) throw error;
+      await awaitRetry(reasons.explain(toClientError(thrown)), { ...options, attempt, deadlineMs }, ports);
     }
   }
+}
+
+/** Resolves when the next attempt is due. Throws `error` if there is to be none before `deadlineMs` (monotonic), or CANCELLED. */
+export async function awaitRetry(
+  error: DomainError,
+  retry: Pick<RetryOptions, 'signal' | 'backoff' | 'onRetry'> & {
+    readonly attempt: number;
+    readonly deadlineMs: number;
+  },
+  { clock, timers, random }: ClientPorts,
+): Promise<void> {
+  const delayMs = retryDelayMs(retry.attempt, error, random, retry.backoff);
+  // Written so that a time that is no number is over, too.
+  if (!error.retriable || !(clock.monotonicMs() + delayMs < retry.deadlineMs)) throw error;
+  await retry.onRetry?.(error);
+  await sleep(delayMs, timers, retry.signal);
+  // The process may have stood still: a call that comes so late could undo what has been done since.
+  if (clock.monotonicMs() >= retry.deadlineMs) throw error;
 }
 
 /** What went wrong in earlier attempts: the last one often has no time for more than to run out of it. */
