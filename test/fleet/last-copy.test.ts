@@ -1,6 +1,6 @@
 /** What docs/operations.md tells an operator to do when the last in-sync copy of a partition is damaged, step by step. */
 import assert from 'node:assert/strict';
-import { cp, readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { codec } from '@fleetmq/client/node';
@@ -16,7 +16,7 @@ async function damage(logFolder: string, value: string): Promise<void> {
   await writeFile(segment, bytes);
 }
 
-test('P11: a replica that is behind does not lead, but its log can replace the last one', {
+test('P11: a replica that is behind does not lead before an operator gives up what it lacks', {
   timeout: 120_000,
 }, async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: 2 });
@@ -42,14 +42,8 @@ test('P11: a replica that is behind does not lead, but its log can replace the l
   assert.deepEqual(await inSync(), [1]);
   assert.notEqual((await described()).topic.partitions[0]?.leaderId, 2);
 
-  await processes.kill('broker', 2, 'SIGTERM');
-  await cp(logOf(2), path.join(processes.dataFolder, 'whole'), { recursive: true });
-  await processes.restart('broker', 2);
-  await processes.kill('broker', 1, 'SIGTERM');
-  await rename(logOf(1), path.join(processes.dataFolder, 'damaged'));
-  await rename(path.join(processes.dataFolder, 'whole'), logOf(1));
-  await processes.restart('broker', 1);
-
+  const [result] = await client.admin.leaders.elect([{ topic, partition: 0, leaderId: 2, unsafeLoseRecords: true }]);
+  assert.equal(result?.leaderId, 2, result?.errorMessage);
   await waitFor('both replicas in sync', async () => (await inSync())?.length === 2, 30_000);
   await producer.send(topic, 'afterwards');
   const read: string[] = [];

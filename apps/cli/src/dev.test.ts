@@ -223,6 +223,7 @@ test('partitions are handed over to a broker, and back to their preferred leader
   const nobody = await execute(['partition', 'lead', 'led', '--to', '9']);
   assert.deepEqual([nobody.code, /broker 9 is no replica of led/.test(nobody.out)], [1, true]);
   assert.equal((await execute(['partition', 'lead', '--to', '1'])).code, 2);
+  assert.equal((await execute(['partition', 'lead', 'led', '--to', '1', '--unsafe-lose-records'])).code, 2);
   await succeed(['topic', 'delete', 'led', '--yes']);
 });
 

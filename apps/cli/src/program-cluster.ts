@@ -140,6 +140,7 @@ export function addPartition(program: Command, terminal: Terminal): void {
     .description('hand partitions over to their preferred leaders; without a topic all that are led by others')
     .option('-p, --partition <numbers>', 'only these partitions: 3, 0,2 or 0-5', checked(collectPartitions))
     .option('--to <id>', 'to this broker', checked(parsePositive))
+    .option('--unsafe-lose-records', 'where no in-sync replica is left: go on without what the broker of --to lacks')
     .action(async (topic: string | undefined, options: LeadOptions) =>
       (await import('./commands/leaders.ts')).electLeaders(terminal, topic, options),
     );

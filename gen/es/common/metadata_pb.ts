@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file common/metadata.proto.
  */
 export const file_common_metadata: GenFile = /*@__PURE__*/
-  fileDesc("ChVjb21tb24vbWV0YWRhdGEucHJvdG8SDXJ1c3RtcS5jb21tb24i5gEKE1RyYW5zYWN0aW9uTWV0YWRhdGESFgoOdHJhbnNhY3Rpb25faWQYASABKAkSEwoLcHJvZHVjZXJfaWQYAiABKAQSFgoOcHJvZHVjZXJfZXBvY2gYAyABKA0SLgoFc3RhdGUYBCABKA4yHy5ydXN0bXEuY29tbW9uLlRyYW5zYWN0aW9uU3RhdGUSLgoKc3RhcnRfdGltZRgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKgoHdGltZW91dBgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiKCAQoVQXV0aGVudGljYXRpb25SZXF1ZXN0EhEKCW1lY2hhbmlzbRgBIAEoCRIRCglhdXRoX2RhdGEYAiABKAwSFwoPY29udmVyc2F0aW9uX2lkGAMgASgMEioKB3ZlcnNpb24YBCABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24ioQEKFkF1dGhlbnRpY2F0aW9uUmVzcG9uc2USFQoNYXV0aGVudGljYXRlZBgBIAEoCBIVCg1zZXNzaW9uX3Rva2VuGAIgASgMEi0KCmV4cGlyZXNfaW4YAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEQoJYXV0aF9kYXRhGAQgASgMEhcKD2NvbnZlcnNhdGlvbl9pZBgFIAEoDCJFCghFbmRwb2ludBIQCghsaXN0ZW5lchgBIAEoCRIMCgRob3N0GAIgASgJEgwKBHBvcnQYAyABKA0SCwoDdGxzGAQgASgIIr4BCg5Ccm9rZXJNZXRhZGF0YRInCgZicm9rZXIYASABKAsyFy5ydXN0bXEuY29tbW9uLkJyb2tlcklkEioKCWVuZHBvaW50cxgCIAMoCzIXLnJ1c3RtcS5jb21tb24uRW5kcG9pbnQSFAoMYnJva2VyX2Vwb2NoGAMgASgEEikKBXN0YXRlGAQgASgOMhoucnVzdG1xLmNvbW1vbi5Ccm9rZXJTdGF0ZRIWCg5pbmNhcm5hdGlvbl9pZBgFIAEoCSLjAQoRUGFydGl0aW9uTWV0YWRhdGESEQoJcGFydGl0aW9uGAEgASgNEhEKCWxlYWRlcl9pZBgCIAEoDRIUCgxsZWFkZXJfZXBvY2gYAyABKA0SEAoIcmVwbGljYXMYBCADKA0SGAoQaW5fc3luY19yZXBsaWNhcxgFIAMoDRIXCg9wYXJ0aXRpb25fZXBvY2gYBiABKA0SFwoPYWRkaW5nX3JlcGxpY2FzGAcgAygNEhkKEXJlbW92aW5nX3JlcGxpY2FzGAggAygNEhkKEWVsaWdpYmxlX3JlcGxpY2FzGAkgAygNIvsBCg1Ub3BpY01ldGFkYXRhEgwKBG5hbWUYASABKAkSEAoIdG9waWNfaWQYAiABKAkSNAoKcGFydGl0aW9ucxgDIAMoCzIgLnJ1c3RtcS5jb21tb24uUGFydGl0aW9uTWV0YWRhdGESEAoIaW50ZXJuYWwYBCABKAgSOAoGY29uZmlnGAUgAygLMigucnVzdG1xLmNvbW1vbi5Ub3BpY01ldGFkYXRhLkNvbmZpZ0VudHJ5EhkKEW1heF9tZXNzYWdlX2J5dGVzGAYgASgNGi0KC0NvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEibAoLQ29uZmlnRW50cnkSDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCRIrCgZzb3VyY2UYAyABKA4yGy5ydXN0bXEuY29tbW9uLkNvbmZpZ1NvdXJjZRITCgtkZXNjcmlwdGlvbhgEIAEoCSpKChBUcmFuc2FjdGlvblN0YXRlEgsKB09OR09JTkcQABINCglQUkVQQVJJTkcQARINCglDT01NSVRURUQQAhILCgdBQk9SVEVEEAMqeAoLQnJva2VyU3RhdGUSHAoYQlJPS0VSX1NUQVRFX1VOU1BFQ0lGSUVEEAASFwoTQlJPS0VSX1NUQVRFX0ZFTkNFRBABEhcKE0JST0tFUl9TVEFURV9BQ1RJVkUQAhIZChVCUk9LRVJfU1RBVEVfRFJBSU5JTkcQAyp8CgxDb25maWdTb3VyY2USHQoZQ09ORklHX1NPVVJDRV9VTlNQRUNJRklFRBAAEhkKFUNPTkZJR19TT1VSQ0VfREVGQVVMVBABEhkKFUNPTkZJR19TT1VSQ0VfQ0xVU1RFUhACEhcKE0NPTkZJR19TT1VSQ0VfVE9QSUMQA2IGcHJvdG8z", [file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChVjb21tb24vbWV0YWRhdGEucHJvdG8SDXJ1c3RtcS5jb21tb24i5gEKE1RyYW5zYWN0aW9uTWV0YWRhdGESFgoOdHJhbnNhY3Rpb25faWQYASABKAkSEwoLcHJvZHVjZXJfaWQYAiABKAQSFgoOcHJvZHVjZXJfZXBvY2gYAyABKA0SLgoFc3RhdGUYBCABKA4yHy5ydXN0bXEuY29tbW9uLlRyYW5zYWN0aW9uU3RhdGUSLgoKc3RhcnRfdGltZRgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKgoHdGltZW91dBgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiKCAQoVQXV0aGVudGljYXRpb25SZXF1ZXN0EhEKCW1lY2hhbmlzbRgBIAEoCRIRCglhdXRoX2RhdGEYAiABKAwSFwoPY29udmVyc2F0aW9uX2lkGAMgASgMEioKB3ZlcnNpb24YBCABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24ioQEKFkF1dGhlbnRpY2F0aW9uUmVzcG9uc2USFQoNYXV0aGVudGljYXRlZBgBIAEoCBIVCg1zZXNzaW9uX3Rva2VuGAIgASgMEi0KCmV4cGlyZXNfaW4YAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEQoJYXV0aF9kYXRhGAQgASgMEhcKD2NvbnZlcnNhdGlvbl9pZBgFIAEoDCJFCghFbmRwb2ludBIQCghsaXN0ZW5lchgBIAEoCRIMCgRob3N0GAIgASgJEgwKBHBvcnQYAyABKA0SCwoDdGxzGAQgASgIIr4BCg5Ccm9rZXJNZXRhZGF0YRInCgZicm9rZXIYASABKAsyFy5ydXN0bXEuY29tbW9uLkJyb2tlcklkEioKCWVuZHBvaW50cxgCIAMoCzIXLnJ1c3RtcS5jb21tb24uRW5kcG9pbnQSFAoMYnJva2VyX2Vwb2NoGAMgASgEEikKBXN0YXRlGAQgASgOMhoucnVzdG1xLmNvbW1vbi5Ccm9rZXJTdGF0ZRIWCg5pbmNhcm5hdGlvbl9pZBgFIAEoCSKdAgoRUGFydGl0aW9uTWV0YWRhdGESEQoJcGFydGl0aW9uGAEgASgNEhEKCWxlYWRlcl9pZBgCIAEoDRIUCgxsZWFkZXJfZXBvY2gYAyABKA0SEAoIcmVwbGljYXMYBCADKA0SGAoQaW5fc3luY19yZXBsaWNhcxgFIAMoDRIXCg9wYXJ0aXRpb25fZXBvY2gYBiABKA0SFwoPYWRkaW5nX3JlcGxpY2FzGAcgAygNEhkKEXJlbW92aW5nX3JlcGxpY2FzGAggAygNEhkKEWVsaWdpYmxlX3JlcGxpY2FzGAkgAygNEjgKEHVuY2xlYW5fZWxlY3Rpb24YCiABKAsyHi5ydXN0bXEuY29tbW9uLlVuY2xlYW5FbGVjdGlvbiI6Cg9VbmNsZWFuRWxlY3Rpb24SEQoJbGVhZGVyX2lkGAEgASgNEhQKDGxlYWRlcl9lcG9jaBgCIAEoDSL7AQoNVG9waWNNZXRhZGF0YRIMCgRuYW1lGAEgASgJEhAKCHRvcGljX2lkGAIgASgJEjQKCnBhcnRpdGlvbnMYAyADKAsyIC5ydXN0bXEuY29tbW9uLlBhcnRpdGlvbk1ldGFkYXRhEhAKCGludGVybmFsGAQgASgIEjgKBmNvbmZpZxgFIAMoCzIoLnJ1c3RtcS5jb21tb24uVG9waWNNZXRhZGF0YS5Db25maWdFbnRyeRIZChFtYXhfbWVzc2FnZV9ieXRlcxgGIAEoDRotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBImwKC0NvbmZpZ0VudHJ5EgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkSKwoGc291cmNlGAMgASgOMhsucnVzdG1xLmNvbW1vbi5Db25maWdTb3VyY2USEwoLZGVzY3JpcHRpb24YBCABKAkqSgoQVHJhbnNhY3Rpb25TdGF0ZRILCgdPTkdPSU5HEAASDQoJUFJFUEFSSU5HEAESDQoJQ09NTUlUVEVEEAISCwoHQUJPUlRFRBADKngKC0Jyb2tlclN0YXRlEhwKGEJST0tFUl9TVEFURV9VTlNQRUNJRklFRBAAEhcKE0JST0tFUl9TVEFURV9GRU5DRUQQARIXChNCUk9LRVJfU1RBVEVfQUNUSVZFEAISGQoVQlJPS0VSX1NUQVRFX0RSQUlOSU5HEAMqfAoMQ29uZmlnU291cmNlEh0KGUNPTkZJR19TT1VSQ0VfVU5TUEVDSUZJRUQQABIZChVDT05GSUdfU09VUkNFX0RFRkFVTFQQARIZChVDT05GSUdfU09VUkNFX0NMVVNURVIQAhIXChNDT05GSUdfU09VUkNFX1RPUElDEANiBnByb3RvMw", [file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * A transaction as its coordinator knows it.
@@ -325,6 +325,13 @@ export type PartitionMetadata = Message<"rustmq.common.PartitionMetadata"> & {
    * @generated from field: repeated uint32 eligible_replicas = 9;
    */
   eligibleReplicas: number[];
+
+  /**
+   * The last one. Absent: the partition never had any. From metadata.version 5 on.
+   *
+   * @generated from field: rustmq.common.UncleanElection unclean_election = 10;
+   */
+  uncleanElection?: UncleanElection | undefined;
 };
 
 /**
@@ -333,6 +340,34 @@ export type PartitionMetadata = Message<"rustmq.common.PartitionMetadata"> & {
  */
 export const PartitionMetadataSchema: GenMessage<PartitionMetadata> = /*@__PURE__*/
   messageDesc(file_common_metadata, 5);
+
+/**
+ * An operator made a replica leader that was not in sync: acknowledged records may be lost, and their offsets given to others.
+ *
+ * @generated from message rustmq.common.UncleanElection
+ */
+export type UncleanElection = Message<"rustmq.common.UncleanElection"> & {
+  /**
+   * The broker whose log the partition went on with.
+   *
+   * @generated from field: uint32 leader_id = 1;
+   */
+  leaderId: number;
+
+  /**
+   * The epoch that began so.
+   *
+   * @generated from field: uint32 leader_epoch = 2;
+   */
+  leaderEpoch: number;
+};
+
+/**
+ * Describes the message rustmq.common.UncleanElection.
+ * Use `create(UncleanElectionSchema)` to create a new message.
+ */
+export const UncleanElectionSchema: GenMessage<UncleanElection> = /*@__PURE__*/
+  messageDesc(file_common_metadata, 6);
 
 /**
  * A topic.
@@ -388,7 +423,7 @@ export type TopicMetadata = Message<"rustmq.common.TopicMetadata"> & {
  * Use `create(TopicMetadataSchema)` to create a new message.
  */
 export const TopicMetadataSchema: GenMessage<TopicMetadata> = /*@__PURE__*/
-  messageDesc(file_common_metadata, 6);
+  messageDesc(file_common_metadata, 7);
 
 /**
  * A setting and where its value comes from.
@@ -430,7 +465,7 @@ export type ConfigEntry = Message<"rustmq.common.ConfigEntry"> & {
  * Use `create(ConfigEntrySchema)` to create a new message.
  */
 export const ConfigEntrySchema: GenMessage<ConfigEntry> = /*@__PURE__*/
-  messageDesc(file_common_metadata, 7);
+  messageDesc(file_common_metadata, 8);
 
 /**
  * States of a transaction.

@@ -106,6 +106,7 @@ function equalPartitions(left: PartitionImage, right: PartitionImage): boolean {
     equalIds(left.replicas, right.replicas) &&
     equalIds(left.inSyncReplicas, right.inSyncReplicas) &&
     equalValues(left.eligibleReplicas, right.eligibleReplicas) &&
+    equalValues(left.uncleanElection, right.uncleanElection) &&
     equalValues(left.move, right.move)
   );
 }

@@ -173,6 +173,9 @@ export function somePartition(topicId: TopicId, partition: number, value: number
     replicas,
     inSyncReplicas: replicas.slice(0, 1 + (value % 2)),
     partitionEpoch: (value + 1) as PartitionEpoch,
+    ...(value % 5 === 3
+      ? { uncleanElection: { leaderId: replicas[0] as BrokerId, leaderEpoch: value as LeaderEpoch } }
+      : {}),
     ...(value % 6 === 2 ? { eligibleReplicas: replicas.slice(1) } : {}),
     ...(value % 4 === 0
       ? { move: { reassignmentId: 'r', sourceReplicas: replicas.slice(0, 1), targetReplicas: replicas.slice(1) } }

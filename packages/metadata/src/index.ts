@@ -50,5 +50,6 @@ export {
   removingReplicas,
   replicationFactorOf,
   type TopicImage,
+  type UncleanElection,
 } from './values.ts';
 export { apiVersion, assertMajor, readVersion } from './version.ts';

@@ -77,6 +77,15 @@ export interface PartitionImage {
   readonly eligibleReplicas?: readonly BrokerId[];
   /** Absent: its replicas stay where they are. */
   readonly move?: PartitionMove;
+  /** The last one. Absent: it never had any. */
+  readonly uncleanElection?: UncleanElection;
+}
+
+/** An operator let the partition go on with the log of a replica that was not in sync. */
+export interface UncleanElection {
+  readonly leaderId: BrokerId;
+  /** The epoch that began so. */
+  readonly leaderEpoch: LeaderEpoch;
 }
 
 /** A partition on its way to other brokers. */

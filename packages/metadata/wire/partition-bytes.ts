@@ -1,7 +1,7 @@
 /**
  * Partitions to bytes without a message each: they are most of every snapshot, and of the news when a broker comes or goes. The
- * bytes are those that protobuf makes of `partitionStateMessage`; a partition that moves or has eligible replicas, which is rare,
- * goes that way itself.
+ * bytes are those that protobuf makes of `partitionStateMessage`; a partition that moves, has eligible replicas or had an unclean
+ * election, which is rare, goes that way itself.
  */
 import { toBinary } from '@bufbuild/protobuf';
 import { PartitionStateSchema } from '@fleetmq/gen/controller/metadata_log';
@@ -62,8 +62,8 @@ export class PartitionWriter {
 /** Number of the field in MetadataEvent. */
 const partitionChanged = 5;
 
-function isPlain({ move, eligibleReplicas }: PartitionImage): boolean {
-  return move === undefined && eligibleReplicas === undefined;
+function isPlain({ move, eligibleReplicas, uncleanElection }: PartitionImage): boolean {
+  return move === undefined && eligibleReplicas === undefined && uncleanElection === undefined;
 }
 
 /** Of PartitionMetadata. */

@@ -4,12 +4,13 @@
  * The values are those of `snapshotFromProto`, and so is what is refused.
  */
 import { fromBinary } from '@bufbuild/protobuf';
+import { UncleanElectionSchema } from '@fleetmq/gen/common/metadata';
 import {
   type MetadataSnapshot,
   MetadataSnapshotSchema,
   PartitionMoveSchema,
 } from '@fleetmq/gen/controller/metadata_log';
-import type { MetadataSnapshotImage, PartitionImage, PartitionMove } from '@fleetmq/metadata';
+import type { MetadataSnapshotImage, PartitionImage, PartitionMove, UncleanElection } from '@fleetmq/metadata';
 import {
   type BrokerId,
   DomainError,
@@ -28,7 +29,7 @@ import {
   WireWriter,
 } from '@fleetmq/shared';
 import { snapshotFromProto } from './log.ts';
-import { brokerIdFromProto, moveFromProto, topicIdFromProto } from './values.ts';
+import { brokerIdFromProto, moveFromProto, topicIdFromProto, uncleanElectionFromProto } from './values.ts';
 
 const partitionsField = 5;
 /** So many bytes make a number that is exact. */
@@ -101,6 +102,7 @@ interface PartitionFields {
   inSyncReplicas: Uint8Array;
   partitionEpoch: number;
   eligibleReplicas: Uint8Array;
+  uncleanElection: UncleanElection | undefined;
 }
 
 /** PartitionMetadata. What a move adds and removes is in the move itself. */
@@ -112,6 +114,9 @@ const partitionFields: FieldTable<PartitionFields> = {
   5: property('inSyncReplicas', 'in_sync_replicas', readBytes),
   6: property('partitionEpoch', 'partition_epoch', readUint32),
   9: property('eligibleReplicas', 'eligible_replicas', readBytes),
+  10: property('uncleanElection', 'unclean_election', (reader, name) =>
+    uncleanElectionFromProto(fromBinary(UncleanElectionSchema, readBytes(reader, name))),
+  ),
 };
 
 function readPartition(state: WireReader, shared: Shared): PartitionImage {
@@ -135,6 +140,7 @@ function readPartition(state: WireReader, shared: Shared): PartitionImage {
     inSyncReplicas: shared.replicas(fields.inSyncReplicas),
     partitionEpoch: fields.partitionEpoch as PartitionEpoch,
     ...(fields.eligibleReplicas.length === 0 ? {} : { eligibleReplicas: shared.replicas(fields.eligibleReplicas) }),
+    ...(fields.uncleanElection && { uncleanElection: fields.uncleanElection }),
     ...(move === undefined ? {} : { move }),
   };
 }
@@ -148,6 +154,7 @@ function noPartition(): PartitionFields {
     inSyncReplicas: noBytes,
     partitionEpoch: 0,
     eligibleReplicas: noBytes,
+    uncleanElection: undefined,
   };
 }
 

@@ -10,6 +10,7 @@ import {
   type PartitionMetadata,
   PartitionMetadataSchema,
   BrokerState as ProtoState,
+  type UncleanElection as UncleanElectionMessage,
 } from '@fleetmq/gen/common/metadata';
 import {
   type BrokerState as BrokerMessage,
@@ -35,6 +36,7 @@ import {
   type ReassignmentImage,
   removingReplicas,
   type TopicImage,
+  type UncleanElection,
 } from '@fleetmq/metadata';
 import {
   type BrokerEpoch,
@@ -160,6 +162,7 @@ export function partitionToProto(partition: PartitionImage): PartitionMetadata {
     addingReplicas: [...addingReplicas(partition)],
     removingReplicas: [...removingReplicas(partition)],
     eligibleReplicas: [...(partition.eligibleReplicas ?? [])],
+    ...(partition.uncleanElection && { uncleanElection: partition.uncleanElection }),
   });
 }
 
@@ -194,8 +197,13 @@ export function partitionFromMessage(message: PartitionState): PartitionImage {
     ...(partition.eligibleReplicas.length === 0
       ? {}
       : { eligibleReplicas: partition.eligibleReplicas.map(brokerIdFromProto) }),
+    ...(partition.uncleanElection && { uncleanElection: uncleanElectionFromProto(partition.uncleanElection) }),
     ...(move === undefined ? {} : { move: moveFromProto(move) }),
   };
+}
+
+export function uncleanElectionFromProto({ leaderId, leaderEpoch }: UncleanElectionMessage): UncleanElection {
+  return { leaderId: brokerIdFromProto(leaderId), leaderEpoch: leaderEpoch as LeaderEpoch };
 }
 
 export function moveFromProto(message: NonNullable<PartitionState['move']>): PartitionMove {

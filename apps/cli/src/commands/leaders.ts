@@ -10,6 +10,7 @@ import type { Terminal } from '../terminal.ts';
 export interface LeadOptions extends CommonOptions {
   readonly partition?: readonly number[];
   readonly to?: number;
+  readonly unsafeLoseRecords?: boolean;
 }
 
 const columns: Column<ElectedLeader>[] = [
@@ -23,9 +24,12 @@ const columns: Column<ElectedLeader>[] = [
 /** Without a topic: every partition whose preferred leader could lead and does not. Exit code 1 if one stays where it was. */
 export async function electLeaders(terminal: Terminal, topic: string | undefined, options: LeadOptions): Promise<void> {
   const format = outputOf(options, listFormats, 'table');
-  const { partition, to } = options;
+  const { partition, to, unsafeLoseRecords = false } = options;
   if (topic === undefined && (partition !== undefined || to !== undefined)) {
     throw new UsageError('--partition and --to are about one topic: name it');
+  }
+  if (unsafeLoseRecords && (partition === undefined || to === undefined)) {
+    throw new UsageError('--unsafe-lose-records guesses nothing: name the topic, --partition and --to');
   }
   const { ElectedLeaderSchema } = await import('@fleetmq/gen/controller/admin');
   await withClient(terminal, options, async ({ admin }) => {
@@ -37,6 +41,7 @@ export async function electLeaders(terminal: Terminal, topic: string | undefined
       (number): WantedLeader => ({
         topic: topic as string,
         partition: number,
+        unsafeLoseRecords,
         ...(to !== undefined && { leaderId: to }),
       }),
     );

@@ -69,10 +69,18 @@ export async function describeTopic(terminal: Terminal, name: string, options: C
     await printOne(terminal, format, plain, async () => {
       const partitions = await formatTable(terminal, topic.partitions, partitionColumns);
       const settings = await formatTable(terminal, config, configColumns);
-      const failed = failedReplicas.map((each) => `${describeFailed(each)}\n`);
-      return `topic ${topic.name}  id ${topic.topicId}\n\n${partitions}${failed.join('')}\n${settings}`;
+      const notes = [...failedReplicas.map(describeFailed), ...topic.partitions.flatMap(describeUnclean)];
+      return `topic ${topic.name}  id ${topic.topicId}\n\n${partitions}${[...notes, ''].join('\n')}\n${settings}`;
     });
   });
+}
+
+function describeUnclean({ partition, uncleanElection }: PartitionMetadata): string[] {
+  if (uncleanElection === undefined) return [];
+  const { leaderId, leaderEpoch } = uncleanElection;
+  return [
+    `partition ${partition} may have lost records: unclean election of broker ${leaderId} in epoch ${leaderEpoch}`,
+  ];
 }
 
 const partitionColumns: Column<PartitionMetadata>[] = [

@@ -8,6 +8,11 @@ import type { AdminCalls } from './calls.ts';
 export interface WantedLeader extends PartitionRef {
   /** In sync and in service. Default: the preferred leader, which is the first of the partition's replicas. */
   readonly leaderId?: number;
+  /**
+   * An unclean election, if no in-sync or eligible replica is in service with a working log: `leaderId` leads although it is not in sync,
+   * and acknowledged records that it lacks are lost (docs/operations.md). Default false.
+   */
+  readonly unsafeLoseRecords?: boolean;
 }
 
 export class Leaders {
@@ -24,9 +29,10 @@ export class Leaders {
   async elect(wanted: readonly WantedLeader[], options: CallBounds = {}): Promise<readonly ElectedLeader[]> {
     const request = {
       clientId: this.#calls.clientId,
-      choices: wanted.map(({ topic, partition, leaderId = 0 }) => ({
+      choices: wanted.map(({ topic, partition, leaderId = 0, unsafeLoseRecords = false }) => ({
         topicPartition: { topic, partition },
         targetId: leaderId,
+        unsafeLoseRecords,
       })),
     };
     const response = await this.#calls.read(options, async (channel, call) =>

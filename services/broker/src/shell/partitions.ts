@@ -166,8 +166,8 @@ export class Partitions {
   }
 
   watermarks(): Watermark[] {
-    return [...this.all()].map(({ topicId, partition, state }) => {
-      return { topicId, partition, highWatermark: state.highWatermark };
+    return [...this.all()].map(({ topicId, partition, uncleanElection, state }) => {
+      return { topicId, partition, uncleanElection, highWatermark: state.highWatermark };
     });
   }
 
@@ -234,6 +234,7 @@ export class Partitions {
     if (!partition.replicas.includes(localId as BrokerId)) {
       if (known !== undefined) this.#drop(known);
     } else if (known === undefined) this.#open(partition);
+    else if (isOvertaken(known, partition)) this.#reopen(known, partition);
     else {
       this.#assign(known, partition);
       // Some settings depend on how many replicas there are.
@@ -254,7 +255,8 @@ export class Partitions {
       partition: number,
       replicationFactor,
       config: effectiveTopicConfig(topic, image.cluster, replicationFactor),
-      highWatermark: watermarks.get(watermarkKey(topicId, number)) ?? 0,
+      uncleanElection: partition.uncleanElection,
+      highWatermark: watermarks.get(watermarkKey(partition)) ?? 0,
       waitersMax: limits.ackWaitersMax,
       pendingBudget,
       listener,
@@ -271,6 +273,15 @@ export class Partitions {
     void this.#folders.run(folderOf(replica), () => this.#logs.open(replica));
   }
 
+  /** After an unclean election nothing holds that a replica knew, its watermark least of all. */
+  #reopen(replica: Replica, partition: PartitionImage): void {
+    const folder = folderOf(replica);
+    this.#letGo(replica);
+    this.#rebuilds.forget(folder);
+    void this.#folders.run(folder, () => this.#logs.close(replica));
+    this.#open(partition);
+  }
+
   /** Most changes of the cluster give out producer ids: thousands of logs have nothing to do with that. */
   #configureAll({ config }: ClusterImage): void {
     if (equalValues(config, this.#clusterConfig)) return;
@@ -282,7 +293,8 @@ export class Partitions {
     const { image } = this.#options;
     for (const replica of this.#replicasOf(topicId)) {
       const partition = image.partition(topicId, replica.partition);
-      if (partition === undefined) continue;
+      // The event of an unclean election may come later in the same change.
+      if (partition === undefined || isOvertaken(replica, partition)) continue;
       // Settings and assignment are of one version: by the old one it may lead still, or with other in-sync replicas.
       this.#assign(replica, partition);
       this.#configure(replica, partition);
@@ -356,6 +368,11 @@ export class Partitions {
   #isHeld(replica: Replica): boolean {
     return !this.#closing && this.find(replica.topicId, replica.partition) === replica;
   }
+}
+
+/** There has been an unclean election since the replica was made. */
+function isOvertaken(replica: Replica, { uncleanElection }: PartitionImage): boolean {
+  return (uncleanElection?.leaderEpoch ?? 0) > (replica.uncleanElection?.leaderEpoch ?? 0);
 }
 
 /**

@@ -9,6 +9,7 @@ import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import {
   type BufferPool,
   type Checksum,
+  type Clock,
   type Disk,
   type DomainError,
   isDomainError,
@@ -21,11 +22,13 @@ import { folderOf, type LogFolders } from './log-folders.ts';
 import type { PartitionLimits } from './partition-limits.ts';
 import type { Replica } from './replica.ts';
 import { Semaphore } from './semaphore.ts';
+import { joinHistory } from './unclean-election.ts';
 
 export interface ReplicaLogsOptions {
   readonly localId: number;
   readonly disk: Disk;
   readonly checksum: Checksum;
+  readonly clock: Clock;
   readonly timers: Timers;
   /** Where the logs put what they read. */
   readonly buffers: BufferPool;
@@ -96,9 +99,10 @@ export class ReplicaLogs {
     const { disk, checksum, timers, buffers, folders } = this.#options;
     const folder = folderOf(replica);
     await folders.prepare(folder);
-    return openLog({
+    const path = folders.pathOf(folder);
+    const log = await openLog({
       disk,
-      folder: folders.pathOf(folder),
+      folder: path,
       mustExist: this.#wasThere(replica),
       checksum,
       codecs: nodeCodecs,
@@ -111,6 +115,9 @@ export class ReplicaLogs {
       onFailure: (error) => this.#onFailure(replica, error),
       onRollback: (end, error) => replica.onRolledBack(end, error),
     });
+    const { uncleanElection } = replica;
+    if (uncleanElection !== undefined) await joinHistory(log, uncleanElection, { ...this.#options, path });
+    return log;
   }
 
   /** Something in the log was committed once, and the replica is one of those that have it. */

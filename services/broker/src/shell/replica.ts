@@ -7,7 +7,7 @@
  * by its deadline; an error after the append never claims that nothing was written (P5).
  */
 import type { PartitionLog } from '@fleetmq/log';
-import type { TopicConfig } from '@fleetmq/metadata';
+import type { TopicConfig, UncleanElection } from '@fleetmq/metadata';
 import { assert, DomainError, formatTopicPartition } from '@fleetmq/shared';
 import { Exposure } from '../domain/exposure.ts';
 import { type Assignment, PartitionState, type RoleChange } from '../domain/partition.ts';
@@ -36,6 +36,8 @@ export interface ReplicaOptions {
   /** Of the partition, but for replicas that come and go while it moves: some settings depend on it. */
   readonly replicationFactor: number;
   readonly config: TopicConfig;
+  /** The last one of the partition: with the next one another replica takes the place of this one. */
+  readonly uncleanElection?: UncleanElection | undefined;
   /** As it was recorded in an earlier life. */
   readonly highWatermark: number;
   readonly waitersMax: number;
@@ -85,6 +87,10 @@ export class Replica {
 
   get name(): string {
     return formatTopicPartition(this.topic, this.partition);
+  }
+
+  get uncleanElection(): UncleanElection | undefined {
+    return this.#options.uncleanElection;
   }
 
   /** Undefined while it is being opened, after a failure, and when it was closed. */
@@ -228,7 +234,7 @@ export class Replica {
   /** The log is dead (P21): no ack any more, and leadership has to go. */
   onLogFailure(error: DomainError): void {
     if (this.#failure !== undefined) return;
-    const text = `the log of ${this.name} is closed after an I/O error: ${error.message}`;
+    const text = `the log of ${this.name} is closed after an error: ${error.message}`;
     this.#failure = new DomainError(error.code === 'CORRUPT_LOG' ? 'CORRUPT_LOG' : 'STORAGE_FAILED', text, {
       cause: error,
     });

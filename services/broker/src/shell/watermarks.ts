@@ -3,6 +3,7 @@
  * so an old file, or none, only costs a new leader the time to ask its followers. The file is replaced whole, and a damaged
  * one counts as absent.
  */
+import type { UncleanElection } from '@fleetmq/metadata';
 import { type Checksum, type Disk, isDomainError, type Logger, viewOf, WireReader, WireWriter } from '@fleetmq/shared';
 
 const fileName = 'watermarks';
@@ -11,15 +12,28 @@ const checksumBytes = 4;
 const decoder = new TextDecoder();
 const encoder = new TextEncoder();
 
-export interface Watermark {
+interface Place {
   readonly topicId: string;
   readonly partition: number;
+  readonly uncleanElection?: UncleanElection | undefined;
+}
+
+export interface Watermark extends Place {
   readonly highWatermark: number;
 }
 
 /** Key of a watermark in what `loadWatermarks` returns. */
-export function watermarkKey(topicId: string, partition: number): string {
-  return `${topicId}:${partition}`;
+export function watermarkKey(place: Place): string {
+  return keyOf(historyOf(place), place.partition);
+}
+
+function keyOf(history: string, partition: number): string {
+  return `${history}:${partition}`;
+}
+
+/** An unclean election gives offsets to other records: a watermark from before it says nothing about them. */
+function historyOf({ topicId, uncleanElection }: Place): string {
+  return uncleanElection === undefined ? topicId : `${topicId}@${uncleanElection.leaderEpoch}`;
 }
 
 export async function loadWatermarks(disk: Disk, checksum: Checksum): Promise<Map<string, number>> {
@@ -31,8 +45,8 @@ export async function loadWatermarks(disk: Disk, checksum: Checksum): Promise<Ma
   const reader = new WireReader(bytes, 0, end);
   if (reader.varint() !== fileVersion) return watermarks;
   while (!reader.done) {
-    const topicId = decoder.decode(reader.view());
-    const key = watermarkKey(topicId, reader.varint());
+    const history = decoder.decode(reader.view());
+    const key = keyOf(history, reader.varint());
     watermarks.set(key, reader.varint());
   }
   return watermarks;
@@ -72,9 +86,9 @@ export class WatermarkFile {
   #encode(): Uint8Array {
     const { checksum, watermarks } = this.#options;
     const writer = new WireWriter(1024).varint(fileVersion);
-    for (const { topicId, partition, highWatermark } of watermarks()) {
-      const id = encoder.encode(topicId);
-      writer.varint(id.length).raw(id).varint(partition).varint(highWatermark);
+    for (const each of watermarks()) {
+      const id = encoder.encode(historyOf(each));
+      writer.varint(id.length).raw(id).varint(each.partition).varint(each.highWatermark);
     }
     return writer.fixed32(checksum.crc32(writer.finish())).finish();
   }

@@ -13,7 +13,7 @@ import { requireLife, standingOf, statesOf } from './apply-brokers.ts';
 import { requireTopic } from './apply-topics.ts';
 import type { ChangeIsr, ElectLeader, FailReplica } from './commands.ts';
 import { changePartition, withFailedLog } from './elect.ts';
-import { arrived, MoveTally } from './moves.ts';
+import { arrived, eventsOfChange } from './moves.ts';
 import type { Applied, ApplyContext, MetadataView } from './view.ts';
 
 export function applyChangeIsr(
@@ -33,22 +33,12 @@ export function applyChangeIsr(
   if (command.brokerId !== partition.leaderId) {
     throw new DomainError('NOT_LEADER', `${name} is led by broker ${partition.leaderId}, not ${command.brokerId}`);
   }
-  if (command.partitionEpoch !== partition.partitionEpoch) {
-    throw new DomainError(
-      'STALE_EPOCH',
-      `${name} has partition epoch ${partition.partitionEpoch}, not ${command.partitionEpoch}`,
-    );
-  }
+  requirePartitionEpoch(partition, command.partitionEpoch, name);
   checkMembers(view, command, partition, name);
   const inSyncReplicas = command.inSyncReplicas.map(({ brokerId }) => brokerId);
   const next = voided(partition, changePartition(partition, { inSyncReplicas }));
   const result = arrived(next, statesOf(view));
-  const tally = new MoveTally();
-  tally.note(partition, result);
-  return {
-    events: [{ kind: 'partition-changed', partition: result }, ...tally.events(view, timestampMs)],
-    result,
-  };
+  return { events: eventsOfChange(view, partition, result, timestampMs), result };
 }
 
 /**
@@ -93,12 +83,17 @@ export function applyFailReplica(
   const standing = standingOf(view);
   const next = arrived(withFailedLog(partition, command, standing), standing.stateOf);
   if (next === partition) return { events: [], result: undefined };
-  const tally = new MoveTally();
-  tally.note(partition, next);
-  return {
-    events: [{ kind: 'partition-changed', partition: next }, ...tally.events(view, timestampMs)],
-    result: undefined,
-  };
+  return { events: eventsOfChange(view, partition, next, timestampMs), result: undefined };
+}
+
+/** Throws STALE_EPOCH. */
+export function requirePartitionEpoch(
+  { partitionEpoch }: PartitionImage,
+  expected: PartitionEpoch,
+  name: string,
+): void {
+  if (partitionEpoch === expected) return;
+  throw new DomainError('STALE_EPOCH', `${name} has partition epoch ${partitionEpoch}, not ${expected}`);
 }
 
 /** Throws TOPIC_NOT_FOUND, PARTITION_NOT_FOUND. */

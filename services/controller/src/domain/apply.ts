@@ -21,6 +21,7 @@ import { applyCancelReassignment, applyStartReassignment } from './apply-reassig
 import { applyAddPartitions, applyAlterConfig, applyCreateTopic, applyDeleteTopic } from './apply-topics.ts';
 import type { MetadataCommand, ResultOf } from './commands.ts';
 import { withEligible } from './eligible.ts';
+import { applyElectUnclean } from './unclean.ts';
 import type { Applied, ApplyContext, MetadataView } from './view.ts';
 
 export type Outcome<Result> =
@@ -86,6 +87,8 @@ function decide(view: MetadataView, command: MetadataCommand, context: ApplyCont
       return applyCancelReassignment(view, command, context);
     case 'elect-proven':
       return applyElectProven(view, command, context);
+    case 'elect-unclean':
+      return applyElectUnclean(view, command, context);
     case 'fail-replica':
       return applyFailReplica(view, command, context);
     case 'set-features':

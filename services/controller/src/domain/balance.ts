@@ -15,6 +15,8 @@ export interface LeaderChoice {
   readonly topicPartition: TopicPartition;
   /** 0: the preferred leader. */
   readonly targetId: BrokerId;
+  /** By an unclean election, if nothing else is left (`unclean.ts`). Default false. */
+  readonly unsafeLoseRecords?: boolean;
 }
 
 /** What became of it. */
@@ -41,9 +43,14 @@ export interface FailedLogs {
   hasFailed(brokerId: BrokerId, place: Pick<PartitionImage, 'topicId' | 'partition'>): boolean;
 }
 
-/** As `requireLed`, and NOT_AVAILABLE for a target whose log has failed. */
+/** As `requireLed` and `requireWorkingLog`. */
 export function requireElectable(now: PartitionImage, choice: LeaderChoice, logs: FailedLogs): void {
   requireLed(now, choice.topicPartition);
+  requireWorkingLog(now, choice, logs);
+}
+
+/** NOT_AVAILABLE for a target whose log has failed. */
+export function requireWorkingLog(now: PartitionImage, choice: LeaderChoice, logs: FailedLogs): void {
   const targetId = choice.targetId === noBroker ? now.replicas[0] : choice.targetId;
   if (targetId === undefined || !logs.hasFailed(targetId, now)) return;
   const name = formatTopicPartition(choice.topicPartition.topic, now.partition);

@@ -176,6 +176,18 @@ export interface FailReplica extends BrokerLife {
   readonly partition: PartitionId;
   /** Its log is whole and can go on in a new leader epoch. */
   readonly needsNewEpoch: boolean;
+  /** Other replicas whose logs are known to have failed: none of them takes over. Empty before metadata.version 5. */
+  readonly alsoFailed: readonly BrokerId[];
+}
+
+/** A replica leads that may lack committed records. */
+export interface ElectUnclean {
+  readonly kind: 'elect-unclean';
+  readonly topicId: TopicId;
+  readonly partition: PartitionId;
+  readonly targetId: BrokerId;
+  /** Compare. */
+  readonly partitionEpoch: PartitionEpoch;
 }
 
 export type MetadataCommand =
@@ -196,6 +208,7 @@ export type MetadataCommand =
   | CancelReassignment
   | SetFeatures
   | ElectProven
+  | ElectUnclean
   | FailReplica;
 
 export interface ProducerIdBlock {
@@ -214,6 +227,7 @@ export interface CommandResults {
   'register-broker': BrokerEpoch;
   'change-isr': PartitionImage;
   'elect-leader': PartitionImage;
+  'elect-unclean': PartitionImage;
   'allocate-producer-ids': ProducerIdBlock;
   'cancel-reassignment': CancelledMoves;
 }

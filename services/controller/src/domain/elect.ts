@@ -6,7 +6,7 @@
  * one is unfenced; the ISR is never empty, and its last member only goes when an eligible replica takes its place (see
  * `eligible.ts`), because nobody else is known to have all committed records; who alone could lead and came back from an
  * unclean stop does not, before its log is proven whole (`apply-proven.ts`); the leader epoch rises with each change of
- * leader, the partition epoch with each change at all.
+ * leader, the partition epoch with each change at all. Only an operator can have committed records given up (`unclean.ts`).
  * Sources: KIP-497 (ISR by compare-and-set), KIP-841 (fenced replicas), KIP-966 (eligible leader replicas).
  */
 import { type BrokerState, noBroker, type PartitionImage, type PartitionMove } from '@fleetmq/metadata';
@@ -84,7 +84,7 @@ function elected(
  */
 export function withFailedLog(
   partition: PartitionImage,
-  { brokerId, needsNewEpoch }: Pick<FailReplica, 'brokerId' | 'needsNewEpoch'>,
+  { brokerId, needsNewEpoch, alsoFailed }: Pick<FailReplica, 'brokerId' | 'needsNewEpoch' | 'alsoFailed'>,
   standing: Standing,
 ): PartitionImage {
   const { leaderId, replicas, inSyncReplicas, eligibleReplicas = [] } = partition;
@@ -92,14 +92,15 @@ export function withFailedLog(
   if (leaderId !== brokerId) {
     return changePartition(partition, { eligibleReplicas: eligibleReplicas.filter((replica) => replica !== brokerId) });
   }
-  const isActive = (replica: BrokerId): boolean => replica !== brokerId && standing.stateOf(replica) === 'active';
-  const inSync = replicas.find((replica) => inSyncReplicas.includes(replica) && isActive(replica));
+  const couldLead = (replica: BrokerId): boolean =>
+    replica !== brokerId && !alsoFailed.includes(replica) && standing.stateOf(replica) === 'active';
+  const inSync = replicas.find((replica) => inSyncReplicas.includes(replica) && couldLead(replica));
   if (inSync !== undefined) return changePartition(partition, { leaderId: inSync });
-  const eligible = eligibleReplicas.find((replica) => isActive(replica) && standing.isProven(replica));
+  const eligible = eligibleReplicas.find((replica) => couldLead(replica) && standing.isProven(replica));
   if (eligible !== undefined) return changePartition(partition, { leaderId: eligible, inSyncReplicas: [eligible] });
   if (needsNewEpoch) return withNewEpoch(partition);
   // One that came back from an unclean stop can take over once it has told how far its log goes (`apply-proven.ts`).
-  return eligibleReplicas.some(isActive) ? changePartition(partition, { leaderId: noBroker }) : partition;
+  return eligibleReplicas.some(couldLead) ? changePartition(partition, { leaderId: noBroker }) : partition;
 }
 
 /** The same leader in a new epoch: what it undid in the old one is cut wherever it was stored. */
@@ -155,7 +156,7 @@ export function changePartition(before: PartitionImage, change: PartitionChange)
     equalIds(inSyncReplicas, before.inSyncReplicas) &&
     equalIds(eligibleReplicas, before.eligibleReplicas ?? []);
   if (isSame) return before;
-  const { topicId, partition, leaderEpoch, partitionEpoch } = before;
+  const { topicId, partition, leaderEpoch, partitionEpoch, uncleanElection } = before;
   const leaderStep = leaderId === before.leaderId ? 0 : 1;
   return {
     topicId,
@@ -167,6 +168,7 @@ export function changePartition(before: PartitionImage, change: PartitionChange)
     partitionEpoch: (partitionEpoch + 1) as PartitionEpoch,
     ...(eligibleReplicas.length === 0 ? {} : { eligibleReplicas }),
     ...(move === undefined ? {} : { move }),
+    ...(uncleanElection === undefined ? {} : { uncleanElection }),
   };
 }
 

@@ -19,7 +19,7 @@ function prove(machine: Machine, ...brokers: readonly number[]): ErrorName | 'ok
 
 function failLog(machine: Machine, broker: number, needsNewEpoch = false): void {
   const target = { topicId: topicId(1), partition: 0 as PartitionId };
-  machine.do({ kind: 'fail-replica', ...machine.life(broker), ...target, needsNewEpoch });
+  machine.do({ kind: 'fail-replica', ...machine.life(broker), ...target, needsNewEpoch, alsoFailed: [] });
 }
 
 describe('eligible replicas', () => {

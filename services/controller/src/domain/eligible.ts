@@ -25,7 +25,8 @@ export function withEligible(
   command: MetadataCommand,
   events: readonly MetadataEvent[],
 ): readonly MetadataEvent[] {
-  if (metadataLevel(view) < 3) return events;
+  // Those who were in sync before an unclean election have other records than its leader.
+  if (metadataLevel(view) < 3 || command.kind === 'elect-unclean') return events;
   const minimum = new MinInsync(view, events);
   const lost = brokerWithoutLogs(view, command);
   const changed = events.map((event) => {

@@ -90,6 +90,18 @@ export class MoveTally {
   }
 }
 
+/** Of a command that changes one partition, and may end its move with that. */
+export function eventsOfChange(
+  view: MetadataView,
+  before: PartitionImage,
+  after: PartitionImage,
+  nowMs: number,
+): MetadataEvent[] {
+  const tally = new MoveTally();
+  tally.note(before, after);
+  return [{ kind: 'partition-changed', partition: after }, ...tally.events(view, nowMs)];
+}
+
 /** With more partitions done or cancelled; ended if these were the last. */
 export function counted(
   before: ReassignmentImage,

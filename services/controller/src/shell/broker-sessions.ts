@@ -5,7 +5,7 @@
  * an election, and after a pause of this process, every broker has a whole session again, because its silence may be ours.
  * `domain/liveness.ts` decides who is overdue, `domain/apply-brokers.ts` what follows from it.
  */
-import { type BrokerImage, noBroker } from '@fleetmq/metadata';
+import type { BrokerImage } from '@fleetmq/metadata';
 import {
   type BrokerEpoch,
   type BrokerId,
@@ -16,9 +16,9 @@ import {
   type Timer,
   type Timers,
 } from '@fleetmq/shared';
-import { type DrainWork, drainWork, requireBroker, requireLife, standingOf } from '../domain/apply-brokers.ts';
+import { type DrainWork, drainWork, requireBroker, requireLife } from '../domain/apply-brokers.ts';
 import type { BrokerLife, MetadataCommand, RegisterBroker } from '../domain/commands.ts';
-import { withFailedLog } from '../domain/elect.ts';
+import { planGivingUp } from '../domain/give-up.ts';
 import type { FailedReplica, Heartbeat, HeartbeatAnswer } from '../domain/heartbeat.ts';
 import { Liveness } from '../domain/liveness.ts';
 import { lostSince } from '../domain/lost-logs.ts';
@@ -211,20 +211,8 @@ export class BrokerSessions implements Disposable {
 
   /** The replica can do nothing for this partition any more: another one leads it, and it is not eligible. */
   async #giveUp(life: BrokerLife, failed: FailedReplica, signal: AbortSignal): Promise<void> {
-    const { brokerId, brokerEpoch } = life;
-    const view = this.#options.view();
-    const partition = view.partition(failed.topicId, failed.partition);
-    const isNew = metadataLevel(view) >= 3;
-    const needsNewEpoch = failed.needsNewEpoch && isNew;
-    const next = partition && withFailedLog(partition, { brokerId, needsNewEpoch }, standingOf(view));
-    if (partition === undefined || next === undefined || next === partition) return;
-    // Before that level nobody is elected by the end of a log.
-    if (next.leaderId === noBroker && !isNew) return;
-    const { topicId, partition: number, leaderEpoch } = partition;
-    const command: MetadataCommand = isNew
-      ? { kind: 'fail-replica', brokerId, brokerEpoch, topicId, partition: number, needsNewEpoch }
-      : { kind: 'elect-leader', topicId, partition: number, targetId: next.leaderId, leaderEpoch };
-    await this.#tryPropose(command, signal);
+    const command = planGivingUp(this.#options.view(), life, failed, this);
+    if (command !== undefined) await this.#tryPropose(command, signal);
   }
 
   #check(): void {

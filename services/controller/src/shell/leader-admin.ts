@@ -3,7 +3,7 @@
  * preferred replicas lead (KIP-460). Each partition is a command of its own, and succeeds or fails alone; a bounded number of
  * them is under way. `domain/balance.ts` says which are due.
  */
-import type { MetadataImage } from '@fleetmq/metadata';
+import type { MetadataImage, PartitionImage } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, isDomainError, type Logger, type Timers } from '@fleetmq/shared';
 import { requirePartition } from '../domain/apply-partitions.ts';
 import {
@@ -14,8 +14,9 @@ import {
   preferredElections,
   requireElectable,
 } from '../domain/balance.ts';
-import type { ElectLeader } from '../domain/commands.ts';
+import type { ElectLeader, ElectUnclean } from '../domain/commands.ts';
 import { requireTopicByName } from '../domain/plan.ts';
+import { planUnclean } from '../domain/unclean.ts';
 import { inTurns } from './in-turns.ts';
 import type { LeaderView } from './leader-view.ts';
 import type { LeadershipState } from './leadership.ts';
@@ -70,22 +71,35 @@ export class LeaderAdmin implements Disposable {
     return elections.filter((each) => !this.#options.sessions.hasFailed(each.targetId, each));
   }
 
-  async #electOne({ topicPartition, targetId }: LeaderChoice, signal: AbortSignal): Promise<ElectedLeader> {
-    const { leader, proposals, sessions } = this.#options;
+  async #electOne(choice: LeaderChoice, signal: AbortSignal): Promise<ElectedLeader> {
+    const { leader, proposals } = this.#options;
+    const { topicPartition } = choice;
     let oldLeaderId = 0 as BrokerId;
     try {
       const { topicId } = requireTopicByName(leader.image, topicPartition.topic);
       const { partition: before } = requirePartition(leader.image, topicId, topicPartition.partition);
       oldLeaderId = before.leaderId;
-      requireElectable(before, { topicPartition, targetId }, sessions);
-      const { partition, leaderEpoch } = before;
-      const command: ElectLeader = { kind: 'elect-leader', topicId, partition, targetId, leaderEpoch };
-      const { leaderId } = await proposals.propose(command, signal);
+      const { leaderId } = await proposals.propose(this.#plan(before, choice), signal);
       return { topicPartition, oldLeaderId, leaderId };
     } catch (error) {
       if (!isDomainError(error)) throw error;
       return { topicPartition, oldLeaderId, leaderId: oldLeaderId, error };
     }
+  }
+
+  #plan(now: PartitionImage, choice: LeaderChoice): ElectLeader | ElectUnclean {
+    const { leader, sessions, logger } = this.#options;
+    const { topicId, partition, leaderEpoch, inSyncReplicas } = now;
+    const { topicPartition, targetId } = choice;
+    const unclean = planUnclean(leader.image, now, choice, sessions);
+    if (unclean === undefined) {
+      requireElectable(now, choice, sessions);
+      return { kind: 'elect-leader', topicId, partition, targetId, leaderEpoch };
+    }
+    // Beforehand: it may be carried out although this node never hears of that.
+    const fields = { audit: true, ...topicPartition, broker: targetId, inSyncReplicas };
+    logger.warn(fields, 'an unclean election is asked for: acknowledged records may be lost');
+    return unclean;
   }
 
   async #balance(): Promise<void> {

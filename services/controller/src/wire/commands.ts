@@ -8,6 +8,8 @@ import {
   type ChangeIsrCommand,
   type MetadataCommand as CommandMessage,
   type ElectLeaderCommand,
+  type ElectUncleanCommand,
+  type FailReplicaCommand,
   MetadataCommandSchema,
   type ProvenReplica as ProvenReplicaMessage,
   type RegisterBrokerCommand,
@@ -117,7 +119,12 @@ function commandCase(command: MetadataCommand): CommandCase {
     }
     case 'fail-replica': {
       const { topicId, partition, needsNewEpoch } = command;
-      return { case: 'failReplica', value: { ...lifeToProto(command), topicId, partition, needsNewEpoch } };
+      const alsoFailed = [...command.alsoFailed];
+      return { case: 'failReplica', value: { ...lifeToProto(command), topicId, partition, needsNewEpoch, alsoFailed } };
+    }
+    case 'elect-unclean': {
+      const { topicId, partition, targetId, partitionEpoch } = command;
+      return { case: 'electUnclean', value: { topicId, partition, targetId, partitionEpoch } };
     }
     case 'set-features':
       return { case: 'setFeatures', value: { levels: toObject(command.levels) } };
@@ -189,12 +196,10 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
       return { kind: 'cancel-reassignment', reassignmentId: command.value.reassignmentId };
     case 'electProven':
       return { kind: 'elect-proven', replicas: command.value.replicas.map(provenFromProto) };
-    case 'failReplica': {
-      const topicId = topicIdFromProto(command.value.topicId);
-      const { partition, needsNewEpoch } = command.value;
-      const target = { topicId, partition: partition as PartitionId };
-      return { kind: 'fail-replica', ...lifeFromProto(command.value), ...target, needsNewEpoch };
-    }
+    case 'failReplica':
+      return failureFromProto(command.value);
+    case 'electUnclean':
+      return uncleanFromProto(command.value);
     case 'setFeatures':
       return { kind: 'set-features', levels: toMap(command.value.levels) };
     case undefined:
@@ -286,6 +291,27 @@ function electFromProto({ topicId, partition, targetId, leaderEpoch }: ElectLead
     partition: partition as PartitionId,
     targetId: targetId as BrokerLife['brokerId'],
     leaderEpoch: leaderEpoch === 0 ? undefined : (leaderEpoch as LeaderEpoch),
+  };
+}
+
+function failureFromProto(message: FailReplicaCommand): MetadataCommand {
+  return {
+    kind: 'fail-replica',
+    ...lifeFromProto(message),
+    topicId: topicIdFromProto(message.topicId),
+    partition: message.partition as PartitionId,
+    needsNewEpoch: message.needsNewEpoch,
+    alsoFailed: message.alsoFailed.map(brokerIdFromProto),
+  };
+}
+
+function uncleanFromProto({ topicId, partition, targetId, partitionEpoch }: ElectUncleanCommand): MetadataCommand {
+  return {
+    kind: 'elect-unclean',
+    topicId: topicIdFromProto(topicId),
+    partition: partition as PartitionId,
+    targetId: brokerIdFromProto(targetId),
+    partitionEpoch: partitionEpoch as PartitionEpoch,
   };
 }
 

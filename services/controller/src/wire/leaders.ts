@@ -10,8 +10,8 @@ import type { BrokerId } from '@fleetmq/shared';
 import type { ElectedLeader, LeaderChoice } from '../domain/balance.ts';
 import { topicPartitionFromProto } from './admin.ts';
 
-export function leaderChoiceFromProto({ topicPartition, targetId }: ChoiceMessage): LeaderChoice {
-  return { topicPartition: topicPartitionFromProto(topicPartition), targetId: targetId as BrokerId };
+export function leaderChoiceFromProto({ topicPartition, targetId, unsafeLoseRecords }: ChoiceMessage): LeaderChoice {
+  return { topicPartition: topicPartitionFromProto(topicPartition), targetId: targetId as BrokerId, unsafeLoseRecords };
 }
 
 export function electedLeaderToProto({ topicPartition, oldLeaderId, leaderId, error }: ElectedLeader): ElectedMessage {

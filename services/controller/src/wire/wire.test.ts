@@ -238,7 +238,15 @@ describe('commands in the log', () => {
     { kind: 'cancel-reassignment', reassignmentId: 'r' },
     { kind: 'set-features', levels: new Map([['a', 2]]) },
     { kind: 'elect-proven', replicas: [{ ...life, topicId, partition: 4 as PartitionId, leaderEpoch: 9 as never }] },
-    { kind: 'fail-replica', ...life, topicId, partition: 4 as PartitionId, needsNewEpoch: true },
+    {
+      kind: 'fail-replica',
+      ...life,
+      topicId,
+      partition: 4 as PartitionId,
+      needsNewEpoch: true,
+      alsoFailed: [7 as never],
+    },
+    { kind: 'elect-unclean', topicId, partition: 4 as PartitionId, targetId: 7 as never, partitionEpoch: 9 as never },
   ];
 
   for (const command of commands) {

@@ -4,6 +4,7 @@
  * converge, as in any other run.
  */
 import type { PartitionImage } from '@fleetmq/metadata';
+import { DomainError } from '@fleetmq/shared';
 import type { SimCluster } from '../controllers/cluster.ts';
 import type { Seat } from '../controllers/seat.ts';
 import type { CrashKind } from '../disk.ts';
@@ -74,9 +75,14 @@ export class Stage {
     return this.#parts.cluster.seats;
   }
 
+  /** Of the first partition on this broker; undefined while that does not run. */
+  replicaOf(id: number) {
+    return this.broker(id).life?.node?.partitions.find(this.partition.topicId, 0);
+  }
+
   /** The log of the first partition on this broker; undefined while it is not open. */
   logOf(id: number) {
-    return this.broker(id).life?.node?.partitions.find(this.partition.topicId, 0)?.log;
+    return this.replicaOf(id)?.log;
   }
 
   pass(ms: number): Promise<void> {
@@ -97,6 +103,12 @@ export class Stage {
 
   cutPower(...ids: readonly number[]): void {
     this.#crash('power-loss', ids);
+  }
+
+  /** Those of the first partition, in one moment: no leader has the time to take one of them out of the in-sync replicas. */
+  failLogs(...ids: readonly number[]): void {
+    this.#count('failed logs');
+    for (const id of ids) this.replicaOf(id)?.onLogFailure(new DomainError('STORAGE_FAILED', 'EIO'));
   }
 
   start(...ids: readonly number[]): void {

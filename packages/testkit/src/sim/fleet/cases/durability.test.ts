@@ -145,11 +145,9 @@ async function grow(stage: Stage): Promise<void> {
 
 /** The broker's disk fails until its log of the first partition has. */
 async function failLog(stage: Stage, id: number): Promise<void> {
-  const { disk, life } = stage.broker(id);
+  const { disk } = stage.broker(id);
   disk.failureRate = 1;
-  await stage.until('its log has failed', () => {
-    return life?.node?.partitions.find(stage.partition.topicId, 0)?.failure !== undefined;
-  });
+  await stage.until('its log has failed', () => stage.replicaOf(id)?.failure !== undefined);
   repairDisk(disk);
 }
 
@@ -173,6 +171,16 @@ for (const isKilled of [false, true]) {
     }, options);
   });
 }
+
+test('P25: of three in-sync replicas the logs of the first two fail together: the third one leads', async () => {
+  await play(async (stage) => {
+    const [first, second, third] = stage.partition.replicas as readonly number[] as [number, number, number];
+    await grow(stage);
+    stage.failLogs(first, second);
+    await stage.until('the third one leads', () => stage.leader === third, 5_000);
+    await grow(stage);
+  });
+});
 
 test('P14: a replica that is eligible, and has not heard of it, keeps its failed log', async () => {
   await play(

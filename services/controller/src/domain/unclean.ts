@@ -1,0 +1,74 @@
+/**
+ * The unclean election (P11): a partition whose in-sync and eligible replicas are all away or damaged goes on with the log of another
+ * one, and loses what that lacks. No setting leads to it, only an operator who names partition and broker. The metadata keep it: by
+ * that the other replicas know that their logs are of a history that was given up.
+ * Source: KIP-460 (election type UNCLEAN).
+ */
+import { noBroker, type PartitionImage, requireLevel } from '@fleetmq/metadata';
+import { type BrokerId, DomainError, formatTopicPartition } from '@fleetmq/shared';
+import { statesOf } from './apply-brokers.ts';
+import { requirePartition, requirePartitionEpoch } from './apply-partitions.ts';
+import { possibleLeaders } from './apply-proven.ts';
+import { type FailedLogs, type LeaderChoice, requireWorkingLog } from './balance.ts';
+import type { ElectUnclean } from './commands.ts';
+import { changePartition } from './elect.ts';
+import { arrived, eventsOfChange } from './moves.ts';
+import type { Applied, ApplyContext, MetadataView } from './view.ts';
+
+/**
+ * Undefined where it is not asked for, or where the partition can do without: then the choice is an ordinary one.
+ * INVALID_REQUEST, NOT_AVAILABLE, UNSUPPORTED_VERSION.
+ */
+export function planUnclean(
+  view: MetadataView,
+  now: PartitionImage,
+  choice: LeaderChoice,
+  logs: FailedLogs,
+): ElectUnclean | undefined {
+  const { targetId, topicPartition, unsafeLoseRecords = false } = choice;
+  if (!unsafeLoseRecords) return undefined;
+  // Before it is in the log: an older controller could not read it.
+  requireLevel(view.cluster.features, { name: 'metadata.version', level: 5, what: 'an unclean election' });
+  if (targetId === noBroker) {
+    throw new DomainError('INVALID_REQUEST', 'an unclean election needs the broker whose log is to count: name it');
+  }
+  const couldLead = (brokerId: BrokerId): boolean => isInService(view, brokerId) && !logs.hasFailed(brokerId, now);
+  const complete = possibleLeaders(now);
+  if (complete.includes(targetId) || complete.some(couldLead)) return undefined;
+  // An unclean election closes the other logs, whole as they are: one of them may be next, if its leader has never led.
+  if (now.uncleanElection === undefined) requireWorkingLog(now, { targetId, topicPartition }, logs);
+  const { topicId, partition, partitionEpoch } = now;
+  return { kind: 'elect-unclean', topicId, partition, targetId, partitionEpoch };
+}
+
+export function applyElectUnclean(
+  view: MetadataView,
+  command: ElectUnclean,
+  { timestampMs }: ApplyContext,
+): Applied<PartitionImage> {
+  const { targetId: leaderId } = command;
+  const { topic, partition } = requirePartition(view, command.topicId, command.partition);
+  const name = formatTopicPartition(topic.name, partition.partition);
+  requirePartitionEpoch(partition, command.partitionEpoch, name);
+  if (topic.internal) {
+    throw new DomainError(
+      'INVALID_REQUEST',
+      `${name} has no unclean election: its coordinator would give out epochs a second time`,
+    );
+  }
+  if (!partition.replicas.includes(leaderId)) {
+    throw new DomainError('INVALID_REQUEST', `broker ${leaderId} is no replica of ${name}`);
+  }
+  if (!isInService(view, leaderId)) {
+    throw new DomainError('NOT_AVAILABLE', `broker ${leaderId} cannot lead ${name}: it is not in service`);
+  }
+  const elected = changePartition(partition, { leaderId, inSyncReplicas: [leaderId], eligibleReplicas: [] });
+  const uncleanElection = { leaderId, leaderEpoch: elected.leaderEpoch };
+  const result = arrived({ ...elected, uncleanElection }, statesOf(view));
+  return { events: eventsOfChange(view, partition, result, timestampMs), result };
+}
+
+function isInService(view: MetadataView, brokerId: BrokerId): boolean {
+  const state = view.broker(brokerId)?.state;
+  return state === 'active' || state === 'draining';
+}
