@@ -117,7 +117,8 @@ export class Convergence {
         withinMs: wellWithinMs + 90_000,
         begin: () => {
           const { output } = this.#parts;
-          if (output !== undefined && this.lost.size === 0) void this.#read(output, read, 'what was made');
+          if (output === undefined || this.lost.size > 0) return;
+          void this.#read({ readAll: () => this.#readOutput(output) }, read, 'what was made');
         },
         wants: () => {
           const isOver = this.#parts.output === undefined || this.lost.size > 0 || read.has('what was made');
@@ -176,6 +177,16 @@ export class Convergence {
         if (!isDomainError(error)) throw error;
       }
     }
+  }
+
+  /** Until nothing was committed meanwhile: members may still work on inputs that retention has taken, and that nobody has waited for. */
+  async #readOutput(output: SimConsumer): Promise<void> {
+    const commits = (): number => this.#parts.groups.reduce((sum, { answeredCommits }) => sum + answeredCommits, 0);
+    let before: number;
+    do {
+      before = commits();
+      await output.readAll();
+    } while (commits() !== before);
   }
 
   /** Starts brokers again that have dead logs, once: they would come back by themselves, but some of them only after a minute. */

@@ -37,9 +37,14 @@ export class GroupLedger {
   readonly #instances = new Instances();
   /** Members that have not left and were not refused, and when they were first heard. */
   readonly #present = new Map<string, number>();
+  #answeredCommits = 0;
 
   constructor(world: FleetWorld) {
     this.#world = world;
+  }
+
+  get answeredCommits(): number {
+    return this.#answeredCommits;
   }
 
   get #counts(): Counts {
@@ -124,6 +129,7 @@ export class GroupLedger {
       answered: (standing) => {
         this.#world.trace.note(`${member.memberId} commits ${placeName(place)}`, [offset, standing]);
         this.#counts.add('offsets committed');
+        this.#answeredCommits++;
         if (owned.moves === moves) owned.committed = Math.max(owned.committed, standing);
         if (newest.memberId === member.memberId || newest.memberEpoch <= member.memberEpoch) return;
         const text = `${placeName(place)}: ${member.memberId} in epoch ${member.memberEpoch}, after ${newest.memberId} got it in ${newest.memberEpoch}`;
