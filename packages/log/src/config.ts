@@ -47,9 +47,9 @@ export interface LogConfig {
   readonly producerIdsMax: number;
   /** A producer id is forgotten this long after its last batch, by append times. Default 24 h. */
   readonly producerExpiryMs: number;
-  /** This long after it, it makes room for another one if there are too many. Default 15 min. */
+  /** This long after it, it makes room for another one if there are too many; for so long a new leader lets none expire. Default 15 min. */
   readonly producerIdleMs: number;
-  /** An idempotency key is remembered this long, by append times. Default 10 min. */
+  /** An idempotency key is remembered this long, by append times, and until its leader has led for as long. Default 10 min. */
   readonly idempotencyWindowMs: number;
   /** If there are too many, the oldest go after this. Default 2 min. */
   readonly idempotencyWindowMinMs: number;

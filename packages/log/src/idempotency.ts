@@ -6,7 +6,7 @@
  * then new keys are refused: forgetting one early would let a batch in twice.
  */
 import { DomainError } from '@fleetmq/shared';
-import { type Aging, assertRoom, forgetOld } from './aging.ts';
+import { type Aging, assertRoom, forgetOld, isExpired, type LeaderTime } from './aging.ts';
 
 /** Where the batch of a key was appended. */
 export interface KeyedBatch {
@@ -26,10 +26,10 @@ export interface WindowBounds {
 export class IdempotencyWindow {
   /** Oldest first. */
   readonly #batches = new Map<string, KeyedBatch>();
-  #bounds: WindowBounds;
+  #aging: Aging<KeyedBatch>;
 
   constructor(bounds: WindowBounds) {
-    this.#bounds = bounds;
+    this.#aging = agingOf(bounds);
   }
 
   get size(): number {
@@ -44,24 +44,24 @@ export class IdempotencyWindow {
   check(
     key: string,
     content: { readonly crc: number; readonly recordCount: number },
-    nowMs: number,
+    now: LeaderTime,
   ): KeyedBatch | undefined {
     if (key === '') return undefined;
     const first = this.#batches.get(key);
-    if (first === undefined || this.#isExpired(first, nowMs)) {
-      assertRoom(this.#batches, nowMs, this.#aging, 'idempotency keys');
+    if (first === undefined || isExpired(first, now, this.#aging)) {
+      assertRoom(this.#batches, now.appendTimeMs, this.#aging, 'idempotency keys');
       return undefined;
     }
     if (first.crc === content.crc && first.recordCount === content.recordCount) return first;
     throw new DomainError('DUPLICATE_REQUEST', `idempotency key ${JSON.stringify(key)} was used for other records`);
   }
 
-  /** Takes note of a keyed batch in the log. */
-  record(key: string, batch: KeyedBatch): void {
+  /** Takes note of a keyed batch in the log. `ledMs`: as in `LeaderTime`, when it was appended. */
+  record(key: string, batch: KeyedBatch, ledMs = Number.POSITIVE_INFINITY): void {
     if (key === '') return;
     this.#batches.delete(key);
     this.#batches.set(key, batch);
-    forgetOld(this.#batches, batch.appendTimeMs, this.#aging);
+    forgetOld(this.#batches, { appendTimeMs: batch.appendTimeMs, ledMs }, this.#aging);
   }
 
   restore(key: string, batch: KeyedBatch): void {
@@ -73,15 +73,11 @@ export class IdempotencyWindow {
   }
 
   configure(bounds: WindowBounds): void {
-    this.#bounds = bounds;
+    this.#aging = agingOf(bounds);
   }
+}
 
-  #isExpired(batch: KeyedBatch, nowMs: number): boolean {
-    return nowMs - batch.appendTimeMs > this.#bounds.idempotencyWindowMs;
-  }
-
-  get #aging(): Aging<KeyedBatch> {
-    const { idempotencyKeysMax: max, idempotencyWindowMs: longMs, idempotencyWindowMinMs: shortMs } = this.#bounds;
-    return { max, longMs, shortMs, timeOf: ({ appendTimeMs }) => appendTimeMs };
-  }
+function agingOf(bounds: WindowBounds): Aging<KeyedBatch> {
+  const { idempotencyKeysMax: max, idempotencyWindowMs: longMs, idempotencyWindowMinMs: shortMs } = bounds;
+  return { max, longMs, shortMs, graceMs: longMs, timeOf: ({ appendTimeMs }) => appendTimeMs };
 }

@@ -104,7 +104,7 @@ export class Log implements PartitionLog {
   appendAsLeader(batch: ValidatedBatch, at: LeaderStamp, lease?: Lease): AppendOutcome {
     this.#state.checkWritable();
     this.#state.checkLeaderEpoch(at.leaderEpoch);
-    const earlier = this.#state.parts.producers.check(batch, at.appendTimeMs);
+    const earlier = this.#state.parts.producers.check(batch, at);
     return earlier === undefined ? this.#append(batch, at, lease) : repeated(earlier);
   }
 
@@ -147,7 +147,7 @@ export class Log implements PartitionLog {
       lease,
       isWanted: true,
     });
-    parts.producers.note(batch, baseOffset, appendTimeMs);
+    parts.producers.note(batch, baseOffset, at);
     this.#upkeep.writer.kick();
     return { kind: 'appended', baseOffset, endOffset, appendTimeMs };
   }
@@ -162,7 +162,7 @@ export class Log implements PartitionLog {
     for (const { frame, batch } of received) {
       lease?.retain();
       state.queue(frame);
-      if (batch !== undefined) producers.note(batch, frame.baseOffset, frame.appendTimeMs);
+      if (batch !== undefined) producers.note(batch, frame.baseOffset, frame);
     }
     if (received.length > 0) this.#upkeep.writer.kick();
     return state.end;

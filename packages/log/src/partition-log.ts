@@ -4,6 +4,7 @@
  */
 import type { Codecs, EndOfTransaction, ValidatedBatch } from '@fleetmq/record';
 import type { BufferPool, Checksum, Disk, DomainError, LeaderEpoch, Lease, Offset, Timers } from '@fleetmq/shared';
+import type { LeaderTime } from './aging.ts';
 import type { LogConfig } from './config.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
 import type { OpenSegments } from './open-segments.ts';
@@ -50,11 +51,9 @@ export interface AppendOutcome {
   readonly appendTimeMs: number;
 }
 
-export interface LeaderStamp {
+export interface LeaderStamp extends LeaderTime {
   /** Not below `lastEpoch`. */
   readonly leaderEpoch: LeaderEpoch;
-  /** Milliseconds since 1970-01-01 UTC by the leader's clock. A whole number. */
-  readonly appendTimeMs: number;
 }
 
 export interface RecoveryReport {

@@ -8,6 +8,7 @@
  */
 import { type BatchHeader, readBatchHeader, recordsChecksum, type Trailer } from '@fleetmq/record';
 import { type Checksum, DomainError, type Offset, toOffset, type WireReader, type WireWriter } from '@fleetmq/shared';
+import type { LeaderTime } from './aging.ts';
 import type { LogConfig } from './config.ts';
 import { newEnvelope, openEnvelope, sealEnvelope } from './files.ts';
 import { IdempotencyWindow } from './idempotency.ts';
@@ -30,11 +31,16 @@ export interface EarlierAppend {
   readonly appendTimeMs: number;
 }
 
+/** Who appended a frame, and when. */
+type FrameStamp = Pick<Trailer, 'leaderEpoch' | 'appendTimeMs'>;
+
 export class ProducerMemory {
   readonly table: ProducerTable;
   readonly keys: IdempotencyWindow;
   readonly transactions: TransactionIndex = new TransactionIndex();
   #config: LogConfig;
+  /** Of the first batch that was noted in the newest leader epoch. In no snapshot: to count from a later one only keeps entries for longer. */
+  #epochBegan: FrameStamp | undefined;
 
   constructor(config: LogConfig) {
     this.#config = config;
@@ -43,8 +49,8 @@ export class ProducerMemory {
   }
 
   /** Where the batch was appended before; undefined when it is new. Throws the errors of the three. */
-  check(batch: IdentifiedBatch, nowMs: number): EarlierAppend | undefined {
-    const earlier = this.table.check(batch, nowMs) ?? this.keys.check(batch.idempotencyKey, batch, nowMs);
+  check(batch: IdentifiedBatch, now: LeaderTime): EarlierAppend | undefined {
+    const earlier = this.table.check(batch, now) ?? this.keys.check(batch.idempotencyKey, batch, now);
     if (earlier === undefined) this.transactions.check(batch, this.#config.transactionsMax);
     return earlier;
   }
@@ -65,10 +71,12 @@ export class ProducerMemory {
     return (this.table.get(producerId)?.producerEpoch ?? -1) >= producerEpoch;
   }
 
-  note(batch: IdentifiedBatch, baseOffset: number, appendTimeMs: number): void {
+  note(batch: IdentifiedBatch, baseOffset: number, { leaderEpoch, appendTimeMs }: FrameStamp): void {
+    if (this.#epochBegan?.leaderEpoch !== leaderEpoch) this.#epochBegan = { leaderEpoch, appendTimeMs };
+    const ledMs = appendTimeMs - this.#epochBegan.appendTimeMs;
     const { crc, recordCount } = batch;
-    this.table.record(batch, baseOffset, appendTimeMs);
-    this.keys.record(batch.idempotencyKey, { crc, recordCount, baseOffset, appendTimeMs });
+    this.table.record(batch, baseOffset, { appendTimeMs, ledMs });
+    this.keys.record(batch.idempotencyKey, { crc, recordCount, baseOffset, appendTimeMs }, ledMs);
     this.transactions.note(batch, baseOffset);
   }
 
@@ -76,6 +84,7 @@ export class ProducerMemory {
     this.table.clear();
     this.keys.clear();
     this.transactions.clear();
+    this.#epochBegan = undefined;
   }
 
   get isEmpty(): boolean {
@@ -135,7 +144,7 @@ export function noteFrame(
   const { bytes, trailer } = frame;
   const header = readBatchHeader(bytes, frame.batchStart, frame.end);
   const batch = identify(bytes, header, trailer, checksum);
-  if (batch !== undefined) memory.note(batch, trailer.baseOffset, trailer.appendTimeMs);
+  if (batch !== undefined) memory.note(batch, trailer.baseOffset, trailer);
 }
 
 export function encodeProducers(memory: ProducerMemory, offset: Offset, checksum: Checksum): Uint8Array {

@@ -17,7 +17,7 @@ const produced = (baseSequence: number, recordCount = 1, producerEpoch = 0, prod
 /** What the table says to a batch, in a word. */
 function verdict(table: ProducerTable, batch: ProducedBatch, nowMs = 0): string {
   try {
-    const first = table.check(batch, nowMs);
+    const first = table.check(batch, at(nowMs));
     return first === undefined ? 'new' : `duplicate of ${first.baseOffset}`;
   } catch (error) {
     return (error as DomainError).code;
@@ -52,38 +52,38 @@ test('what a table says to each batch', () => {
   for (const [batch, expected] of cases) {
     assert.equal(verdict(table, batch), expected, JSON.stringify({ ...batch, producerId: 0 }));
     if (expected !== 'new') continue;
-    table.record(batch, offset, 0);
+    table.record(batch, offset, at(0));
     offset += 10;
   }
 });
 
 test('sequences wrap at 2^31', () => {
   const table = new ProducerTable(bounds);
-  table.record(produced(2 ** 31 - 2, 2), 0, 0);
+  table.record(produced(2 ** 31 - 2, 2), 0, at(0));
   assert.equal(verdict(table, produced(0, 1)), 'new');
-  table.record(produced(2 ** 31 - 1, 3), 10, 0);
+  table.record(produced(2 ** 31 - 1, 3), 10, at(0));
   assert.equal(verdict(table, produced(2, 1)), 'new');
   assert.equal(verdict(table, produced(0, 1)), 'OUT_OF_ORDER_SEQUENCE');
 });
 
 test('ids expire by append time; a full table refuses new ids and keeps the old', () => {
   const table = new ProducerTable(bounds);
-  for (const id of [1n, 2n, 3n]) table.record(produced(0, 1, 0, id), 0, 100);
+  for (const id of [1n, 2n, 3n]) table.record(produced(0, 1, 0, id), 0, at(100));
   assert.equal(verdict(table, produced(0, 1, 0, 4n), 1100), 'LIMIT_EXCEEDED');
   assert.equal(verdict(table, produced(1, 1, 0, 1n), 1100), 'new');
   assert.equal(verdict(table, produced(0, 1, 0, 4n), 1101), 'new');
   assert.equal(verdict(table, produced(1, 1, 0, 1n), 1101), 'UNKNOWN_PRODUCER');
-  table.record(produced(0, 1, 0, 4n), 7, 1101);
+  table.record(produced(0, 1, 0, 4n), 7, at(1101));
   assert.equal(table.size, 1);
 });
 
 test('in a full table the id that was idle for the longest makes room, after a while', () => {
   const table = new ProducerTable({ ...bounds, producerIdleMs: 100 });
-  for (const id of [1n, 2n, 3n]) table.record(produced(0, 1, 0, id), 0, Number(id));
-  table.record(produced(1, 1, 0, 1n), 10, 50);
-  assert.throws(() => table.check(produced(0, 1, 0, 4n), 102), { code: 'LIMIT_EXCEEDED', retryAfterMs: 1 });
+  for (const id of [1n, 2n, 3n]) table.record(produced(0, 1, 0, id), 0, at(Number(id)));
+  table.record(produced(1, 1, 0, 1n), 10, at(50));
+  assert.throws(() => table.check(produced(0, 1, 0, 4n), at(102)), { code: 'LIMIT_EXCEEDED', retryAfterMs: 1 });
   assert.equal(verdict(table, produced(0, 1, 0, 4n), 103), 'new');
-  table.record(produced(0, 1, 0, 4n), 20, 103);
+  table.record(produced(0, 1, 0, 4n), 20, at(103));
   assert.deepEqual(
     [...table.entries()].map(([id]) => id),
     [3n, 1n, 4n],
@@ -101,14 +101,14 @@ test('the window of idempotency keys gets shorter when there are too many', () =
   const note = (key: string, appendTimeMs: number) => window.record(key, { ...content, baseOffset: 0, appendTimeMs });
   note('a', 1);
   note('b', 2);
-  assert.throws(() => window.check('c', content, 101), { code: 'LIMIT_EXCEEDED', retryAfterMs: 1 });
-  assert.equal(window.check('c', content, 102), undefined);
+  assert.throws(() => window.check('c', content, at(101)), { code: 'LIMIT_EXCEEDED', retryAfterMs: 1 });
+  assert.equal(window.check('c', content, at(102)), undefined);
   note('c', 102);
   assert.deepEqual(
     [...window.entries()].map(([key]) => key),
     ['b', 'c'],
   );
-  assert.notEqual(window.check('b', content, 602), undefined);
+  assert.notEqual(window.check('b', content, at(602)), undefined);
 });
 
 test('an idempotency key: same content gets the first answer, other content is refused, the window ends', () => {
@@ -118,16 +118,16 @@ test('an idempotency key: same content gets the first answer, other content is r
     idempotencyKeysMax: 2,
   });
   const content = { crc: 5, recordCount: 2 };
-  assert.equal(window.check('k', content, 0), undefined);
+  assert.equal(window.check('k', content, at(0)), undefined);
   window.record('k', { ...content, baseOffset: 3, appendTimeMs: 100 });
-  assert.equal(window.check('k', content, 700)?.baseOffset, 3);
-  assert.throws(() => window.check('k', { crc: 6, recordCount: 2 }, 700), { code: 'DUPLICATE_REQUEST' });
-  assert.equal(window.check('k', { crc: 6, recordCount: 2 }, 701), undefined);
+  assert.equal(window.check('k', content, at(700))?.baseOffset, 3);
+  assert.throws(() => window.check('k', { crc: 6, recordCount: 2 }, at(700)), { code: 'DUPLICATE_REQUEST' });
+  assert.equal(window.check('k', { crc: 6, recordCount: 2 }, at(701)), undefined);
   window.record('l', { ...content, baseOffset: 5, appendTimeMs: 200 });
-  assert.throws(() => window.check('m', content, 700), { code: 'LIMIT_EXCEEDED', retryAfterMs: 1 });
+  assert.throws(() => window.check('m', content, at(700)), { code: 'LIMIT_EXCEEDED', retryAfterMs: 1 });
   window.record('m', { ...content, baseOffset: 9, appendTimeMs: 801 });
   assert.equal(window.size, 1);
-  assert.equal(window.check('', content, 0), undefined);
+  assert.equal(window.check('', content, at(0)), undefined);
 });
 
 test('a snapshot gives back what it was made of, and nothing when a byte differs', () => {
@@ -144,7 +144,7 @@ test('a snapshot gives back what it was made of, and nothing when a byte differs
     fc.property(fc.array(input, { maxLength: 30 }), fc.nat(), (inputs, flip) => {
       const memory = new ProducerMemory(defaultLogConfig);
       inputs.forEach((one, i) => {
-        memory.note(one, i * 1000, i);
+        memory.note(one, i * 1000, at(i));
       });
       const bytes = encodeProducers(memory, toOffset(77), tableChecksum);
       const copy = new ProducerMemory(defaultLogConfig);

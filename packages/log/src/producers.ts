@@ -1,16 +1,16 @@
 /**
  * Idempotence by producer id (KIP-98, KIP-360): per id its epoch and its last 5 batches. The table is a function of the
- * frames, so leader and follower, and a log before and after a restart, hold the same one.
+ * frames, so leader and follower, and a log before and after a restart, hold the same one, but for how long an id that has expired lingers.
  *
  * Rules for a batch (producer id, epoch, base sequence): equal to one of the last 5: duplicate, with the first answer; the
  * next in sequence: new; anything else: OUT_OF_ORDER_SEQUENCE. An older epoch is PRODUCER_FENCED; a newer one starts at
  * sequence 0. An id that is not in the table starts at 0, else UNKNOWN_PRODUCER. Sequences wrap at 2^31. Time is append
- * time, never a clock. In a full table the id that was idle for the longest makes room for a new one, if that is long enough; else the
+ * time, never a clock (aging.ts). In a full table the id that was idle for the longest makes room for a new one, if that is long enough; else the
  * new one is refused: forgetting an id that is in use would let a batch in twice.
  */
 import { attribute, sequenceModulus } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
-import { type Aging, assertRoom, forgetOld } from './aging.ts';
+import { type Aging, assertRoom, forgetOld, isExpired, type LeaderTime } from './aging.ts';
 
 /** Where a batch was appended first. */
 export interface StoredBatch {
@@ -39,7 +39,7 @@ export interface ProducerState {
 export interface ProducerBounds {
   readonly producerIdsMax: number;
   readonly producerExpiryMs: number;
-  /** After so long without a batch an id makes room for another one. */
+  /** After so long without a batch an id makes room for another one. For so long a new leader lets none expire. */
   readonly producerIdleMs: number;
 }
 
@@ -49,10 +49,10 @@ export const noProducer = 0n;
 export class ProducerTable {
   /** Least recently used first. */
   readonly #states = new Map<bigint, ProducerState>();
-  #bounds: ProducerBounds;
+  #aging: Aging<ProducerState>;
 
   constructor(bounds: ProducerBounds) {
-    this.#bounds = bounds;
+    this.#aging = agingOf(bounds);
   }
 
   get size(): number {
@@ -87,11 +87,11 @@ export class ProducerTable {
   }
 
   /** Where this batch was appended before; undefined when it is new and may be appended. Changes nothing. */
-  check(batch: ProducedBatch, nowMs: number): StoredBatch | undefined {
+  check(batch: ProducedBatch, now: LeaderTime): StoredBatch | undefined {
     if (batch.producerId === noProducer) return undefined;
-    const state = this.#live(batch.producerId, nowMs);
-    if (state === undefined) {
-      this.assertRoom(batch.producerId, nowMs);
+    const state = this.#states.get(batch.producerId);
+    if (state === undefined || isExpired(state, now, this.#aging)) {
+      this.assertRoom(batch.producerId, now.appendTimeMs);
       return expectFirst(batch, 'UNKNOWN_PRODUCER', 'is not known');
     }
     if (batch.producerEpoch < state.producerEpoch) {
@@ -108,16 +108,15 @@ export class ProducerTable {
 
   /** LIMIT_EXCEEDED when the id is not known, and none of the others may make room for it yet. */
   assertRoom(producerId: bigint, nowMs: number): void {
-    if (this.#live(producerId, nowMs) === undefined) assertRoom(this.#states, nowMs, this.#aging, 'producer ids');
+    if (!this.#states.has(producerId)) assertRoom(this.#states, nowMs, this.#aging, 'producer ids');
   }
 
   /** Takes note of a batch in the log. It does not judge: what is in the log has happened. */
-  record(batch: ProducedBatch, baseOffset: number, appendTimeMs: number): void {
+  record(batch: ProducedBatch, baseOffset: number, at: LeaderTime): void {
     if (batch.producerId === noProducer) return;
-    const state = this.#live(batch.producerId, appendTimeMs);
-    const sameEpoch = state?.producerEpoch === batch.producerEpoch;
+    const { appendTimeMs } = at;
     const isControl = (batch.attributes & attribute.control) !== 0;
-    const batches = sameEpoch ? state.batches : [];
+    const batches = this.#batchesBefore(batch, appendTimeMs);
     const { baseSequence, recordCount } = batch;
     const stored: StoredBatch = { baseSequence, recordCount, baseOffset, appendTimeMs };
     this.#states.delete(batch.producerId);
@@ -126,7 +125,7 @@ export class ProducerTable {
       batches: isControl ? batches : [...batches.slice(1 - batchesKept), stored],
       lastAppendTimeMs: appendTimeMs,
     });
-    forgetOld(this.#states, appendTimeMs, this.#aging);
+    forgetOld(this.#states, at, this.#aging);
   }
 
   /** Puts an entry of a snapshot back, behind those that are there. */
@@ -139,22 +138,27 @@ export class ProducerTable {
   }
 
   configure(bounds: ProducerBounds): void {
-    this.#bounds = bounds;
+    this.#aging = agingOf(bounds);
   }
 
-  #live(producerId: bigint, nowMs: number): ProducerState | undefined {
-    const state = this.#states.get(producerId);
-    return state === undefined || this.#isExpired(state, nowMs) ? undefined : state;
+  /** None where the producer begins anew. Whether its leader took an old id for expired shows by the sequence, the same on every replica. */
+  #batchesBefore(batch: ProducedBatch, appendTimeMs: number): readonly StoredBatch[] {
+    const state = this.#states.get(batch.producerId);
+    if (state?.producerEpoch !== batch.producerEpoch) return [];
+    const goesOn = batch.baseSequence === nextSequence(state) || !isExpired(state, { appendTimeMs }, this.#aging);
+    return goesOn ? state.batches : [];
   }
+}
 
-  #isExpired(state: ProducerState, nowMs: number): boolean {
-    return nowMs - state.lastAppendTimeMs > this.#bounds.producerExpiryMs;
-  }
+function agingOf(bounds: ProducerBounds): Aging<ProducerState> {
+  const { producerIdsMax: max, producerExpiryMs: longMs, producerIdleMs: shortMs } = bounds;
+  const graceMs = Math.min(longMs, shortMs);
+  return { max, longMs, shortMs, graceMs, timeOf: ({ lastAppendTimeMs }) => lastAppendTimeMs };
+}
 
-  get #aging(): Aging<ProducerState> {
-    const { producerIdsMax: max, producerExpiryMs: longMs, producerIdleMs: shortMs } = this.#bounds;
-    return { max, longMs, shortMs, timeOf: ({ lastAppendTimeMs }) => lastAppendTimeMs };
-  }
+function nextSequence({ batches }: ProducerState): number {
+  const last = batches.at(-1);
+  return last === undefined ? 0 : (last.baseSequence + last.recordCount) % sequenceModulus;
 }
 
 function lastOffset(state: ProducerState): number {
@@ -168,8 +172,7 @@ function expectFirst(batch: ProducedBatch, code: 'UNKNOWN_PRODUCER' | 'OUT_OF_OR
 
 function findDuplicate(batch: ProducedBatch, state: ProducerState): StoredBatch | undefined {
   const { baseSequence, recordCount } = batch;
-  const last = state.batches.at(-1);
-  const expected = last === undefined ? 0 : (last.baseSequence + last.recordCount) % sequenceModulus;
+  const expected = nextSequence(state);
   if (baseSequence === expected) return undefined;
   const first = state.batches.find((old) => old.baseSequence === baseSequence && old.recordCount === recordCount);
   if (first !== undefined) return first;

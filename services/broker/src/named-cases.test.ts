@@ -6,6 +6,7 @@ import { type FetchResponse, OffsetBoundary } from '@fleetmq/gen/client/consumer
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import type { TopicId } from '@fleetmq/shared';
+import { nodeClock } from '@fleetmq/shared/runtime';
 import { FaultyDisk } from './testing/faulty-disk.fuzz.ts';
 import { TestFleet, until } from './testing/fleet.fuzz.ts';
 import { record, textsOf } from './testing/one-broker.fuzz.ts';
@@ -114,6 +115,25 @@ test('J9: a retry after the leader was lost is stored once', async () => {
   }
   assert.equal((await send(2, 'd', 3)).offset, 3n);
   assert.deepEqual(await one.read(2), ['a', 'b', 'c', 'd']);
+});
+
+test('J9, P23: also by a new leader that has started with a clock that is days ahead', async () => {
+  await using fleet = await TestFleet.start([1, 3]);
+  const clock = { monotonicMs: nodeClock.monotonicMs, wallMs: () => nodeClock.wallMs() + 3 * 24 * 3_600_000 };
+  await fleet.startBroker(2, {}, { clock });
+  const one = new Case(fleet, [1, 2, 3]);
+  await one.untilLed(1);
+  const { producerId } = await fleet.clients(1).producer.initTransaction({});
+  const sendBoth = async (id: number) => {
+    await one.produce(id, 'numbered', ACK_ALL, { producerId, baseSequence: 0 });
+    await one.produce(id, 'keyed', ACK_ALL, { idempotencyKey: 'order-7' });
+  };
+  await sendBoth(1);
+  await fleet.stopBroker(1, { handOver: false });
+  fleet.controller.elect(one.topicId, 2, [2, 3]);
+  await one.untilLed(2);
+  await sendBoth(2);
+  assert.deepEqual(await one.read(2), ['numbered', 'keyed']);
 });
 
 test('J18: a record above the high watermark reaches no reader in any way, and is gone with its leader', async () => {

@@ -38,6 +38,8 @@ export class LeaderState {
   readonly localId: number;
   readonly leaderEpoch: number;
   readonly epochStartOffset: number;
+  /** When it began to lead, by the monotonic clock. */
+  readonly sinceMs: number;
   readonly isr: IsrState;
   #replicas: readonly number[];
   #followers = new Map<number, FollowerAccount>();
@@ -53,6 +55,7 @@ export class LeaderState {
     this.localId = start.localId;
     this.leaderEpoch = start.leaderEpoch;
     this.epochStartOffset = start.endOffset;
+    this.sinceMs = start.nowMs;
     this.isr = new IsrState(start.inSyncReplicas, start.partitionEpoch);
     this.#replicas = start.replicas;
     this.#durableEndOffset = start.durableEndOffset;

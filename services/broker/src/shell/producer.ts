@@ -153,7 +153,8 @@ export class Producer {
       this.#enlist(replica, ask, batch, tell, lease);
       return;
     }
-    const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs };
+    const ledMs = this.#options.clock.monotonicMs() - leader.sinceMs;
+    const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs, ledMs };
     const appended = log.appendAsLeader(batch, stamp, lease);
     if (appended.kind === 'appended') this.#options.onProduced(batch.recordCount, batch.bytes.length);
     this.#answer(replica, rule, ask, appended, tell);

@@ -38,9 +38,9 @@ export const transactionMutants: readonly FleetMutant[] = [
         ProducerTable.prototype,
         'record',
         (real) =>
-          function record(this: ProducerTable, batch, baseOffset, appendTimeMs) {
+          function record(this: ProducerTable, batch, baseOffset, at) {
             const batches = this.get(batch.producerId)?.batches ?? [];
-            real.call(this as never, batch as never, baseOffset as never, appendTimeMs as never);
+            real.call(this as never, batch as never, baseOffset as never, at as never);
             const state = this.get(batch.producerId);
             const isMarker = (batch.attributes & attribute.control) !== 0;
             if (isMarker && state !== undefined) this.restore(batch.producerId, { ...state, batches });
@@ -115,9 +115,9 @@ export const transactionMutants: readonly FleetMutant[] = [
     fixed: busy,
     plant: () =>
       together(
-        method(ProducerTable.prototype, 'check').withArguments(([batch, nowMs], table) => {
+        method(ProducerTable.prototype, 'check').withArguments(([batch, now], table) => {
           const { producerEpoch = 0 } = table.get(batch.producerId) ?? {};
-          return [{ ...batch, producerEpoch: Math.max(batch.producerEpoch, producerEpoch) }, nowMs];
+          return [{ ...batch, producerEpoch: Math.max(batch.producerEpoch, producerEpoch) }, now];
         }),
         method(TransactionCoordinator.prototype, 'enlist').withArguments(([request], coordinator) => {
           const { producerEpoch = request.producerEpoch } = coordinator.find(request.transactionalId) ?? {};
