@@ -3,9 +3,9 @@
  * a time, or begin with headers that never end. None of them may keep memory or a place for longer than the limits say: a
  * reader loses its stream with ENHANCE_YOUR_CALM, a writer its call or its connection.
  */
-import net from 'node:net';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { FetchRequestSchema, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
+import { endlessHttp1Headers } from './endless-http1.ts';
 import { flag, frame, frameType, grpcFrame, grpcHeaders, RawHttp2, settings, uint32 } from './raw-http2.ts';
 import { type HostileOrder, paced, Tally, within } from './tally.ts';
 
@@ -103,30 +103,6 @@ async function endlessHeaders(tally: Tally, door: string, address: string, secon
       connection.destroy();
     }),
   );
-}
-
-async function endlessHttp1Headers(tally: Tally, door: string, address: string, seconds: number): Promise<void> {
-  const { hostname, port } = new URL(`http://${address}`);
-  const sockets = Array.from({ length: streamsPerConnection }, () => {
-    const socket = net.connect(Number(port), hostname);
-    socket.on('error', () => socket.destroy());
-    socket.write('POST /x HTTP/1.1\r\nhost: x\r\nx-slow: ');
-    let answer = '';
-    socket.on('data', (chunk) => {
-      answer += chunk.toString('latin1');
-    });
-    const closed = new Promise<string>((resolve) => socket.once('close', () => resolve(answer.slice(9, 12))));
-    return { socket, closed };
-  });
-  tally.act(sockets.length);
-  await paced({ perSecond: 10, seconds }, () => {
-    for (const { socket } of sockets) if (socket.writable) socket.write('a');
-  });
-  for (const { socket, closed } of sockets) {
-    socket.end();
-    tally.expect(`${door}: HTTP/1.1 headers that never end`, (await within(closed, 1_000)) ?? 'kept', ['408']);
-    socket.destroy();
-  }
 }
 
 /** Per connection: 80 MB a second from all of them, none of which is ever taken. */

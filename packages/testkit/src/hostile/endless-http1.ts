@@ -1,0 +1,51 @@
+/**
+ * Callers whose HTTP/1.1 headers never end: every other one falls silent, the rest add ten bytes per second. A door must say 408
+ * and close, however long bytes keep coming. Only the silent ones are sure to hear that: who writes to a closed connection meets
+ * a reset, and if that comes before its next read, the answer is lost with the socket (RFC 9112, section 9.6).
+ */
+import net from 'node:net';
+import { paced, type Tally, within } from './tally.ts';
+
+/** Connections to one door. */
+export const http1Callers = 25;
+/** How long a connection may stay after the last byte. Less than the door's limit, or a door that waits for silence would pass. */
+const graceMs = 1_000;
+
+interface Caller {
+  readonly socket: net.Socket;
+  readonly isSilent: boolean;
+  /** Once the connection is closed: the status of the answer, else `write refused` or `no answer`. */
+  readonly ending: Promise<string>;
+}
+
+/** Calls `address` (host:port) for `seconds`, and notes in `tally` how each connection ends. `door` names it in complaints. */
+export async function endlessHttp1Headers(tally: Tally, door: string, address: string, seconds: number): Promise<void> {
+  const callers = Array.from({ length: http1Callers }, (_, number) => beginHeaders(address, number % 2 === 0));
+  tally.act(callers.length);
+  await paced({ perSecond: 10, seconds }, () => {
+    for (const { socket, isSilent } of callers) if (!isSilent && socket.writable) socket.write('a');
+  });
+  const endings = await Promise.all(callers.map(({ ending }) => within(ending, graceMs)));
+  for (const [number, { socket, isSilent }] of callers.entries()) {
+    const ending = endings[number] ?? 'kept';
+    if (isSilent) tally.expect(`${door}: HTTP/1.1 headers that stop`, ending, ['408']);
+    else tally.expect(`${door}: HTTP/1.1 headers that never end`, ending, ['408', 'write refused']);
+    socket.destroy();
+  }
+}
+
+function beginHeaders(address: string, isSilent: boolean): Caller {
+  const { hostname, port } = new URL(`http://${address}`);
+  const socket = net.connect(Number(port), hostname);
+  let answer = '';
+  let silence = 'no answer';
+  socket.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.syscall === 'write') silence = 'write refused';
+  });
+  socket.on('data', (chunk) => {
+    answer += chunk.toString('latin1');
+  });
+  socket.write('POST /x HTTP/1.1\r\nhost: x\r\nx-slow: ');
+  const ending = new Promise<string>((resolve) => socket.once('close', () => resolve(answer.split(' ')[1] ?? silence)));
+  return { socket, isSilent, ending };
+}
