@@ -18,24 +18,7 @@ const calmOrFull = [...calm, 'GOAWAY PROTOCOL_ERROR'];
 /** All of them on one connection, and a new one as soon as it is closed. */
 export async function resetsOnOneConnection(order: HostileOrder): Promise<Tally> {
   const tally = new Tally();
-  await eachDoor(order, async (door, address) => {
-    let connection = await RawHttp2.open(address);
-    let closings = 0;
-    const flood = { perSecond: resetsPerSecond / 100, seconds: order.seconds, underWayMax: 1 };
-    await paced(flood, async (index) => {
-      if (!connection.isOpen) {
-        closings++;
-        await within(connection.closed, 1_000);
-        tally.expect(`${door}: a flood of resets`, connection.ending, calmOrFull);
-        connection.destroy();
-        connection = await RawHttp2.open(address);
-      }
-      for (let i = 0; i < 100; i++) (index % 2 === 0 ? openAndReset : provokeReset)(connection);
-      tally.act(100);
-    });
-    if (closings === 0) tally.complain(`${door}: resets without end were borne`);
-    connection.destroy();
-  });
+  await eachDoor(order, (door, address) => runFlood(tally, resets, door, address, order));
   return tally;
 }
 
@@ -78,9 +61,28 @@ function provokeReset(connection: RawHttp2): void {
 interface Flood {
   readonly what: string;
   readonly perSecond: number;
+  /** Acts that one call of `send` stands for. */
+  readonly burst: number;
   readonly endings: readonly string[];
   readonly begin?: (connection: RawHttp2) => void;
-  readonly frame: (connection: RawHttp2) => Buffer;
+  /** `index` counts the bursts. */
+  readonly send: (connection: RawHttp2, index: number) => void;
+}
+
+const resets: Flood = {
+  what: 'resets',
+  perSecond: resetsPerSecond,
+  burst: 100,
+  endings: calmOrFull,
+  send(connection, index) {
+    for (let i = 0; i < this.burst; i++) (index % 2 === 0 ? openAndReset : provokeReset)(connection);
+  },
+};
+
+/** The same frame again and again, twenty in a write. */
+function repeating(one: Buffer): Pick<Flood, 'burst' | 'send'> {
+  const frames = Array.from({ length: 20 }, () => one);
+  return { burst: frames.length, send: (connection) => connection.write(...frames) };
 }
 
 const openStream = (connection: RawHttp2, flags: number): void => {
@@ -90,21 +92,21 @@ const openStream = (connection: RawHttp2, flags: number): void => {
 };
 
 const floods: readonly Flood[] = [
-  { what: 'PING', perSecond: 4_000, endings: calm, frame: () => frame(frameType.ping, 0, 0, Buffer.alloc(8)) },
-  { what: 'SETTINGS', perSecond: 1_000, endings: calm, frame: () => settings(4, 65_535) },
+  { what: 'PING', perSecond: 4_000, endings: calm, ...repeating(frame(frameType.ping, 0, 0, Buffer.alloc(8))) },
+  { what: 'SETTINGS', perSecond: 1_000, endings: calm, ...repeating(settings(4, 65_535)) },
   {
     what: 'empty DATA',
     perSecond: 1_000,
     endings: ['closed', 'GOAWAY INTERNAL_ERROR', 'GOAWAY PROTOCOL_ERROR', 'GOAWAY ENHANCE_YOUR_CALM'],
     begin: (connection) => openStream(connection, flag.endHeaders),
-    frame: () => frame(frameType.data, 0, 1),
+    ...repeating(frame(frameType.data, 0, 1)),
   },
   {
     what: 'CONTINUATION',
     perSecond: 1_000,
     endings: ['closed', 'GOAWAY INTERNAL_ERROR', 'GOAWAY PROTOCOL_ERROR', 'GOAWAY ENHANCE_YOUR_CALM'],
     begin: (connection) => openStream(connection, 0),
-    frame: () => frame(frameType.continuation, 0, 1, Buffer.from([0, 1, 0x78, 1, 0x79])),
+    ...repeating(frame(frameType.continuation, 0, 1, Buffer.from([0, 1, 0x78, 1, 0x79]))),
   },
 ];
 
@@ -129,18 +131,20 @@ async function runFlood(
   };
   let connection = await open();
   let isBorne = true;
-  await paced({ perSecond: flood.perSecond / 20, seconds, underWayMax: 1 }, async () => {
-    if (connection.isOpen) {
-      connection.write(...Array.from({ length: 20 }, () => flood.frame(connection)));
-      tally.act(20);
-      return;
-    }
+  const reopen = async (): Promise<void> => {
     isBorne = false;
     await within(connection.closed, 1_000);
     tally.expect(`${door}: a flood of ${flood.what}`, connection.ending, flood.endings);
     connection.destroy();
     connection = await open();
-  });
+  };
+  // Sending returns no promise: bursts that are late would be left out, and what remains might be within the door's limit.
+  const send = (index: number): void => {
+    flood.send(connection, index);
+    tally.act(flood.burst);
+  };
+  const pace = { perSecond: flood.perSecond / flood.burst, seconds, underWayMax: 1 };
+  await paced(pace, (index) => (connection.isOpen ? send(index) : reopen()));
   if (isBorne) tally.complain(`${door}: a flood of ${flood.what} was borne`);
   connection.destroy();
 }

@@ -64,7 +64,10 @@ export interface Pace {
   readonly underWayMax?: number;
 }
 
-/** Acts at a steady rate, then waits for those that are under way. */
+/**
+ * Acts at a steady rate, then waits for those that are under way: the acts that returned a promise. Those that return nothing are
+ * done, so a process that has stood still makes up for all of them.
+ */
 export async function paced(pace: Pace, act: (index: number) => Promise<void> | void): Promise<void> {
   const { perSecond, seconds, underWayMax = 256 } = pace;
   const underWay = new Set<Promise<void>>();
@@ -74,7 +77,9 @@ export async function paced(pace: Pace, act: (index: number) => Promise<void> | 
     const due = Math.min(total, Math.ceil(((performance.now() - startMs) / 1000) * perSecond));
     for (; index < due; index++) {
       if (underWay.size >= underWayMax) continue;
-      const running = Promise.resolve(act(index)).finally(() => underWay.delete(running));
+      const acting = act(index);
+      if (!(acting instanceof Promise)) continue;
+      const running = acting.finally(() => underWay.delete(running));
       underWay.add(running);
     }
     await delay(5);
