@@ -98,6 +98,8 @@ async function endlessHeaders(tally: Tally, door: string, address: string, secon
   await Promise.all(
     all.map(async (connection) => {
       await within(connection.closed, seconds * 1_000);
+      // A door looks once a second: it sees both the last byte and the end of `limits.idle-ms` up to so much later.
+      if (connection.isOpen) await within(connection.closed, graceMs);
       const answer = connection.isOpen ? 'kept' : connection.ending;
       tally.expect(`${door}: headers that never end`, answer, ['closed', 'GOAWAY NO_ERROR']);
       connection.destroy();
