@@ -32,6 +32,16 @@ test('who closes a producer meanwhile hears of a failure, too; who does so after
   await producer.close();
 });
 
+test('a close without a time of its own lets records have theirs, and says what became of them', async () => {
+  await using cluster = await FakeCluster.start();
+  cluster.onProduce = () => ({ hold: new Promise(() => undefined) });
+  await using client = await connect({ url: cluster.url });
+  // The record's time begins once its topic is known, and its last attempt waits for the answer beyond it.
+  const producer = client.producer({ lingerMs: 0, deliveryTimeoutMs: 100 });
+  producer.trySend('t', 'x');
+  await assert.rejects(producer.close(), { message: /1 records were not delivered/ });
+});
+
 test('a second close with less time breaks off what the first one waits for', async () => {
   await using cluster = await FakeCluster.start();
   cluster.onProduce = () => ({ hold: new Promise(() => undefined) });

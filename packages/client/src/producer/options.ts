@@ -53,7 +53,10 @@ export interface ProducerOptions<Key, Value> {
   readonly bufferBytes?: number;
   /** The same in records. Default 1,000,000. */
   readonly bufferRecords?: number;
-  /** From `send` to the receipt or the failure, retries included. Default 120,000 ms. */
+  /**
+   * How long a record is tried once it is in a batch; the answer to its last attempt is awaited 2 s longer. Before that it may wait
+   * as long for memory, and as long for the metadata of its topic. Default 120,000 ms.
+   */
   readonly deliveryTimeoutMs?: number;
   /** One attempt. Default 30,000 ms. */
   readonly requestTimeoutMs?: number;

@@ -161,8 +161,9 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   }
 
   /**
-   * Flushes (bounded by `timeoutMs`, default the delivery timeout), then takes nothing more. Throws as `flush` does. Who closes it again
-   * meanwhile waits for the same records; whose time is over first breaks them off.
+   * Flushes, then takes nothing more. Throws as `flush` does. Without `timeoutMs` each record has the rest of its own time (see
+   * `deliveryTimeoutMs`), and fails with its own error. Who closes it again meanwhile waits for the same records; whose time is over
+   * first breaks them off.
    */
   async close(bounds: CallBounds = {}): Promise<void> {
     if (this.#queues.isEnded) return;
@@ -170,9 +171,8 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
       this.#closing = this.flush();
       this.#closing.catch(() => undefined); // Whoever waits gets it; there may be nobody any more.
     }
-    const { deliveryTimeoutMs: timeoutMs } = this.#options;
     try {
-      await withDeadline(this.#closing, 'flush', this.#deps.ports.timers, { timeoutMs, ...bounds });
+      await withDeadline(this.#closing, 'flush', this.#deps.ports.timers, bounds);
     } finally {
       this.#end();
     }
