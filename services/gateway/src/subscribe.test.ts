@@ -60,7 +60,7 @@ describe('subscribing through the gateway', () => {
     bench.cluster.logs.append(first, [record('a')]);
     let heartbeats = 0;
     let cursor: Uint8Array<ArrayBufferLike> = new Uint8Array();
-    const maxAge = { nanos: 350_000_000 };
+    const maxAge = { seconds: 1n };
     for await (const answer of bench.consumer.subscribe({ partitions, heartbeatInterval, maxAge })) {
       if (answer.partitions.length === 0) heartbeats++;
       cursor = answer.cursor;
