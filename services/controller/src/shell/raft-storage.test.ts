@@ -1,60 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type Entry, emptyConfState, type Snapshot } from '@fleetmq/raft';
-import { DomainError, isDomainError, type LogIndex, silentLogger, type Term, tableChecksum } from '@fleetmq/shared';
+import { DomainError, isDomainError, type LogIndex } from '@fleetmq/shared';
 import { type DiskStep, durableFilesAfter, filesAfter, MemoryDisk } from '../testing/memory-disk.ts';
-import { DiskRaftStorage, type StorageWrite } from './raft-storage.ts';
-
-const confState = { ...emptyConfState, voters: [1, 2, 3] };
-
-function openStorage(disk: MemoryDisk, segmentBytes = 256): Promise<DiskRaftStorage> {
-  const first = { index: 1 as LogIndex, term: 1 as Term, confState, data: new Uint8Array(0) };
-  return DiskRaftStorage.open({
-    disk,
-    folder: 'raft',
-    checksum: tableChecksum,
-    logger: silentLogger,
-    first,
-    segmentBytes,
-  });
-}
-
-function entry(index: number, term: number, size = 20): Entry {
-  const data = new Uint8Array(size).fill(index * 7 + term);
-  return { index: index as LogIndex, term: term as Term, type: 'EntryNormal', data };
-}
-
-interface WriteFields {
-  readonly term?: number;
-  readonly vote?: number;
-  readonly commit?: number;
-  readonly entries?: readonly Entry[];
-  readonly snapshot?: Snapshot;
-}
-
-function write(fields: WriteFields): readonly StorageWrite[] {
-  return [{ term: 0, vote: 0, commit: 0, entries: [], snapshot: undefined, ...fields } as StorageWrite];
-}
-
-function snapshotAt(index: number, term: number): Snapshot {
-  return {
-    index: index as LogIndex,
-    term: term as Term,
-    confState,
-    data: new Uint8Array(50).fill(index),
-  };
-}
-
-/** Everything that a storage promises, as comparable text. */
-function contentOf(storage: DiskRaftStorage): string {
-  const snapshot = storage.currentSnapshot();
-  const entries: string[] = [];
-  for (let index = snapshot.index + 1; index <= storage.lastIndex(); index++) {
-    entries.push(`${index}/${storage.term(index as LogIndex)}`);
-  }
-  const { term, vote } = storage.initialState().hardState;
-  return `${term}:${vote} snapshot ${snapshot.index}/${snapshot.term} ${entries.join(' ')}`;
-}
+import { confState, contentOf, entry, openStorage, snapshotAt, write } from '../testing/raft-storage-fixture.ts';
+import type { DiskRaftStorage } from './raft-storage.ts';
 
 /** Elections, appends, overwritten tails, an own snapshot with compaction, an installed snapshot. */
 const script: readonly ((storage: DiskRaftStorage) => Promise<void>)[] = [
@@ -334,69 +283,6 @@ describe('Raft storage', () => {
     const reopened = await openStorage(damaged);
     assert.equal(reopened.currentSnapshot().index, 30);
     assert.equal(reopened.lastIndex(), 60);
-  });
-});
-
-describe('snapshots beside the log', () => {
-  /** Atomic writes wait until the test lets them go. */
-  class SlowDisk extends MemoryDisk {
-    readonly held: (() => void)[] = [];
-    isSlow = false;
-
-    override async writeFileAtomic(path: string, bytes: Uint8Array): Promise<void> {
-      if (this.isSlow) await new Promise<void>((resolve) => this.held.push(resolve));
-      await super.writeFileAtomic(path, bytes);
-    }
-  }
-
-  async function storageWithLog(): Promise<{ disk: SlowDisk; storage: DiskRaftStorage }> {
-    const disk = new SlowDisk();
-    const storage = await openStorage(disk);
-    for (let index = 2; index <= 20; index++) await storage.persist(write({ entries: [entry(index, 1)] }));
-    disk.isSlow = true;
-    return { disk, storage };
-  }
-
-  test('entries do not wait for the file of a snapshot', async () => {
-    const { disk, storage } = await storageWithLog();
-    const saving = storage.saveSnapshot(snapshotAt(15, 1), 5);
-    await storage.persist(write({ entries: [entry(21, 1)] }));
-    assert.equal(storage.currentSnapshot().index, 1);
-    assert.equal(disk.held.length, 1);
-    disk.held[0]?.();
-    await saving;
-    assert.equal(storage.currentSnapshot().index, 15);
-    assert.equal(storage.firstIndex(), 11);
-    assert.match(contentOf(await openStorage(new MemoryDisk(disk.files))), /21\/1/);
-  });
-
-  test('one that has no room is not begun: what is left is for entries and votes', async () => {
-    const { disk, storage } = await storageWithLog();
-    disk.isSlow = false;
-    disk.freeBytes = async () => 1024 * 1024;
-    await assert.rejects(storage.saveSnapshot(snapshotAt(15, 1), 5), { code: 'DISK_FULL' });
-    await storage.persist(write({ entries: [entry(21, 1)] }));
-    assert.match(contentOf(await openStorage(new MemoryDisk(disk.files))), /snapshot 1.* 21\/1/);
-  });
-
-  test('one that the leader sends meanwhile wins, whichever file is there first', async () => {
-    for (const ownIsFirst of [true, false]) {
-      const { disk, storage } = await storageWithLog();
-      const own = storage.saveSnapshot(snapshotAt(15, 1), 5);
-      while (disk.held.length < 1) await new Promise((resolve) => setImmediate(resolve));
-      const installed = storage.persist(write({ term: 2, snapshot: snapshotAt(40, 2) }));
-      while (disk.held.length < 2) await new Promise((resolve) => setImmediate(resolve));
-      disk.isSlow = false;
-      const [first, second] = ownIsFirst ? [0, 1] : [1, 0];
-      disk.held[first]?.();
-      await (ownIsFirst ? new Promise((resolve) => setImmediate(resolve)) : installed);
-      disk.held[second]?.();
-      await Promise.all([own, installed]);
-      assert.equal(storage.currentSnapshot().index, 40);
-      assert.equal(storage.lastIndex(), 40);
-      const reopened = await openStorage(new MemoryDisk(disk.files));
-      assert.deepEqual([reopened.currentSnapshot().index, reopened.lastIndex()], [40, 40]);
-    }
   });
 });
 
