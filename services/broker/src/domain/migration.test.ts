@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PartitionImage } from '@fleetmq/metadata';
 import type { BrokerId, LeaderEpoch, PartitionEpoch, PartitionId, TopicId } from '@fleetmq/shared';
-import { migrationStage, remainingMs } from './migration.ts';
+import { migrationPhase, migrationStage, remainingMs } from './migration.ts';
 
 const ids = (...numbers: number[]) => numbers as BrokerId[];
 const migration = { sourceId: 2 as BrokerId, targetId: 4 as BrokerId };
@@ -50,6 +50,20 @@ test('what is no such move is refused', () => {
   }
   const same = { sourceId: 2 as BrokerId, targetId: 2 as BrokerId };
   assert.throws(() => migrationStage(partitionOf({}), same), { code: 'INVALID_REQUEST' });
+});
+
+test('the phase does not go back to the copy when the log grows', () => {
+  for (const [what, kind, copiedBytes, totalBytes, before, phase] of [
+    ['nothing is known yet', 'copying', 0, 0, undefined, 'copy'],
+    ['some is missing', 'copying', 90, 100, 'copy', 'copy'],
+    ['all is there', 'copying', 100, 100, 'copy', 'catch_up'],
+    ['more was written since', 'copying', 100, 110, 'catch_up', 'catch_up'],
+    ['the target is in sync', 'swapping', 100, 110, 'copy', 'swap'],
+    ['it has fallen behind again', 'copying', 100, 200, 'swap', 'catch_up'],
+    ['the source has gone', 'done', 100, 110, 'swap', 'done'],
+  ] as const) {
+    assert.equal(migrationPhase({ kind }, { copiedBytes, totalBytes }, before), phase, what);
+  }
 });
 
 test('what remains is estimated by the pace so far', () => {

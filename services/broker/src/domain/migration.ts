@@ -21,6 +21,15 @@ export type MigrationStage =
   | { readonly kind: 'swapping' }
   | { readonly kind: 'done' };
 
+/** What a caller is told of a stage. */
+export type MigrationPhase = 'copy' | 'catch_up' | 'swap' | 'done';
+
+/** What the target has of the log, and the size of the log, as its leader counts them. */
+export interface Copied {
+  readonly copiedBytes: number;
+  readonly totalBytes: number;
+}
+
 /** BROKER_NOT_FOUND. The replicas alone do not tell a source that has gone from one that never was. */
 export function assertRegistered(image: Pick<MetadataImage, 'broker'>, { sourceId, targetId }: Migration): void {
   const unknown = [sourceId, targetId].find((brokerId) => image.broker(brokerId) === undefined);
@@ -48,6 +57,21 @@ export function migrationStage(partition: PartitionImage, { sourceId, targetId }
   if (replicas.includes(targetId) && !replicas.includes(sourceId)) return { kind: 'done' };
   const text = `the replicas are brokers ${replicas.join(', ')}: nothing can move from broker ${sourceId} to ${targetId}`;
   throw new DomainError('INVALID_REQUEST', text);
+}
+
+/**
+ * The phase to report after `before`, the last one that this caller was told. A target that has had the whole log once is catching
+ * up from then on: under load the log grows between any two looks, and that does not begin the copy anew.
+ */
+export function migrationPhase(
+  { kind }: MigrationStage,
+  { copiedBytes, totalBytes }: Copied,
+  before: MigrationPhase | undefined,
+): MigrationPhase {
+  if (kind === 'done') return 'done';
+  if (kind === 'swapping') return 'swap';
+  const wasCopied = before !== undefined && before !== 'copy';
+  return wasCopied || (totalBytes > 0 && copiedBytes >= totalBytes) ? 'catch_up' : 'copy';
 }
 
 /** Milliseconds until the rest is copied at the pace so far; undefined as long as there is none. */

@@ -11,8 +11,11 @@ import { type Clock, DomainError, isDomainError, pause, type Timers } from '@fle
 import type { LaneTransport } from '@fleetmq/shared/runtime';
 import {
   assertRegistered,
+  type Copied,
   type Migration,
+  type MigrationPhase,
   type MigrationStage,
+  migrationPhase,
   migrationStage,
   remainingMs,
 } from '../domain/migration.ts';
@@ -39,19 +42,12 @@ export interface MigrationAsk extends Migration {
   readonly bytesPerSecondMax: bigint;
 }
 
-export type MigrationPhase = 'copy' | 'catch_up' | 'swap' | 'done';
-
 export interface MigrationReport {
   readonly phase: MigrationPhase;
   readonly copiedBytes: number;
   readonly totalBytes: number;
   /** Undefined: not known. */
   readonly remainingMs: number | undefined;
-}
-
-interface Copied {
-  readonly copiedBytes: number;
-  readonly totalBytes: number;
 }
 
 const lookMs = 250;
@@ -90,7 +86,7 @@ export class Migrations {
       first ??= last;
       const nowMs = clock.monotonicMs();
       const pace = { bytes: last.copiedBytes, sinceBytes: first.copiedBytes, elapsedMs: nowMs - sinceMs };
-      const report = reportOf(stage, last, remainingMs(pace, last.totalBytes));
+      const report = reportOf(migrationPhase(stage, last, lastReport?.phase), last, remainingMs(pace, last.totalBytes));
       if (!isSame(report, lastReport) || nowMs - reportedAtMs >= quietMaxMs) {
         yield report;
         lastReport = report;
@@ -164,14 +160,12 @@ export class Migrations {
 }
 
 function reportOf(
-  { kind }: MigrationStage,
+  phase: MigrationPhase,
   { copiedBytes, totalBytes }: Copied,
   restMs: number | undefined,
 ): MigrationReport {
-  if (kind === 'done') return { phase: 'done', copiedBytes: totalBytes, totalBytes, remainingMs: 0 };
-  if (kind === 'swapping') return { phase: 'swap', copiedBytes, totalBytes, remainingMs: undefined };
-  const isCopied = totalBytes > 0 && copiedBytes >= totalBytes;
-  return { phase: isCopied ? 'catch_up' : 'copy', copiedBytes, totalBytes, remainingMs: restMs };
+  if (phase === 'done') return { phase, copiedBytes: totalBytes, totalBytes, remainingMs: 0 };
+  return { phase, copiedBytes, totalBytes, remainingMs: phase === 'swap' ? undefined : restMs };
 }
 
 function isSame(report: MigrationReport, before: MigrationReport | undefined): boolean {
