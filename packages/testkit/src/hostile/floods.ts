@@ -144,7 +144,7 @@ async function runFlood(
     tally.act(flood.burst);
   };
   const pace = { perSecond: flood.perSecond / flood.burst, seconds, underWayMax: 1 };
-  await paced(pace, (index) => (connection.isOpen ? send(index) : reopen()));
+  await paced(pace, (index) => (connection.isOpen ? send(index) : reopen().then(() => send(index))));
   if (isBorne) tally.complain(`${door}: a flood of ${flood.what} was borne`);
   connection.destroy();
 }
