@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
-import { DomainError } from '@fleetmq/shared';
+import { DomainError, isDomainError } from '@fleetmq/shared';
 import { benchWithTopic, eventually, first, type ProduceInit, record, second } from './testing/gateway-bench.fuzz.ts';
 
 describe('producing through the gateway', () => {
@@ -184,15 +184,15 @@ describe('producing through the gateway', () => {
     const hung = Promise.withResolvers<void>();
     bench.cluster.broker(1).before = () => hung.promise;
     const partitions = [first, second].map((topicPartition) => ({ topicPartition, batch: { records: [record('a')] } }));
-    const ask = async (): Promise<void> => {
-      const answer = await bench.producer.produceBatch({ partitions }, { timeoutMs: 500 });
-      assert.deepEqual(
-        answer.partitions.map(({ errorCode }) => errorCode),
-        [ErrorCode.TIMEOUT, ErrorCode.OK],
-      );
-    };
+    const ask = () => bench.producer.produceBatch({ partitions }, { timeoutMs: 500 });
+    const askAgain = (error: unknown) =>
+      isDomainError(error) && error.code === 'TIMEOUT' ? ask() : Promise.reject(error);
     // The gateway keeps 50 ms for its answer. A busy machine may take them from it once, but not three times in a row.
-    await ask().catch(ask).catch(ask);
+    const answer = await ask().catch(askAgain).catch(askAgain);
+    assert.deepEqual(
+      answer.partitions.map(({ errorCode }) => errorCode),
+      [ErrorCode.TIMEOUT, ErrorCode.OK],
+    );
     hung.resolve();
   });
 
