@@ -1,6 +1,6 @@
 /**
  * The move of one partition from one broker to another, as the metadata tells it: whether it still has to be asked for, how far
- * it is, and when it is over. Nothing is remembered between two looks, so whoever asks for the same move again, at any broker,
+ * it is, and when it is over. Its stage needs no memory of earlier looks, so whoever asks for the same move again, at any broker,
  * sees it where it is.
  */
 import type { MetadataImage, PartitionImage } from '@fleetmq/metadata';
