@@ -69,8 +69,8 @@ describe('a full disk', { skip: disk === undefined ? 'a tmpfs cannot be mounted 
     const acknowledged: number[] = [];
     let next = 0;
     const send = async (): Promise<void> => {
-      // One attempt per record: retries would hide the error.
-      await using producer = fleet.client.producer({ deliveryTimeoutMs: 2000, requestTimeoutMs: 1500 });
+      // The last attempt has a tenth of this time at least.
+      await using producer = fleet.client.producer({ deliveryTimeoutMs: 5000 });
       const number = next++;
       const value = new Uint8Array(recordBytes);
       new DataView(value.buffer).setUint32(0, number);

@@ -217,3 +217,27 @@ for (const [way, compression] of ways) {
 function range(from: number, to: number): number[] {
   return Array.from({ length: to - from }, (_, n) => from + n);
 }
+
+for (const [what, fault, leftMs, heard] of [
+  ['a refusal is tried again while an attempt has time', { refuse: 'DISK_FULL' }, 1500, 'written'],
+  ['a refusal is the last word when an attempt would only run out of time', { refuse: 'DISK_FULL' }, 900, 'DISK_FULL'],
+  ['a lost answer is asked for to the end, as there is no certainty to lose', { after: 'TIMEOUT' }, 900, 'written'],
+] as const) {
+  test(`near the deadline ${what}`, async () => {
+    await using cluster = await FakeCluster.start();
+    const deliveryTimeoutMs = 60_000;
+    let nowMs = 0;
+    await using client = await connect({ url: cluster.url, clock: { monotonicMs: () => nowMs, wallMs: Date.now } });
+    cluster.onProduce = () => {
+      cluster.onProduce = () => undefined;
+      nowMs = deliveryTimeoutMs - leftMs;
+      return fault;
+    };
+    const onRetry = (): void => {
+      nowMs += 100;
+    };
+    await using producer = client.producer({ lingerMs: 0, deliveryTimeoutMs, onRetry });
+    const sending = producer.send('t', 'x').then(() => 'written');
+    assert.equal(await sending.catch(({ code }: DomainError) => code), heard);
+  });
+}

@@ -13,6 +13,7 @@ import type { Metadata } from '../metadata.ts';
 import { unroutable } from '../offsets.ts';
 import type { ClientPorts } from '../ports.ts';
 import type { Channel } from '../rpc/channel.ts';
+import { isOutcomeUnknown } from '../rpc/errors.ts';
 import { retryDelayMs } from '../rpc/retry.ts';
 import type { BatchPlace, ProducerBatch } from './batch.ts';
 import { type CarriedRequest, Carrier, type Part } from './carrier.ts';
@@ -51,6 +52,8 @@ interface Request extends CarriedRequest {
 const partsMax = 1000;
 /** A broker may not have heard yet of a topic that the metadata names; after this long it is believed. */
 const newTopicGraceMs = 5000;
+/** What an attempt should have after a refusal, or a tenth of the delivery timeout if that is less. */
+const lastAttemptMs = 1000;
 
 /** Errors after which the metadata is asked for anew: another broker leads, the topic takes only shorter batches. */
 const staleMetadataCodes: ReadonlySet<ErrorName> = new Set<ErrorName>([
@@ -223,7 +226,7 @@ export class Sender {
     // Two servers that each name the other as the leader must not make a tight loop.
     const isQuick = hintTaken && entry.attempts === 1;
     const retryAtMs = nowMs + (isQuick ? 0 : retryDelayMs(entry.attempts, error, ports.random));
-    const isFinal = retryAtMs >= entry.batch.deadlineMs || this.#closing.signal.aborted;
+    const isFinal = retryAtMs >= retriesEndMs(entry, error) || this.#closing.signal.aborted;
     if (queue.window.fail(entry, judged, { retryAtMs, isFinal })) this.#giveUp(entry);
     else this.#tellRetry(queue, error);
   }
@@ -292,6 +295,16 @@ export class Sender {
     if (error.retriable || this.#closing.signal.aborted) return;
     queue.abandon(error, this.#deps.onSettled);
   }
+}
+
+/**
+ * From when on a batch that has failed with `error` is not sent again. As long as it is certain that nothing was written, that is before its deadline:
+ * an attempt with a moment of time would run out of it, and the caller would hear of an unknown outcome instead of the reason.
+ */
+function retriesEndMs({ batch, outcomeUnknown }: Part['entry'], error: DomainError): number {
+  const { createdAtMs, deadlineMs } = batch;
+  if (outcomeUnknown || isOutcomeUnknown(error)) return deadlineMs;
+  return deadlineMs - Math.min(lastAttemptMs, (deadlineMs - createdAtMs) / 10);
 }
 
 /** When the oldest batch that waits gives up. What is under way has the deadline of its request. */
