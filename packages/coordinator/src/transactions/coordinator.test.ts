@@ -24,6 +24,8 @@ class History {
   readonly #stored = storedTransactions({ timeoutMs: 5_000 });
   /** Every identity that was given out, in order. */
   readonly #given: ProducerIdentity[] = [];
+  /** What the owner of an identity was given in its place. */
+  readonly #successors = new Map<string, string>();
   /** What somebody was told of an epoch, or what was decided. */
   readonly #outcomes = new Map<string, string>();
   #ids = 0n;
@@ -44,7 +46,8 @@ class History {
     else if (kind === 'init' || kind === 'renew') {
       const known = kind === 'init' ? { producerId: 0n, producerEpoch: 0 } : identity;
       const request = { transactionalId, ...known, newProducerId: ++this.#ids, timeoutMs: undefined };
-      this.#note(this.#ask(() => live.init(request)));
+      const next = this.#ask(() => live.init(request));
+      this.#note(next, kind === 'renew' ? identity : undefined);
     } else if (kind === 'write') {
       const partitions = [{ topic: 'a', topicId: 'a', partition: value }];
       const code = this.#refusalOf(() => live.enlist({ ...caller, partitions, groups: [] }));
@@ -54,7 +57,7 @@ class History {
     } else {
       const next = this.#ask(() => live.end({ ...caller, isCommit: kind === 'commit' }));
       if (next !== undefined) this.#decided(identity, kind);
-      this.#note(next);
+      this.#note(next, identity);
     }
     for (const { phase, producerId, producerEpoch } of this.#stored.live.producers.values()) {
       if (phase === 'committing') this.#decided({ producerId, producerEpoch }, 'commit');
@@ -82,15 +85,20 @@ class History {
     }
   }
 
-  #note(identity: ProducerIdentity | undefined): void {
-    const last = this.#given.at(-1);
+  /** `shown`: as whom it was asked for. A doubled call may get the answer of its time, however old that is by now; every other answer is new. */
+  #note(identity: ProducerIdentity | undefined, shown: ProducerIdentity | undefined): void {
     if (identity === undefined) return;
+    const before = shown && this.#successors.get(keyOf(shown));
+    if (before !== undefined) {
+      assert.equal(keyOf(identity), before, 'a doubled call got another answer');
+      return;
+    }
+    const last = this.#given.at(-1);
     if (last?.producerId === identity.producerId) {
-      assert.ok(identity.producerEpoch >= last.producerEpoch, 'an older epoch was given out');
+      assert.ok(identity.producerEpoch > last.producerEpoch, 'an epoch that is not new was given out');
     }
-    if (last?.producerId !== identity.producerId || last.producerEpoch !== identity.producerEpoch) {
-      this.#given.push(identity);
-    }
+    if (shown !== undefined) this.#successors.set(keyOf(shown), keyOf(identity));
+    this.#given.push(identity);
   }
 
   #decided(identity: ProducerIdentity, outcome: string): void {
@@ -105,6 +113,11 @@ function keyOf({ producerId, producerEpoch }: ProducerIdentity): string {
   return `${producerId}/${producerEpoch}`;
 }
 
+/** The abort of epoch 0 comes once more, to a new coordinator that does not know yet that epoch 1 is over, too. */
+const doubledAfterMove = (['init', 'abort', 'write', 'init', 'finish', 'abort', 'move', 'abort'] as const).map(
+  (kind, index) => ({ kind, age: index === 7 ? 2 : 0, value: 0 }),
+);
+
 describe('a coordinator of transactions', () => {
   test('whatever comes, and in whatever order', () => {
     fc.assert(
@@ -112,7 +125,7 @@ describe('a coordinator of transactions', () => {
         const history = new History();
         for (const each of steps) history.run(each);
       }),
-      { numRuns: 400 },
+      { numRuns: 400, examples: [[doubledAfterMove]] },
     );
   });
 });
