@@ -69,30 +69,32 @@ describe('members of a group in transactions', () => {
   };
 
   test('a member that comes, and one that is removed with a transaction open', async () => {
-    const first = new Transformer(fleet.client, 'first');
+    await using first = new Transformer(fleet.client, 'first');
     const firstRun = first.run();
     await fill(0, 600);
     await waitFor('the first works', () => first.transactions > 2, limitMs);
 
-    const second = new Transformer(fleet.client, 'second');
+    await using second = new Transformer(fleet.client, 'second');
     const secondRun = second.run();
     await fill(600, 1200);
     await waitFor('both work', () => second.transactions > 2, limitMs);
     assert.deepEqual([first.failures, second.failures], [[], []], 'partitions move between transactions');
 
-    const removed = Promise.withResolvers<void>();
+    // Until a heartbeat tells it, it may begin more transactions; after that only the one that it has in hand fails.
+    const failedUnaware = Promise.withResolvers<number>();
+    first.consumer.on('stale', () => failedUnaware.resolve(first.failures.length));
     first.onSent = async () => {
       first.onSent = () => undefined;
       // As if its session had ended: others have its partitions by the time that it commits.
       await leaveGroup(fleet.url, first.consumer.member);
-      removed.resolve();
     };
     await fill(1200, 1600);
-    await removed.promise;
+    const failuresMax = (await failedUnaware.promise) + 1;
     await waitForOutput(1600);
-    assert.deepEqual([first.failures, second.failures], [['STALE_EPOCH'], []]);
     await Promise.all([first.consumer.close(), second.consumer.close()]);
     await Promise.all([firstRun, secondRun]);
+    assert.deepEqual([[...new Set(first.failures)], second.failures], [['STALE_EPOCH'], []]);
+    assert.ok(first.failures.length <= failuresMax, `${first.failures.length} failed, ${failuresMax} may`);
     await assertOnce(1600);
   });
 

@@ -9,7 +9,7 @@ import { type ErrorName, isDomainError } from '@fleetmq/shared';
 /** After these the records of the transaction come again. */
 const passing: ReadonlySet<ErrorName> = new Set(['STALE_EPOCH', 'TRANSACTION_ABORTED', 'OUT_OF_ORDER_SEQUENCE']);
 
-export class Transformer {
+export class Transformer implements AsyncDisposable {
   readonly consumer: GroupConsumer<Uint8Array, string>;
   readonly #client: Client;
   readonly #transactionalId: string;
@@ -46,6 +46,10 @@ export class Transformer {
         this.failures.push(error.code);
       }
     }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.consumer.close();
   }
 }
 
