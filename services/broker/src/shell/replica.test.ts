@@ -58,6 +58,17 @@ test('what the controllers say later is not undone by what had to wait', async (
   assert.deepEqual([replica.state.role, replica.state.leaderEpoch], ['follower', 4]);
 });
 
+test('P4: whoever has waited for its log leads with the minimum that holds by then', async () => {
+  const replica = await openReplica(5);
+  const elected = { ...assignment, leaderId: 1, leaderEpoch: 3, partitionEpoch: 3 };
+  void replica.runJob(() => replica.openLog().truncateTo(toOffset(0)));
+  replica.assign(elected, 1);
+  replica.assign(elected, 2);
+  replica.configure({ ...replica.config, minInsyncReplicas: 2 }, 2);
+  await replica.runJob(async () => undefined);
+  assert.equal(replica.state.leader?.minInsyncReplicas, 2);
+});
+
 test('a change of the leader makes no error where nobody waits: thousands may come at once', async () => {
   const replica = await openReplica(1);
   const count = 20_000;

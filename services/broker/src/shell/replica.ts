@@ -56,6 +56,8 @@ export class Replica {
   readonly #options: ReplicaOptions;
   config: TopicConfig;
   replicationFactor: number;
+  /** What the controllers have said last: either part may change while it waits for the log. */
+  #newest: { readonly assignment: Assignment; readonly minInsyncReplicas: number } | undefined;
   #log: PartitionLog | undefined;
   #failure: DomainError | undefined;
   #damage: DomainError | undefined;
@@ -140,14 +142,17 @@ export class Replica {
    * version: in-sync replicas of one and a minimum of another would commit what is on too few disks (P4).
    */
   assign(assignment: Assignment, minInsyncReplicas: number = this.config.minInsyncReplicas): void {
+    if (assignment.partitionEpoch < (this.#newest?.assignment.partitionEpoch ?? 0)) return;
+    this.#newest = { assignment, minInsyncReplicas };
     const beginsToLead = assignment.leaderId === this.#options.localId && this.state.leader === undefined;
-    if (this.isBusy && beginsToLead) void this.runJob(async () => this.#assign(assignment, minInsyncReplicas));
-    else this.#assign(assignment, minInsyncReplicas);
+    if (this.isBusy && beginsToLead) void this.runJob(async () => this.#assignNewest());
+    else this.#assignNewest();
   }
 
-  #assign(assignment: Assignment, minInsyncReplicas: number): void {
+  #assignNewest(): void {
     const log = this.#log;
-    if (log === undefined || this.#failure !== undefined) return;
+    if (log === undefined || this.#failure !== undefined || this.#newest === undefined) return;
+    const { assignment, minInsyncReplicas } = this.#newest;
     const change = this.state.applyAssignment(assignment, {
       endOffset: log.endOffset,
       durableEndOffset: log.durableEndOffset,
