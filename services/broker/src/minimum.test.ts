@@ -61,6 +61,25 @@ test('P13: who leads no more and hears of a smaller minimum at the same time doe
   assert.equal(replicaOf(1)?.failure, undefined);
 });
 
+test('P4: who hears in one message that it was alone, that another leads, and of a smaller minimum, acknowledges nothing', async () => {
+  const { fleet, topic, replicaOf, send } = await start();
+  await using _ = fleet;
+  const { controller } = fleet;
+  controller.onUpdateIsr = () => {
+    throw new Error('the answer is lost');
+  };
+  await fleet.stopBroker(2, { handOver: false });
+  const answer = send(1, 'a', ACK_ALL);
+  await until('it waits for broker 2', () => replicaOf(1)?.log?.durableEndOffset === 1);
+  controller.together(() => {
+    controller.change(topic.topicId, { inSyncReplicas: [1 as BrokerId] });
+    controller.elect(topic.topicId, 2, [2]);
+    controller.setConfig(topic, { 'min.insync.replicas': '1' });
+  });
+  assert.notEqual((await answer).errorCode, ErrorCode.OK);
+  assert.deepEqual([replicaOf(1)?.state.leaderId, replicaOf(1)?.state.highWatermark], [2, 0]);
+});
+
 test('P4: a partition that gets more replicas takes writes while these are copied', async () => {
   await using fleet = await TestFleet.start([1]);
   const { topicId } = fleet.controller.createTopic('m', [1]);

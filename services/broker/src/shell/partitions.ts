@@ -235,11 +235,19 @@ export class Partitions {
       if (known !== undefined) this.#drop(known);
     } else if (known === undefined) this.#open(partition);
     else if (isOvertaken(known, partition)) this.#reopen(known, partition);
-    else {
+    else if (this.#isNewest(partition)) {
       this.#assign(known, partition);
       // Some settings depend on how many replicas there are.
       if (known.replicationFactor !== replicationFactorOf(partition)) this.#configure(known, partition);
     }
+  }
+
+  /**
+   * One change may hold many versions, and the image has the settings of the last. In-sync replicas of an earlier one with that minimum would commit what
+   * the next leader never had (P4).
+   */
+  #isNewest({ topicId, partition, partitionEpoch }: PartitionImage): boolean {
+    return this.#options.image.partition(topicId, partition)?.partitionEpoch === partitionEpoch;
   }
 
   #open(partition: PartitionImage): void {

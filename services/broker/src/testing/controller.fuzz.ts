@@ -57,6 +57,8 @@ export class TestController implements AsyncDisposable {
   /** Brokers that hear of no change of the metadata, until they ask anew. */
   readonly deaf = new Set<number>();
   readonly #watchers = new Set<(message: WatchMetadataResponse) => void>();
+  /** Events that `together` has not sent yet. */
+  #unsent: MetadataEvent[] | undefined;
   #server: RpcServer | undefined;
   #version = 0;
   #nextProducerId = 1n;
@@ -166,12 +168,26 @@ export class TestController implements AsyncDisposable {
     this.change(topicId, { leaderId: leaderId as BrokerId, ...isr });
   }
 
+  /** Brokers hear of these changes in one message, as they do of what they have missed. */
+  together(changes: () => void): void {
+    const events: MetadataEvent[] = [];
+    this.#unsent = events;
+    changes();
+    this.#unsent = undefined;
+    this.#send(events);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#server?.close({ drainMs: 0 });
   }
 
   #apply(events: readonly MetadataEvent[]): void {
     this.image.apply(++this.#version as MetadataVersion, events);
+    if (this.#unsent === undefined) this.#send(events);
+    else this.#unsent.push(...events);
+  }
+
+  #send(events: readonly MetadataEvent[]): void {
     const message = create(WatchMetadataResponseSchema, {
       version: BigInt(this.#version),
       term: 1n,
