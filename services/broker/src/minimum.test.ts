@@ -17,22 +17,27 @@ async function start() {
   await until('broker 1 leads', () => replicaOf(1)?.state.leader?.servable === true);
   const send = (id: number, text: string, acks: AcknowledgmentLevel) =>
     fleet.clients(id).producer.produce({ topicPartition, records: [record(text)], acks });
-  return { fleet, topic, replicaOf, send };
+  /** Broker 2 is gone, and broker 1 cannot get it out of the in-sync replicas. */
+  const leaveWriteWaiting = async () => {
+    fleet.controller.onUpdateIsr = () => {
+      throw new Error('the answer is lost');
+    };
+    await fleet.stopBroker(2, { handOver: false });
+    const answer = send(1, 'a', ACK_ALL);
+    await until('it waits for broker 2', () => replicaOf(1)?.log?.durableEndOffset === 1);
+    return { answer };
+  };
+  return { fleet, topic, replicaOf, send, leaveWriteWaiting };
 }
 
 test('P4: fewer in-sync replicas and a larger minimum, heard of together, commit nothing', async () => {
-  const { fleet, topic, replicaOf, send } = await start();
+  const { fleet, topic, replicaOf, leaveWriteWaiting } = await start();
   await using _ = fleet;
   const { topicId } = topic;
   const move = { reassignmentId: 'r', sourceReplicas: [1, 2] as BrokerId[], targetReplicas: [3] as BrokerId[] };
   fleet.controller.change(topicId, { move });
   await until('one is enough', () => replicaOf(1)?.state.leader?.minInsyncReplicas === 1);
-  fleet.controller.onUpdateIsr = () => {
-    throw new Error('the answer is lost');
-  };
-  await fleet.stopBroker(2, { handOver: false });
-  const answer = send(1, 'a', ACK_ALL);
-  await until('it waits for broker 2', () => replicaOf(1)?.log?.durableEndOffset === 1);
+  const { answer } = await leaveWriteWaiting();
   // Both changes come at once, in the snapshot that broker 1 gets when it asks anew; no answer to its own proposals tells it earlier.
   fleet.controller.deaf.add(1);
   fleet.controller.change(topicId, { move: undefined });
@@ -62,15 +67,10 @@ test('P13: who leads no more and hears of a smaller minimum at the same time doe
 });
 
 test('P4: who hears in one message that it was alone, that another leads, and of a smaller minimum, acknowledges nothing', async () => {
-  const { fleet, topic, replicaOf, send } = await start();
+  const { fleet, topic, replicaOf, leaveWriteWaiting } = await start();
   await using _ = fleet;
   const { controller } = fleet;
-  controller.onUpdateIsr = () => {
-    throw new Error('the answer is lost');
-  };
-  await fleet.stopBroker(2, { handOver: false });
-  const answer = send(1, 'a', ACK_ALL);
-  await until('it waits for broker 2', () => replicaOf(1)?.log?.durableEndOffset === 1);
+  const { answer } = await leaveWriteWaiting();
   controller.together(() => {
     controller.change(topic.topicId, { inSyncReplicas: [1 as BrokerId] });
     controller.elect(topic.topicId, 2, [2]);
