@@ -69,17 +69,31 @@ test('P4: whoever has waited for its log leads with the minimum that holds by th
   assert.equal(replica.state.leader?.minInsyncReplicas, 2);
 });
 
+/** How many DomainErrors `work` makes, thrown or not: for so long their base class is one that counts. */
+function errorsMadeBy(work: () => void): number {
+  let count = 0;
+  class CountedError extends Error {
+    readonly number = ++count;
+  }
+  Object.setPrototypeOf(DomainError, CountedError);
+  try {
+    work();
+  } finally {
+    Object.setPrototypeOf(DomainError, Error);
+  }
+  return count;
+}
+
 test('a change of the leader makes no error where nobody waits: thousands may come at once', async () => {
   const replica = await openReplica(1);
-  const count = 20_000;
-  const cpuMs = (work: (epoch: number) => void): number => {
-    const before = process.cpuUsage();
-    for (let epoch = 1; epoch <= count; epoch++) work(epoch);
-    return process.cpuUsage(before).user / 1_000;
+  const elect = (leaderId: number, epoch: number, inSyncReplicas = [1, 2]): number => {
+    const elected = { ...assignment, inSyncReplicas, leaderId, leaderEpoch: epoch, partitionEpoch: epoch };
+    return errorsMadeBy(() => replica.assign(elected, 2));
   };
-  const changing = cpuMs((epoch) => {
-    replica.assign({ ...assignment, leaderId: 2 - (epoch % 2), leaderEpoch: epoch, partitionEpoch: epoch });
-  });
-  const failing = cpuMs((epoch) => new DomainError('STALE_EPOCH', `leader epoch ${epoch} has begun`));
-  assert.ok(changing < failing, `${count} changes took ${changing} ms, as many errors ${failing} ms`);
+  assert.deepEqual([elect(1, 2), elect(1, 3, [1]), elect(2, 4), elect(2, 5)], [0, 0, 0, 0]);
+
+  const told: unknown[] = [];
+  replica.whenDurable(toOffset(2), (error) => told.push(error?.code));
+  assert.equal(elect(1, 6), 1);
+  assert.deepEqual(told, ['STALE_EPOCH']);
 });
