@@ -24,7 +24,7 @@ describe('the newest metadata', () => {
     await using here = await follow();
     for (let version = 2; version <= 20; version++) {
       here.controller.append(version);
-      await here.latest.reach();
+      assert.equal(await here.latest.reach(), true);
       assert.equal(here.watch.version, version);
     }
   });
@@ -52,7 +52,7 @@ describe('the newest metadata', () => {
   test('is what is known when no controller answers in time', async () => {
     await using here = await follow({ patienceMs: 30 });
     here.controller.goDown();
-    await here.latest.reach();
+    assert.equal(await here.latest.reach(), false);
     assert.ok(here.controller.versionCalls > 0);
   });
 });

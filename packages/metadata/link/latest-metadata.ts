@@ -35,27 +35,27 @@ export interface LatestMetadataOptions {
 export class LatestMetadata {
   readonly #options: LatestMetadataOptions;
   /** Not asked yet: whoever comes before it is may share the answer. */
-  #next: Promise<void> | undefined;
-  #last: Promise<void> = Promise.resolve();
+  #next: Promise<boolean> | undefined;
+  #last: Promise<unknown> = Promise.resolve();
   #askedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LatestMetadataOptions) {
     this.#options = options;
   }
 
-  /** Resolves when the metadata here has everything that was acknowledged before this call, or no controller tells. */
-  reach(): Promise<void> {
+  /** True when the metadata here has everything that was acknowledged before this call; false when no controller tells. */
+  reach(): Promise<boolean> {
     this.#next ??= this.#askAfter(this.#last);
     return this.#next;
   }
 
-  async #askAfter(last: Promise<void>): Promise<void> {
+  async #askAfter(last: Promise<unknown>): Promise<boolean> {
     const { clock, timers, pauseMs = 50, patienceMs = 2_000, logger = silentLogger } = this.#options;
     await last;
     const late = new AbortController();
     const waitMs = this.#askedAtMs + pauseMs - clock.monotonicMs();
     if (waitMs > 0) await pause(timers, waitMs, late.signal);
-    this.#last = this.#next as Promise<void>;
+    this.#last = this.#next as Promise<boolean>;
     this.#next = undefined;
     this.#askedAtMs = clock.monotonicMs();
     const timer = timers.after(patienceMs, () => {
@@ -63,9 +63,11 @@ export class LatestMetadata {
     });
     try {
       await this.#ask(late.signal, patienceMs);
+      return true;
     } catch (error) {
       if (!isDomainError(error)) throw error;
       logger.debug({ code: error.code, reason: error.message }, 'nobody told the newest version of the metadata');
+      return false;
     } finally {
       timer.cancel();
     }

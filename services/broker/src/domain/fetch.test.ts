@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { boundFetch, clampOffset, clientFetchBounds, readableFrom } from './fetch.ts';
+import { BehindEnd, boundFetch, clampOffset, clientFetchBounds, readableFrom } from './fetch.ts';
 import { ackTimeoutMs, assertTimestamp, defaultProduceBounds } from './produce.ts';
 
 const mebibyte = 1024 * 1024;
@@ -20,12 +20,15 @@ for (const { ask, callMs, is } of fetches) {
 
 test('an offset is readable from behind the last deleted record to the watermark', () => {
   const log = { startOffset: 10, deletedEndOffset: 8 };
+  const leader = { highWatermark: 20, leaderEpoch: 3 };
   assert.deepEqual(
-    [8, 9, 10, 15, 20].map((offset) => readableFrom(offset, log, 20)),
+    [8, 9, 10, 15, 20].map((offset) => readableFrom(offset, log, leader)),
     [10, 10, 10, 15, 20],
   );
   for (const offset of [7, 21]) {
-    assert.throws(() => readableFrom(offset, log, 20), { code: 'OFFSET_OUT_OF_RANGE', message: /outside 10..20/ });
+    const read = () => readableFrom(offset, log, leader);
+    assert.throws(read, { code: 'OFFSET_OUT_OF_RANGE', message: /outside 10..20/ });
+    assert.throws(read, (error) => error instanceof BehindEnd === (offset === 21));
   }
   assert.deepEqual(
     [5, 15, 25].map((offset) => clampOffset(offset, 10, 20)),

@@ -70,17 +70,28 @@ export function assertReaderEpoch(readerEpoch: number, leaderEpoch: number): voi
   throw new DomainError('STALE_EPOCH', `the reader knows leader epoch ${readerEpoch}, this leader has ${leaderEpoch}`);
 }
 
+/** OFFSET_OUT_OF_RANGE above the high watermark of a leader: true only if nobody has led after it. */
+export class BehindEnd extends DomainError {
+  readonly leaderEpoch: number;
+
+  constructor(message: string, leaderEpoch: number) {
+    super('OFFSET_OUT_OF_RANGE', message);
+    this.leaderEpoch = leaderEpoch;
+  }
+}
+
 /**
- * Where to read for who asks for `offset`: there, or at the log start if no record that was deleted lies between. OFFSET_OUT_OF_RANGE above the high
- * watermark, and where a record is missing.
+ * Where to read for who asks for `offset`: there, or at the log start if no record that was deleted lies between. `BehindEnd` above the high
+ * watermark, OFFSET_OUT_OF_RANGE where a record is missing.
  */
 export function readableFrom(
   offset: number,
   { startOffset, deletedEndOffset }: { readonly startOffset: number; readonly deletedEndOffset: number },
-  highWatermark: number,
+  { highWatermark, leaderEpoch }: Pick<LeaderState, 'highWatermark' | 'leaderEpoch'>,
 ): number {
   if (offset >= deletedEndOffset && offset <= highWatermark) return Math.max(offset, startOffset);
-  throw new DomainError('OFFSET_OUT_OF_RANGE', `offset ${offset} is outside ${startOffset}..${highWatermark}`);
+  const text = `offset ${offset} is outside ${startOffset}..${highWatermark}`;
+  throw offset > highWatermark ? new BehindEnd(text, leaderEpoch) : new DomainError('OFFSET_OUT_OF_RANGE', text);
 }
 
 /** Moves an offset into the readable range. */

@@ -4,7 +4,7 @@
  * until `follow` is called with metadata that has caught up.
  */
 import { endpointOf, type MetadataEvent, type MetadataImage, transactionsTopic } from '@fleetmq/metadata';
-import { authorityOf, type ControllerCalls, type MetadataWatch } from '@fleetmq/metadata/link';
+import { authorityOf, type ControllerCalls, type LatestMetadata, type MetadataWatch } from '@fleetmq/metadata/link';
 import { defaultBatchLimits } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import {
@@ -66,6 +66,7 @@ export interface CoreOptions {
   readonly inflater: Pick<BatchInflater, 'inflate'>;
   readonly watch: MetadataWatch;
   readonly calls: ControllerCalls;
+  readonly latest: LatestMetadata;
   readonly transportAt: (url: string) => LaneTransport;
   readonly metrics: BrokerMetrics;
   readonly watermarks: ReadonlyMap<string, number>;
@@ -268,6 +269,7 @@ function createServed(options: CoreOptions, parts: ServedParts) {
     ...{ partitions, checksum, clock, timers },
     memory: budgets.answers,
     inflater: options.inflater,
+    latest: options.latest,
     readersPerPartitionMax: config.limits['parked-readers'],
     passesMax: 16,
     assertServing: serving.assertServing,

@@ -26,6 +26,7 @@ test('a batch for which there is no room when it was read is refused, and its me
       clock,
       timers,
     },
+    latest: { reach: () => assert.fail('nobody reads behind the end') },
     inflater: { inflate: () => assert.fail('the batch is not compressed') },
     ...{ readersPerPartitionMax: 1, passesMax: 1, assertServing: () => undefined, onInflated: () => undefined },
   });

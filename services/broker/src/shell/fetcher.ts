@@ -23,16 +23,17 @@ import {
   whenAborted,
 } from '@fleetmq/shared';
 import { hideAborted } from '../domain/committed.ts';
-import { assertReaderEpoch, assertServable, clampOffset, readableFrom } from '../domain/fetch.ts';
+import { assertReaderEpoch, assertServable, BehindEnd, clampOffset, readableFrom } from '../domain/fetch.ts';
 import type { Position } from '../wire/fetch.ts';
 import { type FetchPartitionAsk, type PartitionAnswer, partitionOverhead, releaseAnswers } from '../wire/fetch.ts';
+import { EndCheck, type EndCheckOptions } from './end-check.ts';
 import type { BatchInflater } from './inflater.ts';
 import type { Partitions } from './partitions.ts';
 import type { Replica } from './replica.ts';
 import { Semaphore } from './semaphore.ts';
 import { endOfFrames, needsInflation } from './stored-codecs.ts';
 
-export interface FetcherOptions {
+export interface FetcherOptions extends EndCheckOptions {
   readonly partitions: Partitions;
   readonly memory: AnswerMemory;
   readonly checksum: Checksum;
@@ -97,7 +98,7 @@ export class Fetcher {
     refusal: Refusal = { bytes: 0 },
   ): Promise<ReadPass> {
     const { memory } = this.#options;
-    return this.#passes.run(async () => {
+    const pass = await this.#passes.run(async () => {
       const room = memory.roomFor(context.holder);
       // A gateway takes what it gets, and trusts its own callers or does not.
       const trust = context.listener === 'internal' ? maxBytes : memory.trustIn(context.holder);
@@ -113,6 +114,24 @@ export class Fetcher {
         throw error;
       }
     }, context.holder);
+    // Outside of the passes: the controllers may take their time.
+    return pass.answers.some(({ error }) => error instanceof BehindEnd) ? this.#withEndsChecked(pass) : pass;
+  }
+
+  /** For the partitions of one call. */
+  newEndCheck(): EndCheck {
+    return new EndCheck(this.#options);
+  }
+
+  async #withEndsChecked(pass: ReadPass): Promise<ReadPass> {
+    const check = this.newEndCheck();
+    const answers = pass.answers.map(async (answer) => {
+      const { target, error } = answer;
+      return error instanceof BehindEnd
+        ? { ...answer, error: (await check.doubt(target, error.leaderEpoch)) ?? error }
+        : answer;
+    });
+    return { ...pass, answers: await Promise.all(answers) };
   }
 
   #noRoom(): DomainError {
@@ -169,11 +188,12 @@ export class Fetcher {
     }
   }
 
-  /** Where a position is now. OFFSET_OUT_OF_RANGE never: it is moved into the log's range. */
+  /** Where a position is now. OFFSET_OUT_OF_RANGE never: it is moved into the log's range, back only if `check` has no doubt. */
   async locate(
     target: TopicPartitionName,
     position: Position,
     { listener, isCommittedOnly }: Pick<ReadContext, 'listener' | 'isCommittedOnly'>,
+    check: EndCheck = this.newEndCheck(),
   ): Promise<Located> {
     this.#options.assertServing();
     const replica = this.#options.partitions.leading(target.topic, target.partition, listener);
@@ -193,8 +213,11 @@ export class Fetcher {
         return at(log.startOffset);
       case 'latest':
         return at(readEnd);
-      case 'offset':
+      case 'offset': {
+        const doubt = position.offset > highWatermark ? await check.doubt(target, leaderEpoch) : undefined;
+        if (doubt !== undefined) throw doubt;
         return at(position.offset);
+      }
       case 'time': {
         const found = await this.#readLog(replica, (log) => log.offsetForTime(position.timestampMs, readEnd as Offset));
         return found === undefined ? at(readEnd) : at(found.offset, found.timestampMs);
@@ -290,7 +313,7 @@ export class Fetcher {
     assertServable(leader);
     const log = replica.openLog();
     const { highWatermark, leaderEpoch } = leader;
-    const from = readableFrom(ask.fetchOffset, log, highWatermark);
+    const from = readableFrom(ask.fetchOffset, log, leader);
     const lastStableOffset = log.lastStableOffset(highWatermark);
     const readEnd = context.isCommittedOnly ? lastStableOffset : highWatermark;
     let batches = nothing;

@@ -26,6 +26,7 @@ import {
   type SubscribePartitionAsk,
   type SubscribeRequest,
 } from '../wire/fetch.ts';
+import type { EndCheck } from './end-check.ts';
 import { type Fetcher, failedAnswer } from './fetcher.ts';
 import type { Newcomers } from './newcomers.ts';
 import { askOf, cursorEntry, runSubscription, type SubscriptionStart } from './subscription.ts';
@@ -154,6 +155,7 @@ export class Reading {
   ): Promise<SubscriptionStart[]> {
     const starts: SubscriptionStart[] = [];
     const seen = new Set<string>();
+    const check = this.#options.fetcher.newEndCheck();
     for (const { target, start, topicId: knownId } of wanted) {
       const key = keyOf(target);
       if (seen.has(key)) throw new DomainError('INVALID_REQUEST', `${target.topic}-${target.partition} is named twice`);
@@ -162,7 +164,7 @@ export class Reading {
         const topicId = this.#topicIdOf(target.topic);
         assertSameTopic(target.topic, knownId, topicId);
         const place = known.get(placeOf({ topicId, partition: target.partition }));
-        const nextOffset = place?.nextOffset ?? (await this.#offsetOf(target, start, how));
+        const nextOffset = place?.nextOffset ?? (await this.#offsetOf(target, start, how, check));
         starts.push({ target, topicId, nextOffset });
       } catch (error) {
         if (!isDomainError(error)) throw error;
@@ -176,10 +178,11 @@ export class Reading {
     target: TopicPartitionName,
     start: Position,
     { isCommittedOnly, movesIntoLog }: StartOptions,
+    check: EndCheck,
   ): Promise<number> {
     if (start.kind === 'offset' && !movesIntoLog) return start.offset;
     const { fetcher, listener } = this.#options;
-    return (await fetcher.locate(target, start, { listener, isCommittedOnly })).offset;
+    return (await fetcher.locate(target, start, { listener, isCommittedOnly }, check)).offset;
   }
 }
 

@@ -15,6 +15,7 @@ import {
   AllocateProducerIdsResponseSchema,
   BrokerHeartbeatResponseSchema,
   ControllerBrokerService,
+  GetClusterConfigResponseSchema,
   RegisterBrokerResponseSchema,
   type WatchMetadataResponse,
   WatchMetadataResponseSchema,
@@ -256,7 +257,8 @@ export class TestController implements AsyncDisposable {
         return create(AllocateProducerIdsResponseSchema, { firstProducerId, count });
       },
       ...{ unregisterBroker: refuse, createPartitions: refuse, deletePartitions: refuse, reassignPartitions: refuse },
-      ...{ updateClusterConfig: refuse, getClusterConfig: refuse },
+      updateClusterConfig: refuse,
+      getClusterConfig: () => create(GetClusterConfigResponseSchema, { metadataVersion: BigInt(this.#version) }),
     });
     const replication = typedRoutes(BrokerReplicationService, {
       updateISR: (request) => this.#updateIsr(request),

@@ -66,7 +66,9 @@ export class Upstreams {
   /** To be awaited before it is said of these that they do not exist: they may have been made elsewhere a moment ago. Never rejects. */
   async lookFor(targets: Iterable<TopicPartitionName>): Promise<void> {
     for (const target of targets) {
-      if (isTopicName(target.topic) && !isKnown(this.image, target)) return this.#options.latest.reach();
+      if (!isTopicName(target.topic) || isKnown(this.image, target)) continue;
+      await this.#options.latest.reach();
+      return;
     }
   }
 
