@@ -17,7 +17,7 @@ export interface ProcessOptions {
 }
 
 /** The wall clock of a run begins here: 2026-01-01. */
-const wallStartMs = Date.UTC(2026, 0, 1);
+export const wallStartMs = Date.UTC(2026, 0, 1);
 
 export class SimProcess {
   readonly name: string;

@@ -4,16 +4,19 @@
  */
 import type { Replica } from '@fleetmq/broker/sim';
 import type { MemoryDisk } from '@fleetmq/log/testing';
-import { FrameCursor, openBatch, type RecordView, viewRecords } from '@fleetmq/record';
+import { attribute, FrameCursor, openBatch, type RecordView, readBatchHeader, viewRecords } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { nodeChecksum } from '@fleetmq/shared/runtime';
 import type { Counts } from '../counts.ts';
+import { wallStartMs } from '../process.ts';
 import { RememberedBatches } from './remembered.ts';
 
 interface CommittedFrame {
   readonly endOffset: number;
   readonly leaderEpoch: number;
   readonly crc: number;
+  /** See `madeAtMs`. */
+  readonly madeAtMs: number;
 }
 
 const segmentName = /\/(\d{20})\.log$/;
@@ -37,6 +40,18 @@ export class CommittedLog {
   /** How much of it is known by its bytes. */
   get end(): number {
     return this.#end;
+  }
+
+  /** When the newest record of these offsets was made, in the time of the run; infinity: not known of all of them. */
+  madeAtMs(from: number, to: number): number {
+    let newestMs = Number.NEGATIVE_INFINITY;
+    for (let offset = from; offset < to; ) {
+      const frame = this.#frames.get(offset);
+      if (frame === undefined) return Number.POSITIVE_INFINITY;
+      newestMs = Math.max(newestMs, frame.madeAtMs);
+      offset = frame.endOffset;
+    }
+    return newestMs;
   }
 
   /**
@@ -73,7 +88,8 @@ export class CommittedLog {
         // Markers of transactions have no records.
         const isWhole = !isCompacted || recordCount === endOffset - baseOffset;
         if (!isWhole) this.#counts.add('compacted batches seen');
-        const wrong = isWhole ? this.#take(baseOffset, { endOffset, leaderEpoch, crc }, isCompacted) : undefined;
+        const frame = { endOffset, leaderEpoch, crc, madeAtMs: madeAtMsOf(cursor) };
+        const wrong = isWhole ? this.#take(baseOffset, frame, isCompacted) : undefined;
         if (wrong !== undefined) return wrong;
         remembered.note(cursor);
         compared = endOffset;
@@ -129,6 +145,13 @@ export function* recordsOf(
       yield* viewRecords(openBatch(cursor.bytes.subarray(cursor.batchStart, cursor.end), { codecs: nodeCodecs }));
     }
   }
+}
+
+/** By the clock of its producer, which is right. Infinity where a broker has made the batch: its clock is what is tested. */
+function madeAtMsOf({ bytes, batchStart, end }: FrameCursor): number {
+  const { producerId, attributes, maxTimestampMs } = readBatchHeader(bytes, batchStart, end);
+  const isOfProducer = producerId !== 0n && (attributes & attribute.control) === 0 && maxTimestampMs > 0;
+  return isOfProducer ? maxTimestampMs - wallStartMs : Number.POSITIVE_INFINITY;
 }
 
 function startOfSegment(path: string): number {

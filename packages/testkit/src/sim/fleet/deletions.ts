@@ -4,10 +4,13 @@
  */
 import type { Replica } from '@fleetmq/broker/sim';
 import type { BrokerSeat } from './broker-seat.ts';
-import { segmentsOf } from './committed.ts';
+import { type CommittedLog, segmentsOf } from './committed.ts';
 import { type FleetWorld, type Place, placeName, topicName } from './world.ts';
 
-/** Ages are those of records, which were made before a leader appended them: at most so long. */
+/**
+ * Ages are those of records, which were made before a leader appended them: at most so long, unless their own times show more.
+ * A request may wait for a paused broker long after its caller has given up.
+ */
 const deliveryMaxMs = 20_000;
 
 interface Deleted {
@@ -63,7 +66,11 @@ export class Deletions {
   }
 
   /** What is wrong with the start of this log, which has just moved; undefined: nothing. */
-  wrongStart(replica: Replica, { memory, isDamaged }: BrokerSeat): string | undefined {
+  wrongStart(
+    replica: Replica,
+    { memory, isDamaged }: BrokerSeat,
+    log: Pick<CommittedLog, 'madeAtMs'>,
+  ): string | undefined {
     const start = replica.log?.startOffset ?? 0;
     const deleted = this.#of(replica);
     if (start <= deleted.allowed) return undefined;
@@ -76,7 +83,8 @@ export class Deletions {
     const onDisk = segmentsOf(memory, replica, start).reduce((sum, path) => sum + (memory.peek(path)?.length ?? 0), 0);
     // A write that landed elsewhere in its file has not made it longer: the log counts it still, and cannot know better.
     const leftBytes = isDamaged ? Math.max(onDisk, replica.log?.sizeBytes ?? 0) : onDisk;
-    const ageMs = this.#world.scheduler.time.nowMs - last.atMs + deliveryMaxMs;
+    const madeAtMs = Math.min(last.atMs - deliveryMaxMs, log.madeAtMs(deleted.allowed, start));
+    const ageMs = this.#world.scheduler.time.nowMs - madeAtMs;
     const isRight = (isBounded && leftBytes >= retentionBytes) || (cleanup === 'age' && ageMs > retentionMs);
     if (!isRight) return `it begins at ${start}: ${leftBytes} bytes are left, what went was at most ${ageMs} ms old`;
     deleted.allowed = start;

@@ -223,7 +223,7 @@ export class FleetInvariants {
     const startOffset = replica.log?.startOffset ?? 0;
     if (startOffset > seen.startOffset) this.#world.counts.add('log starts moved');
     seen.startOffset = startOffset;
-    const wrong = this.#deletions.wrongStart(replica, seat);
+    const wrong = this.#deletions.wrongStart(replica, seat, seen.committed);
     if (wrong !== undefined) this.#fail('nothing is deleted that has to stay', `${where(seat, replica)}: ${wrong}`);
   }
 
