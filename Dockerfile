@@ -18,15 +18,14 @@ COPY services/gateway/package.json services/gateway/
 COPY apps/cli/package.json apps/cli/
 # The workspace lists these too; their folders are not needed in the image.
 COPY packages/testkit/package.json packages/testkit/
+COPY packages/simulator/package.json packages/simulator/
 COPY apps/demo/package.json apps/demo/
 COPY bench/package.json bench/
 COPY test/package.json test/
 RUN pnpm install --prod --frozen-lockfile \
       --filter @fleetmq/controller... --filter @fleetmq/broker... --filter @fleetmq/gateway... --filter @fleetmq/cli...
-COPY gen gen
-COPY packages packages
-COPY services services
-COPY apps apps
+COPY . /source
+RUN node /source/scripts/image-sources.ts /source /app
 
 FROM node:24-bookworm-slim
 ENV NODE_ENV=production

@@ -53,6 +53,9 @@ importers:
       '@bufbuild/protoc-gen-es':
         specifier: 2.17.0
         version: 2.17.0
+      '@fleetmq/shared':
+        specifier: workspace:*
+        version: link:packages/shared
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
@@ -350,7 +353,7 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/testkit:
+  packages/simulator:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
@@ -385,6 +388,46 @@ importers:
       '@fleetmq/raft':
         specifier: workspace:*
         version: link:../raft
+      '@fleetmq/record':
+        specifier: workspace:*
+        version: link:../record
+      '@fleetmq/shared':
+        specifier: workspace:*
+        version: link:../shared
+      '@fleetmq/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+
+  packages/testkit:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@connectrpc/connect':
+        specifier: 'catalog:'
+        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+      '@fleetmq/broker':
+        specifier: workspace:*
+        version: link:../../services/broker
+      '@fleetmq/client':
+        specifier: workspace:*
+        version: link:../client
+      '@fleetmq/controller':
+        specifier: workspace:*
+        version: link:../../services/controller
+      '@fleetmq/gateway':
+        specifier: workspace:*
+        version: link:../../services/gateway
+      '@fleetmq/gen':
+        specifier: workspace:*
+        version: link:../../gen
+      '@fleetmq/metadata':
+        specifier: workspace:*
+        version: link:../metadata
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../record

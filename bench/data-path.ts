@@ -37,7 +37,12 @@ function throughput(section: string, name: string, title: string, step: Step = {
   const workload = { ...plainWorkload, replication: replicas, ...step.workload };
   const sizeName = sizes.find(({ size }) => size === workload.size)?.name;
   return {
-    ...{ name, section, title, workload, entrance, alsoIn },
+    name,
+    section,
+    title,
+    workload,
+    entrance,
+    alsoIn,
     target: `fleet-${replicas}`,
     measure: { kind: 'throughput', cold },
     baseline: `bare-${sizeName}-r${replicas}`,
@@ -71,7 +76,11 @@ function latencies(section: string, replicas: Replicas, target: string, prefix: 
 
 function unary(name: string, title: string, entrance: string): BenchCase {
   return {
-    ...{ name, title, entrance, section: 'Unary Produce calls', target: 'fleet-1' },
+    name,
+    title,
+    entrance,
+    section: 'Unary Produce calls',
+    target: 'fleet-1',
     workload: { ...plainWorkload, size: latencySize },
     measure: { kind: 'calls', callers: unaryCallers },
   };

@@ -8,7 +8,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorsPage, errorsPagePath } from './errors-page.ts';
 import { formatSeconds, root, runTool, type ToolResult } from './tools.ts';
-import { checkTypes } from './types.ts';
 
 interface Check {
   readonly name: string;
@@ -18,7 +17,7 @@ interface Check {
 const baselines = globSync('proto/baseline/*.binpb', { cwd: root }).sort();
 const checks: readonly Check[] = [
   { name: 'format, lint, fence', run: () => runTool('biome', ['ci', '--colors=off', '--max-diagnostics=60', '.']) },
-  { name: 'types', run: checkTypes },
+  { name: 'types', run: () => runTool('tsc', ['-b']) },
   { name: 'contract: lint', run: () => runTool('buf', ['lint']) },
   ...baselines.map((baseline) => ({
     name: `contract: ${baseline.replace(/.*\/|\.binpb$/g, '')}`,

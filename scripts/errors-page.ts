@@ -1,6 +1,6 @@
 /** docs/errors.md from the catalogue in packages/shared/src/errors.ts: `generate` writes it, `check` compares it. */
 import { join } from 'node:path';
-import { errorCatalogue } from '../packages/shared/src/errors.ts';
+import { errorCatalogue } from '@fleetmq/shared';
 import { root } from './tools.ts';
 
 export const errorsPagePath: string = join(root, 'docs', 'errors.md');

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import {
   existsSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -82,6 +83,30 @@ test('the command line', () => {
   const run = spawnSync(process.execPath, [main, '--version'], { cwd: project, encoding: 'utf8', timeout: 60_000 });
   assert.equal(run.stderr, '');
   assert.match(run.stdout, /^\d+\.\d+\.\d+\n$/);
+});
+
+test('packages contain no tests, no unexported test support and no simulator', () => {
+  const shipped = globSync('**/*.js', { cwd: join(project, 'node_modules/@fleetmq') });
+  assert.ok(shipped.includes('broker/src/shell/fetch/inflation-thread.js'), 'a worker URL is followed');
+  assert.deepEqual(
+    shipped.filter((path) => /\.test\.js$|^simulator|controller\/src\/testing\/(?!sim)|interaction/.test(path)),
+    [],
+  );
+});
+
+test('the Node client does not load the server runtime', () => {
+  const probe = `
+    import { registerHooks } from 'node:module';
+    registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) });
+    await import('@fleetmq/client/node');`;
+  const run = spawnSync(process.execPath, ['--input-type=module', '-e', probe], { cwd: project, encoding: 'utf8' });
+  assert.equal(run.stderr, '');
+  const loaded = run.stdout.split('\n');
+  assert.ok(loaded.some((url) => url.endsWith('/runtime/lane/client.js')));
+  assert.deepEqual(
+    loaded.filter((url) => /\/(pino|zod|yaml|fastify)\/|node:sqlite|runtime\/(server|config|disk|ops)\//.test(url)),
+    [],
+  );
 });
 
 function install(name: string, folder: string): void {

@@ -5,6 +5,7 @@
 import { copyFileSync, existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { transform } from 'esbuild';
+import { type EntryPoints, reachableFiles, relativeSource } from './reachable.ts';
 import { root } from './tools.ts';
 
 export interface WorkspacePackage {
@@ -14,12 +15,10 @@ export interface WorkspacePackage {
   readonly oldestNode: string;
 }
 
-interface Manifest {
+interface Manifest extends EntryPoints {
   readonly name: string;
   readonly version: string;
   readonly description?: string;
-  readonly exports?: Readonly<Record<string, string>>;
-  readonly bin?: Readonly<Record<string, string>>;
   readonly dependencies?: Dependencies;
   readonly optionalDependencies?: Dependencies;
 }
@@ -52,10 +51,14 @@ export function publishedPackages(): WorkspacePackage[] {
 /** Writes one package to `target`. The declarations have to be there (`tsc -b`). */
 export async function writePackage(entry: WorkspacePackage, target: string): Promise<void> {
   const { folder, manifest } = entry;
-  for (const declaration of globSync('{.,*}/dist/types/**/*.d.ts', { cwd: folder })) {
-    const path = declaration.replace(declarations, '$1').slice(0, -'.d.ts'.length);
-    const source = join(folder, `${path}.ts`);
-    if (!existsSync(source)) continue; // What a deleted file has left.
+  const declarationOf = new Map(
+    globSync('{.,*}/dist/types/**/*.d.ts', { cwd: folder }).map((path) => [path.replace(declarations, '$1'), path]),
+  );
+  for (const file of reachableFiles(folder, manifest)) {
+    const path = file.slice(0, -'.ts'.length);
+    const source = join(folder, file);
+    const declaration = declarationOf.get(`${path}.d.ts`);
+    if (declaration === undefined) throw new Error(`${source} is shipped, but no tsconfig.json includes it`);
     const { code } = await transform(readFileSync(source, 'utf8'), {
       loader: 'ts',
       target: 'node22',
@@ -72,7 +75,7 @@ export async function writePackage(entry: WorkspacePackage, target: string): Pro
 
 /** Other files of the package, in imports and in `new URL('./thread.ts', import.meta.url)`. */
 function toJavaScriptPaths(code: string): string {
-  return code.replace(/(["'])(\.{1,2}\/[^"'\n]+)\.ts\1/g, '$1$2.js$1');
+  return code.replace(relativeSource, '$1$2.js$1');
 }
 
 function publishedManifest({ folder, manifest, oldestNode }: WorkspacePackage): object {
@@ -83,7 +86,11 @@ function publishedManifest({ folder, manifest, oldestNode }: WorkspacePackage): 
   });
   const programs = Object.entries(bin ?? {}).map(([program, path]) => [program, path.replace(/\.ts$/, '.js')]);
   return {
-    ...{ name, version, description: descriptionOf(manifest), license: 'Apache-2.0', type: 'module' },
+    name,
+    version,
+    description: descriptionOf(manifest),
+    license: 'Apache-2.0',
+    type: 'module',
     engines: { node: `>=${oldestNode}` },
     sideEffects: false,
     ...(entries.length > 0 && { exports: Object.fromEntries(entries) }),

@@ -67,7 +67,7 @@ interface Ending {
 function execute(file: string, reportPath: string, timeoutMs: number): Promise<Ending> {
   const child = spawn(
     process.execPath,
-    [...[`--import=${preload}`, `--test-reporter=${reporter}`, `--test-reporter-destination=${reportPath}`], file],
+    [`--import=${preload}`, `--test-reporter=${reporter}`, `--test-reporter-destination=${reportPath}`, file],
     {
       cwd: root,
       detached: true,

@@ -6,8 +6,7 @@
  */
 import { globSync } from 'node:fs';
 import { type FileResult, formatFailure, formatSlowFiles, runTestFile, stopRunningTests } from './test-file.ts';
-import { formatSeconds, root } from './tools.ts';
-import { checkTypes } from './types.ts';
+import { formatSeconds, root, runTool } from './tools.ts';
 
 const filters = process.argv.slice(2);
 const totals = { passed: 0, failed: 0, skipped: 0 };
@@ -39,7 +38,7 @@ function testFiles(folders: readonly string[]): string[] {
 }
 
 async function runTypeCheck(): Promise<void> {
-  const types = await checkTypes();
+  const types = await runTool('tsc', ['-b']);
   if (types.code === 0) totals.passed++;
   else totals.failed++;
   if (types.code !== 0) print(types.output);

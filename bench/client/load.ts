@@ -73,7 +73,11 @@ export class Load {
     await Promise.all(this.#underWay);
     const quantileMs = (percentile: number): number => this.#latencies.getValueAtPercentile(percentile) / 1000;
     return {
-      ...{ seconds, perSecond, p50: quantileMs(50), p99: quantileMs(99), max: this.#latencies.maxValue / 1000 },
+      seconds,
+      perSecond,
+      p50: quantileMs(50),
+      p99: quantileMs(99),
+      max: this.#latencies.maxValue / 1000,
       errors: this.#errors,
       ...(this.#firstError !== undefined && { firstError: this.#firstError }),
     };

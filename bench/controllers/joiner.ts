@@ -72,9 +72,13 @@ async function startJoiner(bench: ControllerFleet, folder: string): Promise<Serv
     id: joinerId,
     entryPoint: mainOf('controller'),
     flags: [
-      ...['--security.mode=open', `--node.id=${joinerId}`, `--data.folder=${folderOf(folder)}`],
-      ...[`--quorum.peers=${peers.join(',')}`, '--quorum.join=true'],
-      ...[`--listen.internal.port=${await freePort()}`, '--listen.ops.port=0'],
+      '--security.mode=open',
+      `--node.id=${joinerId}`,
+      `--data.folder=${folderOf(folder)}`,
+      `--quorum.peers=${peers.join(',')}`,
+      '--quorum.join=true',
+      `--listen.internal.port=${await freePort()}`,
+      '--listen.ops.port=0',
     ],
     logFile: join(folder, 'logs', `controller-${joinerId}.log`),
   });

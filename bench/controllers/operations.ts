@@ -168,9 +168,16 @@ function tableOf(workload: Workload, runs: readonly Run[]): Table {
   return {
     title: workload.name,
     columns: [
-      ...['callers', 'per second (spread)'],
+      'callers',
+      'per second (spread)',
       ...(workload.isWrite ? ['of the bare loop'] : []),
-      ...['p50 ms', 'p99 ms', 'leader ms', 'followers ms', 'gateway ms', 'others', 'failed'],
+      'p50 ms',
+      'p99 ms',
+      'leader ms',
+      'followers ms',
+      'gateway ms',
+      'others',
+      'failed',
     ],
     rows,
     note: `Bare loop (append 1 KiB, fdatasync, again) in the same runs: ${bare}. Milliseconds of leader, followers and gateway are processor time per call, warm-up included; \`others\` is how many processors other programs kept busy.`,

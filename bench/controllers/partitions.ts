@@ -187,8 +187,13 @@ async function reach(listeners: readonly MetadataListener[], version: number): P
 function idleTable(total: string, empty: Idle, full: Idle) {
   const percent = (share: number): string => `${formatNumber(share * 100)} %`;
   const row = (name: string, { leaderCpu, followerCpu, leader, follower }: Idle): string[] => [
-    ...[name, formatCount(leader.rssMb), formatCount(leader.heapUsedMb), percent(leaderCpu)],
-    ...[formatCount(follower.rssMb), formatCount(follower.heapUsedMb), percent(followerCpu)],
+    name,
+    formatCount(leader.rssMb),
+    formatCount(leader.heapUsedMb),
+    percent(leaderCpu),
+    formatCount(follower.rssMb),
+    formatCount(follower.heapUsedMb),
+    percent(followerCpu),
   ];
   return {
     title: 'Memory and processor time while nothing happens',

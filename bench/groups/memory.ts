@@ -28,7 +28,9 @@ const timeout = { seconds: 600n, nanos: 0 };
 async function measure(): Promise<MemoryFigures> {
   const broker = { 'groups.partitions': 1, 'transactions.partitions': 1 };
   await using fleet = await startFleet({
-    ...{ controllers: 1, brokers: 1, settings: { broker } },
+    controllers: 1,
+    brokers: 1,
+    settings: { broker },
     topics: { [topic]: { partitions } },
   });
   await using transport = createLaneTransport({ baseUrl: fleet.url });
@@ -42,8 +44,13 @@ async function measure(): Promise<MemoryFigures> {
     const transactionalId = `producer-${index}`;
     const { producerId, producerEpoch } = await producer.initTransaction({ transactionalId, timeout });
     const { errorCode, errorMessage } = await producer.produce({
-      ...{ transactionalId, producerId, producerEpoch, baseSequence: 0, transactional: true },
-      ...{ topicPartition: { topic, partition: index % partitions }, records: [{ value: new Uint8Array(1) }] },
+      transactionalId,
+      producerId,
+      producerEpoch,
+      baseSequence: 0,
+      transactional: true,
+      topicPartition: { topic, partition: index % partitions },
+      records: [{ value: new Uint8Array(1) }],
       acks: AcknowledgmentLevel.ACK_ALL,
     });
     if (errorCode !== ErrorCode.OK) throw new Error(errorMessage);

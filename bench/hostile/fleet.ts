@@ -61,7 +61,9 @@ export class BesetFleet implements AsyncDisposable {
     await using stack = new AsyncDisposableStack();
     const fleet = stack.use(
       await startTestFleet({
-        ...{ controllers: 1, brokers: 1, dataFolder },
+        controllers: 1,
+        brokers: 1,
+        dataFolder,
         flags: { broker: shortLimits, gateway: shortLimits },
         onStarted(child) {
           rememberChild(child);

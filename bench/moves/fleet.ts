@@ -45,7 +45,9 @@ export class MovingFleet implements AsyncDisposable {
     await using stack = new AsyncDisposableStack();
     const fleet = stack.use(
       await startTestFleet({
-        ...{ controllers: 1, brokers: brokers.length, dataFolder: folder },
+        controllers: 1,
+        brokers: brokers.length,
+        dataFolder: folder,
         flags: { broker: () => [`--replica.catch-up-bytes-per-second=${limit.bytesPerSecond}`] },
         onStarted(child) {
           rememberChild(child);

@@ -21,7 +21,10 @@ function casesOf(systems: readonly System[], replication: 1 | 3): BenchCase[] {
   const bare: System = { name: `bare-r${replication}`, title: 'bare loop', target: 'bare', entrance: 'direct' };
   return works.flatMap((work) =>
     [bare, ...systems].map(({ name, title, target, entrance }) => ({
-      ...{ name: `${name}-${work.name}`, title, target, entrance },
+      name: `${name}-${work.name}`,
+      title,
+      target,
+      entrance,
       section: `${work.title}, ${nodes}`,
       workload: { ...plainWorkload, size: work.size, replication: target === 'bare' ? 1 : replication },
       measure: work.measure,

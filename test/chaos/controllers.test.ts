@@ -20,7 +20,10 @@ test(`the leader killed, paused, cut off in one direction; fsync fails; seed ${s
   const out = mkdtempSync(join(tmpdir(), 'fleetmq-chaos-'));
   const lines: string[] = [];
   const summary = await runChaos({
-    ...{ seed, controllers: 3, minutes: 1, out },
+    seed,
+    controllers: 3,
+    minutes: 1,
+    out,
     faults: ['kill-leader', 'pause-leader', 'one-way-leader', 'failing-fsync'],
     lastsMaxMs: 4_000,
     slackMs: 5_000,

@@ -34,8 +34,14 @@ function expand(name: string): string[] {
 }
 
 const units: Record<string, number> = {
-  ...{ '': 1, ms: 1, s: 1_000, min: 60_000, h: 3_600_000, d: 86_400_000 },
-  ...{ KiB: 2 ** 10, MiB: 2 ** 20 },
+  '': 1,
+  ms: 1,
+  s: 1_000,
+  min: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+  KiB: 2 ** 10,
+  MiB: 2 ** 20,
 };
 
 /** `10,000`, `5 min`, `64 MiB`; anything else is itself. */

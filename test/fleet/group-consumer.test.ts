@@ -26,7 +26,10 @@ describe('group consumer', () => {
     await using page = await connectFromPage({ url: fleet.url });
     const rest: string[] = [];
     for await (const { value } of page.consumer({
-      ...{ group: 'of-resumed', topic: 'resumed', until: 'end', value: codec.string },
+      group: 'of-resumed',
+      topic: 'resumed',
+      until: 'end',
+      value: codec.string,
     })) {
       rest.push(value as string);
     }
@@ -85,7 +88,10 @@ describe('group consumer', () => {
     await consumer.close(); // Not by its reader, who still works on the record.
     const again: string[] = [];
     for await (const { value } of other.consumer({
-      ...{ group: 'of-prefetched', topic: 'prefetched', until: 'end', value: codec.string },
+      group: 'of-prefetched',
+      topic: 'prefetched',
+      until: 'end',
+      value: codec.string,
     })) {
       again.push(value as string);
     }

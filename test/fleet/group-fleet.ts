@@ -30,7 +30,11 @@ export async function startGroupFleet(): Promise<GroupFleet> {
     },
     member: (topic, options = {}) =>
       fleet.client.consumer<string, string>({
-        ...{ group: `of-${topic}`, topic, from: 'earliest', key: codec.string, value: codec.string },
+        group: `of-${topic}`,
+        topic,
+        from: 'earliest',
+        key: codec.string,
+        value: codec.string,
         ...options,
       }),
   };

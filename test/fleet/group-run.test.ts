@@ -26,7 +26,9 @@ describe('group consumer at work', () => {
         attempts.set(value as string, (attempts.get(value as string) ?? 0) + 1);
         if (value === '13') throw new Error('unlucky');
       },
-      ...{ concurrency: 4, retry: { attempts: 3, baseMs: 1 }, deadLetterTopic: 'dead' },
+      concurrency: 4,
+      retry: { attempts: 3, baseMs: 1 },
+      deadLetterTopic: 'dead',
     });
     assert.equal(attempts.size, 50);
     assert.equal(attempts.get('13'), 3);
@@ -138,7 +140,11 @@ describe('group consumer at work', () => {
     await using client = await connect({ brokers: fleet.brokers });
     await fill('direct', 0, 100);
     const consumer = client.consumer({
-      ...{ group: 'of-direct', topic: 'direct', from: 'earliest', commit: 'each', value: codec.string },
+      group: 'of-direct',
+      topic: 'direct',
+      from: 'earliest',
+      commit: 'each',
+      value: codec.string,
     });
     const seen = new Set<string | null>();
     for await (const { records } of consumer.batches()) {

@@ -12,7 +12,11 @@ process.once('SIGTERM', () => stop.abort());
 
 await using client = await connect({ url });
 const consumer = client.consumer({
-  ...{ group, topic, from: 'earliest', value: codec.string, commitIntervalMs: 50 },
+  group,
+  topic,
+  from: 'earliest',
+  value: codec.string,
+  commitIntervalMs: 50,
   signal: stop.signal,
 });
 try {

@@ -239,7 +239,8 @@ describe('consumer groups', () => {
     const topicPartition = { topic: groupsTopic, partition: 0 };
     const records = [{ value: new Uint8Array(1) }];
     const answer = await createClient(ProducerService, transport).produce({
-      ...{ topicPartition, records },
+      topicPartition,
+      records,
       acks: AcknowledgmentLevel.ACK_ALL,
     });
     assert.equal(answer.errorCode, ErrorCode.UNAUTHORIZED, answer.errorMessage);

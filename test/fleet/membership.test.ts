@@ -45,7 +45,10 @@ describe('controllers come and go under load', () => {
       `--node.id=${id}`,
       `--data.folder=${path.join(fleet.processes.dataFolder, folder)}`,
       `--quorum.peers=1@127.0.0.1:${fleet.processes.ports.controllers[0]?.internal}`,
-      ...['--quorum.join=true', '--security.mode=open', '--listen.internal.port=0', '--listen.ops.port=0'],
+      '--quorum.join=true',
+      '--security.mode=open',
+      '--listen.internal.port=0',
+      '--listen.ops.port=0',
       '--log.level=error',
     ];
     const child = spawn(process.execPath, [mainOf('controller'), ...flags], { stdio: ['ignore', 'pipe', 'inherit'] });

@@ -83,7 +83,7 @@ test('a partition moves to another broker, and whoever asks again sees it where 
   assert.deepEqual((await audit(fleet.client, topic, history)).findings, []);
 });
 
-interface Wish {
+interface MigrationParams {
   readonly topicPartition: { readonly topic: string; readonly partition: number };
   readonly sourceId: number;
   readonly targetId: number;
@@ -91,7 +91,11 @@ interface Wish {
 }
 
 /** Asks this broker. */
-async function* migrate(fleet: TestFleet, brokerId: number, wish: Wish): AsyncGenerator<MigratePartitionProgress> {
+async function* migrate(
+  fleet: TestFleet,
+  brokerId: number,
+  wish: MigrationParams,
+): AsyncGenerator<MigratePartitionProgress> {
   const port = fleet.processes.ports.brokers[brokerId - 1]?.internal;
   await using transport = createLaneTransport({ baseUrl: `http://127.0.0.1:${port}` });
   yield* createClient(PartitionManagementService, transport).migratePartition(wish);

@@ -95,7 +95,8 @@ function follow(clients: readonly Client[]): Readers {
     }
   });
   return {
-    ...{ counts, failures },
+    counts,
+    failures,
     [Symbol.asyncDispose]: async () => {
       ending.abort();
       await Promise.all(reading);

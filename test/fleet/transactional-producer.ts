@@ -45,8 +45,12 @@ export class TransactionalProducer {
     const { offset } = await repeated(async () =>
       checked(
         await this.#producer.produce({
-          ...{ ...this.identity, topicPartition: { topic, partition }, records: [{ value: encoder.encode(value) }] },
-          ...{ baseSequence, transactional: true, acks: AcknowledgmentLevel.ACK_ALL },
+          ...this.identity,
+          topicPartition: { topic, partition },
+          records: [{ value: encoder.encode(value) }],
+          baseSequence,
+          transactional: true,
+          acks: AcknowledgmentLevel.ACK_ALL,
         }),
       ),
     );

@@ -55,7 +55,8 @@ describe('transactions', () => {
     textsOf((await fetch(topic, partition, isolationLevel)).batches);
   const produce = (topic: string, text: string) =>
     producer.produce({
-      ...{ topicPartition: { topic, partition: 0 }, acks: AcknowledgmentLevel.ACK_ALL },
+      topicPartition: { topic, partition: 0 },
+      acks: AcknowledgmentLevel.ACK_ALL,
       records: [{ value: new TextEncoder().encode(text) }],
     });
 

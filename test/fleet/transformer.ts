@@ -22,7 +22,11 @@ export class Transformer implements AsyncDisposable {
     this.#client = client;
     this.#transactionalId = transactionalId;
     this.consumer = client.consumer({
-      ...{ group: 'transformers', topic: 'in', from: 'earliest', commit: 'manual', value: codec.string },
+      group: 'transformers',
+      topic: 'in',
+      from: 'earliest',
+      commit: 'manual',
+      value: codec.string,
       ...(signal && { signal }),
     });
   }

@@ -56,13 +56,11 @@ export function pythonClient(): Program {
     run(
       join(target, 'venv/bin/python'),
       [
-        ...[
-          '-m',
-          'grpc_tools.protoc',
-          `--descriptor_set_in=${designImage}`,
-          '--python_out=stubs',
-          '--grpc_python_out=stubs',
-        ],
+        '-m',
+        'grpc_tools.protoc',
+        `--descriptor_set_in=${designImage}`,
+        '--python_out=stubs',
+        '--grpc_python_out=stubs',
         ...protos.map((name) => `${name}.proto`),
       ],
       target,

@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { after, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
-import { startDevFleet } from './dev-fleet-fixture.ts';
+import { startDevFleet } from './testing/dev-fleet.ts';
 
 const { dev, folder, ready, stop } = await startDevFleet();
 after(stop);

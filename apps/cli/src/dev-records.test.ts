@@ -4,9 +4,9 @@ import * as path from 'node:path';
 import { Readable } from 'node:stream';
 import { after, test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
-import { startDevFleet } from './dev-fleet-fixture.ts';
 import { run } from './program.ts';
-import { testTerminal } from './test-terminal.ts';
+import { startDevFleet } from './testing/dev-fleet.ts';
+import { testTerminal } from './testing/terminal.ts';
 
 const { folder, ready, execute, succeed, stop } = await startDevFleet();
 after(stop);

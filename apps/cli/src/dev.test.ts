@@ -5,9 +5,9 @@ import * as path from 'node:path';
 import { after, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { startDevFleet } from './dev-fleet-fixture.ts';
 import { run } from './program.ts';
-import { testTerminal } from './test-terminal.ts';
+import { startDevFleet } from './testing/dev-fleet.ts';
+import { testTerminal } from './testing/terminal.ts';
 
 const { dev, folder, ready, execute, succeed, stop } = await startDevFleet();
 after(stop);

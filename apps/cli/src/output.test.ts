@@ -11,7 +11,7 @@ import { UsageError } from './parse.ts';
 import { formatBytes, printRows } from './print.ts';
 import { bytesFromJson, bytesToJson, recordFromJson, recordToJson } from './record-json.ts';
 import { isPipeError, write } from './terminal.ts';
-import { testTerminal } from './test-terminal.ts';
+import { testTerminal } from './testing/terminal.ts';
 
 type Item = ConsumedRecord<Uint8Array, Uint8Array>;
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

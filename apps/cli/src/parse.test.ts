@@ -8,7 +8,7 @@ import {
   parseCount,
   parseDuration,
   parseEnd,
-  parsePlace,
+  parsePosition,
   parsePositive,
   parseTime,
   UsageError,
@@ -18,14 +18,14 @@ const refuses = (run: () => unknown, pattern: RegExp): void =>
   assert.throws(run, (error) => error instanceof UsageError && pattern.test(error.message));
 
 test('places', () => {
-  assert.equal(parsePlace('earliest'), 'earliest');
-  assert.equal(parsePlace('latest'), 'latest');
-  assert.equal(parsePlace('42'), 42);
-  assert.deepEqual(parsePlace('-10'), { back: 10 });
-  assert.deepEqual(parsePlace('@1700000000000'), new Date(1_700_000_000_000));
-  assert.deepEqual(parsePlace('@2024-02-01T00:00:00Z'), new Date('2024-02-01T00:00:00Z'));
+  assert.equal(parsePosition('earliest'), 'earliest');
+  assert.equal(parsePosition('latest'), 'latest');
+  assert.equal(parsePosition('42'), 42);
+  assert.deepEqual(parsePosition('-10'), { back: 10 });
+  assert.deepEqual(parsePosition('@1700000000000'), new Date(1_700_000_000_000));
+  assert.deepEqual(parsePosition('@2024-02-01T00:00:00Z'), new Date('2024-02-01T00:00:00Z'));
   for (const bad of ['', 'end', '1.5', '--1', '@', '@nonsense', '99999999999999999999'])
-    refuses(() => parsePlace(bad), /is no/);
+    refuses(() => parsePosition(bad), /is no/);
 });
 
 test('ends and ages', () => {

@@ -16,9 +16,9 @@ export class UsageError extends Error {
 }
 
 /** `{ back: n }`: n records before the end. */
-export type Place = 'earliest' | 'latest' | number | Date | { readonly back: number };
+export type Position = 'earliest' | 'latest' | number | Date | { readonly back: number };
 
-export function parsePlace(text: string): Place {
+export function parsePosition(text: string): Position {
   if (text === 'earliest' || text === 'latest') return text;
   if (/^-\d+$/.test(text)) return { back: parseCount(text.slice(1)) };
   if (text.startsWith('@')) return parseTime(text.slice(1));

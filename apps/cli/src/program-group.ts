@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { DeleteGroupOptions, DescribeGroupOptions, ListGroupsOptions, SeekOptions } from './commands/group.ts';
 import { checked, common } from './grammar.ts';
-import { collectName, collectPartitions, parseDuration, parsePlace } from './parse.ts';
+import { collectName, collectPartitions, parseDuration, parsePosition } from './parse.ts';
 import type { Terminal } from './terminal.ts';
 
 export function addGroup(program: Command, terminal: Terminal): void {
@@ -21,7 +21,7 @@ export function addGroup(program: Command, terminal: Terminal): void {
     );
   common(group.command('seek <group>').alias('reset'), outputs)
     .description('let a group without members go on at another place')
-    .requiredOption('--to <place>', 'earliest, latest, an offset or @<time>', checked(parsePlace))
+    .requiredOption('--to <place>', 'earliest, latest, an offset or @<time>', checked(parsePosition))
     .option('-t, --topic <name>', 'only of this topic; may be given more than once', checked(collectName))
     .option('-p, --partition <numbers>', 'only these partitions: 3, 0,2 or 0-5', checked(collectPartitions))
     .option('--dry-run', 'only show what would be')

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { run } from './program.ts';
-import { testTerminal } from './test-terminal.ts';
+import { testTerminal } from './testing/terminal.ts';
 
 async function execute(...args: string[]): Promise<{ code: number; out: string; err: string }> {
   const terminal = testTerminal();

@@ -17,7 +17,7 @@ import {
   parseCount,
   parseDuration,
   parseEnd,
-  parsePlace,
+  parsePosition,
   parsePositive,
   UsageError,
 } from './parse.ts';
@@ -127,7 +127,7 @@ function addTopic(program: Command, terminal: Terminal): void {
 function addDelete(topic: Command, terminal: Terminal, outputs: string): void {
   common(topic.command('delete-records <name>'), outputs)
     .description('delete the oldest records of a topic for ever')
-    .requiredOption('--before <place>', 'latest, an offset or @<time>', checked(parsePlace))
+    .requiredOption('--before <place>', 'latest, an offset or @<time>', checked(parsePosition))
     .option('-p, --partition <numbers>', 'only of these partitions: 3, 0,2 or 0-5', checked(collectPartitions))
     .option('--yes', 'do not ask')
     .action(async (name: string, options: DeleteRecordsOptions) =>
@@ -166,7 +166,7 @@ function addProduce(program: Command, terminal: Terminal): void {
 function addConsume(program: Command, terminal: Terminal): void {
   common(program.command('consume <topic>'), 'text (values, one per line), json or ndjson (default text)')
     .description('write records to stdout; with --group <topic> may be a regular expression: /pay.*/')
-    .option('--from <place>', 'earliest, latest, an offset, -<n>, @<time> (default latest)', checked(parsePlace))
+    .option('--from <place>', 'earliest, latest, an offset, -<n>, @<time> (default latest)', checked(parsePosition))
     .option('--until <end>', 'end, an offset, @<time> (default: never)', checked(parseEnd))
     .option('-n, --count <count>', 'end after so many records', checked(parseCount))
     .option('-g, --group <group>', 'as a member of this group: share the partitions, and go on where it has come to')

@@ -148,7 +148,7 @@ export class Admin {
       validateOnly: options.validateOnly ?? false,
       assignments: (options.assignments ?? []).map((replicas) => ({ replicas: [...replicas] })),
     };
-    const done = await this.#calls.read(options, async (channel, call) =>
+    const done = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.createTopic, request, call), `create topic ${name}`),
     );
     if (request.validateOnly !== true) await this.#settleTopic(name, done.metadataVersion, options);
@@ -169,7 +169,7 @@ export class Admin {
 
   /** Linearizable. TOPIC_NOT_FOUND. */
   async describeTopic(name: string, options: CallBounds = {}): Promise<TopicDescription> {
-    const response = await this.#calls.read(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(
         await channel.unary(AdminService.method.describeTopic, { clientId: this.#clientId, name }, call),
         `describe topic ${name}`,
@@ -193,7 +193,7 @@ export class Admin {
       remove: [...(changes.remove ?? [])],
       validateOnly: options.validateOnly ?? false,
     };
-    const response = await this.#calls.read(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.alterTopicConfig, request, call), `settings of topic ${name}`),
     );
     this.#metadata.noteVersion(response.metadataVersion);
@@ -217,7 +217,7 @@ export class Admin {
 
   /** Controllers, brokers, and what is wrong; linearizable. */
   describeCluster(options: CallBounds = {}): Promise<ClusterDescription> {
-    return this.#calls.read(options, async (channel, call) =>
+    return this.#calls.idempotent(options, async (channel, call) =>
       checkBody(
         await channel.unary(AdminService.method.describeCluster, { clientId: this.#clientId }, call),
         'describe cluster',
@@ -228,7 +228,7 @@ export class Admin {
   /** The controllers and how far each has come, by id; linearizable. */
   async listControllers(options: CallBounds = {}): Promise<readonly ControllerStatus[]> {
     const request = { clientId: this.#clientId };
-    const response = await this.#calls.read(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.listControllers, request, call), 'list controllers'),
     );
     return response.controllers;
@@ -242,7 +242,7 @@ export class Admin {
     const { id = 0, diskId = '', learnerOnly = false } = options;
     const request = { clientId: this.#clientId, controllerId: id, ...address, diskId, learnerOnly };
     const place = `${address.host}:${address.port}`;
-    const response = await this.#calls.read(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.addController, request, call), `add controller ${place}`),
     );
     return response.controllerId;
@@ -259,7 +259,7 @@ export class Admin {
   ): Promise<number> {
     const { id = 0, diskId = '' } = options;
     const request = { clientId: this.#clientId, replacedId, controllerId: id, ...address, diskId };
-    const response = await this.#calls.read(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(
         await channel.unary(AdminService.method.replaceController, request, call),
         `replace controller ${replacedId}`,
@@ -279,7 +279,7 @@ export class Admin {
   /** `target` 0: the most advanced voter. Answers who leads then. */
   async transferController(target = 0, options: CallBounds = {}): Promise<number> {
     const request = { clientId: this.#clientId, targetId: target };
-    const response = await this.#calls.read(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.transferController, request, call), 'transfer controllers'),
     );
     return response.leaderId;
@@ -293,7 +293,7 @@ export class Admin {
     const { moveReplicas = false, cancel = false } = options;
     const bytesPerSecondMax = BigInt(toSafeInteger<number>(options.bytesPerSecondMax ?? 0, 'bytesPerSecondMax'));
     const request = { clientId: this.#clientId, brokerId: id, moveReplicas, cancel, bytesPerSecondMax };
-    const response = await this.#calls.read(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.drainBroker, request, call), `drain broker ${id}`),
     );
     return { remainingLeaders: response.remainingLeaders, reassignmentId: response.reassignmentId };

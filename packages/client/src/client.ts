@@ -65,8 +65,11 @@ export class Client implements AsyncDisposable {
     const timers = hasTimers(clock) ? clock : ambientPorts.timers;
     this.#ports = { ...ambientPorts, clock, timers, ...deps.ports };
     this.#metadata = new Metadata({
-      ...{ entrance: deps.entrance, pool: deps.pool },
-      ...{ ports: this.#ports, clientId, timeoutMs },
+      entrance: deps.entrance,
+      pool: deps.pool,
+      ports: this.#ports,
+      clientId,
+      timeoutMs,
     });
     this.admin = new Admin({ metadata: this.#metadata, clientId, timeoutMs });
   }

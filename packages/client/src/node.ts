@@ -4,7 +4,7 @@
  */
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { DomainError } from '@fleetmq/shared';
-import { createRpcPool, nodeChecksum } from '@fleetmq/shared/runtime';
+import { createRpcPool, nodeChecksum } from '@fleetmq/shared/runtime/client';
 import { Client, type ClientOptions, throughGateways, whenReached } from './client.ts';
 import type { Entrance } from './metadata.ts';
 import { laneChannel } from './node/lane-channel.ts';

@@ -113,7 +113,7 @@ function leftovers(partitionCounts: ReadonlyMap<string, number>, taken: Readonly
   return left;
 }
 
-interface Places {
+interface RackPreferences {
   readonly sharesOf: ReadonlyMap<string, readonly Share[]>;
   readonly rackOf: RackView;
   /** Up to which a member gets more because of its rack. */
@@ -121,7 +121,7 @@ interface Places {
 }
 
 /** To a member in the rack of the leader, if one has room; whether it has. */
-function giveLocally(target: TopicPartitionName, { sharesOf, rackOf, sizeMax }: Places): boolean {
+function giveLocally(target: TopicPartitionName, { sharesOf, rackOf, sizeMax }: RackPreferences): boolean {
   const rack = rackOf(target);
   const local = rack === '' ? [] : (sharesOf.get(target.topic) ?? []).filter(({ rackId }) => rackId === rack);
   const taker = smallest(local);
@@ -131,7 +131,7 @@ function giveLocally(target: TopicPartitionName, { sharesOf, rackOf, sizeMax }: 
 }
 
 /** Who has too many gives those of other racks first: to members there, and whatever else it has to give after that. */
-function handOverLocally(share: Share, places: Places): void {
+function handOverLocally(share: Share, places: RackPreferences): void {
   for (const [key, target] of [...share.partitions]) {
     const isLocal = places.rackOf(target) === share.rackId;
     if (!isLocal && (share.size <= places.sizeMax || !giveLocally(target, places))) continue;

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isDomainError, type TopicPartitionName } from '@fleetmq/shared';
 import fc from 'fast-check';
 import { subscribedBy } from './subscriptions.ts';
-import { ReplayingCoordinator } from './testing/replaying.fuzz.ts';
+import { ReplayingCoordinator } from './testing/replaying.ts';
 import type { CommittedOffset } from './values.ts';
 
 const groupId = 'g';
@@ -92,7 +92,11 @@ class History {
     const { live, moment } = this.held;
     return live.join(
       {
-        ...{ groupId, memberId: client?.memberId ?? '', newMemberId: `m${++this.#ids}`, clientId: '', rackId: '' },
+        groupId,
+        memberId: client?.memberId ?? '',
+        newMemberId: `m${++this.#ids}`,
+        clientId: '',
+        rackId: '',
         instanceId: slot === 0 ? 'static' : '',
         topics: topicNames.filter((_, index) => ((value % 7) + 1) & (1 << index)),
         topicPattern: value % 5 === 0 ? `[${topicNames[value % 3]}${topicNames[0]}]` : '',
@@ -267,8 +271,16 @@ describe('groups, in any history', () => {
 });
 
 const request = {
-  ...{ groupId, memberId: '', newMemberId: 'm', instanceId: '', clientId: '', rackId: '' },
-  ...{ topics: ['a'], topicPattern: '', assignor: '', rebalanceTimeoutMs: 0 },
+  groupId,
+  memberId: '',
+  newMemberId: 'm',
+  instanceId: '',
+  clientId: '',
+  rackId: '',
+  topics: ['a'],
+  topicPattern: '',
+  assignor: '',
+  rebalanceTimeoutMs: 0,
 };
 
 test('ids and names over their length are refused: stored, they could never be read again', () => {

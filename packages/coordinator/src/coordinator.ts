@@ -86,7 +86,11 @@ export class GroupCoordinator {
     const change = new GroupChange(group);
     if (before !== undefined && before.memberId !== memberId) change.remove(before.memberId);
     change.put({
-      ...{ memberId, instanceId, clientId, rackId, topicPattern },
+      memberId,
+      instanceId,
+      clientId,
+      rackId,
+      topicPattern,
       topics: subscriptionOf(request.topics, this.#limits),
       assignor: assignorOf(request.assignor),
       rebalanceTimeoutMs: this.#rebalanceTimeoutMs(request.rebalanceTimeoutMs),
@@ -100,7 +104,7 @@ export class GroupCoordinator {
     // The time of a new one begins when it is stored and first looked at: whoever never is leaves nothing behind.
     if (group.members.has(memberId)) this.#sessions.touch(groupId, memberId, moment.nowMs);
     const member = change.member(memberId) as Member;
-    const answer = { memberId, ...this.#standing(member), assignment: readableBy(member) };
+    const answer = { memberId, ...this.#memberStatus(member), assignment: readableBy(member) };
     return { answer, records: change.records() };
   }
 
@@ -127,7 +131,7 @@ export class GroupCoordinator {
     const after = change.member(memberId) as Member;
     const readable = readableBy(after);
     const isKnown = after.epoch === memberEpoch && isSameSet(readable, owned);
-    const answer = { ...this.#standing(after), assignment: isKnown ? undefined : readable };
+    const answer = { ...this.#memberStatus(after), assignment: isKnown ? undefined : readable };
     return { answer, records: change.records() };
   }
 
@@ -265,7 +269,7 @@ export class GroupCoordinator {
   }
 
   /** Who waits for partitions, or is to give some up, is to call again soon. */
-  #standing(member: Member): { readonly memberEpoch: number; readonly heartbeatMs: number } {
+  #memberStatus(member: Member): { readonly memberEpoch: number; readonly heartbeatMs: number } {
     const { heartbeatMs, handoverHeartbeatMs } = this.#limits;
     const isSettled = member.held.size === member.target.size && !owesPartitions(member);
     return { memberEpoch: member.epoch, heartbeatMs: isSettled ? heartbeatMs : handoverHeartbeatMs };

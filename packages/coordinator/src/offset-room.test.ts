@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { memoryOf } from './offset-room.ts';
 import type { CommitRequest } from './requests.ts';
-import { ReplayingCoordinator } from './testing/replaying.fuzz.ts';
+import { ReplayingCoordinator } from './testing/replaying.ts';
 
 type Transaction = CommitRequest['transaction'];
 

@@ -1,5 +1,5 @@
 /** Runs the transcripts of testdata. */
-import { TranscriptRunner } from './testing/transcript-runner.fuzz.ts';
-import { runTranscripts } from './testing/transcripts.fuzz.ts';
+import { TranscriptRunner } from './testing/transcript-runner.ts';
+import { runTranscripts } from './testing/transcripts.ts';
 
 runTranscripts('.', () => new TranscriptRunner());

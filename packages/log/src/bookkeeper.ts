@@ -7,12 +7,12 @@
  */
 import { assert, type Offset } from '@fleetmq/shared';
 import { type Checkpoint, encodeCheckpoint, type RecoveryPoint } from './checkpoint.ts';
-import { type CompactionState, cutState, encodeCompaction, nothingCompacted } from './compaction-state.ts';
+import { type CompactionState, cutState, encodeCompaction, nothingCompacted } from './compaction/compaction-state.ts';
 import { type EpochCache, encodeEpochs } from './epochs.ts';
 import { checkpointName, compactionName, epochsName, fileName, seedName } from './files.ts';
 import { Serial } from './gate.ts';
-import { replayProducers } from './producer-replay.ts';
-import { encodeProducers, type ProducerMemory } from './producer-snapshot.ts';
+import { replayProducers } from './producers/producer-replay.ts';
+import { encodeProducers, type ProducerMemory } from './producers/producer-snapshot.ts';
 import type { LogFolder } from './segment.ts';
 import type { Segments } from './segments.ts';
 

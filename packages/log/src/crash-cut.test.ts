@@ -8,7 +8,7 @@ import { FrameCursor, type ValidatedBatch } from '@fleetmq/record';
 import { seededRandom, toOffset } from '@fleetmq/shared';
 import type { PartitionLog } from './index.ts';
 import { batch, contentOf, epoch, openTestLog } from './testing/batches.ts';
-import { opened } from './testing/crash-fixture.ts';
+import { opened } from './testing/crash.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 
 const config = { segmentBytes: 900, checkpointBytes: 700, indexIntervalBytes: 200, retentionMs: -1 };

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { DomainError, type Offset, seededRandom, toOffset } from '@fleetmq/shared';
 import type { PartitionLog } from './index.ts';
 import { contentOf, openTestLog } from './testing/batches.ts';
-import { append, config, opened } from './testing/crash-fixture.ts';
+import { append, config, opened } from './testing/crash.ts';
 import { MemoryDisk, type Survives } from './testing/memory-disk.ts';
 
 /** What a log holds: `records` begin at offset `base`; below `start` nothing is served. */

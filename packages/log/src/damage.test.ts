@@ -5,7 +5,7 @@ import { splitFrames } from '@fleetmq/record';
 import { type DomainError, tableChecksum, toOffset } from '@fleetmq/shared';
 import type { LogConfig, PartitionLog } from './index.ts';
 import { at, batch, contentOf, epoch, folder, openTestLog } from './testing/batches.ts';
-import { append, config, opened } from './testing/crash-fixture.ts';
+import { append, config, opened } from './testing/crash.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 
 test('every file cut at every byte: a torn tail is cut, everything else is corruption, what was recorded stays', async () => {

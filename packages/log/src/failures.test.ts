@@ -4,7 +4,7 @@ import { DomainError, type Offset, toOffset } from '@fleetmq/shared';
 import { HandClock } from '@fleetmq/shared/testing';
 import { at, batch, contentOf, folder, openTestLog, readAll } from './testing/batches.ts';
 import { failNext } from './testing/fail-next.ts';
-import { compact, keyedBatch } from './testing/keyed.fuzz.ts';
+import { compact, keyedBatch } from './testing/keyed.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 
 for (const { kind, hasDurableWrites } of [

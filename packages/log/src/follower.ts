@@ -5,7 +5,7 @@
 import { corruptBatch, FrameCursor, gapFrame, isGap, readBatchHeader } from '@fleetmq/record';
 import { type Checksum, DomainError, type LeaderEpoch, type Lease, toOffset } from '@fleetmq/shared';
 import type { PendingFrame } from './pending.ts';
-import { type IdentifiedBatch, identify } from './producer-snapshot.ts';
+import { type IdentifiedBatch, identify } from './producers/producer-snapshot.ts';
 import { frameTime } from './scan.ts';
 
 export interface ReceivedFrame {

@@ -15,7 +15,7 @@ export type {
   RetentionReport,
   TimeAnswer,
 } from './partition-log.ts';
-export type { ProducerState, StoredBatch } from './producers.ts';
+export type { ProducerState, StoredBatch } from './producers/producers.ts';
+export { AbortedRanges, type EndedTransaction, type OpenTransaction } from './producers/transactions.ts';
 export type { ReadAnswer, ReadRequest } from './reader.ts';
 export { TailMemory } from './tail-memory.ts';
-export { AbortedRanges, type EndedTransaction, type OpenTransaction } from './transactions.ts';

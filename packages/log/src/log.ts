@@ -30,13 +30,13 @@ import type {
   RetentionReport,
   TimeAnswer,
 } from './partition-log.ts';
-import type { EarlierAppend } from './producer-snapshot.ts';
-import type { ProducedBatch, ProducerState } from './producers.ts';
+import type { EarlierAppend } from './producers/producer-snapshot.ts';
+import type { ProducedBatch, ProducerState } from './producers/producers.ts';
+import type { EndedTransaction, OpenTransaction, TransactionIndex } from './producers/transactions.ts';
 import { emptyAnswer, type ReadAnswer, type ReadRequest, readSegment } from './reader.ts';
 import { frameTime } from './scan.ts';
 import { LogState, type OpenState } from './state.ts';
 import { findByTime, findInBatch, type TimeQuery } from './time-lookup.ts';
-import type { EndedTransaction, OpenTransaction, TransactionIndex } from './transactions.ts';
 import { Upkeep } from './upkeep.ts';
 
 export class Log implements PartitionLog {

@@ -8,7 +8,7 @@ import type { Bookkeeper } from './bookkeeper.ts';
 import type { EpochCache } from './epochs.ts';
 import { corruptLog, isOutOfRoom } from './files.ts';
 import type { Gate } from './gate.ts';
-import type { ProducerMemory } from './producer-snapshot.ts';
+import type { ProducerMemory } from './producers/producer-snapshot.ts';
 import { scanFrames } from './scan.ts';
 import { mustFinish, type Segment, syncOrFail } from './segment.ts';
 import type { Segments } from './segments.ts';

@@ -6,7 +6,8 @@
 import { type LeaderEpoch, type Offset, toOffset } from '@fleetmq/shared';
 import { Bookkeeper } from './bookkeeper.ts';
 import { type Checkpoint, decodeCheckpoint, encodeCheckpoint } from './checkpoint.ts';
-import { type CompactionState, cutState, decodeCompaction, nothingCompacted } from './compaction-state.ts';
+import { type CompactionState, cutState, decodeCompaction, nothingCompacted } from './compaction/compaction-state.ts';
+import { finishSwap } from './compaction/swap.ts';
 import { defaultLogConfig, type LogConfig, logConfig } from './config.ts';
 import { decodeEpochs, EpochCache } from './epochs.ts';
 import {
@@ -23,12 +24,11 @@ import { Gate } from './gate.ts';
 import { Log } from './log.ts';
 import { OpenSegments } from './open-segments.ts';
 import type { LogOptions, PartitionLog } from './partition-log.ts';
-import { replayProducers } from './producer-replay.ts';
-import { decodeProducers, noteFrame, ProducerMemory } from './producer-snapshot.ts';
+import { replayProducers } from './producers/producer-replay.ts';
+import { decodeProducers, noteFrame, ProducerMemory } from './producers/producer-snapshot.ts';
 import { type DurableSegments, missingCheckpoint, openDurable, readTail } from './recover.ts';
 import type { LogFolder } from './segment.ts';
 import { Segments } from './segments.ts';
-import { finishSwap } from './swap.ts';
 
 /** When it has no others to share with. */
 const openSegmentsOfOneLog = 8;
@@ -77,7 +77,11 @@ async function openState(options: LogOptions, config: LogConfig, found: FoundFil
   await replayProducers({ segments, snapshots }, producers, stored.recovery.offset);
   const { indexIntervalBytes, maxWriteBytes } = config;
   const tail = await readTail({
-    ...{ segments, above, checkpoint: stored, indexIntervalBytes, maxWriteBytes },
+    segments,
+    above,
+    checkpoint: stored,
+    indexIntervalBytes,
+    maxWriteBytes,
     visit(cursor) {
       epochs.note(cursor.trailer.leaderEpoch as LeaderEpoch, toOffset(cursor.trailer.baseOffset));
       noteFrame(producers, cursor, folder.checksum);

@@ -4,14 +4,14 @@
  */
 import type { Codecs, EndOfTransaction, ValidatedBatch } from '@fleetmq/record';
 import type { BufferPool, Checksum, Disk, DomainError, LeaderEpoch, Lease, Offset, Timers } from '@fleetmq/shared';
-import type { LeaderTime } from './aging.ts';
 import type { LogConfig } from './config.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
 import type { OpenSegments } from './open-segments.ts';
-import type { ProducedBatch, ProducerState } from './producers.ts';
+import type { LeaderTime } from './producers/aging.ts';
+import type { ProducedBatch, ProducerState } from './producers/producers.ts';
+import type { EndedTransaction, OpenTransaction } from './producers/transactions.ts';
 import type { ReadAnswer, ReadRequest } from './reader.ts';
 import type { TailMemory } from './tail-memory.ts';
-import type { EndedTransaction, OpenTransaction } from './transactions.ts';
 
 export interface LogOptions {
   readonly disk: Disk;

@@ -7,7 +7,7 @@ import { type BufferPool, type Checksum, type DiskFile, type Lease, type Offset,
 import { corruptLog } from './files.ts';
 import type { Segment } from './segment.ts';
 import type { Segments } from './segments.ts';
-import type { FramePlace, SparseIndex } from './sparse-index.ts';
+import type { FramePosition, SparseIndex } from './sparse-index.ts';
 
 export interface ReadRequest {
   /** The first frame of the answer contains this offset. */
@@ -88,7 +88,7 @@ async function readFrames(source: Source, request: ReadRequest): Promise<ReadAns
 }
 
 /** The answer, or the number of bytes that must be read because the first frame is longer than what was. */
-function collect(bytes: Uint8Array, place: FramePlace, source: Source, request: ReadRequest): ReadAnswer | number {
+function collect(bytes: Uint8Array, place: FramePosition, source: Source, request: ReadRequest): ReadAnswer | number {
   const cursor = new FrameCursor(bytes);
   const { trailer } = cursor;
   let expected = place.offset;

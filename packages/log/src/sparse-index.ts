@@ -19,7 +19,7 @@ export interface IndexedFrame {
 }
 
 /** A place that a frame starts at. */
-export interface FramePlace {
+export interface FramePosition {
   readonly offset: number;
   readonly position: number;
   /** Where the next indexed frame starts, or the indexed ones end. */
@@ -62,12 +62,12 @@ export class SparseIndex {
   }
 
   /** The last indexed frame that begins at or below `offset`. */
-  placeOf(offset: number): FramePlace {
+  placeOf(offset: number): FramePosition {
     return this.#place(this.#countWhere((i) => (this.#offsets[i] as number) <= offset));
   }
 
   /** Every frame before this place has a time below `timeMs`. */
-  placeOfTime(timeMs: number): FramePlace {
+  placeOfTime(timeMs: number): FramePosition {
     return this.#place(this.#countWhere((i) => (this.#times[i] as number) < timeMs));
   }
 
@@ -123,7 +123,7 @@ export class SparseIndex {
     });
   }
 
-  #place(found: number): FramePlace {
+  #place(found: number): FramePosition {
     const nextPosition = found < this.count ? (this.#positions[found] as number) : this.coveredPosition;
     if (found === 0) return { offset: this.baseOffset, position: 0, nextPosition };
     const [offset, position] = [this.#offsets[found - 1] as number, this.#positions[found - 1] as number];

@@ -12,7 +12,7 @@ export const sectorBytes = 512;
 /** So many candidates are verified; a tail that holds more was made to be slow, and is not cut. */
 const candidatesMax = 1000;
 
-export interface TailPlace {
+export interface TailPosition {
   /** Position in the file of the first of the bytes. */
   readonly position: number;
   /** The offset that the next frame would have. */
@@ -22,7 +22,7 @@ export interface TailPlace {
 }
 
 /** Whether the bytes from the first bad frame to the end of the file are a write that did not arrive whole. */
-export function isTornTail(bytes: Uint8Array, place: TailPlace, checksum: Checksum): boolean {
+export function isTornTail(bytes: Uint8Array, place: TailPosition, checksum: Checksum): boolean {
   let candidates = 0;
   for (let at = bytes.indexOf(frameTag); at >= 0; at = bytes.indexOf(frameTag, at + 1)) {
     const cursor = new FrameCursor(bytes, at);
@@ -38,7 +38,7 @@ export function isTornTail(bytes: Uint8Array, place: TailPlace, checksum: Checks
  * Between the last good frame and this one lie only so many bytes, and a record takes at least two of them; but where there is room
  * for a frame, it may have been a gap of any length.
  */
-function couldFollow(cursor: FrameCursor, place: TailPlace): boolean {
+function couldFollow(cursor: FrameCursor, place: TailPosition): boolean {
   const { baseOffset, leaderEpoch } = cursor.trailer;
   const missed = baseOffset - place.offset;
   const mayBe = missed <= cursor.start || cursor.start >= gapBytes;

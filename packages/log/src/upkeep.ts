@@ -5,13 +5,13 @@
  * Never waits for the writer in a way that the writer could wait for: changes wait for the writer, the writer waits for none.
  */
 import { DomainError, isDomainError, type Offset, type Timer, toOffset } from '@fleetmq/shared';
-import { Compaction } from './compaction.ts';
+import { Compaction } from './compaction/compaction.ts';
 import { endOfRecordsBefore } from './deleted-end.ts';
 import { isOutOfRoom } from './files.ts';
 import { Serial } from './gate.ts';
 import { cutAt, deleteFront, findCut, recordDurableEnd, reset, saveProducersBefore } from './maintain.ts';
 import type { CompactionReport, CompactionRequest, RetentionReport } from './partition-log.ts';
-import { decodeProducers, type ProducerMemory } from './producer-snapshot.ts';
+import { decodeProducers, type ProducerMemory } from './producers/producer-snapshot.ts';
 import { countExpired } from './retention.ts';
 import { agesOf } from './segment-ages.ts';
 import type { LogState } from './state.ts';

@@ -5,7 +5,7 @@ import { ErrorResponseSchema } from '@fleetmq/gen/common/errors';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { DomainError, type ErrorName, errorNumber } from '@fleetmq/shared';
 import { ControllerCalls, type ControllerCallsOptions, nextStep } from './index.ts';
-import { ports } from './ports.fuzz.ts';
+import { ports } from './testing/ports.ts';
 
 type Behaviour = () => bigint | Promise<bigint>;
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { FakeController } from './fake-controller.fuzz.ts';
 import { ControllerCalls, LatestMetadata, type LatestMetadataOptions, MetadataWatch } from './index.ts';
-import { eventually, ports, soon } from './ports.fuzz.ts';
+import { FakeController } from './testing/fake-controller.ts';
+import { eventually, ports, soon } from './testing/ports.ts';
 
 async function follow(options: Partial<LatestMetadataOptions> = {}) {
   const controller = new FakeController();

@@ -6,9 +6,9 @@ import { ErrorResponseSchema } from '@fleetmq/gen/common/errors';
 import { emptyCluster } from '@fleetmq/metadata';
 import { errorNumber, isDomainError, type TopicId } from '@fleetmq/shared';
 import { errorOf } from './errors.ts';
-import { FakeController } from './fake-controller.fuzz.ts';
 import { ControllerCalls, LatestMetadata, MetadataWatch, metadataRoutes } from './index.ts';
-import { ports } from './ports.fuzz.ts';
+import { FakeController } from './testing/fake-controller.ts';
+import { ports } from './testing/ports.ts';
 
 /** What a server does to every error: its code travels as a detail. */
 const withDetail: Interceptor = (next) => async (request) => {

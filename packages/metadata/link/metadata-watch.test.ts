@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { emptyCluster, type MetadataEvent, MetadataImage } from '@fleetmq/metadata';
 import { DomainError, type MetadataVersion, type TopicId } from '@fleetmq/shared';
-import { someBroker, somePartition } from '../src/histories.fuzz.ts';
-import { FakeController } from './fake-controller.fuzz.ts';
+import { someBroker, somePartition } from '../src/testing/histories.ts';
 import { MetadataWatch, type MetadataWatchOptions } from './index.ts';
-import { eventually, ports, soon } from './ports.fuzz.ts';
+import { FakeController } from './testing/fake-controller.ts';
+import { eventually, ports, soon } from './testing/ports.ts';
 
 const cluster = (clusterId: string): MetadataEvent => ({
   kind: 'cluster-changed',

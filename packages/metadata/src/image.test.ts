@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { MetadataVersion, TopicId } from '@fleetmq/shared';
 import fc from 'fast-check';
-import { histories, type Step, someBroker, somePartition } from './histories.fuzz.ts';
 import {
   comparePartitions,
   differenceOf,
@@ -11,6 +10,7 @@ import {
   type PartitionImage,
   snapshotParts,
 } from './index.ts';
+import { histories, type Step, someBroker, somePartition } from './testing/histories.ts';
 
 function fold(steps: readonly Step[], image = new MetadataImage()): MetadataImage {
   for (const step of steps) image.apply(step.version, step.events);

@@ -16,7 +16,7 @@ import {
 } from '@fleetmq/metadata';
 import type { MetadataVersion, TopicId } from '@fleetmq/shared';
 import fc from 'fast-check';
-import { someBroker, somePartition } from '../src/histories.fuzz.ts';
+import { someBroker, somePartition } from '../src/testing/histories.ts';
 import {
   brokerListAnswer,
   clusterMetadataAnswer,

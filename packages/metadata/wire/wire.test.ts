@@ -6,7 +6,7 @@ import { RaftMembershipSchema } from '@fleetmq/gen/controller/raft';
 import { endpointOf, joinSnapshotParts, MetadataImage } from '@fleetmq/metadata';
 import { WireWriter } from '@fleetmq/shared';
 import fc from 'fast-check';
-import { histories, someBroker } from '../src/histories.fuzz.ts';
+import { histories, someBroker } from '../src/testing/histories.ts';
 import {
   brokerToProto,
   checkVersion,

@@ -3,9 +3,9 @@
  * library, which the transcripts compare letter by letter; node ids are hexadecimal in messages and decimal in states.
  */
 import { isDomainError } from '@fleetmq/shared';
-import { asJointChange, decodeConfChange } from './conf-change.ts';
-import { describeChanges } from './describe-config.ts';
 import { hex } from './logger.ts';
+import { asJointChange, decodeConfChange } from './membership/conf-change.ts';
+import { describeChanges } from './membership/describe-config.ts';
 import {
   appendThread,
   applyThread,

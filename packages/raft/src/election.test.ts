@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createMessage, type Message, type NodeId } from './messages.ts';
 import { Raft } from './raft.ts';
-import { createNode, index, perform, term } from './testing/node-fixture.ts';
+import { createNode, index, perform, term } from './testing/node.ts';
 
 describe('elections', () => {
   test('the timeout is drawn between one and two election timeouts', () => {

@@ -10,7 +10,7 @@ import type { RaftCore } from './core.ts';
 import { describeConfState } from './describe.ts';
 import { startElection } from './election.ts';
 import { hex } from './logger.ts';
-import { restoreMembership } from './membership.ts';
+import { restoreMembership } from './membership/membership.ts';
 import { emptyBytes, isMember, lowerIndex, type Message, noNode, noTerm, type Snapshot } from './messages.ts';
 import { proposalDropped } from './proposals.ts';
 import { dropRead } from './reads.ts';

@@ -1,9 +1,9 @@
-export * from './conf-change.ts';
 export { type RaftConfig, type RaftOptions, type ReadOnlyOption, resolveConfig } from './config.ts';
 export * from './describe.ts';
-export * from './describe-config.ts';
 export { entriesSize, entrySize, limitEntries, payloadSize } from './entry-size.ts';
 export { type RaftLogger, silentRaftLogger } from './logger.ts';
+export * from './membership/conf-change.ts';
+export * from './membership/describe-config.ts';
 export { MemoryStorage } from './memory-storage.ts';
 export * from './messages.ts';
 export type { Progress, ProgressState } from './progress.ts';

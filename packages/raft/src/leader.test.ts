@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createMessage, emptyBytes, emptyConfState } from './messages.ts';
-import { acknowledge, createNode, elect, entry, index, perform, term } from './testing/node-fixture.ts';
+import { acknowledge, createNode, elect, entry, index, perform, term } from './testing/node.ts';
 
 describe('a leader', () => {
   test('commits entries of earlier terms only along with one of its own', () => {

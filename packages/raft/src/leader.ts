@@ -5,8 +5,8 @@
  */
 import type { DomainError } from '@fleetmq/shared';
 import type { RaftCore } from './core.ts';
-import { describeProgress } from './describe-config.ts';
 import { hex } from './logger.ts';
+import { describeProgress } from './membership/describe-config.ts';
 import { type Message, type NodeId, noIndex, noNode } from './messages.ts';
 import type { Progress } from './progress.ts';
 import { proposeOnLeader } from './proposals.ts';

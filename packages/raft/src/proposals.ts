@@ -6,12 +6,18 @@
  * to the active configuration becomes an empty entry, so that its place in a batch stays the same.
  */
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import { applyToConfig } from './conf-apply.ts';
-import { asJointChange, type ConfChange, decodeConfChange, encodeConfChange, leavesJoint } from './conf-change.ts';
 import type { RaftCore } from './core.ts';
-import { describeConfChange, describeConfig } from './describe-config.ts';
 import { payloadSize } from './entry-size.ts';
 import { hex } from './logger.ts';
+import { applyToConfig } from './membership/conf-apply.ts';
+import {
+  asJointChange,
+  type ConfChange,
+  decodeConfChange,
+  encodeConfChange,
+  leavesJoint,
+} from './membership/conf-change.ts';
+import { describeConfChange, describeConfig } from './membership/describe-config.ts';
 import { type Entry, emptyBytes, noIndex, noNode, noTerm, shift } from './messages.ts';
 import { broadcastAppend } from './replication.ts';
 import { send } from './send.ts';

@@ -12,7 +12,7 @@ import {
 } from './messages.ts';
 import { Raft } from './raft.ts';
 import type { Ready } from './ready.ts';
-import { createNode, entry, index, perform, term } from './testing/node-fixture.ts';
+import { createNode, entry, index, perform, term } from './testing/node.ts';
 
 describe('options', () => {
   const bad: [Partial<RaftOptions>, RegExp][] = [

@@ -9,11 +9,11 @@
  * Source: dissertation of D. Ongaro (2014); shape and behaviour of etcd's RawNode.
  */
 import { assert, type DomainError, type LogIndex } from '@fleetmq/shared';
-import type { ConfChange } from './conf-change.ts';
 import { type RaftOptions, resolveConfig } from './config.ts';
 import { createCore, type RaftCore } from './core.ts';
 import { hex } from './logger.ts';
-import { applyConfChange, restoreMembership } from './membership.ts';
+import type { ConfChange } from './membership/conf-change.ts';
+import { applyConfChange, restoreMembership } from './membership/membership.ts';
 import { type ConfState, createMessage, isEmptyHardState, type Message, type NodeId, noNode } from './messages.ts';
 import { createConfChangeProposal, createProposal } from './proposals.ts';
 import { jointVoters } from './quorum.ts';

@@ -5,9 +5,9 @@
  */
 import { assert } from '@fleetmq/shared';
 import type { RaftCore } from './core.ts';
-import { describeProgress } from './describe-config.ts';
 import { payloadSize } from './entry-size.ts';
 import { hex } from './logger.ts';
+import { describeProgress } from './membership/describe-config.ts';
 import { isEmptySnapshot, isMember, lowerIndex, type NodeId, shift } from './messages.ts';
 import type { Progress } from './progress.ts';
 import { send } from './send.ts';

@@ -15,7 +15,7 @@ import { entriesSize } from './entry-size.ts';
 import { stepFollower } from './follower.ts';
 import { stepLeader } from './leader.ts';
 import { hex } from './logger.ts';
-import { appliedTo } from './membership.ts';
+import { appliedTo } from './membership/membership.ts';
 import { lastIndexOf, type Message, noNode, type Snapshot } from './messages.ts';
 import { reduceUncommitted } from './proposals.ts';
 import { becomeFollower } from './roles.ts';

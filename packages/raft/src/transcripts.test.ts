@@ -7,7 +7,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { parseTranscript } from '@fleetmq/shared/transcript';
-import { describeDifference, runTranscript } from './interaction/run.ts';
+import { describeDifference, runTranscript } from './testing/interaction/run.ts';
 
 function transcriptsBelow(folder: string): string[] {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })

@@ -4,8 +4,8 @@
  * Whether a message is up to date or believable is not decided here.
  */
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import { restoreConfig } from './conf-changer.ts';
 import type { RaftCore } from './core.ts';
+import { restoreConfig } from './membership/conf-changer.ts';
 import {
   isEmptySnapshot,
   isLocalThread,

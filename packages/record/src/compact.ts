@@ -55,7 +55,11 @@ export function emptiedFrame(header: BatchHeader, trailer: Trailer, checksum: Ch
   const { lastOffsetDelta } = trailer;
   const { producerId, producerEpoch, baseSequence, attributes } = header;
   const bytes = encodeHeader({
-    ...{ producerId, producerEpoch, baseSequence, attributes, lastOffsetDelta },
+    producerId,
+    producerEpoch,
+    baseSequence,
+    attributes,
+    lastOffsetDelta,
     compressionType: codecId.none,
     recordCount: 0,
     firstTimestampMs: 0,

@@ -17,7 +17,13 @@ export interface EndOfTransaction {
 export function markerBatch({ producerId, producerEpoch, isAborted }: EndOfTransaction): ValidatedBatch {
   const attributes = attribute.transactional | attribute.control | (isAborted ? attribute.aborted : 0);
   const fields = {
-    ...{ producerId, producerEpoch, attributes, baseSequence: 0, recordCount: 0, idempotencyKey: '', crc: 0 },
+    producerId,
+    producerEpoch,
+    attributes,
+    baseSequence: 0,
+    recordCount: 0,
+    idempotencyKey: '',
+    crc: 0,
     maxTimestampMs: 0,
   };
   const bytes = encodeHeader({ ...fields, lastOffsetDelta: 0, firstTimestampMs: 0, compressionType: codecId.none });

@@ -1,19 +1,12 @@
-export { observeCalls } from './call-metrics.ts';
-export { type ConfigInputs, configJsonSchema, formatConfig, type LoadedConfig, loadConfig } from './config.ts';
-export { type ConfigSchema, type Setting, secret } from './config-schema.ts';
-export type { Origin } from './config-sources.ts';
-export { type DataFolder, type DataFolderOptions, openDataFolder } from './data-folder.ts';
-export { checkedFolder, checkedPath } from './disk-path.ts';
-export {
-  createHealthState,
-  type HealthOptions,
-  type HealthState,
-  healthRoutes,
-  type ServingStatus,
-} from './health-service.ts';
-export { holdUntilLeft, notTaken, observeAnswers } from './held-answers.ts';
-export { deadlineInterceptor } from './interceptors/deadline.ts';
-export { errorInterceptor } from './interceptors/errors.ts';
+export { type ConfigInputs, configJsonSchema, formatConfig, type LoadedConfig, loadConfig } from './config/config.ts';
+export { type ConfigSchema, type Setting, secret } from './config/config-schema.ts';
+export type { Origin } from './config/config-sources.ts';
+export { listenerLimitsOf, listenerSettings } from './config/listener-settings.ts';
+export { requireOpenMode, securitySettings } from './config/security-settings.ts';
+export { type DataFolder, type DataFolderOptions, openDataFolder } from './disk/data-folder.ts';
+export { checkedFolder, checkedPath } from './disk/disk-path.ts';
+export { type NodeDiskOptions, openNodeDisk } from './disk/node-disk.ts';
+export { checkOpenFiles } from './disk/open-files.ts';
 export { bridgeRaw, bridgeRoute } from './lane/bridge.ts';
 export {
   createLaneTransport,
@@ -29,9 +22,12 @@ export type { CallObservation, Gate, GateCall, LaneLimits } from './lane/limits.
 export * from './lane/raw.ts';
 export { createLane, defaultLaneLimits, type Lane, type LaneOptions } from './lane/server.ts';
 export type { ClientTls } from './lane/session.ts';
-export { runService, type ServiceContext, type ServiceDefinition } from './lifecycle.ts';
-export { listenerLimitsOf, listenerSettings } from './listener-settings.ts';
-export { createLogger, type LeveledLogger, type LoggerOptions, type LogLevel, logLevels } from './logger.ts';
+export { nodeChecksum } from './node-checksum.ts';
+export { nodeClock, nodeTimers } from './node-clock.ts';
+export { nodeRandom } from './node-random.ts';
+export { observeCalls } from './ops/call-metrics.ts';
+export { runService, type ServiceContext, type ServiceDefinition } from './ops/lifecycle.ts';
+export { createLogger, type LeveledLogger, type LoggerOptions, type LogLevel, logLevels } from './ops/logger.ts';
 export {
   Counter,
   type Family,
@@ -42,16 +38,10 @@ export {
   latencyBounds,
   MetricsRegistry,
   type Reading,
-} from './metrics.ts';
-export { nodeChecksum } from './node-checksum.ts';
-export { nodeClock, nodeTimers } from './node-clock.ts';
-export { type NodeDiskOptions, openNodeDisk } from './node-disk.ts';
-export { nodeRandom } from './node-random.ts';
-export { checkOpenFiles } from './open-files.ts';
-export { type OpsOptions, type OpsServer, startOps } from './ops.ts';
-export { addProcessMetrics } from './process-metrics.ts';
-export { Readiness, type ReadinessReport } from './readiness.ts';
-export { reflectionRoutes } from './reflection.ts';
+} from './ops/metrics.ts';
+export { type OpsOptions, type OpsServer, startOps } from './ops/ops.ts';
+export { addProcessMetrics } from './ops/process-metrics.ts';
+export { Readiness, type ReadinessReport } from './ops/readiness.ts';
 export { createRpcPool, type RpcPool, type RpcPoolOptions } from './rpc-client.ts';
 export {
   fromConnectError,
@@ -59,9 +49,19 @@ export {
   toDomainError,
   toErrorResponse,
 } from './rpc-errors.ts';
-export * from './rpc-server.ts';
-export { type ConnectParts, connectHandler } from './rpc-server-connect.ts';
-export { defaultListenerLimits, type ListenerLimits, type NodeHandler } from './rpc-server-limits.ts';
-export { createSniffingServer, type SniffingServer, type SniffingServerOptions } from './rpc-server-listener.ts';
-export { requireOpenMode, securitySettings } from './security-settings.ts';
-export * from './tls.ts';
+export { deadlineInterceptor } from './server/deadline-interceptor.ts';
+export { errorInterceptor } from './server/error-interceptor.ts';
+export {
+  createHealthState,
+  type HealthOptions,
+  type HealthState,
+  healthRoutes,
+  type ServingStatus,
+} from './server/health-service.ts';
+export { holdUntilLeft, notTaken, observeAnswers } from './server/held-answers.ts';
+export { reflectionRoutes } from './server/reflection.ts';
+export * from './server/rpc-server.ts';
+export { type ConnectParts, connectHandler } from './server/rpc-server-connect.ts';
+export { defaultListenerLimits, type ListenerLimits, type NodeHandler } from './server/rpc-server-limits.ts';
+export { createSniffingServer, type SniffingServer, type SniffingServerOptions } from './server/rpc-server-listener.ts';
+export * from './server/tls.ts';

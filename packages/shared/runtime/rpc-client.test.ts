@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDomainError } from '@fleetmq/shared';
-import { bytesOf, startLane, textOf, unaryMethod, until } from './lane/lane-fixture.ts';
+import { bytesOf, startLane, textOf, unaryMethod, until } from './lane/testing/lane.ts';
 import { createRpcPool } from './rpc-client.ts';
 
 test('one transport per address, opened anew after it was idle', async () => {

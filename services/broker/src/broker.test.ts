@@ -5,9 +5,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { type BrokerId, type Disk, type Logger, silentLogger } from '@fleetmq/shared';
 import { nodeClock } from '@fleetmq/shared/runtime';
-import { FaultyDisk } from './testing/faulty-disk.fuzz.ts';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
-import { record, textsOf, topicOf } from './testing/one-broker.fuzz.ts';
+import { FaultyDisk } from './testing/faulty-disk.ts';
+import { TestFleet, until } from './testing/fleet.ts';
+import { record, textsOf, topicOf } from './testing/one-broker.ts';
 
 const { ACK_ALL } = AcknowledgmentLevel;
 

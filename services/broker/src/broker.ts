@@ -41,10 +41,10 @@ import {
 } from '@fleetmq/shared/runtime';
 import type { BrokerConfig } from './config.ts';
 import { brokerRoutes, serverVersion } from './rpc/routes.ts';
-import { Inflater } from './shell/inflater.ts';
+import { condition, ServiceState } from './shell/cluster/service-state.ts';
+import { Inflater } from './shell/fetch/inflater.ts';
 import { type BrokerNode, createBrokerNode } from './shell/node.ts';
-import type { Partitions } from './shell/partitions.ts';
-import { condition, ServiceState } from './shell/service-state.ts';
+import type { Partitions } from './shell/partitions/partitions.ts';
 
 export interface BrokerPorts {
   readonly clock: Clock;

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import type { BrokerId, TopicId } from '@fleetmq/shared';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
-import { record } from './testing/one-broker.fuzz.ts';
+import { TestFleet, until } from './testing/fleet.ts';
+import { record } from './testing/one-broker.ts';
 
 const { ACK_ALL } = AcknowledgmentLevel;
 const kibibyte = 1024;

@@ -6,7 +6,7 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { batchOfFrame, decodeRecords, openBatch, splitFrames } from '@fleetmq/record';
 import { type Offset, tableChecksum } from '@fleetmq/shared';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
+import { TestFleet, until } from './testing/fleet.ts';
 
 const text = new TextEncoder();
 const decoder = new TextDecoder();

@@ -10,8 +10,8 @@ import { AcknowledgmentLevel, CompressionType } from '@fleetmq/gen/common/types'
 import { batchOfFrame, openBatch, viewRecords } from '@fleetmq/record';
 import { lz4 } from '@fleetmq/record/codecs/node';
 import { nodeChecksum } from '@fleetmq/shared/runtime';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
-import { builtBatch, record, textsOf, topicOf } from './testing/one-broker.fuzz.ts';
+import { TestFleet, until } from './testing/fleet.ts';
+import { builtBatch, record, textsOf, topicOf } from './testing/one-broker.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { TestFleet } from './testing/fleet.fuzz.ts';
-import { record, textsOf, topicOf } from './testing/one-broker.fuzz.ts';
+import { TestFleet } from './testing/fleet.ts';
+import { record, textsOf, topicOf } from './testing/one-broker.ts';
 
 test('who has read all records that are deleted reads on, though the marker behind the last one was deleted unread', async () => {
   await using fleet = await TestFleet.start([1]);

@@ -6,10 +6,10 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { groupsTopic } from '@fleetmq/metadata';
 import { unconfirmed } from './domain/high-watermark.ts';
-import { FaultyDisk } from './testing/faulty-disk.fuzz.ts';
-import { fleetWithFaults, followByHand, frameOf, produce, topicPartition } from './testing/faulty-fleet.fuzz.ts';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
-import { record } from './testing/one-broker.fuzz.ts';
+import { FaultyDisk } from './testing/faulty-disk.ts';
+import { fleetWithFaults, followByHand, frameOf, produce, topicPartition } from './testing/faulty-fleet.ts';
+import { TestFleet, until } from './testing/fleet.ts';
+import { record } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER } = AcknowledgmentLevel;
 

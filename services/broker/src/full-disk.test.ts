@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { FaultyDisk } from './testing/faulty-disk.fuzz.ts';
-import { fleetWithFaults, followByHand, frameOf, produce, topicPartition } from './testing/faulty-fleet.fuzz.ts';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
-import { record, textsOf } from './testing/one-broker.fuzz.ts';
+import { FaultyDisk } from './testing/faulty-disk.ts';
+import { fleetWithFaults, followByHand, frameOf, produce, topicPartition } from './testing/faulty-fleet.ts';
+import { TestFleet, until } from './testing/fleet.ts';
+import { record, textsOf } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER } = AcknowledgmentLevel;
 
@@ -50,7 +50,9 @@ test('P5, P22: what a full disk undoes after followers were sent it has an unkno
   const { producerId } = await fleet.clients(1).producer.initTransaction({});
   const send = (id: number, text: string, baseSequence: number) =>
     fleet.clients(id).producer.produce({
-      ...{ topicPartition, producerId, baseSequence },
+      topicPartition,
+      producerId,
+      baseSequence,
       records: [record(text)],
       acks: ACK_ALL,
     });

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { groupsTopic, transactionsTopic } from '@fleetmq/metadata';
 import type { BrokerId, TopicId } from '@fleetmq/shared';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
+import { TestFleet, until } from './testing/fleet.ts';
 
 const groupId = 'g';
 const topicPartition = { topic: 'orders', partition: 0 };

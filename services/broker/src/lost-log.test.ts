@@ -4,8 +4,8 @@ import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
-import { record } from './testing/one-broker.fuzz.ts';
+import { TestFleet, until } from './testing/fleet.ts';
+import { record } from './testing/one-broker.ts';
 
 test('P14: a log that is gone is not taken for a new one, and comes back from another replica', async () => {
   await using fleet = await TestFleet.start([1, 2]);

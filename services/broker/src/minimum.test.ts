@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import type { BrokerId } from '@fleetmq/shared';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
-import { record } from './testing/one-broker.fuzz.ts';
+import { TestFleet, until } from './testing/fleet.ts';
+import { record } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER, ACK_MAJORITY } = AcknowledgmentLevel;
 const topicPartition = { topic: 'm', partition: 0 };

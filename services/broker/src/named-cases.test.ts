@@ -7,9 +7,9 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import type { TopicId } from '@fleetmq/shared';
 import { nodeClock } from '@fleetmq/shared/runtime';
-import { FaultyDisk } from './testing/faulty-disk.fuzz.ts';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
-import { record, textsOf } from './testing/one-broker.fuzz.ts';
+import { FaultyDisk } from './testing/faulty-disk.ts';
+import { TestFleet, until } from './testing/fleet.ts';
+import { record, textsOf } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER, ACK_MAJORITY } = AcknowledgmentLevel;
 const topicPartition = { topic: 'case', partition: 0 };
@@ -147,7 +147,8 @@ test('J18: a record above the high watermark reaches no reader in any way, and i
   const { consumer } = fleet.clients(1);
   const waiting = consumer.fetch({
     partitions: [{ topicPartition, fetchOffset: 1n }],
-    ...{ minBytes: 1, maxWait: { nanos: 500_000_000 } },
+    minBytes: 1,
+    maxWait: { nanos: 500_000_000 },
   });
   const subscribed = subscribeAll(consumer.subscribe({ partitions: [{ topicPartition }] }));
   await until('the subscriber has the first', () => subscribed.texts.length === 1);

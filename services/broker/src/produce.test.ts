@@ -4,8 +4,8 @@ import { create } from '@bufbuild/protobuf';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel, type RecordBatch, RecordBatchSchema } from '@fleetmq/gen/common/types';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
-import { builtBatch, endOf, record, textsOf, topicOf } from './testing/one-broker.fuzz.ts';
+import { TestFleet, until } from './testing/fleet.ts';
+import { builtBatch, endOf, record, textsOf, topicOf } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER, ACK_NONE } = AcknowledgmentLevel;
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
-import { record } from './testing/one-broker.fuzz.ts';
+import { TestFleet, until } from './testing/fleet.ts';
+import { record } from './testing/one-broker.ts';
 
 const topicPartition = { topic: 'm', partition: 0 };
 const atTwo = { position: { case: 'offset', value: 2n } } as const;

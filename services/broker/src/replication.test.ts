@@ -5,7 +5,7 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { type Logger, silentLogger, type TopicId } from '@fleetmq/shared';
 import { unconfirmed } from './domain/high-watermark.ts';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
+import { TestFleet, until } from './testing/fleet.ts';
 
 const record = (text: string) => ({ value: new TextEncoder().encode(text) });
 const { ACK_ALL, ACK_LEADER, ACK_CUSTOM, ACK_MAJORITY } = AcknowledgmentLevel;

@@ -6,9 +6,9 @@ import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { defaultBatchLimits } from '@fleetmq/record';
 import type { BrokerId } from '@fleetmq/shared';
 import { internalLimits } from '@fleetmq/shared/runtime';
-import { defaultPartitionLimits } from './shell/partition-limits.ts';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
-import { record } from './testing/one-broker.fuzz.ts';
+import { defaultPartitionLimits } from './shell/partitions/partition-limits.ts';
+import { TestFleet, until } from './testing/fleet.ts';
+import { record } from './testing/one-broker.ts';
 
 const topicPartition = { topic: 'trimmed', partition: 0 };
 const acks = AcknowledgmentLevel.ACK_ALL;

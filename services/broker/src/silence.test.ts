@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { TestFleet, until } from './testing/fleet.fuzz.ts';
-import { MuteCable } from './testing/mute-cable.fuzz.ts';
-import { record } from './testing/one-broker.fuzz.ts';
+import { TestFleet, until } from './testing/fleet.ts';
+import { MuteCable } from './testing/mute-cable.ts';
+import { record } from './testing/one-broker.ts';
 
 const { ACK_ALL } = AcknowledgmentLevel;
 const topicPartition = { topic: 'idle', partition: 0 };

@@ -32,9 +32,9 @@ import type { ControllerConfig } from './config.ts';
 import { type PartitionHealth, partitionHealth } from './domain/partition-health.ts';
 import { parsePeers } from './domain/peers.ts';
 import { controllerRoutes } from './rpc/routes.ts';
-import type { Failpoints } from './shell/failpoint.ts';
 import { type ControllerNode, createNode } from './shell/node.ts';
-import type { NodeState } from './shell/standing.ts';
+import type { NodeState } from './shell/quorum/member-status.ts';
+import type { Failpoints } from './shell/raft/failpoint.ts';
 
 export interface ControllerPorts {
   readonly clock: Clock;
@@ -120,7 +120,7 @@ export async function createController(
   const tell = (): void => {
     const isJoined = node.leadership.leaderId !== 0 && !stopping.signal.aborted;
     if (isJoined) readiness.pass(joined);
-    else readiness.fail(joined, reasons[node.standing.state]);
+    else readiness.fail(joined, reasons[node.memberStatus.state]);
     const status = isJoined ? 'serving' : 'not_serving';
     for (const service of ['', ...routes.map((each) => each.service.typeName)]) health.set(service, status);
   };

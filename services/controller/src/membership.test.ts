@@ -7,7 +7,7 @@ import { createMessage } from '@fleetmq/raft';
 import { type DomainError, seededRandom, type Term } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
 import { eventually, registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
-import { adminOf, callsTo, stateOf, TopicLoad, votersOf, votersToBe } from './testing/membership-fixture.ts';
+import { adminOf, callsTo, stateOf, TopicLoad, votersOf, votersToBe } from './testing/membership.ts';
 
 describe('members of the quorum', { timeout: 120_000 }, () => {
   test('P24: from one to three to five and back to one under load, nothing answered is lost', async () => {
@@ -99,7 +99,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     const gone = cluster.ids.find((id) => id !== leader.node.controllerId) as number;
     await admin.remove(gone);
     const { node } = cluster.one(gone);
-    await eventually('the removed one to know', () => node.standing.state === 'removed');
+    await eventually('the removed one to know', () => node.memberStatus.state === 'removed');
     // Again and again: on a busy machine its election timeout may be over before anybody looks.
     await eventually('the heartbeat to be taken', () => {
       const term = (node.driver.leadership.term + 1) as Term;

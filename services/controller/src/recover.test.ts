@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { silentLogger } from '@fleetmq/shared';
 import { recoverQuorum } from './recover.ts';
 import { eventually, registerBroker, TestCluster } from './testing/cluster.ts';
-import { adminOf, votersToBe } from './testing/membership-fixture.ts';
+import { adminOf, votersToBe } from './testing/membership.ts';
 
 test('P24: the last of three controllers goes on alone with the metadata, and takes new ones in', {
   timeout: 120_000,
@@ -37,7 +37,7 @@ test('P24: the last of three controllers goes on alone with the metadata, and ta
 
   // One that comes back after all is told that it does not belong any more.
   const old = await cluster.startOne(3);
-  await eventually('the old one to be quiet', () => old.node.standing.state === 'removed');
+  await eventually('the old one to be quiet', () => old.node.memberStatus.state === 'removed');
   await cluster.stopOne(3, 'kill');
   await cluster.wipe(3);
   for (const id of [2, 3]) {

@@ -12,10 +12,10 @@ import type { ControllerConfig } from './config.ts';
 import { eventsAfterLoss, indexAfterLoss, membersAfterLoss } from './domain/after-loss.ts';
 import { isRetired, type Member } from './domain/membership.ts';
 import { parsePeers } from './domain/peers.ts';
-import { AddressBook } from './shell/address-book.ts';
+import { StateMachine } from './shell/metadata/state-machine.ts';
 import { openStorage } from './shell/node-raft.ts';
-import type { DiskRaftStorage } from './shell/raft-storage.ts';
-import { StateMachine } from './shell/state-machine.ts';
+import { AddressBook } from './shell/quorum/address-book.ts';
+import type { DiskRaftStorage } from './shell/storage/raft-storage.ts';
 import { encodeImage } from './wire/snapshot.ts';
 
 /** INVALID_CONFIG when the folder holds no metadata, or is that of a controller that was removed. */

@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import type { DomainError } from '@fleetmq/shared';
 import { eventually, registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
-import { adminOf, stateOf, TopicLoad, votersOf, votersToBe } from './testing/membership-fixture.ts';
+import { adminOf, stateOf, TopicLoad, votersOf, votersToBe } from './testing/membership.ts';
 
 describe('replacement of controllers', { timeout: 120_000 }, () => {
   test('P24: every voter is replaced under load, the leader too; the quorum is never larger or smaller', async () => {

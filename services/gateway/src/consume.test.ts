@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { OffsetBoundary } from '@fleetmq/gen/client/consumer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { DomainError } from '@fleetmq/shared';
-import { benchWithTopic, eventually, first, record, second, texts } from './testing/gateway-bench.fuzz.ts';
+import { benchWithTopic, eventually, first, record, second, texts } from './testing/gateway-bench.ts';
 
 const seconds = (value: number) => ({ seconds: BigInt(value) });
 

@@ -12,7 +12,7 @@ import { silentLogger } from '@fleetmq/shared';
 import { createLaneTransport } from '@fleetmq/shared/runtime';
 import { gatewaySchema } from './config.ts';
 import { createGateway, nodePorts } from './gateway.ts';
-import { eventually, first, record, startBench } from './testing/gateway-bench.fuzz.ts';
+import { eventually, first, record, startBench } from './testing/gateway-bench.ts';
 
 describe('a gateway for everyone', () => {
   test('tells what there is, with addresses for clients alone', async () => {

@@ -5,7 +5,7 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { JoinGroupRequestSchema, JoinGroupResponseSchema } from '@fleetmq/gen/client/consumer';
 import { groupsTopic, partitionOfId } from '@fleetmq/metadata';
 import { DomainError, type ErrorName } from '@fleetmq/shared';
-import { type Bench, eventually, startBench } from './testing/gateway-bench.fuzz.ts';
+import { type Bench, eventually, startBench } from './testing/gateway-bench.ts';
 
 const groupId = 'g';
 const place = { topic: groupsTopic, partition: partitionOfId(groupId, 2) };

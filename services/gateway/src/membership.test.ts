@@ -17,16 +17,16 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { groupsTopic } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 import { createLaneTransport } from '@fleetmq/shared/runtime';
-import { type Bench, eventually, record, startBench } from './testing/gateway-bench.fuzz.ts';
+import { type Bench, eventually, record, startBench } from './testing/gateway-bench.ts';
 
 const heartbeatInterval = { nanos: 100_000_000 };
 const member = { groupId: 'g', memberId: 'm', memberEpoch: 1 };
-const [first, second] = [0, 1].map((partition) => ({ topic: 't', partition })) as [Place, Place];
-type Place = { readonly topic: string; readonly partition: number };
+const [first, second] = [0, 1].map((partition) => ({ topic: 't', partition })) as [PartitionId, PartitionId];
+type PartitionId = { readonly topic: string; readonly partition: number };
 
 describe('the membership of a subscription', () => {
   let bench: Bench;
-  let assigned: readonly Place[];
+  let assigned: readonly PartitionId[];
   let beats: GroupHeartbeatRequest[];
   let calls: string[];
   /** Offsets are part of a transaction that is open, for who asks. */
@@ -195,7 +195,7 @@ describe('the membership of a subscription', () => {
     const known = 1_001;
     bench.cluster.createTopic('wide', Array(known).fill(1));
     assigned = Array.from({ length: 10_001 }, (_, partition) => ({ topic: 'wide', partition }));
-    const ends = [assigned[0], assigned[known - 1]] as Place[];
+    const ends = [assigned[0], assigned[known - 1]] as PartitionId[];
     for (const place of ends) bench.cluster.logs.append(place, [record('a')]);
     const answer = bench.cluster.broker(1).onGroupCall;
     bench.cluster.broker(1).onGroupCall = (method, request) => {

@@ -11,7 +11,7 @@ import {
   type ProduceInit,
   record,
   second,
-} from './testing/gateway-bench.fuzz.ts';
+} from './testing/gateway-bench.ts';
 
 describe('a produce stream through the gateway', () => {
   const encode = (init: ProduceInit): Uint8Array => toBinary(ProduceRequestSchema, create(ProduceRequestSchema, init));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import { benchWithTopic, eventually, first, type ProduceInit, record, second } from './testing/gateway-bench.fuzz.ts';
+import { benchWithTopic, eventually, first, type ProduceInit, record, second } from './testing/gateway-bench.ts';
 
 describe('producing through the gateway', () => {
   test('reaches the leader of each partition, and results keep the order of the request', async () => {

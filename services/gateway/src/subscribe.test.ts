@@ -4,7 +4,7 @@ import { create, toBinary } from '@bufbuild/protobuf';
 import { ConsumerService, OffsetBoundary, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { DomainError } from '@fleetmq/shared';
-import { type Bench, benchWithTopic, eventually, first, record, second, texts } from './testing/gateway-bench.fuzz.ts';
+import { type Bench, benchWithTopic, eventually, first, record, second, texts } from './testing/gateway-bench.ts';
 
 describe('subscribing through the gateway', () => {
   const heartbeatInterval = { nanos: 100_000_000 };

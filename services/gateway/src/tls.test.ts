@@ -12,7 +12,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as tls from 'node:tls';
 import { makeTestCertificate } from '@fleetmq/shared/runtime/testing';
-import { type Bench, startBench } from './testing/gateway-bench.fuzz.ts';
+import { type Bench, startBench } from './testing/gateway-bench.ts';
 
 describe('a gateway with a certificate', () => {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'fleetmq-tls-'));

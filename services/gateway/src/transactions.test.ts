@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { ListTransactionsResponseSchema } from '@fleetmq/gen/client/producer';
 import { transactionsTopic } from '@fleetmq/metadata';
-import { startBench } from './testing/gateway-bench.fuzz.ts';
+import { startBench } from './testing/gateway-bench.ts';
 
 test('transactions are listed of every coordinator, also of one that is drained, or not at all', async () => {
   await using bench = await startBench();

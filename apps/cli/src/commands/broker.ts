@@ -43,7 +43,8 @@ export async function drainBroker(terminal: Terminal, id: number, options: Drain
   await withClient(terminal, options, async ({ admin }) => {
     const drain = () =>
       admin.drainBroker(id, {
-        ...{ moveReplicas, cancel },
+        moveReplicas,
+        cancel,
         ...(moveReplicas && { bytesPerSecondMax: options.throttle ?? throttleDefault }),
       });
     const begun = await drain();

@@ -4,13 +4,13 @@
  */
 import type { Client, ConsumedRecord, Consumer, ConsumerOptions, Until } from '@fleetmq/client';
 import { compileFormat } from '../format.ts';
-import { type Place, type parseEnd, UsageError } from '../parse.ts';
+import { type Position, type parseEnd, UsageError } from '../parse.ts';
 import { recordToJson } from '../record-json.ts';
 import { type CommonOptions, outputOf, say, withClient } from '../session.ts';
 import { type Terminal, write } from '../terminal.ts';
 
 export interface ConsumeOptions extends CommonOptions {
-  readonly from?: Place;
+  readonly from?: Position;
   readonly until?: ReturnType<typeof parseEnd>;
   readonly count?: number;
   readonly partition?: readonly number[];
@@ -132,9 +132,13 @@ function memberOf(
   }
   const end = count === undefined ? until : { count };
   return client.consumer({
-    ...{ group, topics: patternOf(topic) ?? [topic], from, outOfRange: policyOf(outOfRange) },
+    group,
+    topics: patternOf(topic) ?? [topic],
+    from,
+    outOfRange: policyOf(outOfRange),
     ...(end !== undefined && { until: end }),
-    ...{ signal: terminal.interrupted, unavailableTimeoutMs: timeout },
+    signal: terminal.interrupted,
+    unavailableTimeoutMs: timeout,
   });
 }
 

@@ -3,7 +3,7 @@ import type { Client, CommitResult, GroupDescription, PartitionRef } from '@flee
 import type { GroupLag, GroupMember, GroupSummary } from '@fleetmq/gen/client/consumer';
 import { errorName, formatTopicPartition, isDomainError } from '@fleetmq/shared';
 import { Unhealthy } from '../failure.ts';
-import { type Place, UsageError } from '../parse.ts';
+import { type Position, UsageError } from '../parse.ts';
 import { type Column, formatTable, plainOf, printOne, printRows } from '../print.ts';
 import { type CommonOptions, confirm, listFormats, outputOf, sayDone, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
@@ -140,7 +140,7 @@ function partitionsOf(assignment: readonly PartitionRef[]): string {
 }
 
 export interface SeekOptions extends CommonOptions {
-  readonly to: Place;
+  readonly to: Position;
   readonly topic?: readonly string[];
   readonly partition?: readonly number[];
   readonly dryRun?: boolean;

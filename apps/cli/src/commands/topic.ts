@@ -3,7 +3,7 @@ import type { Admin, OffsetListing, PartitionRef } from '@fleetmq/client';
 import type { TopicSummary } from '@fleetmq/gen/client/metadata';
 import type { PartitionMetadata } from '@fleetmq/gen/common/metadata';
 import { DomainError } from '@fleetmq/shared';
-import { type Place, UsageError } from '../parse.ts';
+import { type Position, UsageError } from '../parse.ts';
 import { type Column, formatTable, plainOf, printOne, printRows } from '../print.ts';
 import { type CommonOptions, confirm, listFormats, outputOf, sayDone, withClient } from '../session.ts';
 import { type AlterOptions, changesIn, configColumns, printConfig } from '../settings.ts';
@@ -25,7 +25,8 @@ export async function createTopic(terminal: Terminal, name: string, options: Cre
     const topic = await admin.createTopic(name, {
       ...(partitions !== undefined && { partitions }),
       ...(replicationFactor !== undefined && { replicationFactor }),
-      ...{ config: Object.fromEntries(config), ifNotExists },
+      config: Object.fromEntries(config),
+      ifNotExists,
     });
     await printOne(terminal, format, plainOf(TopicMetadataSchema, topic), () => {
       const replicas = topic.partitions[0]?.replicas.length ?? 0;
@@ -123,7 +124,7 @@ export async function growTopic(
 }
 
 export interface DeleteRecordsOptions extends CommonOptions {
-  readonly before: Place;
+  readonly before: Position;
   readonly partition?: readonly number[];
   readonly yes?: boolean;
 }

@@ -42,7 +42,8 @@ export class AdminCalls {
     this.#metadata.noteVersion(version);
   }
 
-  read<Result>(options: CallBounds, run: Run<Result>): Promise<Result> {
+  /** Retries freely: the call only reads, or a second attempt changes nothing more. */
+  idempotent<Result>(options: CallBounds, run: Run<Result>): Promise<Result> {
     this.#assertGateway();
     return this.#metadata.call(this.bounds(options), run);
   }

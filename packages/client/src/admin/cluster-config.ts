@@ -31,7 +31,7 @@ export class ClusterConfig {
   /** Linearizable. */
   describe(options: CallBounds = {}): Promise<ClusterConfigDescription> {
     const request = { clientId: this.#calls.clientId };
-    return this.#calls.read(options, async (channel, call) =>
+    return this.#calls.idempotent(options, async (channel, call) =>
       checkBody(
         await channel.unary(AdminService.method.describeClusterConfig, request, call),
         'settings of the cluster',
@@ -52,7 +52,7 @@ export class ClusterConfig {
       validateOnly,
       expectedVersion,
     };
-    const response = await this.#calls.read(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.alterClusterConfig, request, call), 'settings of the cluster'),
     );
     this.#calls.noteVersion(response.metadataVersion);

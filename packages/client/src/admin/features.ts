@@ -21,7 +21,7 @@ export class Features {
   /** Linearizable; every node is asked. */
   async list(options: CallBounds = {}): Promise<readonly FeatureLevel[]> {
     const request = { clientId: this.#calls.clientId };
-    const response = await this.#calls.read(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.listFeatures, request, call), 'list features'),
     );
     return response.features;
@@ -34,7 +34,7 @@ export class Features {
     ...bounds
   }: UpdateFeaturesOptions = {}): Promise<readonly FeatureLevel[]> {
     const request = { clientId: this.#calls.clientId, levels: { ...levels }, validateOnly };
-    const response = await this.#calls.read(bounds, async (channel, call) =>
+    const response = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.updateFeatures, request, call), 'update features'),
     );
     this.#calls.noteVersion(response.metadataVersion);

@@ -67,7 +67,9 @@ export class Groups {
   /** Moves an empty group to another place; answers its offsets then, one for each partition. GROUP_NOT_FOUND, GROUP_NOT_EMPTY. */
   async reset(groupId: string, position: Position, options: ResetOptions = {}): Promise<readonly CommitResult[]> {
     const request = {
-      ...{ clientId: this.#calls.clientId, groupId, position: toStartPosition(position) },
+      clientId: this.#calls.clientId,
+      groupId,
+      position: toStartPosition(position),
       partitions: (options.partitions ?? []).map(({ topic, partition }) => ({ topic, partition })),
       dryRun: options.dryRun ?? false,
     };

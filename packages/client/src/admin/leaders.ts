@@ -35,7 +35,7 @@ export class Leaders {
         unsafeLoseRecords,
       })),
     };
-    const response = await this.#calls.read(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.electLeaders, request, call), 'elect leaders'),
     );
     this.#calls.noteVersion(response.metadataVersion);

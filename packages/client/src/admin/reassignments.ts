@@ -66,7 +66,7 @@ export class Reassignments {
         replicationFactor,
       })),
     };
-    const response = await this.#calls.read(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.startReassignment, request, call), 'start a reassignment'),
     );
     this.#calls.noteVersion(response.metadataVersion);
@@ -76,7 +76,7 @@ export class Reassignments {
   /** What moves now, and how far each reassignment has come; linearizable. */
   list(options: CallBounds = {}): Promise<ReassignmentList> {
     const request = { clientId: this.#calls.clientId };
-    return this.#calls.read(options, async (channel, call) =>
+    return this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.listReassignments, request, call), 'list reassignments'),
     );
   }
@@ -104,7 +104,7 @@ export class Reassignments {
   /** What has not moved yet goes back. Repeating it does no harm. REASSIGNMENT_NOT_FOUND. */
   async cancel(id: string, options: CallBounds = {}): Promise<CancelledReassignment> {
     const request = { clientId: this.#calls.clientId, reassignmentId: id };
-    const response = await this.#calls.read(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.cancelReassignment, request, call), `cancel ${id}`),
     );
     this.#calls.noteVersion(response.metadataVersion);

@@ -43,7 +43,7 @@ export async function resolveAssignment(
  * Places as offsets, in order. Plain offsets are taken as they are; with `movesIntoLog` only committed ones, and others are moved to the nearer end of
  * their partition.
  */
-export async function resolvePlaces(
+export async function resolvePositions(
   deps: Pick<ConsumerDeps, 'metadata' | 'clientId'>,
   places: readonly Placed[],
   { movesIntoLog, ...bounds }: Bounds & { readonly movesIntoLog: boolean },

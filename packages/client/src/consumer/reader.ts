@@ -14,7 +14,7 @@ import { Fetcher } from './fetcher.ts';
 import { BatchOpener } from './opener.ts';
 import { type ConsumerDeps, checkReaderOptions, type ReaderOptions } from './options.ts';
 import { Parking } from './parking.ts';
-import { type Placed, resolvePlaces } from './plan.ts';
+import { type Placed, resolvePositions } from './plan.ts';
 import { countOf, type PartitionProgress } from './progress.ts';
 import { type BufferedBatch, type ConsumedRecord, isVoidAt, recordsOf, type Serdes } from './record.ts';
 
@@ -155,7 +155,7 @@ export class RecordReader<Key, Value> {
   resolve(places: readonly Placed[], bounds: CallBounds = {}): Promise<Offset[]> {
     // A group keeps them: beyond the end, whatever is written up to there would be left out without a word.
     const movesIntoLog = this.#isInGroup;
-    return resolvePlaces(this.#deps, places, { ...this.bounds(bounds), isolation: this.#isolation, movesIntoLog });
+    return resolvePositions(this.#deps, places, { ...this.bounds(bounds), isolation: this.#isolation, movesIntoLog });
   }
 
   /** The leaders say where partitions end with what they send. Of those that send nothing for now it is asked here. */

@@ -1,5 +1,5 @@
 /** A Channel over the lane's transport: typed calls by Connect, hot ones as raw bytes. */
-import type { LaneTransport } from '@fleetmq/shared/runtime';
+import type { LaneTransport } from '@fleetmq/shared/runtime/client';
 import type { Channel } from '../rpc/channel.ts';
 import { createConnectChannel } from '../rpc/connect-channel.ts';
 import { toClientError } from '../rpc/errors.ts';

@@ -11,7 +11,7 @@ import { assert, type DomainError, fieldTag, type Lease, WireWriter, wireVarint 
 import type { WindowEntry } from './window.ts';
 
 /** Where a batch lies in its partition. */
-export interface BatchPlace {
+export interface BatchPosition {
   readonly baseOffset: number;
   /** Append time at the leader, milliseconds since 1970-01-01 UTC. */
   readonly timestampMs: number;
@@ -54,7 +54,7 @@ export class ProducerBatch {
   #recordCount = 0;
   #cost = 0;
   #contexts: unknown[] | undefined;
-  #settling: PromiseWithResolvers<BatchPlace | Halves> | undefined;
+  #settling: PromiseWithResolvers<BatchPosition | Halves> | undefined;
   #awaitedCount = 0;
 
   constructor(
@@ -203,7 +203,7 @@ export class ProducerBatch {
   }
 
   /** Settles with the batch, or when it is halved. */
-  settled(): Promise<BatchPlace | Halves> {
+  settled(): Promise<BatchPosition | Halves> {
     if (this.#settling === undefined) {
       this.#settling = Promise.withResolvers();
       this.#settling.promise.catch(() => undefined); // Each derived promise reports for itself.
@@ -219,7 +219,7 @@ export class ProducerBatch {
     }
   }
 
-  resolve(place: BatchPlace): void {
+  resolve(place: BatchPosition): void {
     this.#release();
     this.#settling?.resolve(place);
   }

@@ -3,7 +3,7 @@
  * so that no failure is lost in silence. With the outcome the record gives back its room in the budget.
  */
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import type { BatchPlace, ProducerBatch } from './batch.ts';
+import type { BatchPosition, ProducerBatch } from './batch.ts';
 import type { Budget } from './budget.ts';
 import type { DeliveryReport } from './options.ts';
 import type { Accepted, TellPlaced } from './record.ts';
@@ -37,7 +37,7 @@ export class DeliveryReports {
   }
 
   /** A property and not a method, so that it may be taken apart from its object. */
-  readonly settle = (batch: ProducerBatch, result: BatchPlace | DomainError): void => {
+  readonly settle = (batch: ProducerBatch, result: BatchPosition | DomainError): void => {
     const { topic, partition, recordCount } = batch;
     const isFailed = isDomainError(result);
     const report: DeliveryReport = {

@@ -76,8 +76,12 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     this.#reports = new DeliveryReports(this.#budget, options.onDelivery);
     this.#sender = new Sender(
       {
-        ...{ clientId: deps.clientId, transactionalId: transaction?.transactionalId, acks },
-        ...{ requestTimeoutMs, requestBytes, requestsMax },
+        clientId: deps.clientId,
+        transactionalId: transaction?.transactionalId,
+        acks,
+        requestTimeoutMs,
+        requestBytes,
+        requestsMax,
       },
       {
         ports,
@@ -90,7 +94,11 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     );
     const build = { ...this.#options.build, transactional: transaction !== undefined };
     this.#queues = new TopicQueues(this.#options, {
-      ...{ metadata, ports, budget: this.#budget, sender: this.#sender, reports: this.#reports },
+      metadata,
+      ports,
+      budget: this.#budget,
+      sender: this.#sender,
+      reports: this.#reports,
       packer: new Packer({ build, checksum: deps.checksum }),
       random: options.random ?? ports.random,
       partitioner: options.partitioner,

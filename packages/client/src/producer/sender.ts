@@ -15,11 +15,11 @@ import type { ClientPorts } from '../ports.ts';
 import type { Channel } from '../rpc/channel.ts';
 import { isOutcomeUnknown } from '../rpc/errors.ts';
 import { retryDelayMs } from '../rpc/retry.ts';
-import type { BatchPlace, ProducerBatch } from './batch.ts';
-import { type CarriedRequest, Carrier, type Part } from './carrier.ts';
+import type { BatchPosition, ProducerBatch } from './batch.ts';
 import type { Identities } from './identity.ts';
 import type { RetryReport } from './options.ts';
 import type { PartitionQueue } from './partition-queue.ts';
+import { type CarriedRequest, type Part, RequestDispatcher } from './request-dispatcher.ts';
 import { finalError } from './window.ts';
 import type { Acks } from './wire.ts';
 
@@ -39,7 +39,7 @@ export interface SenderDeps {
   readonly identities: Identities;
   /** Callers wait for memory: do not wait for lingers. */
   readonly isPressed: () => boolean;
-  readonly onSettled: (batch: ProducerBatch, result: BatchPlace | DomainError) => void;
+  readonly onSettled: (batch: ProducerBatch, result: BatchPosition | DomainError) => void;
   readonly onRetry: ((report: RetryReport) => void) | undefined;
 }
 
@@ -72,7 +72,7 @@ export class Sender {
   readonly #options: SenderOptions;
   readonly #deps: SenderDeps;
   readonly #active = new Set<PartitionQueue>();
-  readonly #carrier: Carrier;
+  readonly #dispatcher: RequestDispatcher;
   readonly #openRequests = new Map<Channel, number>();
   readonly #acquiring = new Set<PartitionQueue>();
   readonly #closing = new AbortController();
@@ -83,7 +83,7 @@ export class Sender {
   constructor(options: SenderOptions, deps: SenderDeps) {
     this.#options = options;
     this.#deps = deps;
-    this.#carrier = new Carrier({
+    this.#dispatcher = new RequestDispatcher({
       ...options,
       ports: deps.ports,
       closing: this.#closing.signal,
@@ -143,7 +143,7 @@ export class Sender {
       nextMs = Math.min(nextMs, this.#drainQueue(queue, nowMs, requests), queue.watchOpen(nowMs));
       if (!queue.isIdle) this.#active.add(queue);
     }
-    for (const request of requests) this.#carrier.carry(request);
+    for (const request of requests) this.#dispatcher.carry(request);
     if (nextMs < Number.POSITIVE_INFINITY) this.#wakeAt(nextMs);
   }
 
@@ -206,7 +206,7 @@ export class Sender {
     this.wake();
   }
 
-  #written({ queue, entry }: Part, place: BatchPlace): void {
+  #written({ queue, entry }: Part, place: BatchPosition): void {
     queue.window.succeed(entry);
     if (entry.attempts === 1) entry.batch.giveBack();
     this.#deps.onSettled(entry.batch, place);

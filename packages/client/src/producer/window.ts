@@ -205,8 +205,11 @@ export class InFlightWindow<Batch> {
     const whole = { ...entry, state: 'waiting' as const, attempts: 0, retryAtMs: 0, lastError };
     const before = { ...whole, batch: first, recordCount };
     const behind = {
-      ...{ ...whole, batch: second, recordCount: entry.recordCount - recordCount },
-      ...{ ordinal: entry.ordinal + 1, baseSequence: sequenceAfter(before) },
+      ...whole,
+      batch: second,
+      recordCount: entry.recordCount - recordCount,
+      ordinal: entry.ordinal + 1,
+      baseSequence: sequenceAfter(before),
     };
     this.#entries.splice(at, 1, before, behind);
   }

@@ -1,2 +1,2 @@
-/** Classes of the coordinators that planted bugs patch from the outside. For `@fleetmq/testkit` alone. */
+/** Classes of the coordinators that planted bugs patch from the outside. For `@fleetmq/simulator` alone. */
 export { GroupChange } from '../group-change.ts';

@@ -5,7 +5,7 @@ import { isDomainError } from '@fleetmq/shared';
 import fc from 'fast-check';
 import type { Decision } from '../requests.ts';
 import type { ProducerIdentity } from './requests.ts';
-import { storedTransactions } from './testing/stored.fuzz.ts';
+import { storedTransactions } from './testing/stored.ts';
 import type { TransactionRecord } from './values.ts';
 
 const transactionalId = 'orders';

@@ -1,5 +1,5 @@
 /** Runs the transcripts of testdata/transactions, as ../transcripts.test.ts does. */
-import { runTranscripts } from '../testing/transcripts.fuzz.ts';
-import { TransactionTranscript } from './testing/transcript-runner.fuzz.ts';
+import { runTranscripts } from '../testing/transcripts.ts';
+import { TransactionTranscript } from './testing/transcript-runner.ts';
 
 runTranscripts('transactions', () => new TransactionTranscript());

@@ -1,9 +1,9 @@
-/** Classes of the log that planted bugs patch from the outside. For `@fleetmq/testkit` alone. */
+/** Classes of the log that planted bugs patch from the outside. For `@fleetmq/simulator` alone. */
 export { Bookkeeper } from '../bookkeeper.ts';
+export { KeyMap } from '../compaction/key-map.ts';
 export { EpochCache } from '../epochs.ts';
-export { KeyMap } from '../key-map.ts';
 export { Log } from '../log.ts';
-export { ProducerTable } from '../producers.ts';
+export { ProducerTable } from '../producers/producers.ts';
+export { TransactionIndex } from '../producers/transactions.ts';
 export { Segment } from '../segment.ts';
 export { LogState } from '../state.ts';
-export { TransactionIndex } from '../transactions.ts';

@@ -6,8 +6,8 @@
  * Disks keep what was written and lose what was not; with asynchronous writes the queues of a crashed node are lost.
  */
 import { assert, seededRandom } from '@fleetmq/shared';
-import type { ConfChange, ConfChangeSingle } from '../conf-change.ts';
-import { asJointChange, decodeConfChange } from '../conf-change.ts';
+import type { ConfChange, ConfChangeSingle } from '../membership/conf-change.ts';
+import { asJointChange, decodeConfChange } from '../membership/conf-change.ts';
 import {
   type ConfState,
   type Entry,

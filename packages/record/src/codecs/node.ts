@@ -57,7 +57,8 @@ function lz4By(addon: typeof import('lz4-napi')): Codec {
       return expectSize('lz4', addon.decompressFrameSync(bufferOf(bytes)), inflatedBytes);
     },
     background: {
-      ...{ compressFrom, decompressFrom },
+      compressFrom,
+      decompressFrom,
       compress: async (bytes) => plainBytes(await addon.compressFrame(bytes)),
       async decompress(bytes, maxOutputBytes) {
         const { inflatedBytes } = readLz4Frame(bytes, maxOutputBytes);
@@ -77,7 +78,8 @@ function snappyBy(addon: typeof import('snappy')): Codec {
       return expectSize('snappy', addon.uncompressSync(bytes, { asBuffer: true }) as Buffer, length);
     },
     background: {
-      ...{ compressFrom, decompressFrom },
+      compressFrom,
+      decompressFrom,
       compress: async (bytes) => plainBytes(await addon.compress(bytes)),
       async decompress(bytes, maxOutputBytes) {
         const length = readSnappyLength(bytes, maxOutputBytes);
@@ -116,7 +118,8 @@ export const zstdByZlib: Codec = {
     }
   },
   background: {
-    ...{ compressFrom, decompressFrom },
+    compressFrom,
+    decompressFrom,
     compress: async (bytes) => plainBytes(await zlibCompress(bytes, zstdOptionsFor(bytes.length))),
     async decompress(bytes, maxOutputBytes) {
       const { contentBytes, options } = readZstdClaim(bytes, maxOutputBytes);

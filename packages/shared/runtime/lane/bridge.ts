@@ -14,7 +14,7 @@ import {
 } from '@bufbuild/protobuf';
 import { EmptySchema } from '@bufbuild/protobuf/wkt';
 import type { HandlerContext, MethodImpl, ServiceImpl } from '@connectrpc/connect';
-import { deadlineKey } from '../interceptors/deadline.ts';
+import { deadlineKey } from '../server/deadline-interceptor.ts';
 import { connectionKey } from './connection.ts';
 import { joinPieces, type RawMessage } from './frames.ts';
 import type { RawContext, RawRoute } from './raw.ts';

@@ -10,8 +10,19 @@ const headerValue = /^[\x20-\x7e]*$/;
 
 /** Headers that belong to HTTP/2, to gRPC or to the transport. */
 const reservedHeaders = new Set([
-  ...['connection', 'host', 'http2-settings', 'keep-alive', 'proxy-connection', 'te', 'transfer-encoding', 'upgrade'],
-  ...['content-length', 'content-type', 'grpc-encoding', 'grpc-timeout', 'user-agent'],
+  'connection',
+  'host',
+  'http2-settings',
+  'keep-alive',
+  'proxy-connection',
+  'te',
+  'transfer-encoding',
+  'upgrade',
+  'content-length',
+  'content-type',
+  'grpc-encoding',
+  'grpc-timeout',
+  'user-agent',
 ]);
 
 /** Node writes header values as they are, and throws late for some names: what is not allowed is refused here. */

@@ -16,8 +16,8 @@ import {
   textOf,
   unaryMethod,
   until,
-} from './lane-fixture.ts';
-import { answerOk, startHttp2, startPeer } from './peer-fixture.ts';
+} from './testing/lane.ts';
+import { answerOk, startHttp2, startPeer } from './testing/peer.ts';
 
 test('a peer that speaks no HTTP/2 costs the call and not the process', async () => {
   const answers: [string, (socket: net.Socket) => void][] = [

@@ -144,8 +144,18 @@ class LaneClient implements LaneTransport {
     const { protocol, host } = new URL(options.baseUrl);
     this.#host = host;
     this.#baseHeaders = [
-      ...[':method', 'POST', ':scheme', protocol.slice(0, -1), ':authority', host],
-      ...['content-type', 'application/grpc+proto', 'te', 'trailers', 'user-agent', 'fleetmq'],
+      ':method',
+      'POST',
+      ':scheme',
+      protocol.slice(0, -1),
+      ':authority',
+      host,
+      'content-type',
+      'application/grpc+proto',
+      'te',
+      'trailers',
+      'user-agent',
+      'fleetmq',
     ];
   }
 

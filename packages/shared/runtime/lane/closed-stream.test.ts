@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { createContextKey } from '@connectrpc/connect';
-import { connect, startLane, unaryMethod, until } from './lane-fixture.ts';
+import { connect, startLane, unaryMethod, until } from './testing/lane.ts';
 
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as (options: { readonly type: 'minor' | 'major' }) => void;

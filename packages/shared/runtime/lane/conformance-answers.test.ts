@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import type { ServerHttp2Stream } from 'node:http2';
 import { after, before, describe, test } from 'node:test';
 import { errorNameOfStatus, statusOf } from '@fleetmq/shared';
-import { type AnswerCase, answerCases } from './conformance-answer-cases-fixture.ts';
-import { type CallResult, type ConformanceClient, connectClient, laneClient } from './conformance-clients-fixture.ts';
-import { startHttp2 } from './peer-fixture.ts';
+import { type AnswerCase, answerCases } from './testing/conformance/answer-cases.ts';
+import { type CallResult, type ConformanceClient, connectClient, laneClient } from './testing/conformance/clients.ts';
+import { startHttp2 } from './testing/peer.ts';
 
 describe('the lane', () => {
   const peer = startAnswering(laneClient);

@@ -5,7 +5,7 @@ import { after, before, describe, test } from 'node:test';
 import type { ErrorName } from '@fleetmq/shared';
 import * as grpc from '@grpc/grpc-js';
 import { createLaneTransport, type RawBidiCall } from './client.ts';
-import { codeOfStatus } from './conformance-call-cases-fixture.ts';
+import { codeOfStatus } from './testing/conformance/call-cases.ts';
 import {
   type CallRequest,
   type CallResult,
@@ -13,8 +13,8 @@ import {
   connectClient,
   grpcJsClient,
   laneClient,
-} from './conformance-clients-fixture.ts';
-import { startGrpcJsServer } from './conformance-grpc-js-fixture.ts';
+} from './testing/conformance/clients.ts';
+import { startGrpcJsServer } from './testing/conformance/grpc-js.ts';
 import {
   type ConformanceServer,
   encodeRequest,
@@ -22,9 +22,9 @@ import {
   methodOf,
   type Script,
   startConformanceServer,
-} from './conformance-service-fixture.ts';
-import { until } from './lane-fixture.ts';
-import { startHttp2 } from './peer-fixture.ts';
+} from './testing/conformance/service.ts';
+import { until } from './testing/lane.ts';
+import { startHttp2 } from './testing/peer.ts';
 
 interface OutcomeCase extends CallRequest {
   readonly name: string;

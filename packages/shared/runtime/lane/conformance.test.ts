@@ -6,16 +6,16 @@ import assert from 'node:assert/strict';
 import * as http2 from 'node:http2';
 import { addAbortSignal } from 'node:stream';
 import { after, before, describe, test } from 'node:test';
-import { callCases } from './conformance-call-cases-fixture.ts';
-import { asking, type Expectation } from './conformance-cases-fixture.ts';
-import { deadlineCases } from './conformance-deadline-cases-fixture.ts';
-import { encodingCases } from './conformance-encoding-cases-fixture.ts';
-import { framingCases } from './conformance-framing-cases-fixture.ts';
-import { requestCases } from './conformance-request-cases-fixture.ts';
-import { type ConformanceServer, kinds, methodOf, startConformanceServer } from './conformance-service-fixture.ts';
-import { exchange, type Outcome, type Target } from './conformance-wire-fixture.ts';
-import { until } from './lane-fixture.ts';
 import { methodPath } from './raw.ts';
+import { callCases } from './testing/conformance/call-cases.ts';
+import { asking, type Expectation } from './testing/conformance/cases.ts';
+import { deadlineCases } from './testing/conformance/deadline-cases.ts';
+import { encodingCases } from './testing/conformance/encoding-cases.ts';
+import { framingCases } from './testing/conformance/framing-cases.ts';
+import { requestCases } from './testing/conformance/request-cases.ts';
+import { type ConformanceServer, kinds, methodOf, startConformanceServer } from './testing/conformance/service.ts';
+import { exchange, type Outcome, type Target } from './testing/conformance/wire.ts';
+import { until } from './testing/lane.ts';
 
 const cases = [...callCases, ...deadlineCases, ...encodingCases, ...framingCases, ...requestCases];
 

@@ -5,11 +5,11 @@ import * as http2 from 'node:http2';
 import * as net from 'node:net';
 import { test } from 'node:test';
 import { BufferPool, DomainError, type Lease } from '@fleetmq/shared';
-import { internalLimits } from '../rpc-server.ts';
-import type { ListenerLimits } from '../rpc-server-limits.ts';
+import { internalLimits } from '../server/rpc-server.ts';
+import type { ListenerLimits } from '../server/rpc-server-limits.ts';
 import type { OwnedMessage } from './frames.ts';
-import { connect, frame, startLane, unaryMethod, until } from './lane-fixture.ts';
 import { methodPath, type RawContext } from './raw.ts';
+import { connect, frame, startLane, unaryMethod, until } from './testing/lane.ts';
 
 const mebibyte = 1024 * 1024;
 const reason = new DomainError('LIMIT_EXCEEDED', 'others need the memory');

@@ -6,7 +6,7 @@ import { runInNewContext } from 'node:vm';
 import { isDomainError } from '@fleetmq/shared';
 import fc from 'fast-check';
 import { FrameReader, messageLength, writeFrame } from './frames.ts';
-import { frame } from './lane-fixture.ts';
+import { frame } from './testing/lane.ts';
 
 function readAll(chunks: readonly Uint8Array[], max = 1_000_000): Uint8Array[] {
   const reader = new FrameReader(max);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { isDomainError } from '@fleetmq/shared';
 import { GzipMessages, inflateMessage } from './gzip.ts';
-import { failsWith, textOf } from './lane-fixture.ts';
+import { failsWith, textOf } from './testing/lane.ts';
 
 test('a bomb costs no more memory than the limit', async () => {
   const bomb = gzipSync(Buffer.alloc(256 * 1024 * 1024));

@@ -8,7 +8,7 @@
 import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
 import { DomainError, Ring } from '@fleetmq/shared';
-import { errnoOf } from '../disk-errors.ts';
+import { errnoOf } from '../disk/disk-errors.ts';
 
 const gunzip = promisify(zlib.gunzip);
 

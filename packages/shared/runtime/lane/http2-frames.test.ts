@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { isDomainError } from '@fleetmq/shared';
 import fc from 'fast-check';
 import { createLaneTransport } from './client.ts';
-import { bidiMethod, bytesOf, type FixtureHandlers, startLane, textOf, unaryMethod, until } from './lane-fixture.ts';
+import { bidiMethod, bytesOf, type FixtureHandlers, startLane, textOf, unaryMethod, until } from './testing/lane.ts';
 
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 

@@ -3,7 +3,7 @@ import * as http2 from 'node:http2';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DomainError } from '@fleetmq/shared';
-import { bytesOf, connect, counted, failsWith, startLane, textOf, unaryMethod, until } from './lane-fixture.ts';
+import { bytesOf, connect, counted, failsWith, startLane, textOf, unaryMethod, until } from './testing/lane.ts';
 
 test('message limits hold in both directions on both sides', async () => {
   await using server = await startLane(

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DomainError } from '@fleetmq/shared';
-import { internalLimits } from '../rpc-server.ts';
+import { internalLimits } from '../server/rpc-server.ts';
 import {
   bidiMethod,
   bytesOf,
@@ -15,7 +15,7 @@ import {
   textOf,
   unaryMethod,
   until,
-} from './lane-fixture.ts';
+} from './testing/lane.ts';
 
 test('a server stream arrives whole and in order', async () => {
   await using server = await startLane({

@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import fc from 'fast-check';
+import type { CallObservation } from './limits.ts';
+import type { RawContext } from './raw.ts';
 import {
   bytesOf,
   connect,
@@ -13,9 +15,7 @@ import {
   textOf,
   unaryMethod,
   until,
-} from './lane-fixture.ts';
-import type { CallObservation } from './limits.ts';
-import type { RawContext } from './raw.ts';
+} from './testing/lane.ts';
 
 test('unary calls of any size echo, many at a time on one connection', async () => {
   await using server = await startLane({ unary: async (request) => [request.subarray(0, 3), request.subarray(3)] });

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import * as http2 from 'node:http2';
 import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
-import { serverStreamMethod, startLane, unaryMethod, until } from './lane-fixture.ts';
 import { methodPath, type RawContext } from './raw.ts';
+import { serverStreamMethod, startLane, unaryMethod, until } from './testing/lane.ts';
 
 const megabyte = new Uint8Array(1024 * 1024);
 const emptyFrame = Buffer.alloc(5);

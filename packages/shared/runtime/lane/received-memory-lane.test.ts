@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { createSniffingServer } from '../rpc-server-listener.ts';
-import { makeTestCertificate } from '../tls-fixture.ts';
+import { createSniffingServer } from '../server/rpc-server-listener.ts';
+import { makeTestCertificate } from '../testing/certificates.ts';
 import { createLaneTransport, type LaneTransport } from './client.ts';
-import { bidiMethod, unaryMethod } from './lane-fixture.ts';
 import { rawBidi, rawUnary } from './raw.ts';
 import { createLane } from './server.ts';
+import { bidiMethod, unaryMethod } from './testing/lane.ts';
 
 const ca = makeTestCertificate({ commonName: 'test CA' });
 const node = makeTestCertificate({ commonName: 'node', issuer: ca });

@@ -5,7 +5,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Random, unreachable } from '@fleetmq/shared';
-import { exponential } from '../exponential.ts';
+import { exponential } from '../random.ts';
 import { type Caller, directCaller, urlOf } from './callers.ts';
 import type { Seat } from './cluster.ts';
 import type { LoadClient } from './load-client.ts';

@@ -4,7 +4,7 @@
  */
 import type { DomainError, ErrorName } from '@fleetmq/shared';
 
-/** Refused before anything could happen, or lost for certain (`Proposals` in services/controller/src/shell/propose.ts). */
+/** Refused before anything could happen, or lost for certain (`Proposals` in services/controller/src/shell/raft/propose.ts). */
 const nothingHappened: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'NOT_LEADER',
   'NOT_AVAILABLE',

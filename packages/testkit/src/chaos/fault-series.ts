@@ -5,7 +5,7 @@
  * on, or soon after one, is counted apart: connections may still be in the state that it left them in.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { exponential } from '../exponential.ts';
+import { exponential } from '../random.ts';
 import type { Seat } from './cluster.ts';
 import { between, type Fault, type FaultContext } from './fault.ts';
 import { beginFault, type FaultKind } from './faults.ts';

@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDomainError } from '@fleetmq/shared';
-import { streamsOf } from '../sim/seed.ts';
+import { streamsOf } from '../random.ts';
 import { brokerNode, Cluster, controllerNodes, gatewayNode } from './cluster.ts';
 import { type Convergence, converge } from './convergence.ts';
 import type { Fault } from './fault.ts';
@@ -77,7 +77,14 @@ async function runIn(slot: Slot, options: ChaosOptions, findings: Findings) {
   const load = stack.use(new Load({ cluster, recorder, random, onBug: (text) => findings.add(text) }));
   load.start();
   const series = {
-    ...{ cluster, network, leaders, prober, findings, measures, announce, electionTimeoutMs },
+    cluster,
+    network,
+    leaders,
+    prober,
+    findings,
+    measures,
+    announce,
+    electionTimeoutMs,
     state: { broken: new Set<Fault>(), begun: 0, mendedMs: performance.now() },
     lastsMaxMs: options.lastsMaxMs,
     slackMs: options.slackMs ?? 0,
@@ -98,7 +105,13 @@ async function runIn(slot: Slot, options: ChaosOptions, findings: Findings) {
   leaders.readLogs();
   const operations = recorder.operations();
   return {
-    ...{ seed, controllers, operations, found, convergence, measures, terms: leaders.terms },
+    seed,
+    controllers,
+    operations,
+    found,
+    convergence,
+    measures,
+    terms: leaders.terms,
     tookMs: performance.now() - startedMs,
   };
 }

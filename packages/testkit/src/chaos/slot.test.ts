@@ -48,7 +48,7 @@ describe('slots', { skip: missing ?? false, timeout: 60_000 }, () => {
   });
 
   test('what a killed run leaves is removed without it', async () => {
-    const entryPoint = fileURLToPath(new URL('./slot-fixture.ts', import.meta.url));
+    const entryPoint = fileURLToPath(new URL('./testing/slot.ts', import.meta.url));
     const child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', entryPoint], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });

@@ -92,8 +92,11 @@ export async function emptySlot(number: number): Promise<void> {
 export async function leftoversOf({ prefix }: Pick<Slot, 'prefix'>): Promise<readonly string[]> {
   const folders = fs.readdirSync(os.tmpdir()).filter((name) => name.startsWith(`${prefix}-`));
   return [
-    ...[...(await namespacesOf(prefix)), ...(await linksOf(prefix))],
-    ...[...mountsOf(prefix), ...loopsOf(prefix), ...folders],
+    ...(await namespacesOf(prefix)),
+    ...(await linksOf(prefix)),
+    ...mountsOf(prefix),
+    ...loopsOf(prefix),
+    ...folders,
   ];
 }
 

@@ -2,19 +2,19 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { checkHistory } from './check-history.ts';
+import type { Operation } from './history.ts';
+import { checkLinearizable, type SearchLimits } from './linearizable.ts';
+import type { Model } from './model.ts';
+import { type RegisterOperation, registerModel } from './register.ts';
+import { settingModel } from './settings.ts';
 import {
   anyRegisterHistory,
   anySettingHistory,
   atomicRegisterHistory,
   atomicTopicHistory,
   operation,
-} from './histories.fuzz.ts';
-import type { Operation } from './history.ts';
-import { checkLinearizable, type SearchLimits } from './linearizable.ts';
-import type { Model } from './model.ts';
-import { isLinearizable } from './oracle.fuzz.ts';
-import { type RegisterOperation, registerModel } from './register.ts';
-import { settingModel } from './settings.ts';
+} from './testing/histories.ts';
+import { isLinearizable } from './testing/oracle.ts';
 import { topicModel } from './topics.ts';
 
 const limits: SearchLimits = { stepsMax: 10_000_000, hasTime: () => true };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { operation } from './histories.fuzz.ts';
 import { expectedTopics, lostTopics } from './lost-topics.ts';
+import { operation } from './testing/histories.ts';
 import type { TopicOperation } from './topics.ts';
 
 const of = operation<TopicOperation>;
@@ -18,11 +18,17 @@ const remove = (times: readonly [number, number?], name: string): TopicOperation
 test('what was acknowledged and not deleted must exist, under its id', () => {
   const refused = of([7, 8], { kind: 'deleteTopic', input: { name: 'a' }, output: { refused: 'TOPIC_NOT_FOUND' } });
   const expected = expectedTopics([
-    ...[create([0, 1], 'a', 'x'), remove([2, 3], 'a'), create([4, 5], 'a', 'y'), refused],
-    ...[create([0, 1], 'deleted', 'd'), remove([2, 3], 'deleted')],
-    ...[create([0, 9], 'concurrent', 'c'), remove([2, 3], 'concurrent')],
-    ...[create([0, 1], 'unknown', 'u'), remove([2], 'unknown')],
-    ...[create([0], 'lost answer')],
+    create([0, 1], 'a', 'x'),
+    remove([2, 3], 'a'),
+    create([4, 5], 'a', 'y'),
+    refused,
+    create([0, 1], 'deleted', 'd'),
+    remove([2, 3], 'deleted'),
+    create([0, 9], 'concurrent', 'c'),
+    remove([2, 3], 'concurrent'),
+    create([0, 1], 'unknown', 'u'),
+    remove([2], 'unknown'),
+    create([0], 'lost answer'),
   ]);
   assert.equal(expected.created, 5);
   assert.deepEqual([...expected.mustExist], [['a', 'y']]);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { checkHistory } from './check-history.ts';
-import { operation } from './histories.fuzz.ts';
 import { type SettingOperation, settingModel } from './settings.ts';
+import { operation } from './testing/histories.ts';
 
 type Times = readonly [number, number?];
 const of = operation<SettingOperation>;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { checkHistory } from './check-history.ts';
-import { operation } from './histories.fuzz.ts';
+import { operation } from './testing/histories.ts';
 import { type TopicOperation, topicModel } from './topics.ts';
 
 type Times = readonly [number, number?];
@@ -40,10 +40,20 @@ const verdictOf = (operations: readonly TopicOperation[]): string => {
 describe('topics', () => {
   const good: Record<string, readonly TopicOperation[]> = {
     'a life': [
-      ...[readNothing([0, 1]), create([2, 3], 'x'), read([4, 5], 'x'), create([6, 7], exists)],
-      ...[alter([8, 9], 'v', done), read([10, 11], 'x', 2, 'v'), grow([12, 13], 3, done), read([14, 15], 'x', 3, 'v')],
-      ...[grow([16, 17], 3, { refused: 'INVALID_REQUEST' }), remove([18, 19], done), remove([20, 21], notFound)],
-      ...[create([22, 23], 'y'), read([24, 25], 'y'), alter([26, 27], 'w', done)],
+      readNothing([0, 1]),
+      create([2, 3], 'x'),
+      read([4, 5], 'x'),
+      create([6, 7], exists),
+      alter([8, 9], 'v', done),
+      read([10, 11], 'x', 2, 'v'),
+      grow([12, 13], 3, done),
+      read([14, 15], 'x', 3, 'v'),
+      grow([16, 17], 3, { refused: 'INVALID_REQUEST' }),
+      remove([18, 19], done),
+      remove([20, 21], notFound),
+      create([22, 23], 'y'),
+      read([24, 25], 'y'),
+      alter([26, 27], 'w', done),
     ],
     'one of two creations wins': [create([0, 5], 'x'), create([0, 5], exists)],
     'an unknown creation tells its id later': [

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clockSuite } from '../suites/clock.ts';
+import { clockSuite } from '../testing/clock-suite.ts';
 import { ShiftedClock } from './clock.ts';
 
 clockSuite('the clock of a fleet', () => {

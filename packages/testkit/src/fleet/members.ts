@@ -25,7 +25,8 @@ export function seatController(
   const disk = newDisk('controller');
   return new Seat(plan.controllerAddresses[id - 1] as string, (_ending, giveUp) =>
     createController(config, {
-      ...{ clock, timers: clock },
+      clock,
+      timers: clock,
       logger: logger.child({ controller: id }),
       onFatal: giveUp,
       ...(disk !== undefined && { disk }),
@@ -38,7 +39,10 @@ export function seatBroker({ plan, settings, logger, clock, newDisk }: MembersOp
   const disk = newDisk('broker');
   return new Seat(plan.brokerAddresses[id - 1] as string, (stopping, giveUp) =>
     createBroker(config, {
-      ...{ clock, timers: clock, stopping, disk },
+      clock,
+      timers: clock,
+      stopping,
+      disk,
       logger: logger.child({ broker: id }),
       onFatal: giveUp,
     }),

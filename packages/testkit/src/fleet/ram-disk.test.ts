@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { diskSuite } from '../suites/disk.ts';
+import { diskSuite } from '../testing/disk-suite.ts';
 import { RamDisk, RamSpace } from './ram-disk.ts';
 import { RamFile } from './ram-file.ts';
 

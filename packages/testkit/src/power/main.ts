@@ -59,7 +59,9 @@ function optionsOf(values: ReturnType<typeof readFlags>): PowerOptions | string 
   if (values.output !== 'table' && values.output !== 'json') return `-o is ${values.output}, expected table or json`;
   const stream = values.output === 'json' ? process.stderr : process.stdout;
   return {
-    ...{ seed, rounds, isUnsafe: values.unsafe },
+    seed,
+    rounds,
+    isUnsafe: values.unsafe,
     out: path.resolve(values.out ?? path.join(os.tmpdir(), `fleetmq-power-${seed}`)),
     print: (line) => void stream.write(`${line}\n`),
     signal: interrupted(),

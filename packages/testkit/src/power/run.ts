@@ -1,7 +1,7 @@
 /** One run: a trial in whose rounds brokers lose their power. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDomainError } from '@fleetmq/shared';
-import { streamsOf } from '../sim/seed.ts';
+import { streamsOf } from '../random.ts';
 import type { TrialSummary } from '../trial/judge.ts';
 import { runTrial, type StrikeContext, type TrialOptions } from '../trial/trial.ts';
 import { brokerIds, PowerFleet } from './fleet.ts';

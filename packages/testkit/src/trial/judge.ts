@@ -72,7 +72,9 @@ export function judge(run: TrialRun): TrialSummary {
     ),
   ];
   return {
-    ...{ seed, compared, verdicts },
+    seed,
+    compared,
+    verdicts,
     rounds: rounds.length,
     seconds: Math.round(tookMs / 1_000),
     isGood: verdicts.every(({ isGood }) => isGood),

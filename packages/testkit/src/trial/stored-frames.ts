@@ -62,7 +62,9 @@ function* framesOf(bytes: Uint8Array): Generator<StoredFrame> {
   while (cursor.next() === 'frame' && cursor.hasValidChecksum(nodeChecksum)) {
     const { baseOffset, endOffset, leaderEpoch } = cursor.trailer;
     yield {
-      ...{ baseOffset, endOffset, leaderEpoch },
+      baseOffset,
+      endOffset,
+      leaderEpoch,
       bytes: bytes.subarray(cursor.start, cursor.end),
       batch: bytes.subarray(cursor.batchStart, cursor.end),
     };

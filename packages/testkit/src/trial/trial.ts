@@ -116,7 +116,13 @@ async function runIn<Fleet extends TrialFleet>(
   await readAll(load, findings);
   const { records, bytes } = audit;
   return {
-    ...{ seed, rounds, faults, findings, late, historyFile, compared: { records, bytes } },
+    seed,
+    rounds,
+    faults,
+    findings,
+    late,
+    historyFile,
+    compared: { records, bytes },
     logs: readBrokerLogs(fleet.logFolder, trial.excusedFailures),
     tookMs: performance.now() - startedMs,
   };

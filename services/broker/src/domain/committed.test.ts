@@ -58,7 +58,9 @@ test('a batch is compared with few transactions, however many were aborted', () 
   const producers = Array.from({ length: 400 }, (_, index) => 1 + (index % 20));
   let looks = 0;
   const aborted = producers.map((producer, index) => ({
-    ...{ producerId: BigInt(producer), producerEpoch: 0, firstOffset: 3 * index },
+    producerId: BigInt(producer),
+    producerEpoch: 0,
+    firstOffset: 3 * index,
     get markerOffset() {
       looks++;
       return 3 * index + 2;

@@ -6,8 +6,16 @@ import { LeaderState } from './leader.ts';
 /** Leads in epoch 3, which began at offset 100. */
 function leaderWith(inSyncReplicas: readonly number[]): LeaderState {
   return new LeaderState({
-    ...{ localId: 1, leaderEpoch: 3, partitionEpoch: 7, replicas: [1, 2], inSyncReplicas, minInsyncReplicas: 1 },
-    ...{ endOffset: 100, durableEndOffset: 100, highWatermark: 100, nowMs: 0 },
+    localId: 1,
+    leaderEpoch: 3,
+    partitionEpoch: 7,
+    replicas: [1, 2],
+    inSyncReplicas,
+    minInsyncReplicas: 1,
+    endOffset: 100,
+    durableEndOffset: 100,
+    highWatermark: 100,
+    nowMs: 0,
   });
 }
 

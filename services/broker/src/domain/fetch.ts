@@ -25,14 +25,14 @@ export const clientFetchBounds: FetchBounds = {
 
 export const internalFetchBounds: FetchBounds = { ...clientFetchBounds, bytesMax: 15 * 1024 * 1024 };
 
-export interface FetchAsk {
+export interface FetchParams {
   readonly maxBytes: number;
   readonly minBytes: number;
   readonly maxWaitMs: number;
 }
 
 /** What is asked for, within the bounds. `callMs` is what the call's own deadline leaves. */
-export function boundFetch(ask: FetchAsk, callMs: number | undefined, bounds: FetchBounds): FetchAsk {
+export function boundFetch(ask: FetchParams, callMs: number | undefined, bounds: FetchBounds): FetchParams {
   const maxBytes = ask.maxBytes === 0 ? bounds.bytesDefault : Math.min(ask.maxBytes, bounds.bytesMax);
   const call = callMs === undefined ? Number.POSITIVE_INFINITY : Math.max(0, callMs - Math.min(100, callMs / 10));
   return {

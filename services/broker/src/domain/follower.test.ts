@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { gapFrame } from '@fleetmq/record';
 import { tableChecksum } from '@fleetmq/shared';
 import fc from 'fast-check';
+import { ModelLog } from '../testing/model-log.ts';
 import { followerStep, type LeaderMessage } from './follower.ts';
-import { ModelLog } from './model-log.fuzz.ts';
 import { PartitionState } from './partition.ts';
 import { Progress } from './progress.ts';
 

@@ -1,7 +1,7 @@
 /** A page of transactional ids: in the order of the ids, which is also the order of their UTF-16 units, behind the last one of the page before. */
 import { DomainError } from '@fleetmq/shared';
 
-export interface PageAsk {
+export interface PageParams {
   readonly prefix: string;
   readonly openOnly: boolean;
   /** 0: the default. */
@@ -17,7 +17,7 @@ export function pageOf<
   View extends { readonly producer: { readonly transactionalId: string; readonly phase: string } },
 >(
   views: readonly View[],
-  { prefix, openOnly, pageSize, pageToken }: PageAsk,
+  { prefix, openOnly, pageSize, pageToken }: PageParams,
 ): { readonly page: readonly View[]; readonly nextPageToken: string } {
   if (pageSize > sizeMax) throw new DomainError('INVALID_REQUEST', `page_size ${pageSize} is over ${sizeMax}`);
   const size = pageSize === 0 ? sizeDefault : pageSize;

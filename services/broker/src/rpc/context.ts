@@ -5,23 +5,23 @@ import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/me
 import type { BufferPool, Checksum, Clock, Timers } from '@fleetmq/shared';
 import { DomainError } from '@fleetmq/shared';
 import type { FetchBounds } from '../domain/fetch.ts';
-import type { ControllerLink } from '../shell/controller-link.ts';
-import type { Fetcher } from '../shell/fetcher.ts';
-import type { ReplicationReceiver } from '../shell/follower.ts';
-import type { GroupTransactions } from '../shell/group-transactions.ts';
-import type { Groups } from '../shell/groups.ts';
+import type { ControllerLink } from '../shell/cluster/controller-link.ts';
+import type { Migrations } from '../shell/cluster/migrations.ts';
+import type { GroupTransactions } from '../shell/coordinators/group-transactions.ts';
+import type { Groups } from '../shell/coordinators/groups.ts';
+import type { Participants } from '../shell/coordinators/participants.ts';
+import type { PeerQuestions } from '../shell/coordinators/peer-questions.ts';
+import type { TopicMatcher } from '../shell/coordinators/topic-matcher.ts';
+import type { Transactions } from '../shell/coordinators/transactions.ts';
+import type { Fetcher } from '../shell/fetch/fetcher.ts';
+import type { ReaderAdmission } from '../shell/fetch/reader-admission.ts';
 import type { BrokerMetrics } from '../shell/metrics.ts';
 import type { MetricsHistory } from '../shell/metrics-history.ts';
-import type { Migrations } from '../shell/migrations.ts';
-import type { Newcomers } from '../shell/newcomers.ts';
-import type { Participants } from '../shell/participants.ts';
-import type { Partitions } from '../shell/partitions.ts';
-import type { PeerQuestions } from '../shell/peer-questions.ts';
-import type { Producer } from '../shell/producer.ts';
-import type { ProducerIds } from '../shell/producer-ids.ts';
-import type { Replicator } from '../shell/replicator.ts';
-import type { TopicMatcher } from '../shell/topic-matcher.ts';
-import type { Transactions } from '../shell/transactions.ts';
+import type { Partitions } from '../shell/partitions/partitions.ts';
+import type { Producer } from '../shell/produce/producer.ts';
+import type { ProducerIds } from '../shell/produce/producer-ids.ts';
+import type { ReplicationReceiver } from '../shell/replication/follower.ts';
+import type { Replicator } from '../shell/replication/replicator.ts';
 
 export interface StreamLimits {
   /** Unanswered requests of one ProduceStream. */
@@ -51,7 +51,7 @@ export interface RpcContext {
   readonly producer: Producer;
   readonly producerIds: ProducerIds;
   readonly fetcher: Fetcher;
-  readonly newcomers: Newcomers;
+  readonly readerAdmission: ReaderAdmission;
   readonly groups: Groups;
   /** An id for a member that brings none. */
   readonly newMemberId: () => string;

@@ -16,8 +16,8 @@ import {
   StartPositionSchema,
 } from '@fleetmq/gen/client/consumer';
 import { checkVersion, durationToProto } from '@fleetmq/metadata/wire';
-import type { GroupHost } from '../shell/groups.ts';
-import { resetOffsets } from '../shell/reset-offsets.ts';
+import type { GroupHost } from '../shell/coordinators/groups.ts';
+import { resetOffsets } from '../shell/coordinators/reset-offsets.ts';
 import {
   commitFromProto,
   descriptionToProto,
@@ -62,7 +62,9 @@ export function groupCalls(context: RpcContext): GroupCalls {
       const answer = await host.call((coordinator, moment) => coordinator.join(join, moment));
       const { memberId, memberEpoch, heartbeatMs } = answer;
       return create(JoinGroupResponseSchema, {
-        ...{ memberId, memberEpoch, heartbeatInterval: durationToProto(heartbeatMs) },
+        memberId,
+        memberEpoch,
+        heartbeatInterval: durationToProto(heartbeatMs),
         assignment: [...answer.assignment],
       });
     },
@@ -73,7 +75,8 @@ export function groupCalls(context: RpcContext): GroupCalls {
       const answer = await host.call((coordinator, moment) => coordinator.heartbeat(heartbeat, moment));
       const { memberEpoch, heartbeatMs, assignment } = answer;
       return create(GroupHeartbeatResponseSchema, {
-        ...{ memberEpoch, heartbeatInterval: durationToProto(heartbeatMs) },
+        memberEpoch,
+        heartbeatInterval: durationToProto(heartbeatMs),
         ...(assignment === undefined ? {} : { assignment: { partitions: [...assignment] } }),
       });
     },

@@ -12,7 +12,7 @@ import { checkVersion, durationToProto, partitionToProto } from '@fleetmq/metada
 import type { BrokerId } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { locatePartition } from '../domain/topics.ts';
-import { Assignments } from '../shell/assignments.ts';
+import { Assignments } from '../shell/cluster/assignments.ts';
 import { targetOf } from '../wire/offsets.ts';
 import type { RpcContext } from './context.ts';
 import { replicaProgress } from './replica-progress.ts';

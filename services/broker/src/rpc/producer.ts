@@ -2,7 +2,7 @@
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { assertEntryCount } from '../domain/produce.ts';
-import { runProduceStream } from '../shell/produce-stream.ts';
+import { runProduceStream } from '../shell/produce/produce-stream.ts';
 import {
   decodeProduce,
   decodeProduceBatch,

@@ -1,6 +1,6 @@
 /** How far the replicas of a partition have come, as its leader knows it: the same answer for GetISR and GetPartitionState. */
-import type { Replica } from '../shell/replica.ts';
-import type { Replicator } from '../shell/replicator.ts';
+import type { Replica } from '../shell/partitions/replica.ts';
+import type { Replicator } from '../shell/replication/replicator.ts';
 
 /** Zeros where this broker does not lead, and for who is no replica. */
 export function replicaProgress(

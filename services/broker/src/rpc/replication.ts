@@ -13,7 +13,7 @@ import { checkVersion } from '@fleetmq/metadata/wire';
 import { type BrokerId, DomainError, type LeaderEpoch } from '@fleetmq/shared';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { requireAddressee } from '../domain/addressee.ts';
-import { runReplicationStream } from '../shell/replication-stream.ts';
+import { runReplicationStream } from '../shell/replication/replication-stream.ts';
 import { decodeReplicate, encodeReplicateAnswer } from '../wire/replicate.ts';
 import type { RpcContext } from './context.ts';
 import { replicaProgress } from './replica-progress.ts';

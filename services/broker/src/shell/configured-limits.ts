@@ -6,13 +6,15 @@ import {
   type TransactionLimits,
 } from '@fleetmq/coordinator';
 import type { BrokerConfig } from '../config.ts';
-import { defaultLinkLimits, type LinkLimits } from './link-options.ts';
-import { defaultPartitionLimits, type PartitionLimits } from './partition-limits.ts';
+import { defaultPartitionLimits, type PartitionLimits } from './partitions/partition-limits.ts';
+import { defaultLinkLimits, type LinkLimits } from './replication/link-options.ts';
 
 export function linkLimits({ replica }: BrokerConfig): LinkLimits {
   const windowBytes = replica['window-bytes'];
   return {
-    ...{ ...defaultLinkLimits, windowBytes, linkWindowBytes: replica['link-window-bytes'] },
+    ...defaultLinkLimits,
+    windowBytes,
+    linkWindowBytes: replica['link-window-bytes'],
     catchUpWindowBytes: replica['link-window-bytes'] / 32,
     heartbeatMs: replica['heartbeat-ms'],
     heartbeatTimeoutMs: replica['heartbeat-timeout-ms'],

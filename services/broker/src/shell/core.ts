@@ -4,78 +4,27 @@
  * until `follow` is called with metadata that has caught up.
  */
 import { endpointOf, type MetadataEvent, type MetadataImage, transactionsTopic } from '@fleetmq/metadata';
-import { authorityOf, type ControllerCalls, type LatestMetadata, type MetadataWatch } from '@fleetmq/metadata/link';
-import { defaultBatchLimits } from '@fleetmq/record';
+import { authorityOf } from '@fleetmq/metadata/link';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import {
-  AnswerMemory,
-  type BrokerId,
-  type BufferPool,
-  type Checksum,
-  type Clock,
-  type Disk,
-  DomainError,
-  type Logger,
-  type Random,
-  randomId,
-  type Timers,
-} from '@fleetmq/shared';
-import type { LaneTransport } from '@fleetmq/shared/runtime';
+import { AnswerMemory, type BrokerId, type Clock, DomainError } from '@fleetmq/shared';
 import type { BrokerConfig } from '../config.ts';
-import { defaultProduceBounds } from '../domain/produce.ts';
 import { Alarm } from './alarm.ts';
-import { BrokerCalls } from './broker-calls.ts';
 import { ByteBudget } from './byte-budget.ts';
-import { Compactor } from './compactor.ts';
-import { groupLimits, linkLimits, partitionLimits, transactionLimits } from './configured-limits.ts';
-import { ControllerLink, type ControllerLinkOptions } from './controller-link.ts';
-import { Enlister } from './enlister.ts';
-import { Fetcher } from './fetcher.ts';
-import { ReplicationReceiver } from './follower.ts';
-import { GroupTransactions } from './group-transactions.ts';
-import { createGroups } from './groups.ts';
-import type { BatchInflater } from './inflater.ts';
-import { IsrProposer } from './isr-proposer.ts';
-import type { BrokerMetrics } from './metrics.ts';
-import { Migrations } from './migrations.ts';
-import { type MoveProgress, moveLimit, moveProgress } from './move-progress.ts';
-import { Newcomers } from './newcomers.ts';
-import { Participants } from './participants.ts';
-import { Partitions } from './partitions.ts';
-import { PeerQuestions } from './peer-questions.ts';
-import { Producer } from './producer.ts';
-import { ProducerIds } from './producer-ids.ts';
-import { Purgatory } from './purgatory.ts';
-import { Replicator } from './replicator.ts';
-import { Retention } from './retention.ts';
-import { Scrubber } from './scrubber.ts';
-import { TopicMatcher } from './topic-matcher.ts';
-import { TransactionEnds } from './transaction-ends.ts';
-import { TransactionPeers } from './transaction-peers.ts';
-import { Transactions } from './transactions.ts';
+import { ControllerLink, type ControllerLinkOptions } from './cluster/controller-link.ts';
+import { Migrations } from './cluster/migrations.ts';
+import { linkLimits, partitionLimits } from './configured-limits.ts';
+import type { Budgets, Core, CoreOptions, Maintenance, ServingChecks } from './core-types.ts';
+import { createHandlers, type HandlerDependencies } from './handlers.ts';
+import { Compactor } from './maintenance/compactor.ts';
+import { Retention } from './maintenance/retention.ts';
+import { Scrubber } from './maintenance/scrubber.ts';
+import { Partitions } from './partitions/partitions.ts';
+import { Purgatory } from './produce/purgatory.ts';
+import { IsrProposer } from './replication/isr-proposer.ts';
+import { type MoveProgress, moveLimit, moveProgress } from './replication/move-progress.ts';
+import { Replicator } from './replication/replicator.ts';
 
-export interface CoreOptions {
-  readonly config: BrokerConfig;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly disk: Disk;
-  readonly checksum: Checksum;
-  readonly buffers: BufferPool;
-  readonly inflater: Pick<BatchInflater, 'inflate'>;
-  readonly watch: MetadataWatch;
-  readonly calls: ControllerCalls;
-  readonly latest: LatestMetadata;
-  readonly transportAt: (url: string) => LaneTransport;
-  readonly metrics: BrokerMetrics;
-  readonly watermarks: ReadonlyMap<string, number>;
-  readonly link: Pick<ControllerLinkOptions, 'diskId' | 'previousBrokerEpoch' | 'onEnded' | 'onStateChange'>;
-}
-
-export type Core = ReturnType<typeof createCore>;
-
-export function createCore(options: CoreOptions) {
+export function createCore(options: CoreOptions): Core {
   const { config, clock, timers, logger, watch, calls } = options;
   const { image } = watch;
   const localId = config.node.id;
@@ -91,7 +40,11 @@ export function createCore(options: CoreOptions) {
   const clusterId = (): string => image.cluster.clusterId;
   const replicator = createReplicator(options, { clusterId, brokerEpoch });
   const partitions: Partitions = new Partitions({
-    ...{ localId, clock, timers, logger, image },
+    localId,
+    clock,
+    timers,
+    logger,
+    image,
     disk: options.disk,
     checksum: options.checksum,
     buffers: options.buffers,
@@ -101,67 +54,79 @@ export function createCore(options: CoreOptions) {
     listener: {
       onProgress: (replica) => {
         replicator.onProgress(replica);
-        chores.isrProposer.wake();
+        maintenance.isrProposer.wake();
       },
       onRoleChange: (replica) => {
         replicator.refresh(replica);
-        if (replica.topic === transactionsTopic) served.transactions.wake();
-        chores.isrProposer.wake();
+        if (replica.topic === transactionsTopic) handlers.transactions.wake();
+        maintenance.isrProposer.wake();
       },
       onFailure: (replica) => {
         link.beatSoon();
-        served.receiver.onFailure(replica);
-        chores.rebuilding.within(rebuildCheckMs);
+        handlers.receiver.onFailure(replica);
+        maintenance.rebuilding.within(rebuildCheckMs);
       },
-      onAckWaiting: (deadlineMs) => chores.purgatory.watch(deadlineMs),
+      onAckWaiting: (deadlineMs) => maintenance.purgatory.watch(deadlineMs),
     },
   });
   const moves = (): MoveProgress[] => moveProgress({ image, partitions, replicator });
   const serving = servingChecks(localId, link, life);
-  const served = createServed(options, {
-    ...{ partitions, budgets, serving, brokerEpoch, clusterId },
+  const handlers = createHandlers(options, {
+    partitions,
+    budgets,
+    serving,
+    brokerEpoch,
+    clusterId,
     stopping: life.ending.signal,
   });
-  const chores = createChores(options, { partitions, brokerEpoch });
+  const maintenance = createMaintenance(options, { partitions, brokerEpoch });
 
-  const apply = (events: readonly MetadataEvent[]): void => {
-    partitions.apply(events);
-    for (const event of events) {
-      if (event.kind !== 'broker-changed') continue;
-      const { brokerId, brokerEpoch: epoch } = event.broker;
-      if (brokerId === localId) link.beatSoon();
-      for (const replica of partitions.all()) replica.state.leader?.onFollowerRestarted(brokerId, epoch);
-      replicator.onBrokerChanged(brokerId);
-    }
-    chores.isrProposer.wake();
-  };
-  /** Opens what this broker holds, and follows the metadata from now on. */
-  const follow = (): void => {
-    watch.onChange(apply);
-    apply(
-      image
-        .partitionsOfBroker(localId as BrokerId)
-        .map((partition): MetadataEvent => ({ kind: 'partition-changed', partition })),
-    );
-  };
   return {
-    ...{ link, replicator, partitions, budgets },
+    link,
+    replicator,
+    partitions,
+    budgets,
     migrations: new Migrations({
-      ...{ localId, watch, partitions, replicator, calls, clock, timers },
+      localId,
+      watch,
+      partitions,
+      replicator,
+      calls,
+      clock,
+      timers,
       transportOf: options.transportAt,
     }),
-    /** How far the moves of what this broker leads have come. */
     moves,
-    ...chores,
-    ...served,
+    ...maintenance,
+    ...handlers,
     ...serving,
-    follow,
-    /** From now on nothing new is served. */
+    follow: () => followMetadata(options, { link, replicator, partitions, isrProposer: maintenance.isrProposer }),
+    /** From now on nothing new is handlers. */
     beginStop: (): void => {
       life.isStopping = true;
       life.ending.abort(new DomainError('SHUTTING_DOWN', `broker ${localId} is stopping`));
     },
   };
+}
+
+function followMetadata(
+  { config, watch }: CoreOptions,
+  { link, replicator, partitions, isrProposer }: Pick<Core, 'link' | 'replicator' | 'partitions' | 'isrProposer'>,
+): void {
+  const localId = config.node.id as BrokerId;
+  const apply = (events: readonly MetadataEvent[]): void => {
+    partitions.apply(events);
+    for (const event of events) {
+      if (event.kind !== 'broker-changed') continue;
+      const { brokerId, brokerEpoch } = event.broker;
+      if (brokerId === localId) link.beatSoon();
+      for (const replica of partitions.all()) replica.state.leader?.onFollowerRestarted(brokerId, brokerEpoch);
+      replicator.onBrokerChanged(brokerId);
+    }
+    isrProposer.wake();
+  };
+  watch.onChange(apply);
+  apply(watch.image.partitionsOfBroker(localId).map((partition) => ({ kind: 'partition-changed', partition })));
 }
 
 function createLink(
@@ -185,10 +150,14 @@ function createLink(
 
 function createReplicator(
   { config, clock, timers, random, logger, watch, transportAt }: CoreOptions,
-  own: Pick<ServedParts, 'clusterId' | 'brokerEpoch'>,
+  own: Pick<HandlerDependencies, 'clusterId' | 'brokerEpoch'>,
 ): Replicator {
   return new Replicator({
-    ...{ clock, timers, random, logger, ...own },
+    clock,
+    timers,
+    random,
+    logger,
+    ...own,
     localId: config.node.id,
     limits: linkLimits(config),
     metadataVersion: () => watch.version,
@@ -202,15 +171,21 @@ function createReplicator(
 /** While there are failed logs. */
 const rebuildCheckMs = 1_000;
 
-/** What is done again and again, or while something waits for it. */
-function createChores(
+function createMaintenance(
   { config, clock, timers, random, logger, calls, watch, metrics }: CoreOptions,
-  { partitions, brokerEpoch }: Pick<ServedParts, 'partitions' | 'brokerEpoch'>,
-) {
+  { partitions, brokerEpoch }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch'>,
+): Maintenance {
   const localId = config.node.id;
   const { image } = watch;
   const isrProposer = new IsrProposer({
-    ...{ localId, partitions, image, calls, clock, timers, logger, brokerEpoch },
+    localId,
+    partitions,
+    image,
+    calls,
+    clock,
+    timers,
+    logger,
+    brokerEpoch,
     lagMaxMs: config.replica['lag-time-max-ms'],
     callsMax: 32,
     periodMs: 250,
@@ -218,7 +193,10 @@ function createChores(
   });
   const retention = new Retention({ partitions, clock, logger });
   const scrubber = new Scrubber({
-    ...{ partitions, clock, random, logger },
+    partitions,
+    clock,
+    random,
+    logger,
     bytesPerTick: config.broker['scrub-bytes-per-second'],
     roundMs: config.broker['scrub-round-ms'],
     onRead: (bytes) => metrics.scrubbedBytes.add(bytes),
@@ -226,95 +204,12 @@ function createChores(
   });
   const purgatory = new Purgatory({ clock, timers, partitions });
   const rebuilding = new Alarm({
-    ...{ clock, timers },
+    clock,
+    timers,
     onRing: (nowMs) => (partitions.rebuildFailed() ? nowMs + rebuildCheckMs : Number.POSITIVE_INFINITY),
   });
-  const compactor = new Compactor({ ...{ config, partitions, clock, timers, logger, metrics }, codecs: nodeCodecs });
+  const compactor = new Compactor({ config, partitions, clock, timers, logger, metrics, codecs: nodeCodecs });
   return { isrProposer, retention, compactor, scrubber, purgatory, rebuilding };
-}
-
-interface ServedParts {
-  readonly partitions: Partitions;
-  readonly budgets: Budgets;
-  readonly serving: ServingChecks;
-  readonly brokerEpoch: () => number;
-  readonly clusterId: () => string;
-  /** Ends calls to other brokers. */
-  readonly stopping: AbortSignal;
-}
-
-/** What the services call: producing, reading, and the follower's side of replication. */
-function createServed(options: CoreOptions, parts: ServedParts) {
-  const { config, clock, timers, logger, checksum, metrics, calls, watch } = options;
-  const { partitions, budgets, serving, brokerEpoch, clusterId } = parts;
-  const localId = config.node.id;
-  const brokers = new BrokerCalls(watch.image, options.transportAt, parts.stopping);
-  const peers = new TransactionPeers({ localId, brokers, local: () => served });
-  const enlister = new Enlister(brokers, peers);
-  const producer = new Producer({
-    enlister,
-    ...{ localId, partitions, checksum, clock },
-    pendingBudget: budgets.pending,
-    bounds: defaultProduceBounds,
-    batchLimits: defaultBatchLimits,
-    assertServing: serving.assertWritable,
-    onProduced(records, bytes) {
-      metrics.recordsIn.add(records);
-      metrics.bytesIn.add(bytes);
-      metrics.batchesIn.add();
-    },
-    onRefused: (error) => metrics.refused.series(error.code).add(),
-  });
-  const fetcher = new Fetcher({
-    ...{ partitions, checksum, clock, timers },
-    memory: budgets.answers,
-    inflater: options.inflater,
-    latest: options.latest,
-    readersPerPartitionMax: config.limits['parked-readers'],
-    passesMax: 16,
-    assertServing: serving.assertServing,
-    onInflated: (bytes) => metrics.inflatedBytes.add(bytes),
-  });
-  const receiver = new ReplicationReceiver({
-    ...{ localId, partitions, logger, clusterId, brokerEpoch },
-    knownEpochOf: (brokerId) => watch.image.broker(brokerId as BrokerId)?.brokerEpoch ?? 0,
-    onReceived: (bytes) => metrics.replicatedIn.add(bytes),
-  });
-  const { random } = options;
-  const matcher = new TopicMatcher({ image: watch.image, timers });
-  const coordinating = {
-    ...{ matcher, partitions, producer, watch, calls, checksum, clock, timers, logger, random },
-    assertServing: serving.assertWritable,
-  };
-  const groups = createGroups(groupLimits(config), {
-    ...coordinating,
-    partitionCount: config.groups.partitions,
-    replicationFactor: config.groups['replication-factor'],
-  });
-  const groupTransactions = new GroupTransactions(groups, enlister);
-  const transactions = new Transactions({
-    ...coordinating,
-    limits: transactionLimits(config),
-    ends: new TransactionEnds({ brokers, peers, timers, random, logger }),
-    partitionCount: config.transactions.partitions,
-    replicationFactor: config.transactions['replication-factor'],
-  });
-  const served = {
-    producer,
-    fetcher,
-    newcomers: new Newcomers({ timers, placesMax: 4, placeMs: 250 }),
-    receiver,
-    ...{ groups, groupTransactions, transactions, matcher, newMemberId: () => randomId(random) },
-    participants: new Participants({ image: watch.image, partitions, producer, groupTransactions }),
-    peers: new PeerQuestions({ watch, transportOf: options.transportAt }),
-    producerIds: new ProducerIds({ localId, calls, brokerEpoch, blockSize: 1_000 }),
-  };
-  return served;
-}
-
-interface Budgets {
-  readonly pending: ByteBudget;
-  readonly answers: AnswerMemory;
 }
 
 function createBudgets({ limits }: BrokerConfig, clock: Clock): Budgets {
@@ -331,9 +226,7 @@ function followerAddress(image: MetadataImage, brokerId: number) {
   return { url: `http://${authorityOf(endpoint)}`, brokerEpoch: broker.brokerEpoch };
 }
 
-type ServingChecks = ReturnType<typeof servingChecks>;
-
-function servingChecks(localId: number, link: ControllerLink, life: { readonly isStopping: boolean }) {
+function servingChecks(localId: number, link: ControllerLink, life: { readonly isStopping: boolean }): ServingChecks {
   const assertServing = (): void => {
     if (life.isStopping) throw new DomainError('SHUTTING_DOWN', `broker ${localId} is stopping`);
     if (link.isCaughtUp) return;

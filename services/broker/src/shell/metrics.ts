@@ -11,11 +11,11 @@ import {
   type Reading,
 } from '@fleetmq/shared/runtime';
 import type { ByteBudget } from './byte-budget.ts';
-import type { ControllerLink } from './controller-link.ts';
-import type { BatchInflater } from './inflater.ts';
-import type { MoveProgress } from './move-progress.ts';
-import type { Partitions } from './partitions.ts';
-import type { Replicator } from './replicator.ts';
+import type { ControllerLink } from './cluster/controller-link.ts';
+import type { BatchInflater } from './fetch/inflater.ts';
+import type { Partitions } from './partitions/partitions.ts';
+import type { MoveProgress } from './replication/move-progress.ts';
+import type { Replicator } from './replication/replicator.ts';
 
 export interface BrokerMetrics {
   readonly recordsIn: Counter;

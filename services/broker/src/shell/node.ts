@@ -1,7 +1,7 @@
 /**
  * One broker without its listeners: the copy of the metadata, partitions, replication and the link to the controllers, wired
  * to a data folder and to ports. Reads top to bottom as the order of the start; the stop runs backwards: hand over the
- * leaderships, then (when nobody calls any more) end the chores, close the logs, leave the mark of a clean stop.
+ * leaderships, then (when nobody calls any more) end the maintenance tasks, close the logs, leave the mark of a clean stop.
  *
  * No partition is opened before the metadata has caught up with the registration: what an older version says about this
  * broker is about an earlier life of it (P14). A node that is dropped in the middle of anything is as good as killed.
@@ -28,15 +28,16 @@ import {
 import type { DataFolder, LaneTransport, MetricsRegistry } from '@fleetmq/shared/runtime';
 import type { BrokerConfig } from '../config.ts';
 import { Alarm } from './alarm.ts';
-import { Chore } from './chore.ts';
-import { leaveCleanMark, takeCleanMark } from './clean-marker.ts';
-import type { LinkState } from './controller-link.ts';
-import { type Core, createCore } from './core.ts';
-import type { BatchInflater } from './inflater.ts';
+import type { LinkState } from './cluster/controller-link.ts';
+import { createCore } from './core.ts';
+import type { Core } from './core-types.ts';
+import type { BatchInflater } from './fetch/inflater.ts';
+import { PeriodicTask } from './maintenance/periodic-task.ts';
 import { type BrokerMetrics, createBrokerMetrics, observeBroker } from './metrics.ts';
 import { MetricsHistory } from './metrics-history.ts';
-import { timedDisk } from './timed-disk.ts';
-import { loadWatermarks, WatermarkFile } from './watermarks.ts';
+import { leaveCleanMark, takeCleanMark } from './partitions/clean-marker.ts';
+import { timedDisk } from './partitions/timed-disk.ts';
+import { loadWatermarks, WatermarkFile } from './partitions/watermarks.ts';
 
 /** Told how the start and the life of a node go. Must not throw. */
 export interface NodeListener {
@@ -111,7 +112,13 @@ export async function createBrokerNode(
   const links = linkControllers(config, ports, opened);
   const buffers = createBuffers(config, ports);
   const core = createCore({
-    ...{ config, ...ports, ...links, disk, watermarks, buffers, metrics },
+    config,
+    ...ports,
+    ...links,
+    disk,
+    watermarks,
+    buffers,
+    metrics,
     link: {
       diskId: folder.diskId,
       previousBrokerEpoch,
@@ -134,7 +141,14 @@ export async function createBrokerNode(
 
   const parts = opened.move();
   return {
-    ...{ config, clock, timers, checksum, buffers, metrics, history, subscriptions },
+    config,
+    clock,
+    timers,
+    checksum,
+    buffers,
+    metrics,
+    history,
+    subscriptions,
     ...links,
     ...core,
     async start(endpoints, signal) {
@@ -144,7 +158,7 @@ export async function createBrokerNode(
       core.follow();
       // The heartbeats so far told of older metadata: with this one the broker goes into service.
       core.link.beatSoon();
-      startChores(config, ports, core, file, parts);
+      startMaintenance(config, ports, core, file, parts);
       await core.link.untilInService(signal);
     },
     async beginStop({ handOver = true } = {}) {
@@ -234,7 +248,7 @@ async function joinCluster(
 }
 
 /** What is done again and again, whether somebody waits for it or not. */
-function startChores(
+function startMaintenance(
   { broker }: BrokerConfig,
   { clock, timers }: BrokerNodePorts,
   core: Core,
@@ -242,7 +256,7 @@ function startChores(
   parts: AsyncDisposableStack,
 ): void {
   const { retention, compactor, scrubber } = core;
-  const checkpoint = new Chore(() => file.save());
+  const checkpoint = new PeriodicTask(() => file.save());
   parts.defer(() => checkpoint.stop());
   parts.defer(() => retention.stop());
   parts.defer(() => compactor.stop());
@@ -258,7 +272,8 @@ function startChores(
   every(broker['watermark-checkpoint-ms'], () => checkpoint.tick());
   if (broker['scrub-bytes-per-second'] === 0) return;
   const scrubbing = new Alarm({
-    ...{ clock, timers },
+    clock,
+    timers,
     onRing: (nowMs) => {
       scrubber.tick();
       return Math.max(nowMs + scrubTickMs, scrubber.restsUntilMs);

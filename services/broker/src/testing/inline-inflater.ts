@@ -2,7 +2,7 @@
 import { defaultInflationLimits, inflateFrames } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { Checksum } from '@fleetmq/shared';
-import type { BatchInflater } from '../shell/inflater.ts';
+import type { BatchInflater } from '../shell/fetch/inflater.ts';
 
 export function createInlineInflater(checksum: Checksum): BatchInflater {
   const options = { checksum, codecs: nodeCodecs, limits: defaultInflationLimits };

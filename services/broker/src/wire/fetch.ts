@@ -34,7 +34,7 @@ const cursorBytesMax = 256 * 1024;
 /** Of the name of a topic or a group: more than any may have, so that what is wrong with it is said further on. */
 const nameBytesMax = 1_024;
 
-export interface FetchPartitionAsk {
+export interface FetchPartitionParams {
   readonly target: TopicPartitionName;
   readonly fetchOffset: number;
   /** 0: as much as the whole answer. */
@@ -50,7 +50,7 @@ export interface FetchRequest {
   readonly maxWaitMs: number;
   readonly minBytes: number;
   readonly maxBytes: number;
-  readonly partitions: readonly FetchPartitionAsk[];
+  readonly partitions: readonly FetchPartitionParams[];
   readonly isolationLevel: number;
   readonly acceptedCodecs: Set<number>;
 }
@@ -77,7 +77,7 @@ const fetchFields: FieldTable<FetchRequest> = {
 };
 
 export function decodeFetch(bytes: Uint8Array, assertCount: AssertCount): FetchRequest {
-  const partitions: FetchPartitionAsk[] = [];
+  const partitions: FetchPartitionParams[] = [];
   const ask: FetchRequest = {
     replicaId: 0,
     maxWaitMs: 0,
@@ -99,15 +99,21 @@ export function decodeFetch(bytes: Uint8Array, assertCount: AssertCount): FetchR
   return ask;
 }
 
-const fetchPartitionFields: FieldTable<FetchPartitionAsk> = {
+const fetchPartitionFields: FieldTable<FetchPartitionParams> = {
   1: property('target', 'topic_partition', readTopicPartition),
   2: property('fetchOffset', 'fetch_offset', readUint53),
   4: property('maxBytes', 'partition_max_bytes', readUint32),
   5: property('leaderEpoch', 'current_leader_epoch', readUint32),
 };
 
-function readFetchPartition(reader: WireReader): FetchPartitionAsk {
-  const ask: FetchPartitionAsk = { target: noTopicPartition, fetchOffset: 0, maxBytes: 0, leaderEpoch: 0, topicId: '' };
+function readFetchPartition(reader: WireReader): FetchPartitionParams {
+  const ask: FetchPartitionParams = {
+    target: noTopicPartition,
+    fetchOffset: 0,
+    maxBytes: 0,
+    leaderEpoch: 0,
+    topicId: '',
+  };
   return readFields(readMessage(reader, 'partitions'), fetchPartitionFields, ask);
 }
 
@@ -169,7 +175,7 @@ export function decodeFetchBatch(bytes: Uint8Array, assertCount: AssertCount): F
   return ask;
 }
 
-export interface SubscribePartitionAsk {
+export interface SubscribePartitionParams {
   readonly target: TopicPartitionName;
   readonly start: Position;
   /** As the reader knows the topic; empty: not checked. */
@@ -177,7 +183,7 @@ export interface SubscribePartitionAsk {
 }
 
 export interface SubscribeRequest {
-  readonly partitions: readonly SubscribePartitionAsk[];
+  readonly partitions: readonly SubscribePartitionParams[];
   readonly cursor: Uint8Array;
   readonly isolationLevel: number;
   readonly acceptedCodecs: Set<number>;
@@ -200,7 +206,7 @@ const subscribeFields: FieldTable<SubscribeRequest> = {
 
 /** `assertCount` is asked only when no group is named. */
 export function decodeSubscribe(bytes: Uint8Array, assertCount: AssertCount): SubscribeRequest {
-  const partitions: SubscribePartitionAsk[] = [];
+  const partitions: SubscribePartitionParams[] = [];
   const ask: SubscribeRequest = {
     partitions,
     cursor: noBytes,
@@ -223,14 +229,14 @@ export function decodeSubscribe(bytes: Uint8Array, assertCount: AssertCount): Su
   return ask;
 }
 
-const subscribePartitionFields: FieldTable<SubscribePartitionAsk> = {
+const subscribePartitionFields: FieldTable<SubscribePartitionParams> = {
   1: property('target', 'topic_partition', readTopicPartition),
   2: property('start', 'start', readPosition),
   3: property('topicId', 'topic_id', text(nameBytesMax)),
 };
 
-function readSubscribePartition(reader: WireReader): SubscribePartitionAsk {
-  const ask: SubscribePartitionAsk = { target: noTopicPartition, start: earliest, topicId: '' };
+function readSubscribePartition(reader: WireReader): SubscribePartitionParams {
+  const ask: SubscribePartitionParams = { target: noTopicPartition, start: earliest, topicId: '' };
   return readFields(readMessage(reader, 'partitions'), subscribePartitionFields, ask);
 }
 

@@ -60,7 +60,9 @@ export function partitionsFromProto(partitions: readonly TopicPartition[]) {
 
 export function offsetToProto({ target, offset, metadata = '', topicId = '', error }: OffsetAnswer) {
   return {
-    ...{ topicPartition: target, metadata, topicId },
+    topicPartition: target,
+    metadata,
+    topicId,
     ...(offset === undefined ? {} : { offset: BigInt(offset) }),
     ...failureOf(error),
   };

@@ -31,7 +31,7 @@ import {
 import { type LooseRecords, peekTimestampMs } from '../domain/produce.ts';
 import { headFields } from './head.ts';
 
-export interface ProduceAsk {
+export interface ProduceParams {
   readonly target: TopicPartitionName;
   /** The request itself: loose records are copied out of it. */
   readonly request: Uint8Array;
@@ -55,7 +55,7 @@ const transactionalIdBytesMax = 1_024;
 
 type Mutable<Type> = { -readonly [Key in keyof Type]: Type[Key] };
 
-const produceFields: FieldTable<ProduceAsk> = {
+const produceFields: FieldTable<ProduceParams> = {
   ...headFields,
   3: property('target', 'topic_partition', readTopicPartition),
   5: property('acks', 'acks', readUint32),
@@ -71,9 +71,9 @@ const produceFields: FieldTable<ProduceAsk> = {
 };
 
 /** Throws INVALID_REQUEST for what is no ProduceRequest, UNSUPPORTED_VERSION. */
-export function decodeProduce(request: Uint8Array): ProduceAsk {
+export function decodeProduce(request: Uint8Array): ProduceParams {
   const records = { entries: 0, bytes: 0, firstTimestampMs: 0, maxTimestampMs: 0, hasUndated: false };
-  const ask: ProduceAsk = {
+  const ask: ProduceParams = {
     target: noTopicPartition,
     request,
     records,
@@ -119,7 +119,7 @@ export interface ProduceBatchEntry {
   readonly batch: Uint8Array;
 }
 
-export interface ProduceBatchAsk {
+export interface ProduceBatchParams {
   readonly entries: readonly ProduceBatchEntry[];
   readonly acks: number;
   readonly customAckCount: number;
@@ -128,7 +128,7 @@ export interface ProduceBatchAsk {
   readonly transactionalId: string;
 }
 
-const produceBatchFields: FieldTable<ProduceBatchAsk> = {
+const produceBatchFields: FieldTable<ProduceBatchParams> = {
   ...headFields,
   4: property('acks', 'acks', readUint32),
   5: property('timeoutMs', 'timeout', readDurationMs),
@@ -137,9 +137,9 @@ const produceBatchFields: FieldTable<ProduceBatchAsk> = {
 };
 
 /** Throws INVALID_REQUEST for what is no ProduceBatchRequest, UNSUPPORTED_VERSION, and what `assertCount` throws. */
-export function decodeProduceBatch(request: Uint8Array, assertCount: (count: number) => void): ProduceBatchAsk {
+export function decodeProduceBatch(request: Uint8Array, assertCount: (count: number) => void): ProduceBatchParams {
   const entries: ProduceBatchEntry[] = [];
-  const ask: ProduceBatchAsk = { entries, acks: 0, customAckCount: 0, timeoutMs: undefined, transactionalId: '' };
+  const ask: ProduceBatchParams = { entries, acks: 0, customAckCount: 0, timeoutMs: undefined, transactionalId: '' };
   const reader = new WireReader(request);
   while (!reader.done) {
     const field = reader.next();

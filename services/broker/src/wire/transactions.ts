@@ -37,7 +37,12 @@ export function endedFromProto(request: EndTransactionRequest) {
   const { coordinatorPartition, coordinatorEpoch, producerId, nextEpoch, partitions, groups } = request;
   assertParticipants(partitions.length + groups.length);
   return {
-    ...{ coordinatorPartition, coordinatorEpoch, producerId, nextEpoch, partitions, groups },
+    coordinatorPartition,
+    coordinatorEpoch,
+    producerId,
+    nextEpoch,
+    partitions,
+    groups,
     isCommitted: request.committed,
   };
 }

@@ -118,7 +118,11 @@ test('answers to produce calls are read by the generated code', () => {
   const both = fromBinary(ProduceBatchResponseSchema, encodeProduceBatchAnswer(entries, [ok, error]));
   assert.deepEqual(
     both.partitions.map(({ errorCode, offset: at, logStartOffset, leaderHint, topicPartition }) => [
-      ...[errorCode, at, logStartOffset, leaderHint, topicPartition?.partition],
+      errorCode,
+      at,
+      logStartOffset,
+      leaderHint,
+      topicPartition?.partition,
     ]),
     [
       [0, 2n ** 40n, 9n, '', 0],
@@ -223,9 +227,22 @@ test('answers to reading calls are read by the generated code, stored bytes in b
 
 test('replication messages are what the contract says, both ways', () => {
   const message = {
-    ...{ clusterId: 'c', leaderId: 1, leaderBrokerEpoch: 7, targetId: 2, topicId: 'f'.repeat(32), partition: 3 },
-    ...{ leaderEpoch: 4, baseOffset: 2 ** 50, previousEpoch: 3, highWatermark: 5, logStartOffset: 6 },
-    ...{ correlationId: 8, reset: true, leaderEndOffset: 2 ** 51, mayRebuild: true, batches: Uint8Array.of(1, 2, 3) },
+    clusterId: 'c',
+    leaderId: 1,
+    leaderBrokerEpoch: 7,
+    targetId: 2,
+    topicId: 'f'.repeat(32),
+    partition: 3,
+    leaderEpoch: 4,
+    baseOffset: 2 ** 50,
+    previousEpoch: 3,
+    highWatermark: 5,
+    logStartOffset: 6,
+    correlationId: 8,
+    reset: true,
+    leaderEndOffset: 2 ** 51,
+    mayRebuild: true,
+    batches: Uint8Array.of(1, 2, 3),
     producerState: Uint8Array.of(4, 5),
     sincePartitionEpoch: 9,
   };
@@ -237,15 +254,18 @@ test('replication messages are what the contract says, both ways', () => {
   assert.deepEqual([...generated.producerState], [4, 5]);
   assert.equal(generated.sincePartitionEpoch, 9);
   const answer = {
-    ...{
-      errorCode: 'STALE_EPOCH' as const,
-      errorMessage: 'old',
-      correlationId: 8,
-      topicId: 'f'.repeat(32),
-      partition: 3,
-    },
-    ...{ leaderEpoch: 9, durableEndOffset: 10, diverged: true, divergingEpoch: 2, divergingEndOffset: 4 },
-    ...{ brokerEpoch: 11, endOffset: 12 },
+    errorCode: 'STALE_EPOCH' as const,
+    errorMessage: 'old',
+    correlationId: 8,
+    topicId: 'f'.repeat(32),
+    partition: 3,
+    leaderEpoch: 9,
+    durableEndOffset: 10,
+    diverged: true,
+    divergingEpoch: 2,
+    divergingEndOffset: 4,
+    brokerEpoch: 11,
+    endOffset: 12,
   };
   assert.deepEqual(decodeReplicateAnswer(encodeReplicateAnswer(answer)), answer);
   const read = fromBinary(ReplicateDataResponseSchema, encodeReplicateAnswer(answer));

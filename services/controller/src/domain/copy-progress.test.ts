@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { id, Machine } from '../testing/machine.fuzz.ts';
+import { id, Machine } from '../testing/machine.ts';
 import { CopyProgress } from './copy-progress.ts';
 
 test('what has arrived was copied as a whole, what went back as far as it had come', () => {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { PartitionImage } from '@fleetmq/metadata';
-import { id, Machine, shape, topicId, topicOn } from '../testing/machine.fuzz.ts';
-import { type DrainWork, drainWork, requireBroker } from './apply-brokers.ts';
+import { id, Machine, shape, topicId, topicOn } from '../testing/machine.ts';
+import { type DrainWork, drainWork, requireBroker } from './apply/apply-brokers.ts';
 
 function stop(machine: Machine, broker: number): DrainWork {
   machine.do({ kind: 'drain-broker', ...machine.life(broker), stopping: true });

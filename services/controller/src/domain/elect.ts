@@ -17,7 +17,7 @@ import type { FailReplica } from './commands.ts';
 export type StateOf = (brokerId: BrokerId) => BrokerState | undefined;
 
 /** What is known of the brokers as they will be after the command. */
-export interface Standing {
+export interface BrokerStates {
   readonly stateOf: StateOf;
   /** Whether its logs are as they were when it left: it has not stopped uncleanly since. */
   readonly isProven: (brokerId: BrokerId) => boolean;
@@ -44,21 +44,21 @@ export type Leaving = 'nothing' | 'sync' | 'log';
 export function withoutBroker(
   partition: PartitionImage,
   brokerId: BrokerId,
-  { leaving, standing }: { readonly leaving: Leaving; readonly standing: Standing },
+  { leaving, brokers }: { readonly leaving: Leaving; readonly brokers: BrokerStates },
 ): PartitionImage {
   const others = partition.inSyncReplicas.filter((member) => member !== brokerId);
   const inSyncReplicas = leaving === 'nothing' || others.length === 0 ? partition.inSyncReplicas : others;
   const { eligibleReplicas: eligible = [] } = partition;
   const eligibleReplicas = leaving === 'log' ? eligible.filter((replica) => replica !== brokerId) : eligible;
   const hasLeader = partition.leaderId !== brokerId && partition.leaderId !== noBroker;
-  const leader = hasLeader ? {} : elected(partition, inSyncReplicas, standing);
+  const leader = hasLeader ? {} : elected(partition, inSyncReplicas, brokers);
   return changePartition(partition, { inSyncReplicas, eligibleReplicas, ...leader });
 }
 
 /** The broker came into service: it leads what has no leader and what it is in sync with, or eligible for. */
-export function withBroker(partition: PartitionImage, standing: Standing): PartitionImage {
+export function withBroker(partition: PartitionImage, brokers: BrokerStates): PartitionImage {
   if (partition.leaderId !== noBroker) return partition;
-  return changePartition(partition, elected(partition, partition.inSyncReplicas, standing));
+  return changePartition(partition, elected(partition, partition.inSyncReplicas, brokers));
 }
 
 /**
@@ -68,7 +68,7 @@ export function withBroker(partition: PartitionImage, standing: Standing): Parti
 function elected(
   { replicas, inSyncReplicas: before, eligibleReplicas = [] }: PartitionImage,
   inSyncReplicas: readonly BrokerId[],
-  { stateOf, isProven }: Standing,
+  { stateOf, isProven }: BrokerStates,
 ): Pick<PartitionChange, 'inSyncReplicas'> & { readonly leaderId: BrokerId } {
   const proven = before.length > 1 ? inSyncReplicas : inSyncReplicas.filter(isProven);
   const leaderId = chooseLeader({ replicas, inSyncReplicas: proven }, stateOf);
@@ -85,7 +85,7 @@ function elected(
 export function withFailedLog(
   partition: PartitionImage,
   { brokerId, needsNewEpoch, alsoFailed }: Pick<FailReplica, 'brokerId' | 'needsNewEpoch' | 'alsoFailed'>,
-  standing: Standing,
+  brokers: BrokerStates,
 ): PartitionImage {
   const { leaderId, replicas, inSyncReplicas, eligibleReplicas = [] } = partition;
   if (leaderId === noBroker) return partition;
@@ -93,10 +93,10 @@ export function withFailedLog(
     return changePartition(partition, { eligibleReplicas: eligibleReplicas.filter((replica) => replica !== brokerId) });
   }
   const couldLead = (replica: BrokerId): boolean =>
-    replica !== brokerId && !alsoFailed.includes(replica) && standing.stateOf(replica) === 'active';
+    replica !== brokerId && !alsoFailed.includes(replica) && brokers.stateOf(replica) === 'active';
   const inSync = replicas.find((replica) => inSyncReplicas.includes(replica) && couldLead(replica));
   if (inSync !== undefined) return changePartition(partition, { leaderId: inSync });
-  const eligible = eligibleReplicas.find((replica) => couldLead(replica) && standing.isProven(replica));
+  const eligible = eligibleReplicas.find((replica) => couldLead(replica) && brokers.isProven(replica));
   if (eligible !== undefined) return changePartition(partition, { leaderId: eligible, inSyncReplicas: [eligible] });
   if (needsNewEpoch) return withNewEpoch(partition);
   // One that came back from an unclean stop can take over once it has told how far its log goes (`apply-proven.ts`).

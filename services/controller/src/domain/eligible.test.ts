@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { ErrorName, PartitionId } from '@fleetmq/shared';
 import fc from 'fast-check';
-import { id, Machine, shape, topicId } from '../testing/machine.fuzz.ts';
+import { id, Machine, shape, topicId } from '../testing/machine.ts';
 
 const level = 4;
 

@@ -1,10 +1,10 @@
 /** What is proposed when a broker tells of a log that has failed, in a form that every controller of this metadata.version knows. */
 import { noBroker } from '@fleetmq/metadata';
-import { standingOf } from './apply-brokers.ts';
-import type { FailedLogs } from './balance.ts';
+import { brokerStatesOf } from './apply/apply-brokers.ts';
 import type { BrokerLife, ElectLeader, FailReplica } from './commands.ts';
 import { withFailedLog } from './elect.ts';
 import type { FailedReplica } from './heartbeat.ts';
+import type { FailedLogs } from './planning/balance.ts';
 import { type MetadataView, metadataLevel } from './view.ts';
 
 /** Undefined: nothing would change. */
@@ -22,7 +22,7 @@ export function planGivingUp(
   const others = level >= 5 && now.leaderId === brokerId ? now.replicas.filter((id) => id !== brokerId) : [];
   const alsoFailed = others.filter((id) => logs.hasFailed(id, now));
   const failure = { brokerId, alsoFailed, needsNewEpoch: failed.needsNewEpoch && level >= 3 };
-  const next = withFailedLog(now, failure, standingOf(view));
+  const next = withFailedLog(now, failure, brokerStatesOf(view));
   if (next === now) return undefined;
   if (level >= 3) return { kind: 'fail-replica', ...failure, brokerEpoch, topicId, partition };
   // Before that level nobody is elected by the end of a log.

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { LeaderEpoch, Offset, PartitionId } from '@fleetmq/shared';
-import { id, Machine, topicId } from '../testing/machine.fuzz.ts';
+import { id, Machine, topicId } from '../testing/machine.ts';
 import { type LogEnd, ProvenLogs } from './proven-logs.ts';
 
 const waitMs = 3_000;

@@ -8,7 +8,7 @@
  */
 import { noBroker, type PartitionImage, partitionKey } from '@fleetmq/metadata';
 import type { BrokerEpoch, BrokerId, LeaderEpoch, Offset, PartitionId, TopicId } from '@fleetmq/shared';
-import { possibleLeaders } from './apply-proven.ts';
+import { possibleLeaders } from './apply/apply-proven.ts';
 import type { BrokerLife, ProvenReplica } from './commands.ts';
 import type { MetadataView } from './view.ts';
 

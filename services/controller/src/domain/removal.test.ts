@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { id, Machine, topicOn } from '../testing/machine.fuzz.ts';
+import { id, Machine, topicOn } from '../testing/machine.ts';
 import { planRemoval } from './removal.ts';
 
 const plan = (machine: Machine, broker: number, force = false) =>

@@ -3,7 +3,7 @@
  * itself to check (`apply-brokers.ts`); what it leaves behind is asked about here, since an operator may know better.
  */
 import { type BrokerId, DomainError } from '@fleetmq/shared';
-import { requireBroker } from './apply-brokers.ts';
+import { requireBroker } from './apply/apply-brokers.ts';
 import type { UnregisterBroker } from './commands.ts';
 import type { MetadataView } from './view.ts';
 

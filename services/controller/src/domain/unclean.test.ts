@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PartitionId } from '@fleetmq/shared';
-import { id, Machine, shape, topicOn } from '../testing/machine.fuzz.ts';
+import { id, Machine, shape, topicOn } from '../testing/machine.ts';
 import type { CreateTopic, ElectUnclean } from './commands.ts';
 import { planUnclean } from './unclean.ts';
 

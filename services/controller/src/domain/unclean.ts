@@ -6,13 +6,13 @@
  */
 import { noBroker, type PartitionImage, requireLevel } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, formatTopicPartition } from '@fleetmq/shared';
-import { statesOf } from './apply-brokers.ts';
-import { requirePartition, requirePartitionEpoch } from './apply-partitions.ts';
-import { possibleLeaders } from './apply-proven.ts';
-import { type FailedLogs, type LeaderChoice, requireWorkingLog } from './balance.ts';
+import { statesOf } from './apply/apply-brokers.ts';
+import { requirePartition, requirePartitionEpoch } from './apply/apply-partitions.ts';
+import { possibleLeaders } from './apply/apply-proven.ts';
 import type { ElectUnclean } from './commands.ts';
 import { changePartition } from './elect.ts';
 import { arrived, eventsOfChange } from './moves.ts';
+import { type FailedLogs, type LeaderChoice, requireWorkingLog } from './planning/balance.ts';
 import type { Applied, ApplyContext, MetadataView } from './view.ts';
 
 /**

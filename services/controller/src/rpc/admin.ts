@@ -28,15 +28,15 @@ import { brokerIdFromProto, checkVersion } from '@fleetmq/metadata/wire';
 import { DomainError } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import type { TopicAnswer } from '../domain/view.ts';
-import type { BrokerRemoval } from '../shell/broker-removal.ts';
-import type { BrokerSessions } from '../shell/broker-sessions.ts';
-import type { FeatureAdmin } from '../shell/feature-admin.ts';
-import type { LeaderAdmin } from '../shell/leader-admin.ts';
-import type { LinearReads } from '../shell/linear-reads.ts';
-import type { MemberChanges } from '../shell/member-changes.ts';
-import type { Quorum } from '../shell/quorum.ts';
-import type { ReassignmentAdmin } from '../shell/reassignment-admin.ts';
-import type { TopicAdmin } from '../shell/topic-admin.ts';
+import type { BrokerRemoval } from '../shell/metadata/broker-removal.ts';
+import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';
+import type { FeatureAdmin } from '../shell/metadata/feature-admin.ts';
+import type { LeaderAdmin } from '../shell/metadata/leader-admin.ts';
+import type { ReassignmentAdmin } from '../shell/metadata/reassignment-admin.ts';
+import type { TopicAdmin } from '../shell/metadata/topic-admin.ts';
+import type { MemberChanges } from '../shell/quorum/member-changes.ts';
+import type { Quorum } from '../shell/quorum/quorum.ts';
+import type { LinearReads } from '../shell/raft/linear-reads.ts';
 import {
   clusterChangeFromProto,
   clusterConfigToProto,
@@ -221,7 +221,8 @@ function reassignmentCalls({ image, reads, reassignments }: AdminRoutesOptions):
       checkVersion(request.version);
       const { validateOnly } = request;
       const { reassignmentId, moves } = await reassignments.start(request.partitions.map(wishFromProto), {
-        ...{ signal, validateOnly },
+        signal,
+        validateOnly,
         ...throttleFromProto(request.bytesPerSecondMax),
       });
       return create(StartReassignmentResponseSchema, {

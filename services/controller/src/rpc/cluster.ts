@@ -25,12 +25,12 @@ import {
 } from '@fleetmq/metadata/wire';
 import { DomainError } from '@fleetmq/shared';
 import { rawServerStream, type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
-import type { BrokerSessions } from '../shell/broker-sessions.ts';
-import type { ClusterName } from '../shell/cluster-name.ts';
-import type { LinearReads } from '../shell/linear-reads.ts';
-import type { Proposals } from '../shell/propose.ts';
-import type { ReassignmentAdmin } from '../shell/reassignment-admin.ts';
-import type { TopicAdmin } from '../shell/topic-admin.ts';
+import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';
+import type { ReassignmentAdmin } from '../shell/metadata/reassignment-admin.ts';
+import type { TopicAdmin } from '../shell/metadata/topic-admin.ts';
+import type { ClusterName } from '../shell/quorum/cluster-name.ts';
+import type { LinearReads } from '../shell/raft/linear-reads.ts';
+import type { Proposals } from '../shell/raft/propose.ts';
 import { clusterChangeFromProto, clusterConfigToProto } from '../wire/admin.ts';
 import {
   addPartitionsFromProto,
@@ -161,7 +161,8 @@ async function* reassign(
   let moves: PlannedMove[] | undefined;
   if (partitions.length > 0) {
     const started = await reassignments.start(partitions.map(wishFromProto), {
-      ...{ signal, validateOnly },
+      signal,
+      validateOnly,
       ...throttleFromProto(request.bytesPerSecondMax),
     });
     moves = started.moves.map(plannedMoveToProto);

@@ -22,15 +22,15 @@ import {
 import { checkVersion } from '@fleetmq/metadata/wire';
 import { DomainError } from '@fleetmq/shared';
 import { type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
-import type { ClusterName } from '../shell/cluster-name.ts';
-import type { LinearReads } from '../shell/linear-reads.ts';
-import type { MemberChanges } from '../shell/member-changes.ts';
-import type { Quorum } from '../shell/quorum.ts';
-import type { RaftDriver } from '../shell/raft-driver.ts';
-import type { Claim, RaftIdentity } from '../shell/raft-identity.ts';
-import type { RaftInbox } from '../shell/raft-inbox.ts';
-import type { SnapshotReceiver } from '../shell/snapshot-receiver.ts';
-import type { Standing } from '../shell/standing.ts';
+import type { ClusterName } from '../shell/quorum/cluster-name.ts';
+import type { MemberChanges } from '../shell/quorum/member-changes.ts';
+import type { MemberStatus } from '../shell/quorum/member-status.ts';
+import type { Quorum } from '../shell/quorum/quorum.ts';
+import type { LinearReads } from '../shell/raft/linear-reads.ts';
+import type { RaftDriver } from '../shell/raft/raft-driver.ts';
+import type { Claim, RaftIdentity } from '../shell/raft/raft-identity.ts';
+import type { RaftInbox } from '../shell/raft/raft-inbox.ts';
+import type { SnapshotReceiver } from '../shell/raft/snapshot-receiver.ts';
 import { memberFromProto } from '../wire/membership.ts';
 import { quorumToProto, reportedConfiguration } from '../wire/quorum.ts';
 import * as wire from '../wire/raft-messages.ts';
@@ -44,7 +44,7 @@ export interface RaftRoutesOptions {
   readonly reads: LinearReads;
   readonly quorum: Quorum;
   readonly members: MemberChanges;
-  readonly standing: Standing;
+  readonly memberStatus: MemberStatus;
   readonly clusterName: Pick<ClusterName, 'known'>;
 }
 
@@ -115,7 +115,7 @@ type OperatorCalls = Pick<
 
 /** What is asked by others than the controllers' cores. */
 function operatorCalls(options: RaftRoutesOptions): OperatorCalls {
-  const { controllerId, driver, identity, reads, quorum, members, standing, clusterName } = options;
+  const { controllerId, driver, identity, reads, quorum, members, memberStatus, clusterName } = options;
   return {
     async addPeer(request, { signal }) {
       checkVersion(request.version);
@@ -135,7 +135,7 @@ function operatorCalls(options: RaftRoutesOptions): OperatorCalls {
       const { known: clusterId } = clusterName;
       return quorumToProto(quorum.report(), {
         diskId: identity.diskOf(controllerId) ?? '',
-        state: standing.state,
+        state: memberStatus.state,
         clusterId,
       });
     },

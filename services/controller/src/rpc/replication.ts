@@ -13,11 +13,11 @@ import type { MetadataImage } from '@fleetmq/metadata';
 import { checkVersion, inBand, partitionToProto } from '@fleetmq/metadata/wire';
 import { type BrokerId, DomainError, type LeaderEpoch, type TopicId } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
-import { requirePartition } from '../domain/apply-partitions.ts';
-import { type FailedLogs, requireElectable } from '../domain/balance.ts';
-import { requireTopicByName } from '../domain/plan.ts';
-import type { LeaderView } from '../shell/leader-view.ts';
-import type { Proposals } from '../shell/propose.ts';
+import { requirePartition } from '../domain/apply/apply-partitions.ts';
+import { type FailedLogs, requireElectable } from '../domain/planning/balance.ts';
+import { requireTopicByName } from '../domain/planning/plan.ts';
+import type { LeaderView } from '../shell/metadata/leader-view.ts';
+import type { Proposals } from '../shell/raft/propose.ts';
 import { topicPartitionFromProto } from '../wire/admin.ts';
 import { changeIsrFromProto } from '../wire/commands.ts';
 

@@ -3,8 +3,8 @@ import type { WatchMetadataRequest } from '@fleetmq/gen/controller/cluster';
 import { type MetadataImage, unsupportedFeature } from '@fleetmq/metadata';
 import { checkVersion } from '@fleetmq/metadata/wire';
 import { DomainError, toSafeInteger } from '@fleetmq/shared';
-import type { ClusterName } from '../shell/cluster-name.ts';
-import type { MetadataFeed } from '../shell/metadata-feed.ts';
+import type { MetadataFeed } from '../shell/metadata/metadata-feed.ts';
+import type { ClusterName } from '../shell/quorum/cluster-name.ts';
 import { toMap } from '../wire/commands.ts';
 import { encodeWatchMessage } from '../wire/watch.ts';
 

@@ -4,18 +4,18 @@ import type { FeatureLevels } from '@fleetmq/metadata';
 import type { LogIndex } from '@fleetmq/shared';
 import type { Membership } from '../domain/membership.ts';
 import type { PeerAddress } from '../domain/peers.ts';
-import type { AddressBook } from './address-book.ts';
-import { askController } from './ask-controller.ts';
-import type { ClusterName } from './cluster-name.ts';
-import { ConfProposals } from './conf-proposals.ts';
-import type { LeadershipState } from './leadership.ts';
-import type { LinearReads } from './linear-reads.ts';
-import { MemberChanges } from './member-changes.ts';
 import type { Start } from './node-ports.ts';
-import type { Quorum } from './quorum.ts';
-import type { RaftDriver } from './raft-driver.ts';
-import type { RaftIdentity } from './raft-identity.ts';
-import { Standing } from './standing.ts';
+import type { AddressBook } from './quorum/address-book.ts';
+import { askController } from './quorum/ask-controller.ts';
+import type { ClusterName } from './quorum/cluster-name.ts';
+import { MemberChanges } from './quorum/member-changes.ts';
+import { MemberStatus } from './quorum/member-status.ts';
+import type { Quorum } from './quorum/quorum.ts';
+import { ConfProposals } from './raft/conf-proposals.ts';
+import type { LeadershipState } from './raft/leadership.ts';
+import type { LinearReads } from './raft/linear-reads.ts';
+import type { RaftDriver } from './raft/raft-driver.ts';
+import type { RaftIdentity } from './raft/raft-identity.ts';
 
 /** Asks whoever runs at an address what it says of itself. INVALID_REQUEST when nobody answers in time. */
 export type AskAt = (address: Address, signal: AbortSignal) => ReturnType<typeof askController>;
@@ -38,7 +38,7 @@ export interface MembershipDeps {
 }
 
 export interface MembershipParts {
-  readonly standing: Standing;
+  readonly memberStatus: MemberStatus;
   readonly confProposals: ConfProposals;
   readonly members: MemberChanges;
 }
@@ -50,8 +50,8 @@ export function createMembership(
   const { clock, timers, logger } = ports;
   const { driver, addresses, quorum, leadership } = known;
   const electionTimeoutMs = config.raft['election-timeout-ms'];
-  const standing = opened.use(
-    new Standing({
+  const memberStatus = opened.use(
+    new MemberStatus({
       ...known,
       diskId: folder.diskId,
       confState: () => driver.confState,
@@ -81,7 +81,7 @@ export function createMembership(
       checkMs: config.raft['heartbeat-ms'],
     }),
   );
-  return { standing, confProposals: proposals, members };
+  return { memberStatus, confProposals: proposals, members };
 }
 
 export function createAsk(transportAt: (address: Address) => Transport, electionTimeoutMs: number): AskAt {

@@ -5,7 +5,7 @@ import type { Checksum, Clock, Logger, Random, Timers } from '@fleetmq/shared';
 import type { DataFolder } from '@fleetmq/shared/runtime';
 import type { ControllerConfig } from '../config.ts';
 import type { PeerAddress } from '../domain/peers.ts';
-import type { Failpoints } from './failpoint.ts';
+import type { Failpoints } from './raft/failpoint.ts';
 
 export interface NodePorts {
   readonly clock: Clock;

@@ -11,24 +11,24 @@ import type { Membership } from '../domain/membership.ts';
 import type { PeerAddress } from '../domain/peers.ts';
 import { decodeMembership } from '../wire/membership.ts';
 import { encodeImage } from '../wire/snapshot.ts';
-import { AddressBook } from './address-book.ts';
-import { ClusterName } from './cluster-name.ts';
-import { DiskPatience } from './disk-patience.ts';
-import { DiskReserve } from './disk-reserve.ts';
-import { LeadershipState } from './leadership.ts';
-import { LinearReads } from './linear-reads.ts';
+import type { StateMachine } from './metadata/state-machine.ts';
 import { type Address, authorityOf, createAsk, createMembership } from './node-members.ts';
 import type { NodePorts, Start } from './node-ports.ts';
-import { Proposals } from './propose.ts';
-import { Quorum } from './quorum.ts';
-import { RaftDriver } from './raft-driver.ts';
-import { RaftIdentity } from './raft-identity.ts';
-import { RaftInbox } from './raft-inbox.ts';
-import { appendBytesMax } from './raft-outbox.ts';
-import { RaftPeers, type RaftPeersOptions } from './raft-peers.ts';
-import { DiskRaftStorage, type RaftStorageOptions } from './raft-storage.ts';
-import { SnapshotReceiver } from './snapshot-receiver.ts';
-import type { StateMachine } from './state-machine.ts';
+import { AddressBook } from './quorum/address-book.ts';
+import { ClusterName } from './quorum/cluster-name.ts';
+import { Quorum } from './quorum/quorum.ts';
+import { DiskStallWatch } from './raft/disk-stall-watch.ts';
+import { LeadershipState } from './raft/leadership.ts';
+import { LinearReads } from './raft/linear-reads.ts';
+import { Proposals } from './raft/propose.ts';
+import { RaftDriver } from './raft/raft-driver.ts';
+import { RaftIdentity } from './raft/raft-identity.ts';
+import { RaftInbox } from './raft/raft-inbox.ts';
+import { appendBytesMax } from './raft/raft-outbox.ts';
+import { RaftPeers, type RaftPeersOptions } from './raft/raft-peers.ts';
+import { SnapshotReceiver } from './raft/snapshot-receiver.ts';
+import { DiskReserve } from './storage/disk-reserve.ts';
+import { DiskRaftStorage, type RaftStorageOptions } from './storage/raft-storage.ts';
 
 export async function openStorage({
   config,
@@ -72,7 +72,9 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
     send: (message) => (RaftInbox.isAnswer(message) ? inbox.answer(message) : peers.send(message)),
     // Somebody who lags may still lead one that was removed: that is no leader of this node any more.
     onLeadership: (next) =>
-      leadership.update(standing.state === 'removed' ? { ...next, role: 'StateFollower', leaderId: 0 } : next),
+      leadership.update(
+        quorumMembers.memberStatus.state === 'removed' ? { ...next, role: 'StateFollower', leaderId: 0 } : next,
+      ),
     onReadState: (state) => reads.confirmed(state),
     onFatal: (error) => onFatal(error),
   });
@@ -99,11 +101,13 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
     driver,
     transportTo: ports.transportTo ?? ((id) => transportAt(addressOf(addresses, id))),
     onHeard: (id) => quorum.heard(id),
-    onRemoved: (by) => standing.removed(`controller ${by} says so`),
+    onRemoved: (by) => quorumMembers.memberStatus.removed(`controller ${by} says so`),
   });
   const inbox = new RaftInbox({ step: (message) => driver.step(message), timers, answerTimeoutMs: electionTimeoutMs });
   const snapshots = new SnapshotReceiver({
-    ...{ controllerId, identity, checksum },
+    controllerId,
+    identity,
+    checksum,
     snapshotBytesMax: config.raft['snapshot-bytes-max'],
     answerTimeoutMs: 30_000,
   });
@@ -115,7 +119,7 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
   opened.defer(() => reads.close());
   const clusterName = createClusterName(start, { stateMachine, proposals, leadership, onFatal });
   const ask = createAsk(transportAt, electionTimeoutMs);
-  const { standing, confProposals, members } = createMembership(start, {
+  const quorumMembers = createMembership(start, {
     ...known,
     quorum,
     reads,
@@ -124,24 +128,8 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
     forgetLeader,
     ask,
   });
-  return {
-    driver,
-    leadership,
-    identity,
-    inbox,
-    snapshots,
-    quorum,
-    /** On the leader: adds, replaces and removes controllers. */
-    members,
-    confProposals,
-    /** What this node is to the quorum. */
-    standing,
-    addresses,
-    ask,
-    proposals,
-    reads,
-    clusterName,
-  };
+  const consensus = { driver, leadership, inbox, snapshots, proposals, reads };
+  return { ...consensus, ...quorumMembers, identity, quorum, addresses, ask, clusterName };
 }
 
 function createPeers(
@@ -152,7 +140,9 @@ function createPeers(
   return opened.use(
     new RaftPeers({
       ...parts,
-      ...{ timers, checksum, logger },
+      timers,
+      checksum,
+      logger,
       heartbeatMs: config.raft['heartbeat-ms'],
       callTimeoutMs: config.raft['election-timeout-ms'],
       snapshots: {
@@ -259,7 +249,7 @@ function createProposals(
   const reserveBytes = config.limits['disk-reserve-bytes'];
   const handOver = (): Promise<boolean> => quorum.handOver();
   const reserve = opened.use(new DiskReserve({ disk: folder.disk, timers, logger, reserveBytes, handOver }));
-  opened.use(new DiskPatience({ writeMs: () => driver.writeMs, timers, logger, handOver }));
+  opened.use(new DiskStallWatch({ writeMs: () => driver.writeMs, timers, logger, handOver }));
   const proposals = new Proposals({
     driver,
     leadership,

@@ -1,18 +1,18 @@
 /** What a node serves brokers, gateways and operators with, on top of its consensus. */
 import type { MetadataImage } from '@fleetmq/metadata';
 import type { LogIndex } from '@fleetmq/shared';
-import { defaultPlanLimits } from '../domain/plan.ts';
-import { BrokerRemoval } from './broker-removal.ts';
-import { BrokerSessions } from './broker-sessions.ts';
-import { FeatureAdmin } from './feature-admin.ts';
-import { LeaderAdmin } from './leader-admin.ts';
-import { LeaderView } from './leader-view.ts';
-import { MetadataFeed } from './metadata-feed.ts';
+import { defaultPlanLimits } from '../domain/planning/plan.ts';
+import { BrokerRemoval } from './metadata/broker-removal.ts';
+import { BrokerSessions } from './metadata/broker-sessions.ts';
+import { FeatureAdmin } from './metadata/feature-admin.ts';
+import { LeaderAdmin } from './metadata/leader-admin.ts';
+import { LeaderView } from './metadata/leader-view.ts';
+import { MetadataFeed } from './metadata/metadata-feed.ts';
+import { ReassignmentAdmin } from './metadata/reassignment-admin.ts';
+import type { StateMachine } from './metadata/state-machine.ts';
+import { TopicAdmin } from './metadata/topic-admin.ts';
 import type { Start } from './node-ports.ts';
 import type { RaftParts } from './node-raft.ts';
-import { ReassignmentAdmin } from './reassignment-admin.ts';
-import type { StateMachine } from './state-machine.ts';
-import { TopicAdmin } from './topic-admin.ts';
 
 export interface ServiceParts {
   readonly leader: LeaderView;
@@ -28,7 +28,7 @@ export interface ServiceParts {
 export function createServices(
   { config, ports, opened }: Start,
   stateMachine: StateMachine,
-  { leadership, proposals, reads, addresses, quorum, ask, standing }: RaftParts,
+  { leadership, proposals, reads, addresses, quorum, ask, memberStatus }: RaftParts,
 ): ServiceParts {
   const { clock, timers, random, logger } = ports;
   const { limits } = config;
@@ -38,7 +38,7 @@ export function createServices(
     pages: () => stateMachine.pages,
     leadership,
     controllers: () => addresses.addresses(),
-    isMember: () => standing.state === 'member',
+    isMember: () => memberStatus.state === 'member',
     timers,
     logger,
     historyEventsMax: limits['watch-history-events'],
@@ -65,7 +65,14 @@ export function createServices(
   const reassignments = new ReassignmentAdmin({ ...common, random, timers });
   const sessions = opened.use(
     new BrokerSessions({
-      ...{ view, leader, leadership, proposals, clock, timers, logger, sessionTimeoutMs },
+      view,
+      leader,
+      leadership,
+      proposals,
+      clock,
+      timers,
+      logger,
+      sessionTimeoutMs,
       heartbeatMs: config.broker['heartbeat-ms'],
       onMoving: (beat) => reassignments.onMoving(beat, beat.moving),
       handOver: () => quorum.handOver(),
@@ -74,7 +81,12 @@ export function createServices(
   const removal = new BrokerRemoval({ leader, proposals, logger });
   const leaders = opened.use(
     new LeaderAdmin({
-      ...{ leader, leadership, proposals, sessions, timers, logger },
+      leader,
+      leadership,
+      proposals,
+      sessions,
+      timers,
+      logger,
       balanceIntervalMs: config.balance['interval-ms'],
       imbalancePercentMax: config.balance['imbalance-percent'],
     }),

@@ -8,12 +8,12 @@ import { DomainError } from '@fleetmq/shared';
 import type { DataFolder } from '@fleetmq/shared/runtime';
 import type { ControllerConfig } from '../config.ts';
 import type { PeerAddress } from '../domain/peers.ts';
-import { AddressBook } from './address-book.ts';
+import { StateMachine } from './metadata/state-machine.ts';
 import type { NodePorts, Start } from './node-ports.ts';
 import { createRaft, openStorage, type RaftParts } from './node-raft.ts';
 import { createServices, type ServiceParts } from './node-services.ts';
-import type { DiskRaftStorage } from './raft-storage.ts';
-import { StateMachine } from './state-machine.ts';
+import { AddressBook } from './quorum/address-book.ts';
+import type { DiskRaftStorage } from './storage/raft-storage.ts';
 
 export type { NodePorts } from './node-ports.ts';
 
@@ -60,12 +60,12 @@ export async function createNode(
     },
     onMembership: (membership) => {
       raft.addresses.update(membership);
-      raft.standing.check();
+      raft.memberStatus.check();
       services.feed.membersChanged();
     },
   });
   clusterName.check();
-  raft.standing.check();
+  raft.memberStatus.check();
   const parts = opened.move();
   return {
     controllerId: config.node.id,

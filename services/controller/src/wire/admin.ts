@@ -7,7 +7,7 @@ import { describeClusterConfig, describeTopicConfig, type MetadataImage, replica
 import { configEntryToProto, partitionToProto } from '@fleetmq/metadata/wire';
 import { DomainError, type PartitionId, type TopicPartition } from '@fleetmq/shared';
 import type { AlterConfig } from '../domain/commands.ts';
-import type { CreateTopicPlan } from '../domain/plan.ts';
+import type { CreateTopicPlan } from '../domain/planning/plan.ts';
 import type { ClusterAnswer, TopicAnswer } from '../domain/view.ts';
 import { assignmentFromProto, toMap, versionFromProto } from './commands.ts';
 

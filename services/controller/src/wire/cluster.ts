@@ -21,7 +21,7 @@ import {
 import type { RegisterBroker } from '../domain/commands.ts';
 import type { MovingPartition } from '../domain/copy-progress.ts';
 import type { Heartbeat, HeartbeatAnswer } from '../domain/heartbeat.ts';
-import type { AddPartitionsPlan } from '../domain/plan.ts';
+import type { AddPartitionsPlan } from '../domain/planning/plan.ts';
 import type { LogEnd } from '../domain/proven-logs.ts';
 import { assignmentFromProto, lifeFromProto, toMap } from './commands.ts';
 

@@ -56,8 +56,10 @@ function commandCase(command: MetadataCommand): CommandCase {
     case 'register-broker': {
       const { endpoints, features, previousBrokerEpoch, ...rest } = command;
       const value = {
-        ...{ ...rest, previousBrokerEpoch: BigInt(previousBrokerEpoch) },
-        ...{ endpoints: endpoints.map(endpointToProto), features: toObject(features) },
+        ...rest,
+        previousBrokerEpoch: BigInt(previousBrokerEpoch),
+        endpoints: endpoints.map(endpointToProto),
+        features: toObject(features),
       };
       return { case: 'registerBroker', value };
     }
@@ -112,7 +114,9 @@ function commandCase(command: MetadataCommand): CommandCase {
       return { case: 'cancelReassignment', value: { reassignmentId: command.reassignmentId } };
     case 'elect-proven': {
       const replicas = command.replicas.map(({ topicId, partition, leaderEpoch, ...life }) => ({
-        ...{ topicId, partition, leaderEpoch },
+        topicId,
+        partition,
+        leaderEpoch,
         ...lifeToProto(life),
       }));
       return { case: 'electProven', value: { replicas } };

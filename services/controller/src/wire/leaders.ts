@@ -7,7 +7,7 @@ import {
 } from '@fleetmq/gen/controller/admin';
 import { inBand } from '@fleetmq/metadata/wire';
 import type { BrokerId } from '@fleetmq/shared';
-import type { ElectedLeader, LeaderChoice } from '../domain/balance.ts';
+import type { ElectedLeader, LeaderChoice } from '../domain/planning/balance.ts';
 import { topicPartitionFromProto } from './admin.ts';
 
 export function leaderChoiceFromProto({ topicPartition, targetId, unsafeLoseRecords }: ChoiceMessage): LeaderChoice {

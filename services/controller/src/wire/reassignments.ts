@@ -19,10 +19,10 @@ import { compareText, type MetadataImage, type PartitionMove, type ReassignmentI
 import { brokerIdFromProto } from '@fleetmq/metadata/wire';
 import { DomainError } from '@fleetmq/shared';
 import type { CopiedBytes } from '../domain/copy-progress.ts';
-import type { PlannedMove, ReassignmentWish } from '../domain/plan-reassignment.ts';
+import type { PlannedMove, ReassignmentTarget } from '../domain/planning/plan-reassignment.ts';
 import { topicPartitionFromProto } from './admin.ts';
 
-export function wishFromProto(message: PartitionReassignment): ReassignmentWish {
+export function wishFromProto(message: PartitionReassignment): ReassignmentTarget {
   const { replicas, replicationFactor } = message;
   if (replicas.length > 0 && replicationFactor !== 0) {
     throw new DomainError('INVALID_REQUEST', 'replicas and a replication factor were given: give one of them');

@@ -5,6 +5,7 @@ import { FetchResponseSchema } from '@fleetmq/gen/client/consumer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { errorName, type TopicId } from '@fleetmq/shared';
 import fc from 'fast-check';
+import { readSubscribeResponse } from '../wire/subscribe.ts';
 import { type Reader, SubscriptionState } from './subscription.ts';
 
 const topicId = 'a'.repeat(32) as TopicId;
@@ -35,7 +36,7 @@ describe('a subscription', () => {
   test('forwards what its owner sends, without the broker’s cursor, and remembers where it is', () => {
     const owner = {};
     const state = new SubscriptionState([reader(0, owner), reader(1, owner)]);
-    const { fields, lost } = state.accept(answer(1, 12), owner);
+    const { fields, lost } = state.accept(readSubscribeResponse(answer(1, 12)).results, owner);
     assert.deepEqual(lost, []);
     const forwarded = fromBinary(FetchResponseSchema, Buffer.concat(fields));
     assert.equal(forwarded.partitions[0]?.nextOffset, 12n);
@@ -50,7 +51,7 @@ describe('a subscription', () => {
       [answer(0, 12), old],
       [answer(7, 12), owner],
     ] as const) {
-      const { fields, lost } = state.accept(bytes, upstream);
+      const { fields, lost } = state.accept(readSubscribeResponse(bytes).results, upstream);
       assert.deepEqual([fields, lost], [[], []]);
     }
     assert.deepEqual([...state.cursor()], []);
@@ -60,7 +61,7 @@ describe('a subscription', () => {
     test(`looks for another leader after ${errorName(code)}, and the reader does not hear of it`, () => {
       const owner = {};
       const state = new SubscriptionState([reader(0, owner)]);
-      const { fields, lost } = state.accept(answer(0, 0, code), owner);
+      const { fields, lost } = state.accept(readSubscribeResponse(answer(0, 0, code)).results, owner);
       assert.deepEqual(fields, []);
       assert.deepEqual(
         lost.map(({ partition }) => partition),
@@ -91,8 +92,14 @@ describe('a subscription', () => {
   test('tells the reader once what cannot go on, and is over when nothing is left', () => {
     const owner = {};
     const state = new SubscriptionState([reader(0, owner)]);
-    assert.equal(state.accept(answer(0, 0, ErrorCode.OFFSET_OUT_OF_RANGE), owner).fields.length, 1);
-    assert.equal(state.accept(answer(0, 0, ErrorCode.OFFSET_OUT_OF_RANGE), owner).fields.length, 0);
+    assert.equal(
+      state.accept(readSubscribeResponse(answer(0, 0, ErrorCode.OFFSET_OUT_OF_RANGE)).results, owner).fields.length,
+      1,
+    );
+    assert.equal(
+      state.accept(readSubscribeResponse(answer(0, 0, ErrorCode.OFFSET_OUT_OF_RANGE)).results, owner).fields.length,
+      0,
+    );
     assert.equal(state.isOver, true);
   });
 
@@ -109,7 +116,7 @@ describe('a subscription', () => {
         for (const [kind, partition, upstream, offset] of steps) {
           const each = readers[partition] as Reader;
           if (kind === 'move') each.owner = upstreams[upstream];
-          else state.accept(answer(partition, offset), upstreams[upstream] as object);
+          else state.accept(readSubscribeResponse(answer(partition, offset)).results, upstreams[upstream] as object);
           assert.ok((each.nextOffset ?? -1) >= (seen[partition] as number));
           seen[partition] = each.nextOffset ?? -1;
         }

@@ -6,20 +6,7 @@
  * A partition is over when it failed for good (it does not exist, the offset is out of range): the reader is told once.
  */
 import type { CursorEntry } from '@fleetmq/metadata';
-import {
-  DomainError,
-  type ErrorName,
-  isGone,
-  readBytes,
-  readErrorMessage,
-  readUint32,
-  type TopicId,
-  type TopicPartitionName,
-  visitFields,
-  WireReader,
-} from '@fleetmq/shared';
-import { targetOf } from './entries.ts';
-import { summarize } from './fetch.ts';
+import { type ErrorName, isGone, type TopicId, type TopicPartitionName } from '@fleetmq/shared';
 import { failureInBody, stepAfter } from './retry.ts';
 
 /** One upstream, as far as the state cares: an identity. */
@@ -58,8 +45,16 @@ export interface Accepted {
   readonly fields: readonly Uint8Array[];
   /** Partitions that the upstream has given up: they need another one. */
   readonly lost: readonly Reader[];
-  /** The broker's own. */
-  readonly cursor: Uint8Array;
+}
+
+/** One partition of a Subscribe response. */
+export interface PartitionResult extends TopicPartitionName {
+  /** The encoded result with its tag and length, ready to be forwarded. */
+  readonly field: Uint8Array;
+  readonly code: ErrorName | 'OK';
+  readonly message: string;
+  /** 0 when the broker sent none. */
+  readonly nextOffset: number;
 }
 
 export class SubscriptionState {
@@ -104,25 +99,16 @@ export class SubscriptionState {
     return [...this.active()].filter((reader) => reader.owner === upstream);
   }
 
-  /** Takes an answer of an upstream. Throws the error that the answer as a whole carries. */
-  accept(answer: Uint8Array, upstream: UpstreamId): Accepted {
+  /** Takes the partition results of one response from an upstream. */
+  accept(results: readonly PartitionResult[], upstream: UpstreamId): Accepted {
     const fields: Uint8Array[] = [];
     const lost: Reader[] = [];
-    let code = 0;
-    let message = '';
-    let cursor: Uint8Array = new Uint8Array(0);
-    visitFields(new WireReader(answer), (field, reader, start) => {
-      if (field === 3) {
-        const content = readBytes(reader, 'partitions');
-        const verdict = this.#acceptEntry(content, upstream);
-        if (verdict === 'forward') fields.push(answer.subarray(start, reader.position));
-        else if (verdict !== 'drop') lost.push(verdict);
-      } else if (field === 1) code = readUint32(reader, 'error_code');
-      else if (field === 2) message = readErrorMessage(reader);
-      else if (field === 4) cursor = readBytes(reader, 'cursor');
-    });
-    if (code !== 0) throw new DomainError('NOT_AVAILABLE', `a broker answered code ${code}: ${message}`);
-    return { fields, lost, cursor };
+    for (const result of results) {
+      const verdict = this.#acceptEntry(result, upstream);
+      if (verdict === 'forward') fields.push(result.field);
+      else if (verdict !== 'drop') lost.push(verdict);
+    }
+    return { fields, lost };
   }
 
   /** An upstream reads the partitions that it still owns. */
@@ -153,10 +139,10 @@ export class SubscriptionState {
     }
   }
 
-  #acceptEntry(content: Uint8Array, upstream: UpstreamId): Reader | 'forward' | 'drop' {
-    const reader = this.#readers.get(keyOf(targetOf(content)));
+  #acceptEntry(result: PartitionResult, upstream: UpstreamId): Reader | 'forward' | 'drop' {
+    const reader = this.#readers.get(keyOf(result));
     if (reader === undefined || reader.isOver || reader.owner !== upstream) return 'drop';
-    const { code, message, nextOffset } = summarize(content);
+    const { code, message, nextOffset } = result;
     if (code === 'OK') {
       if (nextOffset > (reader.nextOffset ?? -1)) reader.nextOffset = nextOffset;
       reader.attempts = 0;

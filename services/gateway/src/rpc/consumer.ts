@@ -3,7 +3,6 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import type { AnswerMemory, Checksum, Random } from '@fleetmq/shared';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
-import type { FetchBounds } from '../domain/fetch.ts';
 import { heldAnswer, heldAnswers } from '../shell/answers.ts';
 import { callAnyBroker } from '../shell/any-broker.ts';
 import { callCoordinator } from '../shell/coordinator-calls.ts';
@@ -12,6 +11,7 @@ import { fetchRaw } from '../shell/fetch-calls.ts';
 import { callOffsets } from '../shell/offset-calls.ts';
 import { subscribe } from '../shell/subscribe.ts';
 import type { Upstreams } from '../shell/upstreams.ts';
+import type { FetchBounds } from '../wire/fetch.ts';
 
 export interface ConsumerDeps {
   readonly upstreams: Upstreams;

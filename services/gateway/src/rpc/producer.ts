@@ -3,13 +3,13 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import type { Random } from '@fleetmq/shared';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
-import { readProduce } from '../domain/produce.ts';
 import { callAnyBroker } from '../shell/any-broker.ts';
 import { callCoordinator, idOf } from '../shell/coordinator-calls.ts';
 import { produceBatch, produceOne } from '../shell/produce-calls.ts';
 import { produceStream, type StreamWindow } from '../shell/produce-stream.ts';
 import { listTransactions } from '../shell/transaction-list.ts';
 import type { Upstreams } from '../shell/upstreams.ts';
+import { readProduce } from '../wire/produce.ts';
 
 export interface ProducerDeps {
   readonly upstreams: Upstreams;

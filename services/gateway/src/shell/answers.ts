@@ -4,7 +4,7 @@
  */
 import { type AnswerMemory, DomainError, type HeldAnswer } from '@fleetmq/shared';
 import { holdUntilLeft, messageLength, notTaken, type RawContext, type RawMessage } from '@fleetmq/shared/runtime';
-import type { FetchBounds } from '../domain/fetch.ts';
+import type { FetchBounds } from '../wire/fetch.ts';
 
 export type AnswerCall = Pick<RawContext, 'connection' | 'giveUp' | 'onClose'>;
 

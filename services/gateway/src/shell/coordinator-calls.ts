@@ -89,20 +89,20 @@ export function idOf(request: Uint8Array): string {
 }
 
 /** What the id belongs to. */
-interface Place {
+interface CoordinatorKey {
   readonly topic: string;
   readonly id: string;
 }
 
 /** Before there is a topic any broker will do: it makes it. */
-function coordinatorOf(upstreams: Upstreams, place: Place): Leader | undefined {
+function coordinatorOf(upstreams: Upstreams, place: CoordinatorKey): Leader | undefined {
   const location = locationOf(upstreams, place);
   if (location === undefined) return upstreams.brokersInTurn()[0];
   return location.kind === 'leader' ? location.leader : undefined;
 }
 
 /** Undefined: there is no topic yet. */
-function locationOf(upstreams: Upstreams, { topic, id }: Place): Location | undefined {
+function locationOf(upstreams: Upstreams, { topic, id }: CoordinatorKey): Location | undefined {
   const image = upstreams.image.topicByName(topic);
   return image && upstreams.locate({ topic, partition: partitionOfId(id, image.partitionCount) });
 }

@@ -8,9 +8,9 @@ import { type CursorEntry, decodeCursor, encodeCursor, type TopicImage } from '@
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { type Checksum, DomainError, type TopicPartitionName } from '@fleetmq/shared';
 import type { RawMessage } from '@fleetmq/shared/runtime';
-import { errorResult, fetchLayout, fieldHeader, joinAnswer } from '../domain/entries.ts';
-import { type FetchBounds, readFetch, summarize } from '../domain/fetch.ts';
-import { decodeRequest } from './decode-request.ts';
+import { decodeRequest } from '../wire/decode-request.ts';
+import { errorResult, fetchLayout, fieldHeader, joinAnswer } from '../wire/entries.ts';
+import { type FetchBounds, readFetch, summarize } from '../wire/fetch.ts';
 import { type FetchContext, type FetchedResults, fetchPartitions, patienceMs } from './fetch-calls.ts';
 import { findOffsets } from './offset-calls.ts';
 import type { Upstreams } from './upstreams.ts';
@@ -21,7 +21,7 @@ const cursorField = 4;
 const nothing: FetchedResults = { results: [], release: () => undefined };
 
 /** Where a reader is; `nextOffset` undefined: not known yet. */
-interface Place extends TopicPartitionName {
+interface ReadPosition extends TopicPartitionName {
   readonly topic: string;
   readonly topicId: TopicImage['topicId'];
   readonly partition: number;
@@ -44,7 +44,7 @@ export async function fetchBatch(
   // Bad news is told at once.
   const ask = refused.length === 0 ? request : { ...request, maxWait: undefined };
   const fetched = ready.length === 0 ? nothing : await fetchFrom(upstreams, ask, ready, context, bounds);
-  const news = fetched.results.filter((result, index) => isNews(result, ready[index] as Place));
+  const news = fetched.results.filter((result, index) => isNews(result, ready[index] as ReadPosition));
   const cursor = encodeCursor(cursorEntries(places), checksum);
   const results = joinAnswer([...refused, ...news], fetchLayout);
   return { pieces: [...results, fieldHeader(cursorField, cursor.length), cursor], release: fetched.release };
@@ -63,7 +63,7 @@ function placesOf(upstreams: Upstreams, request: FetchBatchRequest, bounds: Fetc
   for (const entry of request.cursor.length === 0 ? [] : decodeCursor(request.cursor, checksum)) {
     known.set(`${entry.topicId}:${entry.partition}`, entry.nextOffset);
   }
-  const places: Place[] = [];
+  const places: ReadPosition[] = [];
   const missing: Uint8Array[] = [];
   for (const name of new Set(request.topics)) {
     const location = upstreams.locate({ topic: name, partition: 0 });
@@ -88,7 +88,7 @@ function placesOf(upstreams: Upstreams, request: FetchBatchRequest, bounds: Fetc
 /** Finds the offsets of places that the cursor does not know. Returns results for those where that failed. */
 async function findStarts(
   upstreams: Upstreams,
-  places: readonly Place[],
+  places: readonly ReadPosition[],
   { start, isolationLevel }: Pick<FetchBatchRequest, 'start' | 'isolationLevel'>,
   context: FetchContext,
 ): Promise<Uint8Array[]> {
@@ -114,7 +114,7 @@ async function findStarts(
 async function fetchFrom(
   upstreams: Upstreams,
   request: FetchBatchRequest,
-  places: readonly Place[],
+  places: readonly ReadPosition[],
   context: FetchContext,
   bounds: FetchBounds,
 ): Promise<FetchedResults> {
@@ -136,7 +136,7 @@ async function fetchFrom(
 }
 
 /** Whether a result has data or an error; with data its place moves. One that the log does not have any more is forgotten: the reader begins anew. */
-function isNews(result: Uint8Array, place: Place): boolean {
+function isNews(result: Uint8Array, place: ReadPosition): boolean {
   const { code, dataBytes, nextOffset } = summarize(result);
   if (code === 'OFFSET_OUT_OF_RANGE') place.nextOffset = undefined;
   if (code !== 'OK') return true;
@@ -145,7 +145,7 @@ function isNews(result: Uint8Array, place: Place): boolean {
   return true;
 }
 
-function* cursorEntries(places: readonly Place[]): Generator<CursorEntry> {
+function* cursorEntries(places: readonly ReadPosition[]): Generator<CursorEntry> {
   for (const { topicId, partition, nextOffset } of places) {
     if (nextOffset !== undefined) yield { topicId, partition, nextOffset };
   }

@@ -9,19 +9,6 @@
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { DomainError, isDomainError, type Lease, whenAborted } from '@fleetmq/shared';
 import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
-import { type Entry, errorResult, fetchLayout, joinAnswer, joinRequest, type Result } from '../domain/entries.ts';
-import {
-  encodeWish,
-  type FetchAsk,
-  type FetchBounds,
-  type Fetched,
-  type FetchWish,
-  fetchOffsetOf,
-  fitResults,
-  readFetch,
-  shareOf,
-  summarize,
-} from '../domain/fetch.ts';
 import type { Leader } from '../domain/locate.ts';
 import {
   type Failure,
@@ -31,6 +18,19 @@ import {
   stepAtLeader,
   unansweredError,
 } from '../domain/retry.ts';
+import { type Entry, errorResult, fetchLayout, joinAnswer, joinRequest, type Result } from '../wire/entries.ts';
+import {
+  encodeBudget,
+  type FetchBounds,
+  type FetchBudget,
+  type Fetched,
+  type FetchParams,
+  fetchOffsetOf,
+  fitResults,
+  readFetch,
+  shareOf,
+  summarize,
+} from '../wire/fetch.ts';
 import { budgetMs } from './leader-calls.ts';
 import { outcomesOf } from './produce-calls.ts';
 import { forwardedHeaders, type Upstreams } from './upstreams.ts';
@@ -80,7 +80,7 @@ export interface FetchedResults {
 /** The results, one per entry and in their order, together about `maxBytes`. */
 export async function fetchPartitions(
   upstreams: Upstreams,
-  ask: FetchAsk,
+  ask: FetchParams,
   context: FetchContext,
 ): Promise<FetchedResults> {
   const fetch = new PartitionsFetch(upstreams, ask, context);
@@ -95,7 +95,7 @@ export async function fetchPartitions(
 
 class PartitionsFetch {
   readonly #upstreams: Upstreams;
-  readonly #ask: FetchAsk;
+  readonly #ask: FetchParams;
   readonly #context: FetchContext;
   /** Memory of all answers that have come. */
   readonly leases: Lease[] = [];
@@ -107,7 +107,7 @@ class PartitionsFetch {
   /** Leaders are looked for until then. */
   readonly #patienceMs: number;
 
-  constructor(upstreams: Upstreams, ask: FetchAsk, context: FetchContext) {
+  constructor(upstreams: Upstreams, ask: FetchParams, context: FetchContext) {
     this.#upstreams = upstreams;
     this.#ask = ask;
     this.#context = context;
@@ -145,13 +145,13 @@ class PartitionsFetch {
     if (groups.length === 0) return;
     const { signal, draining } = this.#context;
     const waitMs = draining.aborted ? 0 : Math.max(0, this.#waitMs - this.#spentMs());
-    const wish = { ...shareOf(this.#ask, groups.length), maxWaitMs: waitMs };
+    const budget = { ...shareOf(this.#ask, groups.length), maxWaitMs: waitMs };
     const isAllOfOneLeader = groups.length === 1 && groups[0]?.slots.length === this.#slots.length;
     if (!isAllOfOneLeader || waitMs === 0) {
-      await this.#askAll(groups, { ...wish, maxWaitMs: 0 }, signal);
+      await this.#askAll(groups, { ...budget, maxWaitMs: 0 }, signal);
       if (this.#isOver(groups) || waitMs === 0 || this.#spentMs() >= this.#waitMs) return;
     }
-    await this.#pollAll(groups, wish);
+    await this.#pollAll(groups, budget);
   }
 
   /** What does not exist is answered at once and is in no group. */
@@ -185,16 +185,21 @@ class PartitionsFetch {
     return bytes >= this.#ask.minBytes || groups.some(({ slots }) => slots.some((slot) => slot.failure !== undefined));
   }
 
-  async #askAll(groups: readonly Group[], wish: FetchWish, signal: AbortSignal, onAnswer?: () => void): Promise<void> {
+  async #askAll(
+    groups: readonly Group[],
+    budget: FetchBudget,
+    signal: AbortSignal,
+    onAnswer?: () => void,
+  ): Promise<void> {
     const ask = async (group: Group): Promise<void> => {
-      await this.#askLeader(group, wish, signal);
+      await this.#askLeader(group, budget, signal);
       onAnswer?.();
     };
     await Promise.all(groups.map(ask));
   }
 
   /** Long polls at all leaders; ends when they have enough together, or when there is somebody else to be asked, and cancels the rest. */
-  async #pollAll(groups: readonly Group[], wish: FetchWish): Promise<void> {
+  async #pollAll(groups: readonly Group[], budget: FetchBudget): Promise<void> {
     const { signal, draining } = this.#context;
     const enough = new AbortController();
     const stop = (): void => enough.abort(new DomainError('CANCELLED', 'the poll is over'));
@@ -205,7 +210,7 @@ class PartitionsFetch {
     });
     if (signal.aborted || draining.aborted || this.#hasNewLeader()) stop();
     try {
-      await this.#askAll(groups, wish, enough.signal, () => {
+      await this.#askAll(groups, budget, enough.signal, () => {
         if (this.#isOver(groups)) stop();
       });
     } finally {
@@ -223,10 +228,10 @@ class PartitionsFetch {
   }
 
   /** One call. A failure stays with the slots; a poll that was cancelled leaves what was known before. */
-  async #askLeader({ leader, slots }: Group, wish: FetchWish, signal: AbortSignal): Promise<void> {
+  async #askLeader({ leader, slots }: Group, budget: FetchBudget, signal: AbortSignal): Promise<void> {
     const entries = slots.map((slot) => slot.entry);
-    const message = joinRequest(this.#ask.common, entries, encodeWish(wish));
-    const timeoutMs = Math.min(Math.max(1, this.#budgetMs - this.#spentMs()), wish.maxWaitMs + graceMs);
+    const message = joinRequest(this.#ask.common, entries, encodeBudget(budget));
+    const timeoutMs = Math.min(Math.max(1, this.#budgetMs - this.#spentMs()), budget.maxWaitMs + graceMs);
     const options = { signal, timeoutMs, headers: forwardedHeaders(this.#context) };
     try {
       const { fetch: method } = ConsumerService.method;

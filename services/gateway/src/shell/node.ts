@@ -74,7 +74,12 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     clock,
   });
   return {
-    ...{ config, ports, watch, calls, latest, answers },
+    config,
+    ports,
+    watch,
+    calls,
+    latest,
+    answers,
     upstreams: new Upstreams({ ...ports, watch, latest }),
     start: () => watch.start(),
     whenReady: (signal) => watch.waitForVersion(1, signal),

@@ -16,7 +16,7 @@ import {
   offsetsLayout,
   type SplitRequest,
   splitRequest,
-} from '../domain/entries.ts';
+} from '../wire/entries.ts';
 import { budgetMs, callLeaders } from './leader-calls.ts';
 import { outcomesOf } from './produce-calls.ts';
 import { forwardedHeaders, leaderEntriesMax, type Upstreams } from './upstreams.ts';

@@ -2,6 +2,8 @@
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError } from '@fleetmq/shared';
 import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
+import type { Leader } from '../domain/locate.ts';
+import type { ProduceHead } from '../domain/produce-pipeline.ts';
 import {
   type CallLayout,
   type Entry,
@@ -10,9 +12,8 @@ import {
   joinRequest,
   produceBatchLayout,
   splitAnswer,
-} from '../domain/entries.ts';
-import type { Leader } from '../domain/locate.ts';
-import { isSafeEntry, type ProduceHead, produceError, readProduceBatch, readProduceCode } from '../domain/produce.ts';
+} from '../wire/entries.ts';
+import { isSafeEntry, produceError, readProduceBatch, readProduceCode } from '../wire/produce.ts';
 import { budgetMs, callLeaders, type PartOutcome } from './leader-calls.ts';
 import { forwardedHeaders, type Upstreams } from './upstreams.ts';
 

@@ -1,7 +1,7 @@
 /**
  * ProduceStream: each request goes to its partition's leader over one upstream per leader, answers come back in order per
  * partition. At most a window of requests and bytes is taken without an answer that the caller has read; then the stream is
- * not read. What happens when leaders move or fail is decided in `domain/produce-lane.ts`.
+ * not read. What happens when leaders move or fail is decided in `domain/produce-pipeline.ts`.
  *
  * Ends when the caller has ended and all is answered. A malformed request ends it with its error, and a gateway that closes
  * with SHUTTING_DOWN, in both cases behind the answers to everything that was taken.
@@ -18,9 +18,10 @@ import {
 } from '@fleetmq/shared';
 import type { RawContext } from '@fleetmq/shared/runtime';
 import type { Leader } from '../domain/locate.ts';
-import { type ProduceHead, produceError, readProduce, readProduceCode } from '../domain/produce.ts';
-import { type LaneRequest, ProduceLane } from '../domain/produce-lane.ts';
+import type { ProduceHead } from '../domain/produce-pipeline.ts';
+import { type PipelinedRequest, ProducePipeline } from '../domain/produce-pipeline.ts';
 import { type Failure, failureInBody, stepAfter } from '../domain/retry.ts';
+import { produceError, readProduce, readProduceCode } from '../wire/produce.ts';
 import { ProduceUpstream } from './produce-upstream.ts';
 import { forwardedHeaders, type Upstreams } from './upstreams.ts';
 
@@ -56,9 +57,9 @@ class ProduceStream {
   readonly #context: RawContext;
   readonly #window: StreamWindow;
   readonly #random: Random;
-  readonly #lanes = new Map<string, ProduceLane>();
+  readonly #pipelines = new Map<string, ProducePipeline>();
   readonly #leaders = new Map<string, ProduceUpstream>();
-  readonly #answers: Ring<LaneRequest>;
+  readonly #answers: Ring<PipelinedRequest>;
   readonly #stopListening: () => void;
   #taken = 0;
   #takenBytes = 0;
@@ -138,44 +139,44 @@ class ProduceStream {
 
   #take(head: ProduceHead): void {
     const key = keyOf(head);
-    let lane = this.#lanes.get(key);
-    if (lane === undefined) {
-      lane = new ProduceLane(head, { refuse: produceError, graceMs });
-      this.#lanes.set(key, lane);
+    let pipeline = this.#pipelines.get(key);
+    if (pipeline === undefined) {
+      pipeline = new ProducePipeline(head, { refuse: produceError, graceMs });
+      this.#pipelines.set(key, pipeline);
     }
     this.#taken++;
     this.#takenBytes += head.request.length;
     const nowMs = this.#nowMs();
-    lane.add(head, nowMs);
+    pipeline.add(head, nowMs);
     this.#wakeAt(nowMs + head.timeoutMs);
-    this.#advance(lane);
+    this.#advance(pipeline);
   }
 
-  /** Moves a lane on: failed requests, requests to send, answers to hand out. */
-  #advance(lane: ProduceLane): void {
+  /** Moves a pipeline on: failed requests, requests to send, answers to hand out. */
+  #advance(pipeline: ProducePipeline): void {
     if (this.#isStopped) return;
     const nowMs = this.#nowMs();
-    if (lane.recover()) {
-      lane.retryAtMs = nowMs + backoffMs(lane.attempts, retryBackoff, this.#random);
-      this.#wakeAt(lane.retryAtMs);
+    if (pipeline.recover()) {
+      pipeline.retryAtMs = nowMs + backoffMs(pipeline.attempts, retryBackoff, this.#random);
+      this.#wakeAt(pipeline.retryAtMs);
     }
-    if (lane.hasWaiting && lane.retryAtMs <= nowMs) this.#send(lane, nowMs);
-    for (const request of lane.answered()) this.#answers.push(request);
-    // A late answer may be for a lane that was empty long ago; its partition may have another one by now.
-    if (lane.isEmpty && this.#lanes.get(keyOf(lane)) === lane) this.#lanes.delete(keyOf(lane));
+    if (pipeline.hasWaiting && pipeline.retryAtMs <= nowMs) this.#send(pipeline, nowMs);
+    for (const request of pipeline.answered()) this.#answers.push(request);
+    // A late answer may be for a pipeline that was empty long ago; its partition may have another one by now.
+    if (pipeline.isEmpty && this.#pipelines.get(keyOf(pipeline)) === pipeline) this.#pipelines.delete(keyOf(pipeline));
     if (this.#answers.size > 0) this.#wakeWriter?.();
   }
 
-  #send(lane: ProduceLane, nowMs: number): void {
-    const location = this.#upstreams.locate(lane);
+  #send(pipeline: ProducePipeline, nowMs: number): void {
+    const location = this.#upstreams.locate(pipeline);
     if (location.kind === 'missing') {
-      lane.refuseWaiting(location.error);
+      pipeline.refuseWaiting(location.error);
     } else if (location.kind === 'leader') {
       const upstream = this.#upstreamTo(location.leader);
       while (upstream.hasRoom) {
-        const request = lane.send(upstream, nowMs);
+        const request = pipeline.send(upstream, nowMs);
         if (request === undefined) break;
-        upstream.send(lane, request);
+        upstream.send(pipeline, request);
       }
     }
   }
@@ -185,10 +186,10 @@ class ProduceStream {
     if (known !== undefined) return known;
     const upstream = new ProduceUpstream(leader, this.#upstreams.transportTo(leader), {
       headers: forwardedHeaders(this.#context),
-      onAnswer: ({ lane, request, attempt }, content) => {
+      onAnswer: ({ pipeline, request, attempt }, content) => {
         const { code, message } = readProduceCode(content);
-        lane.take(request, { attempt, failure: code === 'OK' ? undefined : failureInBody(code, message), content });
-        this.#advance(lane);
+        pipeline.take(request, { attempt, failure: code === 'OK' ? undefined : failureInBody(code, message), content });
+        this.#advance(pipeline);
       },
       onRoom: () => this.#advanceAll(),
       onEnd: (error) => this.#lose(upstream, error),
@@ -209,45 +210,45 @@ class ProduceStream {
     const failure: Failure = isRefusal
       ? { code: 'CANCELLED', message, outcomeUnknown: true }
       : { code, message, outcomeUnknown: error.outcomeUnknown };
-    for (const lane of [...this.#lanes.values()]) {
-      if (lane.upstream !== upstream) continue;
-      lane.lose(failure);
-      if (isRefusal) lane.abandon(failure);
-      this.#advance(lane);
+    for (const pipeline of [...this.#pipelines.values()]) {
+      if (pipeline.upstream !== upstream) continue;
+      pipeline.lose(failure);
+      if (isRefusal) pipeline.abandon(failure);
+      this.#advance(pipeline);
     }
     this.#wakeWriter?.();
   }
 
   /** The metadata has changed: requests at a leader that leads no more are given up if they may be repeated. */
   #followLeaders(): void {
-    for (const lane of [...this.#lanes.values()]) {
-      const { upstream } = lane;
-      const location = this.#upstreams.locate(lane);
+    for (const pipeline of [...this.#pipelines.values()]) {
+      const { upstream } = pipeline;
+      const location = this.#upstreams.locate(pipeline);
       const hasMoved =
         location.kind === 'leader' && upstream !== undefined && upstream !== this.#leaders.get(location.leader.url);
-      if (hasMoved && lane.isAllSafe) {
-        lane.lose({ code: 'NOT_AVAILABLE', message: 'its leader has changed', outcomeUnknown: true });
+      if (hasMoved && pipeline.isAllSafe) {
+        pipeline.lose({ code: 'NOT_AVAILABLE', message: 'its leader has changed', outcomeUnknown: true });
       }
-      lane.retryAtMs = Math.min(lane.retryAtMs, this.#nowMs());
-      this.#advance(lane);
+      pipeline.retryAtMs = Math.min(pipeline.retryAtMs, this.#nowMs());
+      this.#advance(pipeline);
     }
   }
 
   #advanceAll(): void {
-    for (const lane of [...this.#lanes.values()]) this.#advance(lane);
+    for (const pipeline of [...this.#pipelines.values()]) this.#advance(pipeline);
   }
 
   #onTime(): void {
     this.#timerAtMs = Number.POSITIVE_INFINITY;
     const nowMs = this.#nowMs();
-    for (const lane of [...this.#lanes.values()]) {
-      this.#wakeAt(lane.expire(nowMs));
-      if (lane.retryAtMs > nowMs) this.#wakeAt(lane.retryAtMs);
-      this.#advance(lane);
+    for (const pipeline of [...this.#pipelines.values()]) {
+      this.#wakeAt(pipeline.expire(nowMs));
+      if (pipeline.retryAtMs > nowMs) this.#wakeAt(pipeline.retryAtMs);
+      this.#advance(pipeline);
     }
   }
 
-  /** Looks at all lanes at this time, or earlier. */
+  /** Looks at all pipelines at this time, or earlier. */
   #wakeAt(atMs: number): void {
     if (atMs >= this.#timerAtMs || this.#isStopped) return;
     this.#timer?.cancel();

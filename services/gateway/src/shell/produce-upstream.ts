@@ -7,12 +7,12 @@ import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, fieldTag, isDomainError, WireWriter, wireVarint } from '@fleetmq/shared';
 import type { LaneTransport, RawBidiCall } from '@fleetmq/shared/runtime';
 import type { Leader } from '../domain/locate.ts';
-import { readProduceNumber } from '../domain/produce.ts';
-import type { LaneRequest, ProduceLane } from '../domain/produce-lane.ts';
+import type { PipelinedRequest, ProducePipeline } from '../domain/produce-pipeline.ts';
+import { readProduceNumber } from '../wire/produce.ts';
 
 export interface ProduceUpstreamOptions {
   readonly headers: Record<string, string>;
-  /** A leader has answered this attempt of the lane's request, under the caller's correlation id. */
+  /** A leader has answered this attempt of the pipeline's request, under the caller's correlation id. */
   readonly onAnswer: (underWay: UnderWay, answer: Uint8Array) => void;
   /** There is room again. */
   readonly onRoom: () => void;
@@ -24,8 +24,8 @@ const requestNumberField = 9;
 const answerNumberField = 7;
 
 export interface UnderWay {
-  readonly lane: ProduceLane;
-  readonly request: LaneRequest;
+  readonly pipeline: ProducePipeline;
+  readonly request: PipelinedRequest;
   readonly attempt: number;
 }
 
@@ -51,9 +51,9 @@ export class ProduceUpstream {
   }
 
   /** False: the stream is over, and `onEnd` has been or will be told. */
-  send(lane: ProduceLane, request: LaneRequest): void {
+  send(pipeline: ProducePipeline, request: PipelinedRequest): void {
     const number = this.#next++;
-    this.#underWay.set(number, { lane, request, attempt: request.attempt });
+    this.#underWay.set(number, { pipeline, request, attempt: request.attempt });
     try {
       const hasRoom = this.#call.send([request.head.request, numberField(requestNumberField, BigInt(number))]);
       if (!hasRoom) void this.#awaitRoom();

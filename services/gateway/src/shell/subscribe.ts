@@ -6,13 +6,13 @@ import { type StartPosition, type SubscribeRequest, SubscribeRequestSchema } fro
 import type { TopicImage } from '@fleetmq/metadata';
 import { type Checksum, DomainError, toSafeInteger } from '@fleetmq/shared';
 import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
-import { errorResult, fetchLayout } from '../domain/entries.ts';
 import { isPassing, readerAt } from '../domain/subscription.ts';
-import { decodeRequest } from './decode-request.ts';
+import { decodeRequest } from '../wire/decode-request.ts';
+import { errorResult, fetchLayout } from '../wire/entries.ts';
 import { patienceMs } from './fetch-calls.ts';
 import { Membership } from './membership.ts';
 import { findOffsets } from './offset-calls.ts';
-import { isMoving, KnownPlaces } from './places.ts';
+import { isMoving, StartPositions } from './start-positions.ts';
 import { type ReaderWithStart, type SubscribeOptions, Subscription } from './subscription.ts';
 import type { Upstreams } from './upstreams.ts';
 
@@ -84,7 +84,7 @@ async function openReaders(
   context: RawContext,
   checksum: Checksum,
 ): Promise<{ readonly readers: readonly ReaderWithStart[]; readonly refused: readonly Uint8Array[] }> {
-  const known = new KnownPlaces(request.cursor, checksum);
+  const known = new StartPositions(request.cursor, checksum);
   await upstreams.lookFor(request.partitions.flatMap(({ topicPartition }) => topicPartition ?? []));
   const readers: ReaderWithStart[] = [];
   const refused: Uint8Array[] = [];

@@ -28,10 +28,11 @@ import {
   whenAborted,
 } from '@fleetmq/shared';
 import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
-import { errorResult, fetchLayout, fieldHeader } from '../domain/entries.ts';
 import type { Leader } from '../domain/locate.ts';
 import { isPassing, type Reader, SubscriptionState } from '../domain/subscription.ts';
-import { isMoving, KnownPlaces } from './places.ts';
+import { errorResult, fetchLayout, fieldHeader } from '../wire/entries.ts';
+import { readSubscribeResponse } from '../wire/subscribe.ts';
+import { isMoving, StartPositions } from './start-positions.ts';
 import { SubscriptionSource } from './subscription-source.ts';
 import { forwardedHeaders, leaderEntriesMax, type Upstreams } from './upstreams.ts';
 
@@ -307,7 +308,8 @@ export class Subscription {
 
   #accept(source: SubscriptionSource, bytes: Uint8Array): readonly Uint8Array[] {
     try {
-      const { fields, lost, cursor } = this.#state.accept(bytes, source);
+      const { results, cursor } = readSubscribeResponse(bytes);
+      const { fields, lost } = this.#state.accept(results, source);
       for (const reader of lost) this.#state.release(reader, this.#retryAtMs(reader));
       this.#state.noteRead(source);
       this.#keepPlaces(source, cursor);
@@ -326,7 +328,7 @@ export class Subscription {
       .ownedBy(source)
       .filter((reader) => reader.nextOffset === undefined && isMoving(this.#starts.get(reader)));
     if (unplaced.length === 0) return;
-    const places = new KnownPlaces(cursor, this.#options.checksum);
+    const places = new StartPositions(cursor, this.#options.checksum);
     for (const reader of unplaced) reader.nextOffset = places.offsetOf(reader);
   }
 

@@ -1,9 +1,9 @@
 /**
  * What the simulator takes of the gateway: a node below its listener, the calls that it serves, and the classes that
- * planted bugs patch from the outside. For `@fleetmq/testkit` alone.
+ * planted bugs patch from the outside. For `@fleetmq/simulator` alone.
  */
 export { type GatewayConfig, gatewaySchema } from '../config.ts';
-export { ProduceLane } from '../domain/produce-lane.ts';
+export { ProducePipeline, ProducePipeline as ProduceLane } from '../domain/produce-pipeline.ts';
 export { SubscriptionState } from '../domain/subscription.ts';
 export { gatewayRoutes } from '../rpc/routes.ts';
 export { createGatewayNode, type GatewayNode, type GatewayNodePorts } from '../shell/node.ts';

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toOffset } from '@fleetmq/shared';
 import { PartitionProgress } from '../progress.ts';
-import { FinishedPlaces } from './finished.ts';
+import { FinishedOffsets } from './finished.ts';
 
 /** Where a member begins that had finished up to 10 when it lost the partition, of which 5 is committed. */
 async function startIn(log: { readonly start: number; readonly end: number }, topicId = 'id'): Promise<number> {
   const ref = { topic: 't', partition: 0 };
   const progress = new PartitionProgress('t', 0, 10, undefined, 'id');
   const state = { begin: -1, committed: 5, named: -1, isLeaving: false, isRefused: false };
-  const finished = new FinishedPlaces();
+  const finished = new FinishedOffsets();
   finished.noteLost([{ ref, progress, placed: Promise.resolve(), ...state }]);
   const [start] = await finished.startsOf([{ ...ref, topicId, position: 5, committed: 5 }], async ([place]) => [
     toOffset(place?.committed === 5 ? 5 : Math.min(log.end, Math.max(log.start, 5))),

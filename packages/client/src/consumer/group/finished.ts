@@ -5,9 +5,9 @@
 import type { Offset } from '@fleetmq/shared';
 import type { Placed } from '../plan.ts';
 import { type HeldPartition, nameOf } from './commits.ts';
-import type { GroupPlace } from './places.ts';
+import type { GroupPosition } from './positions.ts';
 
-export class FinishedPlaces {
+export class FinishedOffsets {
   readonly #ends = new Map<string, { readonly topicId: string; readonly offset: Offset }>();
 
   noteLost(lost: readonly HeldPartition[]): void {
@@ -18,10 +18,10 @@ export class FinishedPlaces {
 
   /** Places as offsets, in order: what is committed, or the begin of the log if the program had finished with all before it. */
   async startsOf(
-    places: readonly GroupPlace[],
+    places: readonly GroupPosition[],
     resolve: (places: readonly Placed[]) => Promise<Offset[]>,
   ): Promise<Offset[]> {
-    const isDoubtful = (place: GroupPlace): boolean => place.committed >= 0 && this.#endOf(place) > place.committed;
+    const isDoubtful = (place: GroupPosition): boolean => place.committed >= 0 && this.#endOf(place) > place.committed;
     // What is not named as committed is moved into the log.
     const asked = places.map((place) => (isDoubtful(place) ? { ...place, committed: -1 } : place));
     const found = await resolve(asked);
@@ -32,7 +32,7 @@ export class FinishedPlaces {
     });
   }
 
-  #endOf({ topic, partition, topicId }: GroupPlace): number {
+  #endOf({ topic, partition, topicId }: GroupPosition): number {
     const end = this.#ends.get(nameOf({ topic, partition }));
     return end?.topicId === topicId ? end.offset : -1;
   }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { turn } from '../../node/background-fixture.ts';
-import { FakeCluster } from '../../node/fake-cluster-fixture.ts';
-import { appendMarker } from '../../node/fake-partition-fixture.ts';
 import { type ConsumedRecord, codec, connect } from '../../node.ts';
+import { turn } from '../../testing/background.ts';
+import { FakeCluster } from '../../testing/fake-cluster.ts';
+import { appendMarker } from '../../testing/fake-partition.ts';
 
 async function clusterOf(values: readonly string[]) {
   const cluster = await FakeCluster.start({ topics: { t: 1 } });

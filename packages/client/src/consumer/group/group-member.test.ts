@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
-import { TestTime } from '../../node/test-time-fixture.ts';
 import type { PartitionRef } from '../../offsets.ts';
+import { TestTime } from '../../testing/test-time.ts';
 import type { Membership } from './calls.ts';
 import { GroupMember } from './group-member.ts';
 
@@ -117,8 +117,16 @@ test('what is had anew is left out of one heartbeat, again if that fails, unless
   member.beat();
   await time.pass(0);
   assert.deepEqual(log, [
-    ...['0 join A', '0 reads [0,1]', '0 beat A1 [0]', '200 beat A1 [0]', '200 reads [0,1]', 'renewed'],
-    ...['1200 beat A2 [0,1]', '1200 reads [0]', '1200 beat A2 [0,1]', 'not renewed'],
+    '0 join A',
+    '0 reads [0,1]',
+    '0 beat A1 [0]',
+    '200 beat A1 [0]',
+    '200 reads [0,1]',
+    'renewed',
+    '1200 beat A2 [0,1]',
+    '1200 reads [0]',
+    '1200 beat A2 [0,1]',
+    'not renewed',
   ]);
 });
 
@@ -149,8 +157,13 @@ test('who was removed joins again under a new id, and owns nothing of before', a
   ]);
   await time.pass(2000);
   assert.deepEqual(log, [
-    ...['0 join A', '0 reads [0,1]', '1000 beat A1 [0,1]', '1000 lost UNKNOWN_MEMBER'],
-    ...['1000 join B', '1000 reads [1]', '2000 beat B1 [1]'],
+    '0 join A',
+    '0 reads [0,1]',
+    '1000 beat A1 [0,1]',
+    '1000 lost UNKNOWN_MEMBER',
+    '1000 join B',
+    '1000 reads [1]',
+    '2000 beat B1 [1]',
   ]);
 });
 
@@ -165,9 +178,7 @@ test('who was removed while its process stood still has the full time to join ag
   await time.pass(100_000);
   reject(new DomainError('UNKNOWN_MEMBER', 'silent for too long'));
   await time.pass(200);
-  assert.deepEqual(log.slice(3), [
-    ...['100000 lost UNKNOWN_MEMBER', '100000 join B', '100200 join B', '100200 reads [0]'],
-  ]);
+  assert.deepEqual(log.slice(3), ['100000 lost UNKNOWN_MEMBER', '100000 join B', '100200 join B', '100200 reads [0]']);
 });
 
 test('passing errors are outlived, final ones end the membership', async () => {
@@ -180,7 +191,12 @@ test('passing errors are outlived, final ones end the membership', async () => {
   ]);
   await time.pass(5000);
   assert.deepEqual(log, [
-    ...['0 join A', '200 join A', '200 reads [0]', '1200 beat A1 [0]', '1400 beat A1 [0]', '2400 beat A1 [0]'],
+    '0 join A',
+    '200 join A',
+    '200 reads [0]',
+    '1200 beat A1 [0]',
+    '1400 beat A1 [0]',
+    '2400 beat A1 [0]',
     '2400 failed UNAUTHORIZED',
   ]);
 });
@@ -194,7 +210,11 @@ test('a static member whose place another one takes ends, however late it hears 
   reject(removed);
   await time.pass(5_000);
   assert.deepEqual(log.slice(2), [
-    ...['200 beat A1 [0]', '9000 who is A', '9200 beat A1 [0]', '9200 who is A', '9200 failed UNKNOWN_MEMBER'],
+    '200 beat A1 [0]',
+    '9000 who is A',
+    '9200 beat A1 [0]',
+    '9200 who is A',
+    '9200 failed UNKNOWN_MEMBER',
   ]);
 });
 
@@ -203,7 +223,11 @@ test('a static member that was removed, and whose place nobody has, takes it aga
   const { member, time, log } = start([{ assignment: refs(0) }, removed, { assignment: refs(0) }], 'one');
   await time.pass(1_000);
   assert.deepEqual(log.slice(2), [
-    ...['1000 beat A1 [0]', '1000 who is A', '1000 lost UNKNOWN_MEMBER', '1000 join B', '1000 reads [0]'],
+    '1000 beat A1 [0]',
+    '1000 who is A',
+    '1000 lost UNKNOWN_MEMBER',
+    '1000 join B',
+    '1000 reads [0]',
   ]);
   await member.leave();
   assert.equal(log.at(-1), '1000 reads [0]', 'it keeps its place');

@@ -16,10 +16,10 @@ import type { PartitionSource, RecordReader } from '../reader.ts';
 import { GroupCalls, type GroupMemberRef, type PartitionOffset } from './calls.ts';
 import { GroupCommits, type HeldPartition, nameOf } from './commits.ts';
 import { GroupEmitter, type GroupEvents } from './events.ts';
-import { FinishedPlaces } from './finished.ts';
+import { FinishedOffsets } from './finished.ts';
 import { GroupMember } from './group-member.ts';
 import type { GroupSettings } from './options.ts';
-import { type GroupPlace, GroupPlaces } from './places.ts';
+import { type GroupPosition, GroupPositions } from './positions.ts';
 import { Rewinds } from './rewinds.ts';
 import { TransactedPosition } from './transacted.ts';
 
@@ -34,8 +34,8 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
   readonly #deps: ConsumerDeps;
   readonly #reader: RecordReader<Key, Value>;
   readonly #calls: GroupCalls;
-  readonly #places: GroupPlaces;
-  readonly #finished = new FinishedPlaces();
+  readonly #places: GroupPositions;
+  readonly #finished = new FinishedOffsets();
   readonly #member: GroupMember;
   readonly #commits: GroupCommits;
   readonly #rewinds: Rewinds;
@@ -60,7 +60,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     this.#deps = deps;
     this.#reader = reader;
     this.#calls = new GroupCalls(deps, options.group);
-    this.#places = new GroupPlaces(this.#calls, settings);
+    this.#places = new GroupPositions(this.#calls, settings);
     this.#member = new GroupMember({ ...settings, leaveTimeoutMs: settings.closeTimeoutMs }, this.#calls, deps.ports, {
       onAssignment: (partitions) => this.#onAssignment(partitions),
       onLost: (error) => this.#onLost(error),
@@ -198,7 +198,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
         : undefined;
     const placed = entries.filter((entry, index) => {
       if (!this.#isHeld(entry)) return false;
-      const { topic, topicId, partition, position, committed } = places[index] as GroupPlace;
+      const { topic, topicId, partition, position, committed } = places[index] as GroupPosition;
       const progress = new PartitionProgress(topic, partition, starts[index] as number, originOf(position), topicId);
       progress.end = ends?.[index];
       entry.progress = progress;

@@ -92,7 +92,12 @@ export function checkGroupOptions(options: GroupConsumerOptions<never, never>): 
     throw new DomainError('INVALID_CONFIG', `assignor is ${String(assignor)}, expected uniform or range`);
   }
   return {
-    ...{ topics, topicPattern, commit, instanceId, rackId, assignor },
+    topics,
+    topicPattern,
+    commit,
+    instanceId,
+    rackId,
+    assignor,
     from: options.from ?? 'latest',
     unavailableTimeoutMs: options.unavailableTimeoutMs ?? 120_000,
     commitIntervalMs: inRange('commitIntervalMs', options.commitIntervalMs ?? 5000, 10, timerMsMax),

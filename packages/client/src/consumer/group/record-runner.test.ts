@@ -65,7 +65,9 @@ test('a failure ends everything that has not begun, and is told; what belongs to
   const seen: string[] = [];
   const { promise, reject } = Promise.withResolvers<void>();
   const task = (owner: PartitionProgress, offset: number, work: Promise<void>) => ({
-    ...{ lane: undefined, offset, taken: runner.take(owner, [offset], offset + 1) },
+    lane: undefined,
+    offset,
+    taken: runner.take(owner, [offset], offset + 1),
     work: () => {
       seen.push(`${owner.partition}:${offset}`);
       return work;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { TestTime } from '../../node/test-time-fixture.ts';
+import { TestTime } from '../../testing/test-time.ts';
 import { PartitionProgress } from '../progress.ts';
 import type { CommitResult, PartitionOffset } from './calls.ts';
 import { GroupCommits, type HeldPartition } from './commits.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clientWith, HeldCodec, turn } from '../../node/background-fixture.ts';
-import { FakeCluster } from '../../node/fake-cluster-fixture.ts';
 import { codec, connect } from '../../node.ts';
+import { clientWith, HeldCodec, turn } from '../../testing/background.ts';
+import { FakeCluster } from '../../testing/fake-cluster.ts';
 
 test('a pause may come at any moment between the arrival of a batch and its first record', async () => {
   const batches = 12;

@@ -68,7 +68,10 @@ export class ChaosFleet implements TrialFleet {
     }
     const compileCache = path.join(slot.folder, 'compile-cache');
     const processes = await startFleetProcesses({
-      ...{ controllers: size.controller, brokers: size.broker, dataFolder: slot.folder, ports: basePort },
+      controllers: size.controller,
+      brokers: size.broker,
+      dataFolder: slot.folder,
+      ports: basePort,
       entryPoint: mainOf,
       hostOf: (role, id) => network.addressOf(memberOf(role, id).node),
       throughOf: (role, id) => {

@@ -1,7 +1,7 @@
 /** One run: a trial in whose rounds one or two faults hit the fleet, the second while the first goes on. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDomainError, type Random } from '@fleetmq/shared';
-import { streamsOf } from '../../sim/seed.ts';
+import { streamsOf } from '../../random.ts';
 import type { TrialSummary } from '../../trial/judge.ts';
 import { runTrial, type StrikeContext, type TrialOptions } from '../../trial/trial.ts';
 import { chooseOne, type FleetFault } from './fault.ts';

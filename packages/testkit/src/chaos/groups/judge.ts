@@ -57,7 +57,9 @@ export function judgeGroup(run: GroupRun): GroupSummary {
     verdict('nothing else was found', findings.all, 'no member ended that should not, and every record was written'),
   ];
   return {
-    ...{ seed, rounds, seconds: Math.round(tookMs / 1_000) },
+    seed,
+    rounds,
+    seconds: Math.round(tookMs / 1_000),
     isGood: acknowledged > 0 && verdicts.every(({ isGood }) => isGood),
     faults: Object.fromEntries([...faults].sort()),
     records: {

@@ -30,7 +30,11 @@ async function run(plan: MemberPlan, signal: AbortSignal): Promise<void> {
   const diary = new Diary(plan.diary);
   await using client = await connect({ ...plan.entrance, clientId: plan.name });
   const consumer = client.consumer({
-    ...{ group, topic: inputTopic, from: 'earliest', value: codec.string, signal },
+    group,
+    topic: inputTopic,
+    from: 'earliest',
+    value: codec.string,
+    signal,
     ...(plan.isTransactional && { commit: 'manual' }),
   });
   keepDiary(consumer, diary);

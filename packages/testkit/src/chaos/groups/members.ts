@@ -62,7 +62,10 @@ export class GroupMembers implements AsyncDisposable {
     const diary = path.join(folder, `${name}.jsonl`);
     const plan: MemberPlan = {
       entrance: entrances[number % entrances.length] as MemberPlan['entrance'],
-      ...{ name, diary, isTransactional, transactionTimeoutMs },
+      name,
+      diary,
+      isTransactional,
+      transactionTimeoutMs,
     };
     const parameters = ['--disable-warning=ExperimentalWarning', program, JSON.stringify(plan)];
     // Half of the processor time of a start is compiling, and many start at once.

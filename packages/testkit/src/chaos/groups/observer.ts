@@ -54,7 +54,11 @@ export class GroupObserver {
   async output(): Promise<readonly (readonly string[])[]> {
     const output: string[][] = Array.from({ length: this.#partitions }, () => []);
     const consumer = this.#client.consumer({
-      ...{ topic: outputTopic, from: 'earliest', until: 'end', key: codec.string, value: codec.string },
+      topic: outputTopic,
+      from: 'earliest',
+      until: 'end',
+      key: codec.string,
+      value: codec.string,
     });
     for await (const { key, value } of consumer) output[Number(key)]?.push(value ?? '');
     return output;

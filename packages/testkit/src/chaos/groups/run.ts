@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { Random } from '@fleetmq/shared';
 import { startTestFleet, type TestFleet } from '../../processes.ts';
-import { streamsOf } from '../../sim/seed.ts';
+import { streamsOf } from '../../random.ts';
 import { waitFor } from '../../waiting.ts';
 import { Findings } from '../findings.ts';
 import { machineMs } from './diary.ts';
@@ -79,7 +79,10 @@ export async function runGroupChaos(options: GroupChaosOptions): Promise<GroupSu
   await makeTopics(fleet, partitions, isTransactional);
   const observer = new GroupObserver(fleet.client, partitions, findings);
   await using members = new GroupMembers({
-    ...{ folder: emptyFolder(path.join(out, 'diaries')), isTransactional, transactionTimeoutMs, findings },
+    folder: emptyFolder(path.join(out, 'diaries')),
+    isTransactional,
+    transactionTimeoutMs,
+    findings,
     entrances: [{ url: fleet.url }, { brokers: fleet.brokers }],
   });
   const { leadRecords, ...rhythm } = isTransactional ? transactionalPace : pace;
@@ -102,7 +105,10 @@ export async function runGroupChaos(options: GroupChaosOptions): Promise<GroupSu
   await observer.untilCommitted(ends, restWithinMs);
   await members.leaveAll();
   const summary = judgeGroup({
-    ...{ seed, rounds, faults, findings },
+    seed,
+    rounds,
+    faults,
+    findings,
     evidence: { lives: members.lives(), acknowledgedMs: load.acknowledgedMs, lapses: load.lapses, fromMs, sessionMs },
     committed: await observer.committed(),
     output: isTransactional ? await observer.output() : undefined,

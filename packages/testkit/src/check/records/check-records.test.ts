@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { checkRecords, type RecordReport } from './check-records.ts';
-import { a, b, both, two } from './checked-case.fuzz.ts';
 import { findingNames } from './findings.ts';
-import { orderCases } from './order-cases.fuzz.ts';
-import { transactionCases } from './transaction-cases.fuzz.ts';
-import { writtenCases } from './written-cases.fuzz.ts';
-import { partition, WrittenHistory } from './written-history.fuzz.ts';
+import { a, b, both, two } from './testing/checked-case.ts';
+import { orderCases } from './testing/order-cases.ts';
+import { transactionCases } from './testing/transaction-cases.ts';
+import { writtenCases } from './testing/written-cases.ts';
+import { partition, WrittenHistory } from './testing/written-history.ts';
 
 const cases = [...writtenCases, ...transactionCases, ...orderCases];
 
@@ -78,7 +78,14 @@ describe('the report', () => {
     const history = two(new WrittenHistory()).send(['c'], 'fail').send(['d'], 'info').send(['e'], 'open');
     const report = checkRecords(history.send(['f'], [9], { acks: 'leader' }).poll(9, both).poll(8, both).events);
     assert.deepEqual(report.counts, {
-      ...{ partitions: 1, processes: 3, sent: 6, acknowledged: 3, failed: 1, unknown: 2, polled: 4, distinct: 2 },
+      partitions: 1,
+      processes: 3,
+      sent: 6,
+      acknowledged: 3,
+      failed: 1,
+      unknown: 2,
+      polled: 4,
+      distinct: 2,
     });
     assert.deepEqual(report.operations.send, { ok: 3, fail: 1, info: 1, open: 1 });
     assert.deepEqual(report.anomalies.unseen, { found: 0, exempt: 1 });

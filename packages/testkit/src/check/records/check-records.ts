@@ -100,9 +100,14 @@ function countRecords(ledger: Ledger): RecordCounts {
   let distinct = 0;
   for (let value = 0; value < values.reader.length; value++) distinct += values.reader.at(value) === none ? 0 : 1;
   return {
-    ...{ partitions: partitions.length, processes: processes.size, sent: sent.length },
-    ...{ acknowledged: byCertainty.ok, failed: byCertainty.fail, unknown: byCertainty.info + byCertainty.open },
-    ...{ polled: records.offset.length, distinct },
+    partitions: partitions.length,
+    processes: processes.size,
+    sent: sent.length,
+    acknowledged: byCertainty.ok,
+    failed: byCertainty.fail,
+    unknown: byCertainty.info + byCertainty.open,
+    polled: records.offset.length,
+    distinct,
   };
 }
 

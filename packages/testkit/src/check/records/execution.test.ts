@@ -3,9 +3,9 @@ import { describe, test } from 'node:test';
 import { seededRandom } from '@fleetmq/shared';
 import fc from 'fast-check';
 import { checkRecords } from './check-records.ts';
-import { Execution } from './execution.fuzz.ts';
 import { type FindingName, findingNames } from './findings.ts';
-import { plants } from './planted.fuzz.ts';
+import { Execution } from './testing/execution.ts';
+import { plants } from './testing/planted.ts';
 
 const steps = 300;
 const seed = fc.integer();

@@ -36,7 +36,7 @@ export interface Partition {
 }
 
 /** A value at one more offset than where it was read first. */
-export interface OtherPlace {
+export interface OtherOffset {
   readonly offset: number;
   readonly reader: number;
 }
@@ -81,7 +81,7 @@ export class Ledger {
   readonly records = { offset: floats(), value: integers() };
   /** Operations that read, or change who reads what. */
   readonly readings: Column = integers();
-  readonly otherPlaces: Map<number, OtherPlace[]> = new Map();
+  readonly otherPlaces: Map<number, OtherOffset[]> = new Map();
   readonly exemptions: Exemptions[] = [];
   healedMs = Number.POSITIVE_INFINITY;
   readonly #open = new Map<number, number>();

@@ -6,8 +6,8 @@
  * a compacted topic, or may have been aborted.
  */
 import { none } from './columns.ts';
+import { collectOffsets, type KnownOffsets } from './known-offsets.ts';
 import type { Ledger, Partition } from './ledger.ts';
-import { collectPlaces, type Places } from './places.ts';
 import type { Rules } from './rules.ts';
 
 export class PartitionOrder {
@@ -24,7 +24,7 @@ export class PartitionOrder {
   readonly #newerSinceMs: Float64Array;
 
   constructor(ledger: Ledger, rules: Rules, partition: Partition) {
-    const places = collectPlaces(ledger, rules, partition);
+    const places = collectOffsets(ledger, rules, partition);
     this.#offsets = distinctOffsets(places);
     this.highestRead = highestReadOf(places);
     const { values, knownMs, conflicts } = this.#settle(places);
@@ -87,7 +87,7 @@ export class PartitionOrder {
     return low;
   }
 
-  #settle({ value, offset, knownMs }: Places) {
+  #settle({ value, offset, knownMs }: KnownOffsets) {
     const ranks = this.#offsets.length;
     const values = new Uint32Array(ranks).fill(none);
     const since = new Float64Array(ranks).fill(Number.POSITIVE_INFINITY);
@@ -106,14 +106,14 @@ export class PartitionOrder {
   }
 }
 
-function distinctOffsets({ offset }: Places): Float64Array {
+function distinctOffsets({ offset }: KnownOffsets): Float64Array {
   const sorted = new Float64Array(offset.length);
   for (let row = 0; row < offset.length; row++) sorted[row] = offset.at(row);
   sorted.sort();
   return sorted.filter((each, position) => position === 0 || each !== sorted[position - 1]);
 }
 
-function highestReadOf({ offset, reader }: Places): PartitionOrder['highestRead'] {
+function highestReadOf({ offset, reader }: KnownOffsets): PartitionOrder['highestRead'] {
   let highest = { offset: -1, reader: none };
   for (let row = 0; row < offset.length; row++) {
     const isRead = reader.at(row) !== none;

@@ -7,9 +7,9 @@ import { after, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { checkRecords } from './check-records.ts';
 import type { RecordEvent } from './events.ts';
-import { Execution } from './execution.fuzz.ts';
 import { RecordFile, readRecordFile } from './record-file.ts';
-import { WrittenHistory } from './written-history.fuzz.ts';
+import { Execution } from './testing/execution.ts';
+import { WrittenHistory } from './testing/written-history.ts';
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'fleetmq-records-'));
 after(() => fs.rmSync(folder, { recursive: true }));

@@ -3,9 +3,9 @@ import { none } from './columns.ts';
 import type { CheckContext } from './context.ts';
 import { describePoll, describeSend } from './describe.ts';
 import type { FindingName } from './findings.ts';
+import { offsetsOf } from './known-offsets.ts';
 import type { Ledger, Partition } from './ledger.ts';
 import type { PartitionOrder } from './partition-order.ts';
-import { offsetsOf } from './places.ts';
 
 interface PartitionCheck extends CheckContext {
   readonly partition: Partition;

@@ -1,0 +1,101 @@
+/**
+ * Where a member begins in the partitions that it is given: where the group has come to; in a topic that the group has not begun, where the
+ * program wants to. What was added since is read from its beginning: a partition, a topic that has come to match the pattern, a topic that was
+ * deleted and made anew.
+ */
+import type { CallBounds } from '../../metadata.ts';
+import type { PartitionRef } from '../../offsets.ts';
+import { toClientError } from '../../rpc/errors.ts';
+import type { Placed } from '../plan.ts';
+import type { CommitResult, GroupCalls } from './calls.ts';
+import type { GroupSettings } from './options.ts';
+
+export interface GroupPosition extends Placed {
+  readonly topicId: string;
+  /** What the group has committed; -1: nothing. */
+  readonly committed: number;
+}
+
+/** For the question whether the group can be reached. */
+const reachTimeoutMs = 10_000;
+
+type PlaceSettings = Pick<GroupSettings, 'from' | 'topicPattern'>;
+
+export class GroupPositions {
+  readonly #calls: Pick<GroupCalls, 'committed'>;
+  readonly #settings: PlaceSettings;
+  /** Of the first assignment. */
+  #firstTopics: ReadonlySet<string> | undefined;
+  /** By name, when this member first read the topic. */
+  readonly #topicIds = new Map<string, string>();
+
+  constructor(calls: Pick<GroupCalls, 'committed'>, settings: PlaceSettings) {
+    this.#calls = calls;
+    this.#settings = settings;
+  }
+
+  /** The group has given the member these. */
+  noteAssignment(partitions: readonly PartitionRef[]): void {
+    this.#firstTopics ??= new Set(partitions.map(({ topic }) => topic));
+  }
+
+  /** In the order of `partitions`. */
+  async of(partitions: readonly PartitionRef[], bounds: CallBounds): Promise<GroupPosition[]> {
+    const { from } = this.#settings;
+    const known = await this.#committed(partitions, bounds);
+    const isOpen = ({ offset }: CommitResult): boolean => offset === undefined;
+    const begun = await this.#begunOf(new Set(known.filter(isOpen).map(({ topic }) => topic)), bounds);
+    return known.map(({ topic, topicId, partition, offset }) => {
+      const isNew = this.#isReplaced(topic, topicId) || begun.has(topic);
+      return { topic, topicId, partition, committed: offset ?? -1, position: offset ?? (isNew ? 'earliest' : from) };
+    });
+  }
+
+  /** Whether the next member will know where to begin, though not yet, if a transaction has a later offset. False if nobody answers. */
+  async isSettled(partition: PartitionRef, bounds: CallBounds): Promise<boolean> {
+    const [known] = await this.#calls.committed([partition], 'uncommitted', bounds).catch(() => []);
+    return known?.offset !== undefined;
+  }
+
+  /**
+   * A transaction of the last holder may still be open, and what it has taken must not be read again, whatever records the program wants to see.
+   * The cluster ends it in its time, which may be longer than that of `bounds`.
+   */
+  async #committed(partitions: readonly PartitionRef[], bounds: CallBounds): Promise<CommitResult[]> {
+    for (;;) {
+      try {
+        return await this.#calls.committed(partitions, 'committed', bounds);
+      } catch (error) {
+        if (!toClientError(error).retriable) throw error;
+        // Who answers this waits for a transaction; who does not is out of reach.
+        await this.#calls.committed(partitions, 'uncommitted', { ...bounds, timeoutMs: reachTimeoutMs });
+      }
+    }
+  }
+
+  /**
+   * Those that the group has begun: a partition of theirs without an offset is new. With a pattern it is enough that the group has any offset. Of a
+   * named topic it has to be that of partition 0, which no topic gets later: offsets of others may be all that was set by hand, or the first that a
+   * new group has.
+   */
+  async #begunOf(topics: ReadonlySet<string>, bounds: CallBounds): Promise<ReadonlySet<string>> {
+    if (topics.size === 0) return topics;
+    const isNamed = this.#settings.topicPattern === '';
+    const witnesses = isNamed ? [...topics].map((topic) => ({ topic, partition: 0 })) : [];
+    const found = (await this.#committed(witnesses, bounds)).filter(({ offset }) => offset !== undefined);
+    if (isNamed) return new Set(found.map(({ topic }) => topic));
+    return found.length > 0 ? topics : new Set([...topics].filter((topic) => this.#isLate(topic)));
+  }
+
+  /** It has come to match the pattern since this member joined. */
+  #isLate(topic: string): boolean {
+    return this.#firstTopics?.has(topic) === false;
+  }
+
+  /** It was deleted and made anew since this member first read it. */
+  #isReplaced(topic: string, topicId: string): boolean {
+    const first = this.#topicIds.get(topic) ?? topicId;
+    this.#topicIds.set(topic, first);
+    return first !== topicId;
+  }
+}

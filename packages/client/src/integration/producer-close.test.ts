@@ -1,0 +1,81 @@
+/** How a producer ends: everything that it took is written, or somebody hears that it is not. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { connect } from '../node.ts';
+import { turn } from '../testing/background.ts';
+import { FakeCluster } from '../testing/fake-cluster.ts';
+import { valuesOf } from '../testing/values.ts';
+
+test('closing the client while its producer is being closed loses nothing', async () => {
+  await using cluster = await FakeCluster.start();
+  const client = await connect({ url: cluster.url });
+  const producer = client.producer({ lingerMs: 1000 });
+  const values = Array.from({ length: 1000 }, (_, n) => `v${n}`);
+  await producer.sendBatch(values.map((value) => ({ topic: 't', value })));
+  const closing = producer.close();
+  await client.close();
+  await closing;
+  assert.deepEqual(await valuesOf(cluster.url, 't'), values);
+});
+
+test('who closes a producer meanwhile hears of a failure, too; who does so afterwards does not', async () => {
+  await using cluster = await FakeCluster.start();
+  cluster.onProduce = () => ({ refuse: 'RECORD_TOO_LARGE' });
+  await using client = await connect({ url: cluster.url });
+  const producer = client.producer();
+  producer.trySend('t', 'x');
+  const both = await Promise.allSettled([producer.close(), producer.close()]);
+  assert.deepEqual(
+    both.map((result) => result.status === 'rejected' && result.reason.code),
+    ['RECORD_TOO_LARGE', 'RECORD_TOO_LARGE'],
+  );
+  await producer.close();
+});
+
+test('a close without a time of its own lets records have theirs, and says what became of them', async () => {
+  await using cluster = await FakeCluster.start();
+  cluster.onProduce = () => ({ hold: new Promise(() => undefined) });
+  await using client = await connect({ url: cluster.url });
+  // The record's time begins once its topic is known, and its last attempt waits for the answer beyond it.
+  const producer = client.producer({ lingerMs: 0, deliveryTimeoutMs: 100 });
+  producer.trySend('t', 'x');
+  await assert.rejects(producer.close(), { message: /1 records were not delivered/ });
+});
+
+test('a second close with less time breaks off what the first one waits for', async () => {
+  await using cluster = await FakeCluster.start();
+  cluster.onProduce = () => ({ hold: new Promise(() => undefined) });
+  await using client = await connect({ url: cluster.url });
+  const producer = client.producer({ lingerMs: 0 });
+  producer.trySend('t', 'x');
+  const patient = producer.close();
+  await Promise.all([
+    assert.rejects(patient, { message: /1 records were not delivered/ }),
+    assert.rejects(producer.close({ timeoutMs: 50 }), { code: 'TIMEOUT' }),
+  ]);
+});
+
+test('a close that is given up at once still ends the producer', async () => {
+  await using cluster = await FakeCluster.start();
+  await using client = await connect({ url: cluster.url });
+  const producer = client.producer();
+  producer.trySend('t', 'x');
+  await assert.rejects(producer.close({ signal: AbortSignal.abort() }), { code: 'CANCELLED' });
+  while (producer.buffered.records > 0) await turn();
+});
+
+test('closing settles those who wait for room or for the metadata of a topic', async () => {
+  await using cluster = await FakeCluster.start({ topics: { t: 1, slow: 1 } });
+  await using client = await connect({ url: cluster.url });
+  const producer = client.producer({ lingerMs: 0, bufferRecords: 3 });
+  await producer.send('t', 'written');
+  cluster.onProduce = () => ({ hold: new Promise(() => undefined) });
+  cluster.version = 0n; // Answers that are older than what the client has seen do not count.
+  const buffered = [producer.send('t', 'a'), producer.send('slow', 'b'), producer.send('slow', 'c')];
+  const waiting = [producer.send('t', 'd'), producer.send('slow', 'e')];
+  const settled = Promise.allSettled([...buffered, ...waiting]);
+  await assert.rejects(producer.close({ timeoutMs: 50 }), { code: 'TIMEOUT' });
+  const codes = (await settled).map((result) => result.status === 'rejected' && result.reason.code);
+  assert.deepEqual(codes, ['TIMEOUT', 'CANCELLED', 'CANCELLED', 'CANCELLED', 'CANCELLED']);
+  assert.deepEqual(producer.buffered, { bytes: 0, records: 0 });
+});

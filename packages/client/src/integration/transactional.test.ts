@@ -1,0 +1,140 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DomainError } from '@fleetmq/shared';
+import { connect } from '../node.ts';
+import { FakeCluster } from '../testing/fake-cluster.ts';
+
+test('a receipt that nobody waits for may fail with its transaction', async () => {
+  await using cluster = await FakeCluster.start();
+  await using client = await connect({ url: cluster.url });
+  const unheard: unknown[] = [];
+  const listen = (error: unknown): void => void unheard.push(error);
+  process.on('unhandledRejection', listen);
+  try {
+    cluster.onProduce = () => ({ refuse: 'PRODUCER_FENCED' });
+    await using producer = client.transactionalProducer({ transactionalId: 'id' });
+    const running = producer.transaction(async (transaction) => {
+      void transaction.send('t', 'a');
+    });
+    await assert.rejects(running, { code: 'PRODUCER_FENCED', outcomeUnknown: false });
+    await new Promise((resolve) => setImmediate(resolve));
+    assert.deepEqual(unheard, []);
+  } finally {
+    process.off('unhandledRejection', listen);
+  }
+});
+
+test('a commit that is refused as fenced may have taken effect before', async () => {
+  await using cluster = await FakeCluster.start();
+  await using client = await connect({ url: cluster.url });
+  cluster.onCommit = () => 'PRODUCER_FENCED';
+  await using producer = client.transactionalProducer({ transactionalId: 'id' });
+  const running = producer.transaction(async (transaction) => {
+    await transaction.send('t', 'a');
+  });
+  await assert.rejects(running, { code: 'PRODUCER_FENCED', outcomeUnknown: true });
+  const next = producer.transaction((transaction) => transaction.send('t', 'b'));
+  await assert.rejects(next, { code: 'PRODUCER_FENCED', outcomeUnknown: false });
+});
+
+test('another producer that is fenced in the work aborts the transaction, and does not end this producer', async () => {
+  await using cluster = await FakeCluster.start();
+  await using client = await connect({ url: cluster.url });
+  const aborted: string[] = [];
+  cluster.onAbort = () => {
+    aborted.push('id');
+    return undefined;
+  };
+  await using producer = client.transactionalProducer({ transactionalId: 'id' });
+  const running = producer.transaction(async (transaction) => {
+    await transaction.send('t', 'a');
+    throw new DomainError('PRODUCER_FENCED', 'another producer has other now: stop this one');
+  });
+  await assert.rejects(running, { code: 'PRODUCER_FENCED', message: /has other now/ });
+  assert.deepEqual(aborted, ['id']);
+  await producer.transaction((transaction) => transaction.send('t', 'b'));
+});
+
+test('a missing transactionalId is told as other options are', async () => {
+  await using cluster = await FakeCluster.start();
+  await using client = await connect({ url: cluster.url });
+  const options = {} as { transactionalId: string };
+  assert.throws(() => client.transactionalProducer(options), {
+    code: 'INVALID_CONFIG',
+    message: /transactionalId is 0/,
+  });
+});
+
+test('a producer that the cluster has forgotten begins anew', async () => {
+  await using cluster = await FakeCluster.start();
+  await using client = await connect({ url: cluster.url });
+  await using producer = client.transactionalProducer({ transactionalId: 'id' });
+  const send = () => producer.transaction((transaction) => transaction.send('t', 'a'));
+  await send();
+  cluster.onProduce = () => ({ refuse: 'UNKNOWN_PRODUCER' });
+  cluster.onAbort = () => 'UNKNOWN_PRODUCER';
+  await assert.rejects(send());
+  cluster.onProduce = () => undefined;
+  await send();
+  const [first, last] = [cluster.seen.at(0), cluster.seen.at(-1)];
+  assert.notEqual(last?.producerId, first?.producerId);
+});
+
+test('a transaction has all records of a batch that nobody waits for', async () => {
+  await using cluster = await FakeCluster.start();
+  await using client = await connect({ url: cluster.url });
+  let writtenBefore: number | undefined;
+  const written = (): number => cluster.seen.reduce((sum, { records }) => sum + records, 0);
+  cluster.onCommit = () => {
+    writtenBefore = written();
+    return undefined;
+  };
+  await using producer = client.transactionalProducer({ transactionalId: 'id', bufferRecords: 10 });
+  const records = Array.from({ length: 100 }, (_, index) => ({ topic: 't', value: `${index}` }));
+  await producer.transaction(async ({ sendBatch }) => {
+    void sendBatch(records);
+  });
+  assert.equal(writtenBefore, 100);
+});
+
+test('a transaction that fails for a write with unknown outcome is aborted, and says that nothing counts', async () => {
+  await using cluster = await FakeCluster.start();
+  await using client = await connect({ url: cluster.url });
+  cluster.onProduce = () => ({ refuse: 'TIMEOUT' });
+  await using producer = client.transactionalProducer({ transactionalId: 'id', deliveryTimeoutMs: 200 });
+  const running = producer.transaction(async (transaction) => {
+    await transaction.send('t', 'a');
+  });
+  await assert.rejects(running, { code: 'TIMEOUT', outcomeUnknown: false });
+});
+
+test('a commit without an answer that could be aborted has not taken effect', async () => {
+  await using cluster = await FakeCluster.start();
+  await using client = await connect({ url: cluster.url });
+  cluster.onCommit = () => 'TIMEOUT';
+  await using producer = client.transactionalProducer({ transactionalId: 'id', deliveryTimeoutMs: 200 });
+  const send = () => producer.transaction((transaction) => transaction.send('t', 'a'));
+  await assert.rejects(send(), { code: 'TIMEOUT', outcomeUnknown: false });
+  cluster.onAbort = () => 'TIMEOUT';
+  await assert.rejects(send(), { code: 'TIMEOUT', outcomeUnknown: true });
+  // Nothing is known of the one before; this one has not begun.
+  await assert.rejects(send(), { code: 'TIMEOUT', outcomeUnknown: false });
+});
+
+test('who closes the producer or the client in the work of a transaction does not wait for ever', async () => {
+  await using cluster = await FakeCluster.start();
+  for (const closes of ['producer', 'client'] as const) {
+    const client = await connect({ url: cluster.url });
+    const producer = client.transactionalProducer({ transactionalId: 'id', transactionTimeoutMs: 50 });
+    const running = producer.transaction(async (transaction) => {
+      await transaction.send('t', 'a');
+      await { producer, client }[closes].close();
+    });
+    await assert.rejects(running, { code: 'TIMEOUT', outcomeUnknown: false }, closes);
+    await assert.rejects(
+      producer.transaction(async () => undefined),
+      { code: 'CANCELLED' },
+    );
+    await client.close().catch(() => undefined); // The one that was closed says so again.
+  }
+});

@@ -1,0 +1,53 @@
+/**
+ * The client for the simulator: as in Node, but with the caller's ports and transports, and with codecs that work on the
+ * caller's own thread alone, because nothing may settle off virtual time; and the classes that planted bugs patch from the
+ * outside. For `@fleetmq/simulator` alone.
+ */
+import type { Codecs } from '@fleetmq/record';
+import { nodeCodecs } from '@fleetmq/record/codecs/node';
+import type { Checksum } from '@fleetmq/shared';
+import type { LaneTransport } from '@fleetmq/shared/runtime/client';
+import { Client, type ClientOptions } from '../client.ts';
+import { type Entrance, Metadata } from '../metadata.ts';
+import { laneChannel } from '../node/lane-channel.ts';
+import type { ClientPorts } from '../ports.ts';
+import { type ChannelPool, createChannelPool } from '../rpc/channel.ts';
+import { CoordinatorCalls } from '../rpc/coordinator.ts';
+
+export interface SimClientParts {
+  readonly entrance: Entrance;
+  /** How whoever listens at `http://host:port` is reached. Asked again for each call. */
+  readonly transportAt: (url: string) => LaneTransport;
+  readonly checksum: Checksum;
+  readonly ports: ClientPorts;
+}
+
+const codecs: Codecs = new Map([...nodeCodecs].map(([id, { background: _, ...codec }]) => [id, codec]));
+
+/** Nothing is sent before the first call. */
+export function createSimClient(options: ClientOptions, parts: SimClientParts): Client {
+  const { entrance, checksum, ports } = parts;
+  const pool = poolOf(parts);
+  const later = (run: () => void): void => void ports.timers.after(0, run);
+  return new Client(options, { entrance, pool, codecs, checksum, later, ports });
+}
+
+/** Calls to the coordinator of one group, as the client makes them, for members that the simulator has itself. */
+export function createSimCoordinatorCalls(clientId: string, parts: Omit<SimClientParts, 'checksum'>): CoordinatorCalls {
+  const { entrance, ports } = parts;
+  return new CoordinatorCalls(new Metadata({ entrance, ports, clientId, pool: poolOf(parts), timeoutMs: 10_000 }));
+}
+
+function poolOf({ transportAt }: Pick<SimClientParts, 'transportAt'>): ChannelPool {
+  return createChannelPool((baseUrl) => laneChannel(baseUrl, () => transportAt(baseUrl)));
+}
+
+export { ReceiveBuffer } from '../consumer/buffer.ts';
+export { PartitionProgress } from '../consumer/progress.ts';
+export type { ClientPorts } from '../ports.ts';
+export { PartitionQueue } from '../producer/partition-queue.ts';
+export { RequestDispatcher, RequestDispatcher as Carrier } from '../producer/request-dispatcher.ts';
+export { Sender } from '../producer/sender.ts';
+export { InFlightWindow } from '../producer/window.ts';
+export type { CoordinatorCalls } from '../rpc/coordinator.ts';
+export { checkBody } from '../rpc/errors.ts';

@@ -1,0 +1,38 @@
+/** A coordinator of groups with its log, and the world around it. */
+import { GroupCoordinator } from '../coordinator.ts';
+import { defaultGroupLimits, type GroupLimits } from '../limits.ts';
+import { TopicPatterns } from '../patterns.ts';
+import { decodeGroupRecord, encodeGroupRecord } from '../record-codec.ts';
+import type { CallMoment } from '../requests.ts';
+import type { GroupRecord, TopicView } from '../values.ts';
+import { StoredLog } from './stored-log.ts';
+
+/** By the wall clock. */
+const startedAtMs = 1_700_000_000_000;
+
+export class ReplayingCoordinator extends StoredLog<GroupCoordinator, GroupRecord> {
+  readonly topics = new Map<string, TopicView>();
+  /** Of the leaders, by topic and partition. */
+  readonly racks = new Map<string, readonly string[]>();
+  nowMs = 0;
+  readonly #patterns = new TopicPatterns();
+
+  constructor(limits: Partial<GroupLimits> = {}) {
+    super({
+      create: () => new GroupCoordinator({ ...defaultGroupLimits, ...limits }),
+      encode: encodeGroupRecord,
+      decode: decodeGroupRecord,
+      stateOf: ({ groups }) => groups,
+    });
+  }
+
+  get moment(): CallMoment {
+    return {
+      nowMs: this.nowMs,
+      wallMs: startedAtMs + this.nowMs,
+      topics: (name) => this.topics.get(name),
+      rackOf: ({ topic, partition }) => this.racks.get(topic)?.[partition] ?? '',
+      matching: (pattern) => this.#patterns.matching(pattern, [...this.topics.keys()].sort()),
+    };
+  }
+}

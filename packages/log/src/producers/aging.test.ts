@@ -1,0 +1,56 @@
+/** P15, P23: what a log remembers when its leaders do not agree on the time. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { defaultLogConfig } from '../config.ts';
+import type { PartitionLog } from '../partition-log.ts';
+import { at, batch, openTestLog } from '../testing/batches.ts';
+import { MemoryDisk } from '../testing/memory-disk.ts';
+
+const { idempotencyWindowMs, producerIdleMs, producerExpiryMs } = defaultLogConfig;
+const aheadMs = 3 * producerExpiryMs;
+const numbered = (baseSequence: number, producerId = 5n) => batch(['n'], { producerId, baseSequence });
+const keyed = (idempotencyKey: string) => batch(['k'], { idempotencyKey });
+/** By a leader whose clock is days ahead of the first one's. */
+const later = (ledMs: number, leaderEpoch = 2) => ({ ...at(aheadMs + ledMs, leaderEpoch), ledMs });
+
+async function logOfFirstLeader(disk = new MemoryDisk()): Promise<PartitionLog> {
+  const log = await openTestLog(disk);
+  for (const each of [numbered(0), numbered(1), keyed('a')]) log.appendAsLeader(each, at(0));
+  return log;
+}
+
+function offsetsOfRetries(log: PartitionLog, stamp: ReturnType<typeof later>): number[] {
+  return [numbered(0), numbered(1), keyed('a')].map((each) => log.appendAsLeader(each, stamp).baseOffset);
+}
+
+test('a new leader whose clock is days ahead answers retries, also after other batches and a crash', async () => {
+  const disk = new MemoryDisk();
+  const log = await logOfFirstLeader(disk);
+  assert.deepEqual(offsetsOfRetries(log, later(0)), [0, 1, 2]);
+  for (const each of [numbered(0, 6n), keyed('b'), numbered(2)]) log.appendAsLeader(each, later(1));
+  assert.deepEqual(offsetsOfRetries(log, later(idempotencyWindowMs)), [0, 1, 2]);
+  await log.flush();
+  const reopened = await openTestLog(disk.afterPowerLoss(() => false));
+  assert.deepEqual(offsetsOfRetries(reopened, later(0, 3)), [0, 1, 2]);
+});
+
+test('what is old expires once the new leader has led for long enough, though nothing was appended meanwhile', async () => {
+  const log = await logOfFirstLeader();
+  assert.equal(log.appendAsLeader(keyed('a'), later(idempotencyWindowMs + 1)).kind, 'appended');
+  assert.equal(log.appendAsLeader(numbered(1), later(producerIdleMs)).kind, 'duplicate');
+  assert.throws(() => log.appendAsLeader(numbered(1), later(producerIdleMs + 1)), { code: 'UNKNOWN_PRODUCER' });
+  log.appendAsLeader(numbered(0), later(producerIdleMs + 1));
+  assert.deepEqual(
+    log.producerState(5n)?.batches.map(({ baseOffset }) => baseOffset),
+    [4],
+  );
+});
+
+test('what is old leaves the table when the batches of one leader span long enough', async () => {
+  const log = await logOfFirstLeader();
+  log.appendAsLeader(numbered(0, 6n), later(0));
+  log.appendAsLeader(numbered(1, 6n), later(producerIdleMs));
+  assert.notEqual(log.producerState(5n), undefined);
+  log.appendAsLeader(numbered(2, 6n), later(producerIdleMs + 1));
+  assert.equal(log.producerState(5n), undefined);
+});

@@ -1,0 +1,213 @@
+/**
+ * What the log knows of producers, as one value: the table and the idempotency window, with the file that holds them at one
+ * offset. `note` is the only way in, for leader, follower and recovery alike, so that all three end with the same state.
+ *
+ * File (format.md for the envelope): offset; count, then per producer id, epoch, last append time, number of batches and per
+ * batch base sequence, record count, base offset, append time; count, then per key the key, crc, record count, base offset,
+ * append time; where there are any, the transactions (transactions.ts).
+ */
+import { type BatchHeader, readBatchHeader, recordsChecksum, type Trailer } from '@fleetmq/record';
+import { type Checksum, DomainError, type Offset, toOffset, type WireReader, type WireWriter } from '@fleetmq/shared';
+import type { LogConfig } from '../config.ts';
+import { newEnvelope, openEnvelope, sealEnvelope } from '../files.ts';
+import type { LeaderTime } from './aging.ts';
+import { IdempotencyWindow } from './idempotency.ts';
+import { noProducer, type ProducedBatch, ProducerTable, type StoredBatch } from './producers.ts';
+import { TransactionIndex } from './transactions.ts';
+
+const magic = 'FMQP';
+const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+/** What decides whether a batch was seen before. */
+export interface IdentifiedBatch extends ProducedBatch {
+  readonly idempotencyKey: string;
+  readonly crc: number;
+}
+
+/** Where a batch already lies, for the answer to a repetition. */
+export interface EarlierAppend {
+  readonly baseOffset: number;
+  readonly recordCount: number;
+  readonly appendTimeMs: number;
+}
+
+/** Who appended a frame, and when. */
+type FrameStamp = Pick<Trailer, 'leaderEpoch' | 'appendTimeMs'>;
+
+export class ProducerMemory {
+  readonly table: ProducerTable;
+  readonly keys: IdempotencyWindow;
+  readonly transactions: TransactionIndex = new TransactionIndex();
+  #config: LogConfig;
+  /** Of the first batch that was noted in the newest leader epoch. In no snapshot: to count from a later one only keeps entries for longer. */
+  #epochBegan: FrameStamp | undefined;
+
+  constructor(config: LogConfig) {
+    this.#config = config;
+    this.table = new ProducerTable(config);
+    this.keys = new IdempotencyWindow(config);
+  }
+
+  /** Where the batch was appended before; undefined when it is new. Throws the errors of the three. */
+  check(batch: IdentifiedBatch, now: LeaderTime): EarlierAppend | undefined {
+    const earlier = this.table.check(batch, now) ?? this.keys.check(batch.idempotencyKey, batch, now);
+    if (earlier === undefined) this.transactions.check(batch, this.#config.transactionsMax);
+    return earlier;
+  }
+
+  /** LIMIT_EXCEEDED when there is no place for the producer, or for another transaction. */
+  assertRoom(batch: ProducedBatch, nowMs: number): void {
+    this.table.assertRoom(batch.producerId, nowMs);
+    this.transactions.check(batch, this.#config.transactionsMax);
+  }
+
+  /**
+   * Whether all that the producer did before this epoch is over here. The epoch alone does not say it: a replica that began anew may know it
+   * from a marker that its leader had, and that it was never sent.
+   */
+  hasEnded({ producerId, producerEpoch }: Pick<ProducedBatch, 'producerId' | 'producerEpoch'>): boolean {
+    const open = this.transactions.openOf(producerId);
+    if (open !== undefined && open.producerEpoch < producerEpoch) return false;
+    return (this.table.get(producerId)?.producerEpoch ?? -1) >= producerEpoch;
+  }
+
+  note(batch: IdentifiedBatch, baseOffset: number, { leaderEpoch, appendTimeMs }: FrameStamp): void {
+    if (this.#epochBegan?.leaderEpoch !== leaderEpoch) this.#epochBegan = { leaderEpoch, appendTimeMs };
+    const ledMs = appendTimeMs - this.#epochBegan.appendTimeMs;
+    const { crc, recordCount } = batch;
+    this.table.record(batch, baseOffset, { appendTimeMs, ledMs });
+    this.keys.record(batch.idempotencyKey, { crc, recordCount, baseOffset, appendTimeMs }, ledMs);
+    this.transactions.note(batch, baseOffset);
+  }
+
+  clear(): void {
+    this.table.clear();
+    this.keys.clear();
+    this.transactions.clear();
+    this.#epochBegan = undefined;
+  }
+
+  get isEmpty(): boolean {
+    return this.table.size + this.keys.size === 0 && this.transactions.isEmpty;
+  }
+
+  /** An empty one with the same bounds. */
+  emptyCopy(): ProducerMemory {
+    return new ProducerMemory(this.#config);
+  }
+
+  /** What it knows from batches that begin below `offset`. Batches that later ones have pushed out are not among it. */
+  copyBelow(offset: Offset): ProducerMemory {
+    const copy = this.emptyCopy();
+    for (const [producerId, state] of this.table.entriesBelow(offset)) copy.table.restore(producerId, state);
+    for (const [key, keyed] of this.keys.entries()) if (keyed.baseOffset < offset) copy.keys.restore(key, keyed);
+    copy.transactions.copyBelow(this.transactions, offset);
+    return copy;
+  }
+
+  /** Becomes equal to `other`. */
+  replaceWith(other: ProducerMemory): void {
+    this.clear();
+    for (const [producerId, state] of other.table.entries()) this.table.restore(producerId, state);
+    for (const [key, keyed] of other.keys.entries()) this.keys.restore(key, keyed);
+    this.transactions.copyBelow(other.transactions, Number.POSITIVE_INFINITY);
+  }
+
+  configure(config: LogConfig): void {
+    this.#config = config;
+    this.table.configure(config);
+    this.keys.configure(config);
+  }
+}
+
+/** The identity of a stored batch; undefined when it has none, which most have not. */
+export function identify(
+  bytes: Uint8Array,
+  header: BatchHeader,
+  trailer: Trailer,
+  checksum: Checksum,
+): IdentifiedBatch | undefined {
+  const { producerId, producerEpoch, baseSequence, attributes, idempotencyKey } = header;
+  if (producerId === noProducer && idempotencyKey === '') return undefined;
+  const crc = idempotencyKey === '' ? 0 : recordsChecksum(bytes, header, checksum);
+  // What the producer had sent: compaction may have left less.
+  const recordCount = trailer.lastOffsetDelta + 1;
+  return { producerId, producerEpoch, baseSequence, attributes, idempotencyKey, crc, recordCount };
+}
+
+/** Notes the verified frame whose batch is `bytes[start, end)`. */
+export function noteFrame(
+  memory: ProducerMemory,
+  frame: { readonly bytes: Uint8Array; readonly batchStart: number; readonly end: number; readonly trailer: Trailer },
+  checksum: Checksum,
+): void {
+  const { bytes, trailer } = frame;
+  const header = readBatchHeader(bytes, frame.batchStart, frame.end);
+  const batch = identify(bytes, header, trailer, checksum);
+  if (batch !== undefined) memory.note(batch, trailer.baseOffset, trailer);
+}
+
+export function encodeProducers(memory: ProducerMemory, offset: Offset, checksum: Checksum): Uint8Array {
+  const writer = newEnvelope(magic).varint(offset).varint(memory.table.size);
+  for (const [producerId, state] of memory.table.entries()) {
+    writer.varint64(producerId).varint(state.producerEpoch).varint(state.lastAppendTimeMs).varint(state.batches.length);
+    for (const { baseSequence, recordCount, baseOffset, appendTimeMs } of state.batches) {
+      writer.varint(baseSequence).varint(recordCount).varint(baseOffset).varint(appendTimeMs);
+    }
+  }
+  writer.varint(memory.keys.size);
+  for (const [key, batch] of memory.keys.entries()) writeKey(writer, key, batch);
+  if (!memory.transactions.isEmpty) memory.transactions.write(writer);
+  return sealEnvelope(writer, checksum);
+}
+
+function writeKey(writer: WireWriter, key: string, batch: EarlierAppend & { readonly crc: number }): void {
+  const bytes = new TextEncoder().encode(key);
+  writer.varint(bytes.length).raw(bytes);
+  writer.varint(batch.crc).varint(batch.recordCount).varint(batch.baseOffset).varint(batch.appendTimeMs);
+}
+
+/**
+ * Fills `memory`, which is empty. False, with `memory` empty again, when the file is absent, damaged or of another offset;
+ * without an `offset` any will do.
+ */
+export function decodeProducers(
+  bytes: Uint8Array | undefined,
+  offset: Offset | undefined,
+  memory: ProducerMemory,
+  checksum: Checksum,
+): boolean {
+  const filled = openEnvelope(bytes, magic, checksum, (reader) => {
+    const found = toOffset(reader.varint());
+    if (offset !== undefined && found !== offset) throw new DomainError('CORRUPT_LOG', 'a snapshot under another name');
+    const producers = reader.varint();
+    for (let i = 0; i < producers; i++) readProducer(reader, memory);
+    const keys = reader.varint();
+    for (let i = 0; i < keys; i++) readKey(reader, memory);
+    if (!reader.done) memory.transactions.read(reader);
+    return true;
+  });
+  if (filled === undefined) memory.clear();
+  return filled === true;
+}
+
+function readProducer(reader: WireReader, memory: ProducerMemory): void {
+  const producerId = reader.varint64();
+  const producerEpoch = reader.varint();
+  const lastAppendTimeMs = reader.varint();
+  const count = reader.varint();
+  const batches: StoredBatch[] = [];
+  for (let i = 0; i < count; i++) {
+    const baseSequence = reader.varint();
+    const recordCount = reader.varint();
+    batches.push({ baseSequence, recordCount, baseOffset: reader.varint(), appendTimeMs: reader.varint() });
+  }
+  memory.table.restore(producerId, { producerEpoch, batches, lastAppendTimeMs });
+}
+
+function readKey(reader: WireReader, memory: ProducerMemory): void {
+  const key = utf8.decode(reader.view());
+  const crc = reader.varint();
+  const recordCount = reader.varint();
+  memory.keys.restore(key, { crc, recordCount, baseOffset: reader.varint(), appendTimeMs: reader.varint() });
+}

@@ -1,0 +1,84 @@
+/** Where the members of a local fleet listen and keep their data, and the flags that tell each of them so. */
+import * as path from 'node:path';
+import type { FleetPorts } from './fleet-ports.ts';
+import type { FleetRole } from './service-process.ts';
+
+export interface FleetPlanOptions {
+  readonly ports: FleetPorts;
+  /** Below it: `controller-1`, `broker-1`, ... */
+  readonly dataFolder: string;
+  /** Where a member listens and is reached. Default 127.0.0.1. */
+  readonly hostOf?: ((role: FleetRole, id: number) => string) | undefined;
+}
+
+export class FleetPlan {
+  readonly #options: FleetPlanOptions;
+
+  constructor(options: FleetPlanOptions) {
+    this.#options = options;
+  }
+
+  /** Base URL of the gateway. */
+  get url(): string {
+    return `http://${this.#host('gateway', 1)}:${this.#options.ports.gateway.client}`;
+  }
+
+  /** `host:port` of the brokers' client listeners. */
+  get brokerAddresses(): readonly string[] {
+    return this.#options.ports.brokers.map(({ client }, index) => `${this.#host('broker', index + 1)}:${client}`);
+  }
+
+  /** `host:port` of the controllers' internal listeners. */
+  get controllerAddresses(): readonly string[] {
+    return this.#options.ports.controllers.map(
+      ({ internal }, index) => `${this.#host('controller', index + 1)}:${internal}`,
+    );
+  }
+
+  /** `--key=value` for each setting that a member cannot do without. */
+  flagsOf(role: FleetRole, id: number): readonly string[] {
+    const { gateway, brokers, controllers } = this.#options.ports;
+    const peers = this.controllerAddresses.map((address, index) => `${index + 1}@${address}`);
+    const addresses = this.controllerAddresses.join(',');
+    const host = this.#host(role, id);
+    const data = path.resolve(this.#options.dataFolder, `${role}-${id}`);
+    const common = ['--security.mode=open', `--listen.ops.host=${host}`];
+    const listen = (listener: string, port: number): string[] => [
+      `--listen.${listener}.host=${host}`,
+      `--listen.${listener}.port=${port}`,
+    ];
+    if (role === 'controller') {
+      const { internal, ops } = controllers[id - 1] as FleetPorts['controllers'][number];
+      return [
+        ...common,
+        `--node.id=${id}`,
+        `--data.folder=${data}`,
+        `--quorum.peers=${peers.join(',')}`,
+        ...listen('internal', internal),
+        `--listen.ops.port=${ops}`,
+      ];
+    }
+    if (role === 'broker') {
+      const { client, internal, ops } = brokers[id - 1] as FleetPorts['brokers'][number];
+      return [
+        ...common,
+        `--node.id=${id}`,
+        `--data.folder=${data}`,
+        `--controllers=${addresses}`,
+        ...listen('client', client),
+        ...listen('internal', internal),
+        `--listen.ops.port=${ops}`,
+      ];
+    }
+    return [
+      ...common,
+      `--controllers=${addresses}`,
+      ...listen('client', gateway.client),
+      `--listen.ops.port=${gateway.ops}`,
+    ];
+  }
+
+  #host(role: FleetRole, id: number): string {
+    return this.#options.hostOf?.(role, id) ?? '127.0.0.1';
+  }
+}

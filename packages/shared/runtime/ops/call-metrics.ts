@@ -1,0 +1,23 @@
+/** What every server counts of its calls, under one name and with the same labels in all roles. */
+import type { DescMethod } from '@bufbuild/protobuf';
+import type { CallObservation } from '../lane/limits.ts';
+import { type Histogram, latencyBounds, type MetricsRegistry } from './metrics.ts';
+
+/** Adds the histogram of call durations to a registry. The result is a server's `onCall`. */
+export function observeCalls(registry: MetricsRegistry): (observation: CallObservation) => void {
+  const durations = registry.histograms({
+    name: 'fleetmq_request_duration_seconds',
+    help: 'Calls by service, method and code, from the request to the end of the answer.',
+    labels: ['service', 'method', 'code'],
+    bounds: latencyBounds,
+  });
+  // Finding a series by its labels costs more than all else that is counted of a call.
+  const known = new Map<DescMethod, Map<CallObservation['code'], Histogram>>();
+  return ({ method, code, durationMs }) => {
+    const ofMethod = known.get(method) ?? new Map<CallObservation['code'], Histogram>();
+    const series = ofMethod.get(code) ?? durations.series(method.parent.typeName, method.name, code);
+    if (ofMethod.size === 0) known.set(method, ofMethod);
+    ofMethod.set(code, series);
+    series.observe(durationMs / 1_000);
+  };
+}

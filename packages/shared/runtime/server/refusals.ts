@@ -1,0 +1,47 @@
+/**
+ * Requests that reach no call, for a wrong path, method or content type: Connect answers them with an HTTP status alone, and whoever tries curl
+ * for the first time sees nothing. Each gets an error in the form of Connect's own, which its clients read, too.
+ */
+import type { DescMethod } from '@bufbuild/protobuf';
+import { errorToJson } from '@connectrpc/connect/protocol-connect';
+import { DomainError } from '@fleetmq/shared';
+import { toConnectError } from '../rpc-errors.ts';
+import type { NodeHandler } from './rpc-server-limits.ts';
+
+type Request = Parameters<NodeHandler>[0];
+type Response = Parameters<NodeHandler>[1];
+
+/** Why a request for this call was answered with this status and nothing else; undefined: it was not. */
+export function refusalOf(status: number, method: DescMethod, request: Request): DomainError | undefined {
+  switch (status) {
+    case 405:
+      return request.method === 'OPTIONS'
+        ? new DomainError(
+            'INVALID_REQUEST',
+            'pages of this origin are not let in: a gateway has the setting cors.origins',
+          )
+        : new DomainError('INVALID_REQUEST', `${method.name} does not take ${request.method}: send a POST`);
+    case 415:
+      return new DomainError('INVALID_REQUEST', wrongType(method, request.headers['content-type']));
+    case 505:
+      return new DomainError('INVALID_REQUEST', `${method.name} streams both ways, which needs HTTP/2`);
+    default:
+      return undefined;
+  }
+}
+
+/** Ends a request whose body nobody reads. */
+export function refuse(status: number, error: DomainError, request: Request, response: Response): void {
+  request.resume();
+  response.statusCode = status;
+  response.setHeader('content-type', 'application/json');
+  response.end(JSON.stringify(errorToJson(toConnectError(error), undefined)));
+}
+
+function wrongType(method: DescMethod, type = 'none'): string {
+  const what = `${method.name} does not take the content-type "${type}"`;
+  if (method.methodKind === 'unary') {
+    return `${what}: for JSON send content-type: application/json and connect-protocol-version: 1`;
+  }
+  return `${what}: it is a stream, which needs a client that is generated from the contract, or buf curl or grpcurl`;
+}

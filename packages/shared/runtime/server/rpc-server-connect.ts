@@ -1,0 +1,167 @@
+/**
+ * Connect as a node handler: routes requests to Connect's handlers with our limits, interceptors and error texts. Does what
+ * `connectNodeAdapter` does, but logs by our logger, knows the connection of the caller, and survives requests whose
+ * address makes no URL. gRPC clients that ask for a method which is not mounted get UNIMPLEMENTED as a gRPC status.
+ */
+import type { DescMethod } from '@bufbuild/protobuf';
+import {
+  Code,
+  ConnectError,
+  type ConnectRouter,
+  type ConnectRouterOptions,
+  type ContextValues,
+  createConnectRouter,
+  createContextValues,
+  type HandlerContext,
+  type Interceptor,
+  type MethodImpl,
+} from '@connectrpc/connect';
+import type { UniversalHandler } from '@connectrpc/connect/protocol';
+import {
+  compressionGzip,
+  universalRequestFromNodeRequest,
+  universalResponseToNodeResponse,
+} from '@connectrpc/connect-node';
+import { assert, DomainError, type Logger } from '@fleetmq/shared';
+import { bridgeRoute } from '../lane/bridge.ts';
+import { connectionKey, connectionOf } from '../lane/connection.ts';
+import { inflateMessage } from '../lane/gzip.ts';
+import type { CallObservation, Gate, LaneLimits } from '../lane/limits.ts';
+import { methodPath, type ServiceRoutes } from '../lane/raw.ts';
+import { errorTrailers } from '../lane/status.ts';
+import { toConnectError, toDomainError } from '../rpc-errors.ts';
+import { deadlineInterceptor } from './deadline-interceptor.ts';
+import { errorInterceptor } from './error-interceptor.ts';
+import { withGrpcWebText } from './grpc-web-text.ts';
+import { refusalOf, refuse } from './refusals.ts';
+import type { NodeHandler } from './rpc-server-limits.ts';
+import { longestTimeoutMs, withTimeoutBound } from './timeout-bound.ts';
+
+export interface ConnectPartsOptions {
+  readonly services: readonly ServiceRoutes[];
+  readonly limits: LaneLimits;
+  readonly logger: Logger;
+  readonly interceptors: readonly Interceptor[];
+  readonly draining: AbortSignal;
+  /** Aborted when the drain is over: ends the calls that are still open. */
+  readonly shutdown: AbortSignal;
+  readonly gate: Gate | undefined;
+  readonly onCall: ((observation: CallObservation) => void) | undefined;
+}
+
+/** What a server framework needs to mount the services: for `fastifyConnectPlugin` or `connectNodeAdapter`. */
+export interface ConnectParts {
+  readonly routerOptions: ConnectRouterOptions;
+  readonly routes: (router: ConnectRouter) => void;
+  /** Context values of a request, with its connection; frameworks that wrap requests pass the node request. */
+  readonly contextValues: (request: Parameters<NodeHandler>[0]) => ContextValues;
+}
+
+/** Requests may be compressed, as on the lane. */
+const gzip: typeof compressionGzip = {
+  ...compressionGzip,
+  decompress: (bytes, messageBytesMax) =>
+    inflateMessage(bytes, messageBytesMax).catch((error: DomainError) => {
+      throw toConnectError(error);
+    }),
+};
+
+/** Fails an assertion when a method of a service has neither a typed nor a raw handler. */
+export function connectParts(options: ConnectPartsOptions): ConnectParts {
+  const { limits, logger, gate } = options;
+  const routerOptions: ConnectRouterOptions = {
+    readMaxBytes: limits.readMaxBytes,
+    writeMaxBytes: limits.writeMaxBytes,
+    requireConnectProtocolHeader: true,
+    // JSON is written by hand: a misspelt "acks" must not mean ACK_NONE.
+    jsonOptions: { ignoreUnknownFields: false },
+    acceptCompression: [gzip],
+    // Answers are not: what is long in them are record batches, which are compressed already.
+    compressMinBytes: Number.POSITIVE_INFINITY,
+    shutdownSignal: options.shutdown,
+    interceptors: [
+      errorInterceptor({ logger, onCall: options.onCall }),
+      deadlineInterceptor({ defaultTimeoutMs: limits.defaultTimeoutMs }),
+      ...options.interceptors,
+    ],
+    ...(gate === undefined ? {} : { requestGate: (context: HandlerContext) => runGate(gate, context, logger) }),
+  };
+  return {
+    routerOptions,
+    contextValues: (request) => createContextValues().set(connectionKey, connectionOf(request)),
+    routes(router) {
+      for (const service of options.services) mountService(router, service, options);
+    },
+  };
+}
+
+function mountService(router: ConnectRouter, mounted: ServiceRoutes, options: ConnectPartsOptions): void {
+  for (const method of mounted.service.methods) {
+    const route = mounted.raw.find((candidate) => candidate.method === method);
+    const implementation =
+      route === undefined ? typedMethod(mounted, method.localName) : bridgeRoute(route, options.draining);
+    assert(implementation !== undefined, `${methodPath(method)} is mounted without a handler`);
+    const timeoutMaxMs = method.methodKind === 'unary' ? options.limits.maxTimeoutMs : longestTimeoutMs;
+    router.rpc(method, implementation);
+    router.handlers.push(withTimeoutBound(withGrpcWebText(router.handlers.pop() as UniversalHandler), timeoutMaxMs));
+  }
+}
+
+function typedMethod({ typed }: ServiceRoutes, name: string): MethodImpl<DescMethod> | undefined {
+  const implementation: unknown = typed[name];
+  return typeof implementation === 'function' ? (implementation.bind(typed) as MethodImpl<DescMethod>) : undefined;
+}
+
+async function runGate(gate: Gate, context: HandlerContext, logger: Logger): Promise<void> {
+  try {
+    await gate({
+      method: context.method,
+      header: (name) => context.requestHeader.get(name) ?? undefined,
+      connection: context.values.get(connectionKey),
+      values: context.values,
+    });
+  } catch (error) {
+    throw error instanceof ConnectError ? error : toConnectError(toDomainError(error, logger));
+  }
+}
+
+/** The handler for servers that have no framework of their own. */
+export function connectHandler(parts: ConnectParts, logger: Logger): NodeHandler {
+  const router = createConnectRouter(parts.routerOptions);
+  parts.routes(router);
+  const handlers = new Map(router.handlers.map((handler) => [handler.requestPath, handler]));
+  return (request, response) => {
+    const path = (request.url ?? '').split('?', 1)[0] ?? '';
+    const handler = handlers.get(path);
+    if (handler === undefined) {
+      answerUnknown(path, request, response);
+      return;
+    }
+    // Throws for an authority that makes no URL; the listener answers that with 400.
+    const universal = universalRequestFromNodeRequest(request, response, undefined, parts.contextValues(request));
+    handler(universal)
+      .then((answer) => {
+        const refusal = answer.body === undefined ? refusalOf(answer.status, handler.method, request) : undefined;
+        if (refusal === undefined) return universalResponseToNodeResponse(answer, response);
+        answer.header?.forEach((value, name) => void response.setHeader(name, value));
+        return refuse(answer.status, refusal, request, response);
+      })
+      .catch((error: unknown) => {
+        if (ConnectError.from(error).code !== Code.Aborted)
+          logger.debug({ err: error, path }, 'an answer was not delivered');
+      });
+  };
+}
+
+function answerUnknown(path: string, ...[request, response]: Parameters<NodeHandler>): void {
+  const error = new DomainError('UNIMPLEMENTED', `${path} is not served here`);
+  const contentType = request.headers['content-type'] ?? '';
+  if (!/^application\/grpc/i.test(contentType)) {
+    refuse(404, error, request, response);
+    return;
+  }
+  request.resume();
+  response.setHeader('content-type', contentType);
+  for (const [name, value] of Object.entries(errorTrailers(error))) response.setHeader(name, value);
+  response.end();
+}

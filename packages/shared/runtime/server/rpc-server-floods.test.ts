@@ -1,0 +1,119 @@
+/** Frames that cost a peer nothing: what is meant is answered, a flood costs the connection. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import * as http2 from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import * as net from 'node:net';
+import { describe, test } from 'node:test';
+import { until } from '../lane/testing/lane.ts';
+import type { ListenerLimits, NodeHandler } from './rpc-server-limits.ts';
+import { createSniffingServer } from './rpc-server-listener.ts';
+import { TokenBucket } from './token-bucket.ts';
+
+async function connect(
+  limits: Partial<ListenerLimits>,
+  handler: NodeHandler = (_request, response) => response.end(),
+): Promise<AsyncDisposable & { session: http2.ClientHttp2Session }> {
+  const server = createSniffingServer(handler, { limits });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const session = http2.connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  session.on('error', () => undefined);
+  await new Promise((resolve) => session.once('remoteSettings', resolve));
+  return {
+    session,
+    async [Symbol.asyncDispose]() {
+      session.destroy();
+      await server.drain(0);
+    },
+  };
+}
+
+describe('floods of frames', () => {
+  for (const what of ['PING', 'SETTINGS'] as const) {
+    test(`${what}: as many as the limit allows are answered, more cost the connection`, async () => {
+      await using peer = await connect({ pingsBurst: 100, pingsPerSecond: 1 });
+      const { session } = peer;
+      const codes: number[] = [];
+      session.on('goaway', (code) => codes.push(code));
+      let answers = 0;
+      const send = (): void => {
+        if (what === 'PING') session.ping(() => answers++);
+        else session.settings({ enablePush: false }, () => answers++);
+      };
+      // The SETTINGS of the beginning have cost 20.
+      const few = what === 'PING' ? 50 : 2;
+      for (let i = 0; i < few; i++) {
+        send();
+        await until(() => answers === i + 1, 'it is answered');
+      }
+      assert.deepEqual(codes, []);
+      await until(() => {
+        if (!session.destroyed && !session.closed) send();
+        return session.destroyed;
+      }, 'the connection is closed');
+      assert.equal(codes[0] ?? http2.constants.NGHTTP2_ENHANCE_YOUR_CALM, http2.constants.NGHTTP2_ENHANCE_YOUR_CALM);
+      assert.ok(answers < 100, `${answers} were answered`);
+    });
+  }
+});
+
+/** GET / and an RST_STREAM behind it, or GET /index.html without; written by hand, so that all of it is read at once. */
+function streamFrames(id: number, isReset: boolean): Buffer {
+  const headers = [0x82, 0x86, isReset ? 0x84 : 0x85, 0x41, 1, 0x78];
+  const opened = [0, 0, headers.length, 1, 5, 0, 0, id >> 8, id & 0xff, ...headers];
+  return Buffer.from(isReset ? [...opened, 0, 0, 4, 3, 0, 0, 0, id >> 8, id & 0xff, 0, 0, 0, 8] : opened);
+}
+
+test('of streams that are opened and reset in a row the first few are served, and one that stays', async () => {
+  let served = 0;
+  let hasAnswered = false;
+  const server = createSniffingServer((request, response) => {
+    if (request.url === '/') served++;
+    else
+      response.end(() => {
+        hasAnswered = true;
+      });
+  });
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => server.drain(0));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const socket = net.connect((server.address() as AddressInfo).port, '127.0.0.1');
+  stack.defer(() => void socket.destroy());
+  socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+  socket.write(Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]));
+  await once(socket, 'data');
+  const flood = Array.from({ length: 50 }, (_, index) => streamFrames(1 + 2 * index, true));
+  socket.write(Buffer.concat([...flood, streamFrames(101, false)]));
+  await until(() => hasAnswered && server.activeCalls === 0, 'the stream that stays is answered');
+  assert.equal(served, 10);
+});
+
+test('who cancels streams that are answered may do so without end, who does not wait for answers may not', async () => {
+  await using peer = await connect({ resetsBurst: 20, resetsPerSecond: 1 }, (request, response) => {
+    if (request.url === '/answered') (response as http2.Http2ServerResponse).write('the first of many');
+  });
+  const { session } = peer;
+  const cancelOne = async (path: string): Promise<void> => {
+    const stream = session.request({ ':path': path });
+    stream.on('error', () => undefined);
+    if (path === '/answered') await once(stream, 'data');
+    stream.close(http2.constants.NGHTTP2_CANCEL);
+    await new Promise((resolve) => stream.once('close', resolve));
+  };
+  for (let i = 0; i < 200; i++) await cancelOne('/answered');
+  await new Promise((resolve) => session.ping(resolve));
+  assert.equal(session.closed, false);
+  let cancelled = 0;
+  for (; !session.closed && !session.destroyed && cancelled < 200; cancelled++) await cancelOne('/silent');
+  assert.ok(cancelled >= 20 && cancelled < 200, `${cancelled} were cancelled`);
+});
+
+test('a bucket gives its burst at once, and then so many a second', () => {
+  const bucket = new TokenBucket({ burst: 3, perSecond: 10 }, 0);
+  const takes = (nowMs: number, count: number): boolean[] => Array.from({ length: count }, () => bucket.take(nowMs));
+  assert.deepEqual(takes(0, 4), [true, true, true, false]);
+  // One is owed.
+  assert.deepEqual(takes(200, 2), [true, false]);
+  assert.deepEqual(takes(10_000, 4), [true, true, true, false]);
+  assert.equal(new TokenBucket({ burst: 3, perSecond: 1 }, 0).take(0, 4), false);
+});

@@ -1,0 +1,76 @@
+/**
+ * What members of the quorum, and those who were members, owe once all faults are over (P25): the configuration is not joint, each
+ * member runs and has everything, nobody is left to be promoted, and who was removed knows it.
+ */
+import type { ControllerNode } from '@fleetmq/controller/sim';
+import type { SimCluster } from './cluster.ts';
+import { isMemberOf, membersOf } from './configurations.ts';
+import type { Invariants } from './invariants.ts';
+import type { SimOperator } from './operators.ts';
+import type { Survival } from './survival.ts';
+
+export interface SettlementParts {
+  readonly cluster: SimCluster;
+  readonly invariants: Invariants;
+  readonly survival: Survival;
+  /** Undefined: nobody changes the members. */
+  readonly operator: SimOperator | undefined;
+}
+
+export class Settlement {
+  readonly #parts: SettlementParts;
+
+  constructor(parts: SettlementParts) {
+    this.#parts = parts;
+  }
+
+  /** What is not well yet; undefined: nothing. */
+  wants(): string | undefined {
+    return this.#wantsOfMembers() ?? this.#wantsOfOthers();
+  }
+
+  #wantsOfMembers(): string | undefined {
+    const { cluster, survival, operator } = this.#parts;
+    const { reference, disks } = this.#parts.invariants;
+    const { newest } = reference.configurations;
+    if (operator?.isDone === false) return 'operators are at work';
+    if (newest.confState.votersOutgoing.length > 0) return 'the configuration is joint';
+    for (const id of membersOf(newest.confState)) {
+      const seat = cluster.seat(id);
+      // Nobody replaces it.
+      if (survival.isLost(seat) || seat.isBroken) continue;
+      const { node, appliedIndex = 0 } = disks.holderOf(id, newest) ?? {};
+      if (node === undefined) return `controller ${id} is down`;
+      if (appliedIndex !== reference.appliedIndex)
+        return `controller ${id} is at ${appliedIndex}, not ${reference.appliedIndex}`;
+    }
+    const waiting = newest.membership.promoting.filter((id) => !survival.isLost(cluster.seat(id)));
+    return waiting.length === 0 ? undefined : `controller ${waiting.join(', ')} is not promoted`;
+  }
+
+  /** Who was removed does not lead, and knows that it was, if anybody whom it can ask can tell. */
+  #wantsOfOthers(): string | undefined {
+    const { cluster, invariants } = this.#parts;
+    const { newest } = invariants.reference.configurations;
+    for (const { id, life } of cluster.seats) {
+      if (life?.node === undefined || isMemberOf(newest, id)) continue;
+      const { leadership, memberStatus } = life.node;
+      if (leadership.isLeader) return `controller ${id} is no member and leads`;
+      if (memberStatus.state !== 'removed' && this.#canHear(life.node))
+        return `controller ${id} was removed and does not know it`;
+    }
+    return undefined;
+  }
+
+  /** Its disk is among the removed ones, and of those whom it knows somebody is a member still, with the same disk. */
+  #canHear({ controllerId, driver, identity }: ControllerNode): boolean {
+    const { reference, disks } = this.#parts.invariants;
+    const { newest } = reference.configurations;
+    const ownDisk = identity.diskOf(controllerId);
+    if (!newest.membership.retired.some(({ diskId }) => diskId === ownDisk)) return false;
+    return membersOf(driver.confState).some((id) => {
+      const holder = disks.holderOf(id, newest);
+      return isMemberOf(newest, id) && holder?.node !== undefined && identity.diskOf(id) === holder.diskId;
+    });
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * The one log of each partition that all replicas must have below their watermarks: frames, byte for byte, as the first
+ * replica had them that called them committed. Read from the disks of the brokers, past the code that is tested.
+ */
+import type { Replica } from '@fleetmq/broker/sim';
+import type { MemoryDisk } from '@fleetmq/log/testing';
+import { attribute, FrameCursor, openBatch, type RecordView, readBatchHeader, viewRecords } from '@fleetmq/record';
+import { nodeCodecs } from '@fleetmq/record/codecs/node';
+import { nodeChecksum } from '@fleetmq/shared/runtime';
+import type { Counts } from '../../counts.ts';
+import { wallStartMs } from '../../process.ts';
+import { RememberedBatches } from './remembered.ts';
+
+interface CommittedFrame {
+  readonly endOffset: number;
+  readonly leaderEpoch: number;
+  readonly crc: number;
+  /** See `madeAtMs`. */
+  readonly madeAtMs: number;
+}
+
+const segmentName = /\/(\d{20})\.log$/;
+
+/** Of one partition. */
+export class CommittedLog {
+  readonly #frames = new Map<number, CommittedFrame>();
+  /** Who has sent them, by their first offset; of a compacted log. */
+  readonly #batches = new Map<number, string>();
+  readonly #counts: Counts;
+  #end = 0;
+  /** Below `#end`, what no replica had any more when it was compared: others may have it still. */
+  readonly #unknown: { readonly from: number; readonly to: number }[] = [];
+  /** The highest watermark that a leader has had. */
+  highWatermark = 0;
+
+  constructor(counts: Counts) {
+    this.#counts = counts;
+  }
+
+  /** How much of it is known by its bytes. */
+  get end(): number {
+    return this.#end;
+  }
+
+  /** When the newest record of these offsets was made, in the time of the run; infinity: not known of all of them. */
+  madeAtMs(from: number, to: number): number {
+    let newestMs = Number.NEGATIVE_INFINITY;
+    for (let offset = from; offset < to; ) {
+      const frame = this.#frames.get(offset);
+      if (frame === undefined) return Number.POSITIVE_INFINITY;
+      newestMs = Math.max(newestMs, frame.madeAtMs);
+      offset = frame.endOffset;
+    }
+    return newestMs;
+  }
+
+  /**
+   * Compares what a replica has on its disk from `from` up to its watermark. Returns where the next comparison begins, or
+   * what is wrong. Damaged frames are left out if `isDamaged`: they are the business of who reads them. If `isCompacted`, frames
+   * that have all of their records are compared alone.
+   */
+  compare(
+    replica: Replica,
+    memory: MemoryDisk,
+    from: number,
+    { isDamaged, isCompacted }: { readonly isDamaged: boolean; readonly isCompacted: boolean },
+  ): number | string {
+    const { highWatermark } = replica.state;
+    const remembered = new RememberedBatches(isCompacted ? this.#batches : undefined);
+    let compared = from;
+    let next: number | undefined;
+    for (const path of segmentsOf(memory, replica, from)) {
+      // One that takes the place of several is there before the others go.
+      if (isCompacted && startOfSegment(path) < (next ?? 0)) continue;
+      if (next !== undefined && next !== startOfSegment(path)) {
+        return isDamaged ? compared : `a segment begins at ${startOfSegment(path)}, the one before it ends at ${next}`;
+      }
+      next = startOfSegment(path);
+      const cursor = new FrameCursor(memory.peek(path) as Uint8Array);
+      while (cursor.next() === 'frame') {
+        const { baseOffset, endOffset, leaderEpoch, recordCount } = cursor.trailer;
+        if (endOffset > highWatermark) return remembered.wrongIn(replica, from, compared) ?? compared;
+        if (baseOffset !== next && !isDamaged) return `the batch at ${baseOffset} is where ${next} should be`;
+        if (isDamaged && (baseOffset !== next || !cursor.hasValidChecksum(nodeChecksum))) return compared;
+        next = endOffset;
+        if (baseOffset < from) continue;
+        const crc = nodeChecksum.crc32(cursor.bytes.subarray(cursor.start, cursor.end));
+        // Markers of transactions have no records.
+        const isWhole = !isCompacted || recordCount === endOffset - baseOffset;
+        if (!isWhole) this.#counts.add('compacted batches seen');
+        const frame = { endOffset, leaderEpoch, crc, madeAtMs: madeAtMsOf(cursor) };
+        const wrong = isWhole ? this.#take(baseOffset, frame, isCompacted) : undefined;
+        if (wrong !== undefined) return wrong;
+        remembered.note(cursor);
+        compared = endOffset;
+      }
+    }
+    return remembered.wrongIn(replica, from, compared) ?? compared;
+  }
+
+  #take(baseOffset: number, frame: CommittedFrame, isCompacted: boolean): string | undefined {
+    const known = this.#frames.get(baseOffset);
+    if (known === undefined) {
+      const isUnknown =
+        isCompacted || this.#unknown.some(({ from, to }) => from <= baseOffset && frame.endOffset <= to);
+      if (baseOffset < this.#end && !isUnknown)
+        return `a batch at ${baseOffset}, inside of what is committed as another one`;
+      if (baseOffset > this.#end) this.#unknown.push({ from: this.#end, to: baseOffset });
+      this.#frames.set(baseOffset, frame);
+      this.#end = Math.max(this.#end, frame.endOffset);
+      return undefined;
+    }
+    const isEqual = known.endOffset === frame.endOffset && known.crc === frame.crc;
+    return isEqual ? undefined : `the batch at ${baseOffset} is ${describe(frame)}, not ${describe(known)}`;
+  }
+}
+
+/** Files of a replica's log that may reach above `from`, in order. */
+export function segmentsOf(
+  memory: MemoryDisk,
+  replica: Pick<Replica, 'topicId' | 'partition'>,
+  from = 0,
+): readonly string[] {
+  const infix = `${replica.topicId}-${replica.partition}/`;
+  const segments = memory
+    .paths()
+    .filter((path) => path.includes(infix) && segmentName.test(path) && !path.includes('stray'));
+  const ends = segments.slice(1).map(startOfSegment);
+  return segments.filter((_, position) => (ends[position] ?? Number.POSITIVE_INFINITY) > from);
+}
+
+/** All records that a replica has on its disk, in order, committed or not. */
+export function* recordsOf(
+  memory: MemoryDisk,
+  replica: Parameters<typeof segmentsOf>[1],
+): Generator<RecordView, void, undefined> {
+  let next = 0;
+  for (const path of segmentsOf(memory, replica)) {
+    // One that takes the place of several is there before the others go.
+    if (startOfSegment(path) < next) continue;
+    const cursor = new FrameCursor(memory.peek(path) as Uint8Array);
+    while (cursor.next() === 'frame') {
+      next = cursor.trailer.endOffset;
+      if (cursor.trailer.recordCount === 0) continue;
+      yield* viewRecords(openBatch(cursor.bytes.subarray(cursor.batchStart, cursor.end), { codecs: nodeCodecs }));
+    }
+  }
+}
+
+/** By the clock of its producer, which is right. Infinity where a broker has made the batch: its clock is what is tested. */
+function madeAtMsOf({ bytes, batchStart, end }: FrameCursor): number {
+  const { producerId, attributes, maxTimestampMs } = readBatchHeader(bytes, batchStart, end);
+  const isOfProducer = producerId !== 0n && (attributes & attribute.control) === 0 && maxTimestampMs > 0;
+  return isOfProducer ? maxTimestampMs - wallStartMs : Number.POSITIVE_INFINITY;
+}
+
+function startOfSegment(path: string): number {
+  return Number(segmentName.exec(path)?.[1]);
+}
+
+function describe({ endOffset, leaderEpoch, crc }: CommittedFrame): string {
+  return `up to ${endOffset}, epoch ${leaderEpoch}, checksum ${crc.toString(16)}`;
+}

@@ -1,0 +1,324 @@
+/**
+ * What a fleet owes once all faults are over (P25): each partition takes writes again, then all replicas are in sync and equal,
+ * then everything can be read. An operator helps: brokers with logs that have failed are started again. A partition whose last in-sync copy has rotted is lost, and nothing more is asked of it.
+ */
+import { transactionsTopic } from '@fleetmq/metadata';
+import { isDomainError } from '@fleetmq/shared';
+import type { Reference } from '../../controllers/reference.ts';
+import type { SimBrokers } from '../brokers.ts';
+import type { SimConsumer, SimProducer } from '../clients/clients.ts';
+import type { KeyedCaller } from '../clients/keyed-caller.ts';
+import type { LateTopic } from '../clients/late-topic.ts';
+import type { RemadeTopic } from '../clients/remade-topic.ts';
+import type { SimTransactor } from '../clients/transactions.ts';
+import type { ControllerChanges } from '../controller-changes.ts';
+import type { MoveTrial } from '../move-trial.ts';
+import type { WatchedPartition } from '../partition-watch.ts';
+import { type FleetWorld, partitionName, topicName } from '../world.ts';
+import type { Deletions } from './deletions.ts';
+import type { GroupLedger } from './group-ledger.ts';
+import type { FleetInvariants } from './invariants.ts';
+
+export interface Phase {
+  readonly name: string;
+  /** Since the end of the faults. */
+  readonly withinMs: number;
+  begin(): void;
+  /** What is not well yet. */
+  wants(): string | undefined;
+}
+
+export interface ConvergenceParts {
+  readonly brokers: SimBrokers;
+  readonly invariants: FleetInvariants;
+  readonly reference: Reference;
+  readonly producers: readonly SimProducer[];
+  readonly keyedCaller: KeyedCaller | undefined;
+  readonly transactors: readonly SimTransactor[];
+  readonly remade: RemadeTopic | undefined;
+  /** Groups read it, too. */
+  readonly lateTopic: LateTopic | undefined;
+  /** Those that have members. */
+  readonly groups: readonly GroupLedger[];
+  readonly consumer: SimConsumer;
+  readonly direct: SimConsumer;
+  readonly deletions: Deletions;
+  /** Of what members make; undefined: nothing. */
+  readonly output: SimConsumer | undefined;
+  /** Undefined: the controllers' members stay the same. */
+  readonly controllerChanges: ControllerChanges | undefined;
+  /** Undefined: no move has a bound. */
+  readonly moveTrial: MoveTrial | undefined;
+}
+
+const writableWithinMs = 20_000;
+const moveTrialMs = 40_000;
+const lookEveryMs = 100;
+const operatorEveryMs = 5_000;
+
+export class Convergence {
+  readonly #world: FleetWorld;
+  readonly #parts: ConvergenceParts;
+  readonly lost: Set<string>;
+  readonly #restarted = new Set<number>();
+
+  constructor(world: FleetWorld, parts: ConvergenceParts) {
+    this.#world = world;
+    this.#parts = parts;
+    this.lost = parts.invariants.lost;
+  }
+
+  phases(): readonly Phase[] {
+    const { healMs } = this.#world.seed;
+    const wellWithinMs = healMs + (this.#parts.moveTrial === undefined ? 0 : moveTrialMs);
+    const all = 'all replicas are in sync and equal within a bounded time';
+    const written = new Map<number, boolean>();
+    const read = new Set<string>();
+    const wantedReads = this.#parts.remade === undefined ? 2 : 3;
+    return [
+      {
+        name: 'each partition takes writes again within a bounded time',
+        withinMs: writableWithinMs,
+        begin: () => {
+          this.#operate();
+          this.#writeToNew(written);
+        },
+        wants: () => {
+          this.#writeToNew(written);
+          const waiting = this.#ofLoad().filter(({ partition }) => written.get(partition) !== true);
+          return waiting.length === 0
+            ? undefined
+            : `no write to ${waiting.map((each) => this.#describe(each)).join('; ')}`;
+        },
+      },
+      { name: all, withinMs: healMs, begin: () => undefined, wants: this.#rarely(() => this.#wantsOfReplicas()) },
+      ...this.#phasesOfFew(wellWithinMs),
+      {
+        name: 'everything can be read within a bounded time',
+        withinMs: wellWithinMs + 30_000,
+        begin: () => {
+          const { consumer, direct, remade } = this.#parts;
+          if (this.lost.size > 0) return;
+          void this.#read(consumer, read, 'by the gateway');
+          void this.#read(direct, read, 'from the brokers');
+          if (remade !== undefined) void this.#read(remade, read, 'the one that was made anew');
+        },
+        wants: () =>
+          read.size === wantedReads || this.lost.size > 0 ? undefined : `read to the end: ${[...read].join(', ')}`,
+      },
+      {
+        name: 'the group comes to the end within a bounded time',
+        withinMs: wellWithinMs + 60_000,
+        begin: () => undefined,
+        wants: this.#rarely(() => this.#wantsOfGroup()),
+      },
+      {
+        name: 'all that was made can be read within a bounded time',
+        withinMs: wellWithinMs + 90_000,
+        begin: () => {
+          const { output } = this.#parts;
+          if (output === undefined || this.lost.size > 0) return;
+          void this.#read({ readAll: () => this.#readOutput(output) }, read, 'what was made');
+        },
+        wants: () => {
+          const isOver = this.#parts.output === undefined || this.lost.size > 0 || read.has('what was made');
+          return isOver ? undefined : 'what members have made was not read to its end';
+        },
+      },
+    ];
+  }
+
+  /** Of what most seeds do not have. */
+  #phasesOfFew(withinMs: number): readonly Phase[] {
+    const { controllerChanges, moveTrial } = this.#parts;
+    const phases: Phase[] = [];
+    if (controllerChanges !== undefined) {
+      const name = 'everybody knows the members of the controllers within a bounded time';
+      phases.push({ name, withinMs, begin: () => undefined, wants: this.#rarely(() => controllerChanges.wants()) });
+    }
+    if (moveTrial !== undefined) {
+      const name = 'a throttled move ends within a bounded time';
+      phases.push({ name, withinMs, begin: () => void moveTrial.run(), wants: () => moveTrial.step });
+    }
+    return phases;
+  }
+
+  #partitions(): readonly WatchedPartition[] {
+    return this.#parts.invariants.partitions.filter((each) => !this.lost.has(partitionName(each)));
+  }
+
+  #ofLoad(): readonly WatchedPartition[] {
+    return this.#partitions().filter(({ topic }) => topic === topicName);
+  }
+
+  /** To partitions that nobody has begun to write to: what an operator asked for before may add some now. */
+  #writeToNew(written: Map<number, boolean>): void {
+    for (const each of this.#ofLoad()) {
+      if (written.has(each.partition)) continue;
+      written.set(each.partition, false);
+      void this.#write(each, written);
+    }
+  }
+
+  async #write(place: WatchedPartition, written: Map<number, boolean>): Promise<void> {
+    const { partition } = place;
+    const producer = this.#parts.producers[0] as SimProducer;
+    while (!written.get(partition) && this.#world.failure === undefined && !this.lost.has(partitionName(place))) {
+      if (await producer.probe(partition)) written.set(partition, true);
+    }
+  }
+
+  async #read(consumer: Pick<SimConsumer, 'readAll'>, read: Set<string>, how: string): Promise<void> {
+    while (!read.has(how) && this.#world.failure === undefined) {
+      try {
+        await consumer.readAll();
+        read.add(how);
+      } catch (error) {
+        if (!isDomainError(error)) throw error;
+      }
+    }
+  }
+
+  /** Until nothing was committed meanwhile: members may still work on inputs that retention has taken, and that nobody has waited for. */
+  async #readOutput(output: SimConsumer): Promise<void> {
+    const commits = (): number => this.#parts.groups.reduce((sum, { answeredCommits }) => sum + answeredCommits, 0);
+    let before: number;
+    do {
+      before = commits();
+      await output.readAll();
+    } while (commits() !== before);
+  }
+
+  /** Starts brokers again that have dead logs, once: they would come back by themselves, but some of them only after a minute. */
+  #operate(looks = 1): void {
+    const { scheduler, counts, trace, seed } = this.#world;
+    scheduler.time.after(operatorEveryMs, () => {
+      if (looks > 1) this.#giveUpRotten();
+      this.#parts.controllerChanges?.restartStranded();
+      for (const seat of this.#parts.brokers.seats) {
+        const failed = [...(seat.life?.node?.partitions.all() ?? [])].filter(({ failure }) => failure !== undefined);
+        if (failed.length === 0 || this.#restarted.has(seat.id)) continue;
+        this.#restarted.add(seat.id);
+        counts.add('brokers that an operator started again');
+        trace.note('operator restarts', [seat.id]);
+        this.#parts.brokers.crash(seat, 'kill');
+        this.#parts.brokers.start(seat);
+      }
+      if (this.#world.failure === undefined && scheduler.time.nowMs < seed.faultsMs + seed.healMs)
+        this.#operate(looks + 1);
+    });
+  }
+
+  /** Partitions whose only in-sync copy is still the one that has rotted: nobody can have the rest of it from there. */
+  #giveUpRotten(): void {
+    for (const each of this.#partitions()) {
+      if (!each.inSyncReplicas.every((id) => this.#parts.brokers.seat(id).isDamaged)) continue;
+      this.#world.counts.add('partitions lost with a rotten disk');
+      this.lost.add(partitionName(each));
+    }
+  }
+
+  #wantsOfReplicas(): string | undefined {
+    const { reference, brokers, producers, keyedCaller, transactors, remade } = this.#parts;
+    const away = reference.image.brokers().find(({ state }) => state !== 'active');
+    if (away !== undefined) return `broker ${away.brokerId} is ${away.state}`;
+    // The keyed caller tries for as long as the healing may take, also where nobody can answer any more.
+    const keyed = keyedCaller?.waitsFor;
+    const isWaiting =
+      (keyed !== undefined && !this.lost.has(partitionName(keyed))) || producers.some(({ isIdle }) => !isIdle);
+    if (isWaiting) return 'a producer waits for an answer';
+    if (transactors.some(({ isIdle }) => !isIdle)) return 'a producer has a transaction open';
+    if (remade?.isIdle === false) return 'a topic is being made anew, or written to';
+    for (const image of this.#partitions()) {
+      if (image.move !== undefined || image.leaderId === 0 || image.inSyncReplicas.length < image.replicas.length) {
+        return this.#describe(image);
+      }
+      const ends = image.replicas.map((id) => {
+        const replica = brokers.seat(id).life?.node?.partitions.find(image.topicId, image.partition);
+        return replica?.failure === undefined ? [replica?.log?.endOffset, replica?.state.highWatermark] : [];
+      });
+      const [end] = ends[0] ?? [];
+      if (!ends.flat().every((each) => each === end) || end === undefined || ends.some(({ length }) => length === 0)) {
+        return `${this.#describe(image)}: ends and watermarks ${JSON.stringify(ends)}`;
+      }
+      // Without the log of its coordinator nobody knows how a transaction is to end.
+      if (this.lost.has(partitionName({ topic: transactionsTopic, partition: 0 }))) continue;
+      const { log } = brokers.seat(image.leaderId).life?.node?.partitions.find(image.topicId, image.partition) ?? {};
+      const [open] = log?.openTransactions() ?? [];
+      if (open !== undefined) return `${partitionName(image)}: a transaction is open since ${open.firstOffset}`;
+    }
+    return undefined;
+  }
+
+  #wantsOfGroup(): string | undefined {
+    const { groups, consumer, lateTopic } = this.#parts;
+    if (this.lost.size > 0) return undefined;
+    const inputs = [...consumer.read.keys()].map((partition) => {
+      const offsets = this.#inputsOf(partition).map(({ offset }) => offset);
+      return { place: { topic: topicName, partition }, offsets };
+    });
+    if (lateTopic !== undefined) {
+      const { place, offsets } = lateTopic;
+      if (offsets === undefined) return `${partitionName(place)} does not have all of its records`;
+      inputs.push({ place, offsets: [...offsets] });
+    }
+    for (const { place, offsets } of inputs) {
+      for (const group of groups) {
+        const wanted = group.wants(place, offsets);
+        if (wanted !== undefined) return wanted;
+      }
+    }
+    return undefined;
+  }
+
+  /** What was read in the end and nobody may delete: members may have come later than retention, or compaction. */
+  #inputsOf(partition: number): readonly { readonly offset: number; readonly text: string }[] {
+    const { consumer, deletions } = this.#parts;
+    const read = consumer.read.get(partition) ?? [];
+    if (this.#world.seed.cleanup === 'compact') return read.slice(-1);
+    const start = deletions.allowedStart({ topic: topicName, partition });
+    return read.filter(({ offset }) => offset >= start);
+  }
+
+  /** Each input is in the output once. To be called when all phases are over. */
+  judgeOutput(): void {
+    const { consumer, output } = this.#parts;
+    if (output === undefined || this.lost.size > 0) return;
+    for (const partition of consumer.read.keys()) {
+      const made = new Map<string, number>();
+      for (const { text } of output.read.get(partition) ?? []) {
+        const input = text.slice(0, text.indexOf('@'));
+        made.set(input, (made.get(input) ?? 0) + 1);
+      }
+      this.#world.counts.add('inputs with an output', made.size);
+      const missing = this.#inputsOf(partition).filter(({ text }) => !made.has(text));
+      const doubled = [...made].filter(([, count]) => count > 1).map(([text]) => text);
+      if (missing.length + doubled.length === 0) continue;
+      const text = `partition ${partition}: missing ${JSON.stringify(missing.slice(0, 5))}; more than once ${doubled.slice(0, 5)}`;
+      this.#world.fail('safety', 'each input is in the output once', text);
+    }
+  }
+
+  #rarely(wants: () => string | undefined): () => string | undefined {
+    let atMs = 0;
+    let last: string | undefined = 'nobody has looked yet';
+    return () => {
+      const { nowMs } = this.#world.scheduler.time;
+      if (nowMs < atMs) return last;
+      atMs = nowMs + lookEveryMs;
+      last = wants();
+      return last;
+    };
+  }
+
+  #describe(image: WatchedPartition): string {
+    const { topicId, partition, leaderId, leaderEpoch, replicas, inSyncReplicas, move } = image;
+    const ends = this.#parts.brokers.seats.map(({ id, life }) => {
+      const replica = life?.node?.partitions.find(topicId, partition);
+      const { log, state, failure } = replica ?? {};
+      return `${id}: ${state?.role} ${log?.durableEndOffset}/${log?.endOffset} hw ${state?.highWatermark} ${failure?.code ?? ''}`;
+    });
+    const moving = move === undefined ? '' : ', moving';
+    return `${partitionName(image)}, leader ${leaderId} of epoch ${leaderEpoch}, replicas ${replicas}, in sync ${inSyncReplicas}${moving} (${ends.join(', ')})`;
+  }
+}

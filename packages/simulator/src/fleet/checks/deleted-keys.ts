@@ -1,0 +1,66 @@
+/**
+ * Keys that were deleted stay so. Once a tombstone is acknowledged no replica may be left with an older record of its key alone: by then the
+ * tombstone may be compacted away, but only together with what it deletes.
+ */
+import type { BrokerSeat } from '../broker-seat.ts';
+import { type FleetWorld, type PartitionId, partitionName, topicName } from '../world.ts';
+import { recordsOf } from './committed.ts';
+
+const decoder = new TextDecoder();
+
+export class DeletedKeys {
+  readonly #world: FleetWorld;
+  readonly #seats: () => readonly BrokerSeat[];
+  /** By the name of the place, and by key: where the last tombstone lies. */
+  readonly #tombstones = new Map<string, Map<string, number>>();
+
+  constructor(world: FleetWorld, seats: () => readonly BrokerSeat[]) {
+    this.#world = world;
+    this.#seats = seats;
+  }
+
+  /** A tombstone was acknowledged by more than its leader. */
+  deleted(place: PartitionId, key: string, offset: number): void {
+    const name = partitionName(place);
+    const tombstones = this.#tombstones.get(name) ?? new Map<string, number>();
+    this.#tombstones.set(name, tombstones.set(key, Math.max(offset, tombstones.get(key) ?? -1)));
+  }
+
+  /** To be called when all replicas are equal. */
+  judge(lost: ReadonlySet<string>): void {
+    for (const seat of this.#seats()) {
+      for (const replica of seat.life?.node?.partitions.all() ?? []) {
+        const tombstones = this.#tombstones.get(partitionName(replica));
+        if (replica.topic !== topicName || tombstones === undefined) continue;
+        if (seat.isDamaged || replica.log === undefined || lost.has(partitionName(replica))) continue;
+        this.#compare(seat, replica, tombstones);
+      }
+    }
+  }
+
+  #compare(
+    seat: BrokerSeat,
+    replica: PartitionId & Parameters<typeof recordsOf>[1],
+    tombstones: ReadonlyMap<string, number>,
+  ): void {
+    const { counts, fail } = this.#world;
+    const newest = newestOf(seat, replica);
+    for (const [key, offset] of tombstones) {
+      const left = newest.get(key);
+      if (left === undefined) counts.add('deleted keys of which nothing is left');
+      else if (left < offset) {
+        const text = `broker ${seat.id}, ${partitionName(replica)}: ${key} was deleted at ${offset}, and lies at ${left}`;
+        fail('safety', 'what was deleted stays so', text);
+      }
+    }
+  }
+}
+
+/** Offsets by key, from the disk. */
+function newestOf({ memory }: BrokerSeat, replica: Parameters<typeof recordsOf>[1]): ReadonlyMap<string, number> {
+  const newest = new Map<string, number>();
+  for (const { key, offset } of recordsOf(memory, replica)) {
+    if (key !== undefined) newest.set(decoder.decode(key), offset);
+  }
+  return newest;
+}

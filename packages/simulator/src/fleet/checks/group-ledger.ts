@@ -1,0 +1,245 @@
+/**
+ * What the members of a group were told, and what must follow from it: who has a partition has it alone, until it has confirmed that it has stopped or was silent for too long;
+ * committed offsets are never lost and never go back, and are those that somebody has committed; nobody commits for what another one has got since;
+ * nobody is removed who was heard of; and what everybody can read in the end some member has got (at least once). Static members: `instances.ts`.
+ */
+import type { Counts } from '../../counts.ts';
+import { type FleetWorld, type PartitionId, partitionName } from '../world.ts';
+import { Instances } from './instances.ts';
+
+export interface MemberRef {
+  readonly memberId: string;
+  readonly memberEpoch: number;
+}
+
+/** Clocks of coordinators may be that fast. */
+const clockMargin = 0.95;
+
+interface Owned {
+  /** Members that read it, as they see it, or instances: those keep it while their process is dead. */
+  readonly readers: Set<string>;
+  /** The last one that got it, with its epoch then. */
+  newest: MemberRef;
+  committed: number;
+  /** The highest that anybody has tried. */
+  asked: number;
+  readonly handled: Set<number>;
+  /** How often an operator has begun to move the offset, or has ended it: odd meanwhile, when nobody knows which one stands. */
+  moves: number;
+}
+
+export class GroupLedger {
+  readonly #world: FleetWorld;
+  readonly #places = new Map<string, Owned>();
+  /** When the last call was sent that was answered, by member. */
+  readonly #heardMs = new Map<string, number>();
+  readonly #epochs = new Map<number, string>();
+  readonly #instances = new Instances();
+  /** Members that have not left and were not refused, and when they were first heard. */
+  readonly #present = new Map<string, number>();
+  #answeredCommits = 0;
+
+  constructor(world: FleetWorld) {
+    this.#world = world;
+  }
+
+  get answeredCommits(): number {
+    return this.#answeredCommits;
+  }
+
+  get #counts(): Counts {
+    return this.#world.counts;
+  }
+
+  /** A member begins; `instanceId` empty: a dynamic one. `answered`: to be called with all that it may read. */
+  joins(memberId: string, instanceId: string): { readonly answered: (assignment: readonly PartitionId[]) => void } {
+    const joining = this.#instances.joins(memberId, instanceId, this.#nowMs);
+    // What its older self had is free from now on, as far as it is not given to this one.
+    for (const { readers } of this.#places.values()) readers.delete(instanceId);
+    return {
+      answered: (assignment) => {
+        joining.answered(this.#nowMs);
+        const missing = this.#instances.missing(memberId, assignment, this.#nowMs - this.#sessionMs);
+        if (missing === undefined) return;
+        this.#counts.add('static members that came back in time');
+        if (missing.length === 0) return;
+        this.#fail('a static member that comes back has its partitions', `${memberId}: not ${missing}`);
+      },
+    };
+  }
+
+  heard({ memberId, memberEpoch }: MemberRef, sentMs: number): void {
+    for (const name of [memberId, this.#instances.nameOf(memberId)]) this.#heardMs.set(name, sentMs);
+    if (!this.#present.has(memberId)) this.#present.set(memberId, this.#nowMs);
+    const successor = this.#instances.successorOf(memberId, sentMs);
+    if (successor !== undefined) this.#fail('an instance has one member', `${memberId}, after ${successor} had joined`);
+    const known = this.#epochs.get(memberEpoch) ?? memberId;
+    this.#epochs.set(memberEpoch, memberId);
+    if (known !== memberId) this.#fail('a member epoch is of one member', `${memberEpoch}: ${known} and ${memberId}`);
+  }
+
+  /** A member learns that it may read a partition. */
+  granted(member: MemberRef, place: PartitionId): void {
+    const owned = this.#of(place);
+    // An answer that was held back for longer than a session is not about now, nor is one to who was replaced meanwhile.
+    const isReplaced = this.#instances.mayBeReplaced(member.memberId);
+    const others = this.#isAlive(member.memberId) && !isReplaced ? owned.readers : [];
+    const name = this.#instances.nameOf(member.memberId);
+    for (const other of others) {
+      if (other === name || !this.#isAlive(other)) continue;
+      this.#fail('a partition has one reader of its group', `${partitionName(place)}: ${other} and ${member.memberId}`);
+    }
+    this.#counts.add('partitions given to members');
+    this.#world.trace.note(`${member.memberId} gets ${partitionName(place)}`, [member.memberEpoch]);
+    if (!isReplaced) owned.readers.add(name);
+    if (member.memberEpoch > owned.newest.memberEpoch) owned.newest = member;
+  }
+
+  /** It has stopped reading. */
+  released(memberId: string, place: PartitionId): void {
+    this.#of(place).readers.delete(this.#instances.nameOf(memberId));
+  }
+
+  /** Its process is dead, and it had these. An instance keeps them until it comes back, or its session is over. */
+  died(memberId: string, places: readonly PartitionId[]): void {
+    const name = this.#instances.nameOf(memberId);
+    if (name === memberId) return;
+    this.#instances.died(memberId, { places, heardMs: this.#heardMs.get(name) ?? 0 });
+    for (const place of places) this.#of(place).readers.add(name);
+  }
+
+  /** It says that it leaves, or was refused. */
+  gone(memberId: string): void {
+    this.#present.delete(memberId);
+  }
+
+  /** A member was told that it is none. */
+  removed(memberId: string, reason: string): void {
+    this.#counts.add('members removed');
+    if (this.#instances.mayBeReplaced(memberId)) this.#counts.add('members replaced');
+    else if (this.#isAlive(memberId)) this.#fail('nobody is removed who was heard of', reason);
+  }
+
+  /** `answered`: to be called with the offset that stands. */
+  commits(member: MemberRef, place: PartitionId, offset: number): { readonly answered: (offset: number) => void } {
+    const owned = this.#of(place);
+    const { newest, moves } = owned;
+    owned.asked = Math.max(owned.asked, offset);
+    return {
+      answered: (committed) => {
+        this.#world.trace.note(`${member.memberId} commits ${partitionName(place)}`, [offset, committed]);
+        this.#counts.add('offsets committed');
+        this.#answeredCommits++;
+        if (owned.moves === moves) owned.committed = Math.max(owned.committed, committed);
+        if (newest.memberId === member.memberId || newest.memberEpoch <= member.memberEpoch) return;
+        const text = `${partitionName(place)}: ${member.memberId} in epoch ${member.memberEpoch}, after ${newest.memberId} got it in ${newest.memberEpoch}`;
+        this.#fail('only who holds a partition commits for it', text);
+      },
+    };
+  }
+
+  /** The group says so now, whose members commit by themselves. */
+  stands(place: PartitionId, offset: number): void {
+    const owned = this.#of(place);
+    const text = `${partitionName(place)}: ${offset}, after ${owned.committed}`;
+    if (offset < owned.committed) this.#fail('no committed offset is lost', text);
+    owned.committed = offset;
+  }
+
+  /** Somebody asks where to go on. */
+  asks(place: PartitionId): { readonly answered: (offset: number) => void } {
+    const owned = this.#of(place);
+    const { committed, moves } = owned;
+    return {
+      answered: (offset) => {
+        const name = partitionName(place);
+        this.#world.trace.note(`goes on with ${name}`, [offset]);
+        if (owned.moves !== moves || moves % 2 === 1) return;
+        if (offset < committed) this.#fail('no committed offset is lost', `${name}: ${offset}, after ${committed}`);
+        if (offset > owned.asked)
+          this.#fail('a committed offset was asked for', `${name}: ${offset} of ${owned.asked}`);
+        // Of a commit whose answer was lost this is the only word.
+        owned.committed = Math.max(owned.committed, offset);
+      },
+    };
+  }
+
+  /** An operator moves the offset, which a group with members refuses. */
+  resets(place: PartitionId): { readonly answered: (offset: number) => void } {
+    const owned = this.#of(place);
+    const beganMs = this.#nowMs;
+    owned.moves += 1 - (owned.moves % 2);
+    return {
+      answered: (offset) => {
+        this.#world.trace.note(`${partitionName(place)} is reset`, [owned.committed, offset]);
+        this.#counts.add(offset < owned.committed ? 'offsets set back' : 'offsets set forward');
+        const member = [...this.#present.keys()].find((memberId) => this.#isMember(memberId, beganMs));
+        if (member !== undefined) this.#fail('offsets are reset while the group has no members', member);
+        // What is passed over nobody has to get, and what comes again somebody has to get again.
+        for (let skipped = owned.committed; skipped < offset; skipped++) owned.handled.add(skipped);
+        for (const each of owned.handled) if (each >= offset) owned.handled.delete(each);
+        owned.committed = offset;
+        owned.asked = Math.max(owned.asked, offset);
+        owned.moves++;
+      },
+    };
+  }
+
+  handled(place: PartitionId, offsets: readonly number[]): void {
+    const { handled } = this.#of(place);
+    this.#world.trace.note(`got of ${partitionName(place)}`, offsets);
+    for (const offset of offsets) handled.add(offset);
+    this.#counts.add('records that members got', offsets.length);
+  }
+
+  /** What the group has not done yet of what can be read; undefined: nothing. What it has passed over is a violation. */
+  wants(place: PartitionId, offsets: readonly number[]): string | undefined {
+    const { committed, handled } = this.#of(place);
+    const missed = offsets.find((offset) => offset < committed && !handled.has(offset));
+    const text = `${partitionName(place)}: ${missed}, committed up to ${committed}`;
+    if (missed !== undefined) this.#fail('members get every record at least once', text);
+    const last = offsets.at(-1) ?? -1;
+    return last < committed
+      ? undefined
+      : `${partitionName(place)} is committed up to ${committed}, ${last} can be read`;
+  }
+
+  /** Since before `sinceMs`, for certain. */
+  #isMember(memberId: string, sinceMs: number): boolean {
+    const joinedMs = this.#present.get(memberId) ?? Number.POSITIVE_INFINITY;
+    return joinedMs < sinceMs && this.#isAlive(memberId) && !this.#instances.mayBeReplaced(memberId);
+  }
+
+  /** A member, or an instance. */
+  #isAlive(name: string): boolean {
+    return this.#nowMs - (this.#heardMs.get(name) ?? Number.NEGATIVE_INFINITY) < this.#sessionMs;
+  }
+
+  get #nowMs(): number {
+    return this.#world.scheduler.time.nowMs;
+  }
+
+  /** At least so long a member counts that says nothing. */
+  get #sessionMs(): number {
+    return this.#world.seed.groupSessionMs * clockMargin;
+  }
+
+  #of(place: PartitionId): Owned {
+    const name = partitionName(place);
+    const nobody = { memberId: '', memberEpoch: 0 };
+    const known = this.#places.get(name) ?? {
+      readers: new Set<string>(),
+      newest: nobody,
+      committed: 0,
+      asked: 0,
+      handled: new Set<number>(),
+      moves: 0,
+    };
+    this.#places.set(name, known);
+    return known;
+  }
+
+  #fail(name: string, text: string): void {
+    this.#world.fail('safety', name, text);
+  }
+}

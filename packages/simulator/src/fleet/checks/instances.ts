@@ -1,0 +1,86 @@
+/**
+ * Static members, as the ledger of their group sees them. An instance has one member, the one that joined last: its older self is refused from then on. Who
+ * comes back before its session is over has its partitions at once, unless others have joined meanwhile.
+ */
+import { callsLastMs, type PartitionId, partitionName } from '../world.ts';
+
+interface Joining {
+  readonly memberId: string;
+  /** Empty: a dynamic member. */
+  readonly instanceId: string;
+  readonly sentMs: number;
+  /** Until when it may have taken effect. */
+  untilMs: number;
+  isAnswered: boolean;
+}
+
+/** What a member had when its process died. */
+interface Kept {
+  readonly places: readonly PartitionId[];
+  /** When its last call was sent that was answered. */
+  readonly heardMs: number;
+}
+
+export class Instances {
+  readonly #joinings: Joining[] = [];
+  readonly #kept = new Map<string, Kept>();
+
+  /** The call is sent. To be called again when it is answered. */
+  joins(memberId: string, instanceId: string, nowMs: number): { readonly answered: (nowMs: number) => void } {
+    const untilMs = nowMs + callsLastMs;
+    const joining: Joining = { memberId, instanceId, sentMs: nowMs, untilMs, isAnswered: false };
+    this.#joinings.push(joining);
+    return { answered: (atMs) => Object.assign(joining, { untilMs: atMs, isAnswered: true }) };
+  }
+
+  died(memberId: string, kept: Kept): void {
+    this.#kept.set(this.nameOf(memberId), kept);
+  }
+
+  /** Who has its partitions: the instance, unless another member of it has come since. */
+  nameOf(memberId: string): string {
+    const { instanceId = '' } = this.#joiningOf(memberId) ?? {};
+    const newest = this.#joinings.findLast((each) => each.instanceId === instanceId);
+    return instanceId !== '' && newest?.memberId === memberId ? instanceId : memberId;
+  }
+
+  /** Another member of its instance may have joined after it. */
+  mayBeReplaced(memberId: string): boolean {
+    const own = this.#joiningOf(memberId);
+    return own !== undefined && this.#othersOf(own).some(({ untilMs }) => untilMs > own.sentMs);
+  }
+
+  /** Who had certainly come in its place before this call was sent. */
+  successorOf(memberId: string, sentMs: number): string | undefined {
+    const own = this.#joiningOf(memberId);
+    if (own?.isAnswered !== true) return undefined;
+    const successor = this.#othersOf(own).find((other) => {
+      return other.isAnswered && other.sentMs > own.untilMs && other.untilMs < sentMs;
+    });
+    return successor?.memberId;
+  }
+
+  /**
+   * What this member had before it came back, and has not been given again; undefined where others may have it by right. `sinceMs`: who was not heard of since
+   * then may have been removed.
+   */
+  missing(memberId: string, assignment: readonly PartitionId[], sinceMs: number): readonly string[] | undefined {
+    const name = this.nameOf(memberId);
+    const kept = this.#kept.get(name);
+    this.#kept.delete(name);
+    if (kept === undefined || kept.heardMs < sinceMs) return undefined;
+    const others = this.#joinings.filter(({ instanceId }) => instanceId !== name);
+    if (others.some(({ untilMs }) => untilMs >= kept.heardMs)) return undefined;
+    const given = new Set(assignment.map(partitionName));
+    return kept.places.map(partitionName).filter((place) => !given.has(place));
+  }
+
+  #joiningOf(memberId: string): Joining | undefined {
+    return this.#joinings.find((each) => each.memberId === memberId);
+  }
+
+  #othersOf({ memberId, instanceId }: Joining): readonly Joining[] {
+    if (instanceId === '') return [];
+    return this.#joinings.filter((each) => each.instanceId === instanceId && each.memberId !== memberId);
+  }
+}

@@ -1,0 +1,338 @@
+/**
+ * What must hold at every moment of a run of a fleet, whatever fails (docs/simulation.md has the list). Fed by a look at all
+ * brokers after events, by what clients are told, and by the disks themselves. Nothing in here changes what is observed.
+ */
+import type { BrokerNode, Replica } from '@fleetmq/broker/sim';
+import { isInternalTopic, replicationFactorOf } from '@fleetmq/metadata';
+import type { Reference } from '../../controllers/reference.ts';
+import type { BrokerSeat } from '../broker-seat.ts';
+import { PartitionWatch, type WatchedPartition } from '../partition-watch.ts';
+import type { SimAcks } from '../seed.ts';
+import { type FleetWorld, type PartitionId, partitionName, topicName } from '../world.ts';
+import { CommittedLog } from './committed.ts';
+import type { Deletions } from './deletions.ts';
+import { DurableCopies } from './durable-copies.ts';
+
+/** Every so many events in-sync replicas are looked at, and the replicas of brokers in which nothing has run. */
+const thoroughLookEvery = 8;
+/** And so often the disks of all brokers. */
+const compareEveryMs = 2_000;
+/** An answer may be held back on its way for so long. */
+const answersLastMs = 10_000;
+
+/** What was seen last of a replica in this life of its broker. */
+interface SeenReplica {
+  startOffset: number;
+  highWatermark: number;
+  endOffset: number;
+  durableEnd: number;
+  /** Up to here it was compared with the committed log. */
+  compared: number;
+  epoch: number;
+  /** It led: what it called committed may have grown since, in the very event that ended that. */
+  leads: boolean;
+  readonly committed: CommittedLog;
+}
+
+export class FleetInvariants {
+  readonly #world: FleetWorld;
+  readonly #watch: PartitionWatch;
+  readonly #seats: () => readonly BrokerSeat[];
+  readonly #deletions: Deletions;
+  readonly #copies: DurableCopies;
+  readonly #logs = new Map<string, CommittedLog>();
+  readonly #seen = new WeakMap<Replica, SeenReplica>();
+  readonly #leaders = new Map<string, number>();
+  /** By broker: its turns when its replicas were looked at. */
+  readonly #turns: number[] = [];
+  #looks = 0;
+  #compareAtMs = compareEveryMs;
+
+  constructor(
+    world: FleetWorld,
+    {
+      reference,
+      deletions,
+      seats,
+    }: {
+      readonly reference: Reference;
+      readonly deletions: Deletions;
+      readonly seats: () => readonly BrokerSeat[];
+    },
+  ) {
+    this.#world = world;
+    this.#watch = new PartitionWatch(world, reference);
+    this.#deletions = deletions;
+    this.#seats = seats;
+    this.#copies = new DurableCopies(seats);
+  }
+
+  started(_seat: BrokerSeat, _node: BrokerNode): void {}
+
+  /** Compared while its memory still says what it had called committed. */
+  ended(seat: BrokerSeat): void {
+    this.#compareSeat(seat);
+    this.#copies.ended(seat);
+  }
+
+  /** Partitions of which no whole in-sync copy is left, because a disk was damaged: nothing more is asked of them. */
+  readonly lost: Set<string> = new Set();
+
+  /** Of all topics, as they are committed at the controllers. */
+  get partitions(): readonly WatchedPartition[] {
+    return this.#watch.partitions;
+  }
+
+  /** The log of each of them. */
+  #committed: readonly CommittedLog[] = [];
+
+  committedEnd(topicId: string, partition: number): number {
+    return this.#logOf(topicId, partition).highWatermark;
+  }
+
+  /** After every event. */
+  look(): void {
+    this.#looks++;
+    if (this.#watch.look()) this.#committed = this.partitions.map((each) => this.#logOf(each.topicId, each.partition));
+    const isThorough = this.#looks % thoroughLookEvery === 0;
+    for (const seat of this.#seats()) {
+      const { node, process } = seat.life ?? {};
+      if (node === undefined || (!isThorough && process?.turns === this.#turns[seat.id])) continue;
+      this.#turns[seat.id] = process?.turns ?? 0;
+      for (const replica of node.partitions.all()) this.#lookAtReplica(seat, replica);
+    }
+    if (isThorough) this.#lookAtIsrs();
+    const { nowMs } = this.#world.scheduler.time;
+    if (nowMs < this.#compareAtMs) return;
+    this.#compareAtMs = nowMs + compareEveryMs;
+    this.compare();
+  }
+
+  /** What replicas have on their disks below their watermarks. */
+  compare(): void {
+    for (const seat of this.#seats()) this.#compareSeat(seat);
+  }
+
+  /** A client was told that its record is there. */
+  acknowledged(place: PartitionId, offset: number, acks: SimAcks): void {
+    if (acks === 'leader') return;
+    const image = this.#sound(place);
+    if (image === undefined) return;
+    const replicas = this.#replicasOf(image);
+    const end = this.committedEnd(image.topicId, place.partition);
+    if (offset >= end) {
+      this.#fail('what is acknowledged is committed', `${partitionName(place)}: ${offset}, committed up to ${end}`);
+    }
+    // What a wiped disk had is not known any more, nor what a damaged log had that was begun anew: the answer may have been on its way since then.
+    const lacking = replicas.filter(({ seat, replica }) => {
+      return !seat.isWiped && !seat.isDamaged && (replica.log?.durableEndOffset ?? 0) <= offset;
+    }).length;
+    const durable = image.replicas.length - lacking;
+    const needed = Math.floor(replicationFactorOf(image) / 2) + 1;
+    // It counted among the replicas of that time, if the answer was on its way for long.
+    const isMoved = this.#world.scheduler.time.nowMs - image.movedAtMs < answersLastMs;
+    if (acks === 'majority' && durable < needed && !isMoved) {
+      this.#fail('what is acknowledged is durable on a majority', `${partitionName(place)}: ${offset} on ${durable}`);
+    }
+  }
+
+  /** A client has read up to there. */
+  read(place: PartitionId, endOffset: number): void {
+    const image = this.#sound(place);
+    if (image === undefined) return;
+    const end = this.committedEnd(image.topicId, place.partition);
+    if (endOffset > end) this.#fail('what is read is committed', `${partitionName(place)}: ${endOffset} of ${end}`);
+  }
+
+  /** Undefined for one that is lost, or not known yet. */
+  #sound(place: PartitionId): WatchedPartition | undefined {
+    if (this.lost.has(partitionName(place))) return undefined;
+    return this.partitions.find(({ topic, partition }) => topic === place.topic && partition === place.partition);
+  }
+
+  /** Of a partition, with logs that are open and have not failed. */
+  #replicasOf({
+    topicId,
+    partition,
+    replicas,
+  }: WatchedPartition): { readonly seat: BrokerSeat; readonly replica: Replica }[] {
+    const found: { readonly seat: BrokerSeat; readonly replica: Replica }[] = [];
+    for (const seat of this.#seats()) {
+      if (!replicas.some((id) => id === seat.id)) continue;
+      const replica = seat.life?.node?.partitions.find(topicId, partition);
+      if (replica?.log !== undefined && replica.failure === undefined) found.push({ seat, replica });
+    }
+    return found;
+  }
+
+  #lookAtReplica(seat: BrokerSeat, replica: Replica): void {
+    const { log, state } = replica;
+    // Mostly none is lost, and the name would cost as much as the rest of the look.
+    if (this.lost.size > 0 && this.lost.has(partitionName(replica))) return;
+    const seen = this.#seen.get(replica);
+    if (seen?.leads === true || state.leader !== undefined) {
+      const committed = seen?.committed ?? this.#logOf(replica.topicId, replica.partition);
+      if (state.highWatermark > committed.highWatermark) this.#noteWatermark(committed, replica);
+    }
+    if (log === undefined && seen !== undefined && seat.life?.isStopping === true) {
+      this.#copies.closed(seat, replica, seen.durableEnd);
+    }
+    if (log === undefined || replica.failure !== undefined) {
+      this.#lookAtFailure(seat, replica);
+      return;
+    }
+    const { startOffset, endOffset, durableEndOffset: durableEnd } = log;
+    const { highWatermark, leader, leaderEpoch } = state;
+    const leads = leader !== undefined;
+    const beginsToLead = leads && (seen?.leads !== true || seen.epoch !== leaderEpoch);
+    if (seen === undefined) {
+      const committed = this.#logOf(replica.topicId, replica.partition);
+      const ends = { startOffset: 0, highWatermark, endOffset, durableEnd };
+      const first = { ...ends, compared: 0, epoch: leaderEpoch, leads, committed };
+      this.#seen.set(replica, first);
+      this.#copies.opened(seat, replica, first);
+      this.#deletions.appended(replica, endOffset);
+    } else {
+      if (highWatermark < seen.highWatermark) {
+        this.#fail('a watermark never falls', `${where(seat, replica)}: ${seen.highWatermark}, then ${highWatermark}`);
+      }
+      if (endOffset < seen.endOffset) {
+        this.#world.counts.add('truncations');
+        seen.compared = Math.min(seen.compared, endOffset);
+        this.#world.trace.note('truncated', [seat.id, replica.partition, seen.endOffset, endOffset]);
+      }
+      if (leaderEpoch < seen.epoch) {
+        this.#fail('the epoch of a replica never falls', `${where(seat, replica)}: ${seen.epoch}, then ${leaderEpoch}`);
+      }
+      if (endOffset > seen.endOffset) this.#deletions.appended(replica, endOffset);
+      seen.highWatermark = highWatermark;
+      seen.endOffset = endOffset;
+      seen.durableEnd = durableEnd;
+      seen.epoch = leaderEpoch;
+      seen.leads = leads;
+    }
+    if (startOffset !== seen?.startOffset) this.#lookAtStart(seat, replica);
+    if (highWatermark > endOffset) {
+      this.#fail('a watermark is inside of its log', `${where(seat, replica)}: ${highWatermark} of ${endOffset}`);
+    }
+    if (beginsToLead) this.#beginsToLead(seat, replica);
+  }
+
+  #lookAtStart(seat: BrokerSeat, replica: Replica): void {
+    const seen = this.#seen.get(replica) as SeenReplica;
+    const startOffset = replica.log?.startOffset ?? 0;
+    if (startOffset > seen.startOffset) this.#world.counts.add('log starts moved');
+    seen.startOffset = startOffset;
+    const wrong = this.#deletions.wrongStart(replica, seat, seen.committed);
+    if (wrong !== undefined) this.#fail('nothing is deleted that has to stay', `${where(seat, replica)}: ${wrong}`);
+  }
+
+  #beginsToLead(seat: BrokerSeat, replica: Replica): void {
+    const { leaderEpoch } = replica.state;
+    const key = `${replica.topicId}/${replica.partition} ${leaderEpoch}`;
+    const known = this.#leaders.get(key);
+    if (known === undefined) {
+      this.#leaders.set(key, seat.id);
+      this.#world.counts.add('leaders that began');
+      this.#world.trace.note(`leads ${partitionName(replica)}`, [seat.id, leaderEpoch]);
+    } else if (known !== seat.id) {
+      this.#fail('one leader per leader epoch', `${key}: broker ${known} and broker ${seat.id}`);
+    }
+  }
+
+  /** Logs fail because of their disks; a log that refuses its leader says that committed records are missing. */
+  #lookAtFailure(seat: BrokerSeat, replica: Replica): void {
+    const { failure } = replica;
+    if (failure === undefined || this.#seen.get(replica)?.epoch === -1) return;
+    this.#world.counts.add(`logs that failed: ${failure.code}`);
+    const committed = this.#logOf(replica.topicId, replica.partition);
+    const ends = { startOffset: 0, highWatermark: 0, endOffset: 0, durableEnd: 0 };
+    this.#seen.set(replica, { ...ends, compared: 0, epoch: -1, leads: false, committed });
+    if (failure.code === 'STORAGE_FAILED' || seat.isDamaged) return;
+    this.#fail('no log is found damaged on a disk that is whole', `${where(seat, replica)}: ${failure.message}`);
+  }
+
+  /** A leader calls more committed than any before. */
+  #noteWatermark(committed: CommittedLog, replica: Replica): void {
+    const { topic, topicId, partition, state, config } = replica;
+    const { highWatermark } = state;
+    committed.highWatermark = highWatermark;
+    this.#deletions.committed(replica, highWatermark);
+    const copies = this.#copies.count(topicId, partition, highWatermark);
+    const { minInsyncReplicas, changes } = this.#world.seed;
+    const isFixed = topic === topicName && !changes.includes('min-insync-replicas');
+    const needed = isFixed ? minInsyncReplicas : config.minInsyncReplicas;
+    // A leader that does not know that its topic is gone still counts what followers have deleted since.
+    const isThere = this.partitions.some((each) => each.topicId === topicId);
+    if (copies >= needed || !isThere) return;
+    this.#fail(
+      'what is committed is on min.insync.replicas disks',
+      `${partitionName(replica)}: ${highWatermark}, on ${copies}`,
+    );
+  }
+
+  /** Whoever may lead next has all that is committed. */
+  #lookAtIsrs(): void {
+    for (const [position, image] of this.partitions.entries()) {
+      const { topicId, partition, inSyncReplicas, eligibleReplicas = [] } = image;
+      const end = (this.#committed[position] as CommittedLog).highWatermark;
+      for (const seat of this.#seats()) {
+        if (!inSyncReplicas.some((id) => id === seat.id) && !eligibleReplicas.some((id) => id === seat.id)) continue;
+        const replica = seat.life?.node?.partitions.find(topicId, partition);
+        if (replica?.log === undefined || replica.failure !== undefined) continue;
+        const { durableEndOffset } = replica.log;
+        if (durableEndOffset >= end || this.lost.has(partitionName(image))) continue;
+        if (seat.isDamaged) {
+          // Above the last checkpoint a damaged tail looks like a torn one. It matters if nobody else has what it was.
+          if (!this.#isAlone(seat, image)) continue;
+          this.#world.counts.add('partitions lost with a damaged tail');
+          this.lost.add(partitionName(image));
+          continue;
+        }
+        const text = `${where(seat, replica)}: durable up to ${durableEndOffset}, committed up to ${end}; in sync ${inSyncReplicas}, eligible ${eligibleReplicas}`;
+        this.#fail('whoever may lead has all that is committed', text);
+      }
+    }
+  }
+
+  /** Nobody else is in sync: what its disk has lost is lost. */
+  #isAlone({ id }: BrokerSeat, { inSyncReplicas }: WatchedPartition): boolean {
+    return inSyncReplicas.every((each) => each === id);
+  }
+
+  #compareSeat(seat: BrokerSeat): void {
+    const node = seat.life?.node;
+    if (node === undefined) return;
+    for (const replica of node.partitions.all()) {
+      const seen = this.#seen.get(replica);
+      if (this.lost.has(partitionName(replica))) continue;
+      if (seen === undefined || replica.log === undefined || replica.failure !== undefined || replica.isBusy) continue;
+      const from = Math.max(seen.compared, replica.log.startOffset);
+      const { isDamaged, memory } = seat;
+      const committed = this.#logOf(replica.topicId, replica.partition);
+      const isCompacted =
+        replica.topic === topicName ? this.#world.seed.cleanup === 'compact' : isInternalTopic(replica.topic);
+      const compared = committed.compare(replica, memory, from, { isDamaged, isCompacted });
+      if (typeof compared === 'number') seen.compared = compared;
+      else this.#fail('replicas are equal below their watermarks', `${where(seat, replica)}: ${compared}`);
+    }
+  }
+
+  #logOf(topicId: string, partition: number): CommittedLog {
+    const key = `${topicId}/${partition}`;
+    let log = this.#logs.get(key);
+    if (log === undefined) {
+      log = new CommittedLog(this.#world.counts);
+      this.#logs.set(key, log);
+    }
+    return log;
+  }
+
+  #fail(name: string, text: string): void {
+    this.#world.fail('safety', name, text);
+  }
+}
+
+function where(seat: BrokerSeat, { name }: Replica): string {
+  return `broker ${seat.id}, ${name}`;
+}

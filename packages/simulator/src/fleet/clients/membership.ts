@@ -1,0 +1,133 @@
+/**
+ * One life of a member of a group, by the contract's calls: it joins, reads what it is given, says so by its heartbeats, and stops what is taken away before it
+ * leaves it out. When it is refused it begins anew.
+ */
+import { isDomainError } from '@fleetmq/shared';
+import type { MemberRef } from '../checks/group-ledger.ts';
+import { type PartitionId, partitionName } from '../world.ts';
+import type { MemberKind, MemberStatus } from './group-calls.ts';
+import { PartitionReader, type ReaderParts } from './partition-reader.ts';
+
+export interface MembershipParts extends Omit<ReaderParts, 'member'> {
+  /** Of the next membership: nobody has had it. */
+  readonly nextMemberId: () => string;
+  readonly kind: MemberKind;
+  /** False: somebody else has come with its instance id, and to join again would take that one's place in turn. */
+  readonly isNewest: () => boolean;
+  readonly nowMs: () => number;
+  readonly count: (what: string) => void;
+}
+
+const refusals: ReadonlySet<string> = new Set(['UNKNOWN_MEMBER', 'STALE_EPOCH']);
+
+export class Membership {
+  readonly #parts: MembershipParts;
+  readonly #readers = new Map<string, PartitionReader>();
+  #member: MemberRef = { memberId: '', memberEpoch: 0 };
+  #isLeaving = false;
+
+  constructor(parts: MembershipParts) {
+    this.#parts = parts;
+  }
+
+  /** Resolves when it has left. */
+  async run(): Promise<void> {
+    while (!this.#isLeaving) {
+      try {
+        await this.#live();
+      } catch (error) {
+        if (!isDomainError(error)) throw error;
+        this.#parts.count(`members: ${error.code}`);
+        if (error.code === 'UNKNOWN_MEMBER' && !this.#isLeaving)
+          this.#parts.ledger.removed(this.#member.memberId, error.message);
+        this.#parts.ledger.gone(this.#member.memberId);
+        this.#isLeaving ||= !this.#parts.isNewest();
+      }
+      this.end();
+      await this.#parts.pass(100);
+    }
+  }
+
+  leave(): void {
+    this.#isLeaving = true;
+  }
+
+  /** Its process is dead. */
+  die(): void {
+    const places = [...this.#readers.values()].flatMap(({ place, isStopped }) => (isStopped ? [] : [place]));
+    this.end();
+    this.#parts.ledger.died(this.#member.memberId, places);
+  }
+
+  /** It reads nothing from now on. */
+  end(): void {
+    for (const reader of this.#readers.values()) {
+      reader.stop();
+      this.#parts.ledger.released(this.#member.memberId, reader.place);
+    }
+    this.#readers.clear();
+  }
+
+  async #live(): Promise<void> {
+    const { calls, pass, ledger, kind } = this.#parts;
+    const memberId = this.#parts.nextMemberId();
+    const joining = ledger.joins(memberId, kind.instanceId);
+    let { heartbeatMs, assignment = [] } = await this.#told(() => calls.join(memberId, kind));
+    joining.answered(assignment);
+    while (!this.#isLeaving) {
+      await pass(heartbeatMs);
+      for (const reader of this.#readers.values()) void reader.commit();
+      heartbeatMs = await this.#beat(heartbeatMs);
+    }
+    for (const reader of this.#readers.values()) reader.stop();
+    await Promise.all([...this.#readers.values()].map((reader) => reader.commit()));
+    this.end();
+    ledger.gone(this.#member.memberId);
+    await calls.leave(this.#member);
+  }
+
+  async #beat(heartbeatMs: number): Promise<number> {
+    const owned = [...this.#readers.values()].map(({ place }) => place);
+    try {
+      return (await this.#told(() => this.#parts.calls.heartbeat(this.#member, owned))).heartbeatMs;
+    } catch (error) {
+      // Others say nothing about the membership: it goes on until somebody refuses it.
+      if (!isDomainError(error) || refusals.has(error.code)) throw error;
+      return heartbeatMs;
+    }
+  }
+
+  async #told(call: () => Promise<MemberStatus>): Promise<MemberStatus> {
+    const { ledger, nowMs } = this.#parts;
+    const sentMs = nowMs();
+    const memberStatus = await call();
+    this.#member = memberStatus.member;
+    ledger.heard(memberStatus.member, sentMs);
+    if (memberStatus.assignment !== undefined) this.#take(memberStatus.assignment);
+    return memberStatus;
+  }
+
+  #take(assignment: readonly PartitionId[]): void {
+    const { ledger } = this.#parts;
+    const wanted = new Map(
+      assignment.map(({ topic, partition }) => [partitionName({ topic, partition }), { topic, partition }]),
+    );
+    for (const [name, reader] of this.#readers) if (!wanted.has(name)) void this.#release(name, reader);
+    for (const [name, place] of wanted) {
+      if (this.#readers.has(name)) continue;
+      const reader = new PartitionReader(place, { ...this.#parts, member: () => this.#member });
+      this.#readers.set(name, reader);
+      ledger.granted(this.#member, place);
+      void reader.run();
+    }
+  }
+
+  /** It stays among what the member has until that is committed. */
+  async #release(name: string, reader: PartitionReader): Promise<void> {
+    reader.stop();
+    await reader.commit();
+    if (this.#readers.get(name) !== reader) return;
+    this.#parts.ledger.released(this.#member.memberId, reader.place);
+    this.#readers.delete(name);
+  }
+}

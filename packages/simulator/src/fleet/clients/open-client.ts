@@ -1,0 +1,47 @@
+/** Clients with the production code in them, each at an address of its own. */
+import type { Client } from '@fleetmq/client';
+import { type CoordinatorCalls, createSimClient, createSimCoordinatorCalls } from '@fleetmq/client/sim';
+import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { SimProcess } from '../../process.ts';
+import { transportsOf } from '../transports.ts';
+import { clientAddress, clientListener, type FleetWorld, gatewayUrl, urlOf } from '../world.ts';
+
+/** By default in a process of its own. */
+export function openClient(
+  world: FleetWorld,
+  number: number,
+  viaGateway: boolean,
+  process: SimProcess = new SimProcess({ name: `client-${number}`, time: world.scheduler.time }),
+): Client {
+  const options = { clientId: `client-${number}`, timeoutMs: 10_000 };
+  return createSimClient(options, { ...partsOf(world, number, viaGateway, process), checksum: nodeChecksum });
+}
+
+/** Through the gateway; to the brokers, any of them first; or to this one first. */
+type Entrance = boolean | { readonly broker: number };
+
+/** Calls to the coordinator of one group. */
+export function openCoordinatorCalls(
+  world: FleetWorld,
+  number: number,
+  entrance: Entrance,
+  process: SimProcess,
+): CoordinatorCalls {
+  return createSimCoordinatorCalls(`client-${number}`, partsOf(world, number, entrance, process));
+}
+
+function partsOf(world: FleetWorld, number: number, entrance: Entrance, process: SimProcess) {
+  const all = Array.from({ length: world.seed.brokers }, (_, index) => index + 1);
+  const brokers = typeof entrance === 'object' ? [entrance.broker] : all;
+  const urls = brokers.map((id) => urlOf(clientListener + id));
+  const { clock, timers } = process;
+  const { next } = world.random(`client ${number}`);
+  // Ids differ from one life of a client to the next.
+  const { bytes } = world.random(`ids of client ${number} since ${world.scheduler.time.nowMs}`);
+  return {
+    entrance:
+      entrance === true ? ({ kind: 'gateway', urls: [gatewayUrl] } as const) : ({ kind: 'brokers', urls } as const),
+    transportAt: transportsOf(world, process, clientAddress + number),
+    ports: { clock, timers, random: { next, bytes } },
+  };
+}

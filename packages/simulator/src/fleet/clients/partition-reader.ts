@@ -1,0 +1,127 @@
+/** One partition in the hands of a member: read from where its group has committed, handled record by record, and committed now and then. */
+import type { Client } from '@fleetmq/client';
+import { isDomainError, type Random } from '@fleetmq/shared';
+import type { GroupLedger, MemberRef } from '../checks/group-ledger.ts';
+import type { FleetHistory, ReadBatch } from '../checks/history.ts';
+import type { PartitionId } from '../world.ts';
+import type { GroupCalls } from './group-calls.ts';
+import type { Transformer } from './transformer.ts';
+
+export interface ReaderParts {
+  readonly client: Client;
+  readonly calls: GroupCalls;
+  readonly ledger: GroupLedger;
+  readonly history: FleetHistory;
+  readonly random: Random;
+  /** As it is at the moment. */
+  readonly member: () => MemberRef;
+  readonly pass: (ms: number) => Promise<void>;
+  /** Undefined: it reads, and commits by itself. */
+  readonly transformer: Transformer | undefined;
+}
+
+/** After a batch, of 1; what is left is committed when the member calls. */
+const commitRate = 0.5;
+
+export class PartitionReader {
+  readonly place: PartitionId;
+  readonly #parts: ReaderParts;
+  #consumer: { close(): Promise<void> } | undefined;
+  #isStopped = false;
+  /** The next one to read; -1: not known yet. */
+  #position = -1;
+  #committed = -1;
+  #handling: Promise<unknown> = Promise.resolve();
+
+  constructor(place: PartitionId, parts: ReaderParts) {
+    this.place = place;
+    this.#parts = parts;
+  }
+
+  get isStopped(): boolean {
+    return this.#isStopped;
+  }
+
+  /** Resolves when it was stopped. */
+  async run(): Promise<void> {
+    while (!this.#isStopped) {
+      try {
+        await this.#read();
+      } catch (error) {
+        if (!isDomainError(error)) throw error;
+        await this.#parts.pass(200);
+      }
+    }
+  }
+
+  /** Nothing is handled any more. */
+  stop(): void {
+    this.#isStopped = true;
+    void this.#consumer?.close();
+  }
+
+  /** What was handled; waits for what is being handled. */
+  async commit(): Promise<void> {
+    const { calls, ledger, member } = this.#parts;
+    await this.#handling;
+    const offset = this.#position;
+    if (offset <= this.#committed) return;
+    const who = member();
+    const asked = ledger.commits(who, this.place, offset);
+    try {
+      asked.answered(await calls.commit(who, this.place, offset));
+      this.#committed = offset;
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+    }
+  }
+
+  async #read(): Promise<void> {
+    const { client, calls, ledger, history } = this.#parts;
+    if (this.#position < 0) {
+      const asked = ledger.asks(this.place);
+      const committed = await calls.committed(this.place);
+      asked.answered(committed);
+      this.#position = committed;
+      this.#committed = committed;
+    }
+    if (this.#isStopped) return;
+    const assignment = [{ ...this.place, from: this.#position }];
+    const consumer = client.consumer({ assignment, heartbeatMs: 5_000, outOfRange: 'earliest' });
+    this.#consumer = consumer;
+    const reader = history.reads({ topic: this.place.topic, from: 'latest', isolation: 'read-committed' });
+    const batches = consumer.batches();
+    for (;;) {
+      const poll = reader.polls();
+      const { value: batch } = await batches.next();
+      if (batch === undefined || this.#isStopped) {
+        poll.ended();
+        return;
+      }
+      poll.ok(batch);
+      const handling = this.#handle(batch);
+      this.#handling = handling;
+      if (await handling) continue;
+      // Where the group stands now, whatever has become of the transaction.
+      this.#position = -1;
+      await consumer.close();
+      return;
+    }
+  }
+
+  async #handle(batch: ReadBatch & { readonly nextOffset: number }): Promise<boolean> {
+    const { ledger, random, transformer, member } = this.#parts;
+    const { nextOffset } = batch;
+    // Also when nobody knows how its transaction has ended: then the output tells.
+    ledger.handled(
+      this.place,
+      batch.records.map(({ offset }) => offset),
+    );
+    const holder = () => (this.#isStopped ? undefined : member());
+    if (transformer !== undefined && !(await transformer.handle(this.place, batch, nextOffset, holder))) return false;
+    this.#position = nextOffset;
+    if (transformer !== undefined) this.#committed = nextOffset;
+    else if (random.next() < commitRate) void this.commit();
+    return true;
+  }
+}

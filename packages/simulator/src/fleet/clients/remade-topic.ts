@@ -1,0 +1,154 @@
+/**
+ * A topic that is deleted again and again, and made anew under its name, while one producer goes on writing to it and somebody reads it. What the last one
+ * has acknowledged is there in the end, once and in order; nothing of the topics before it comes back.
+ */
+import type { Client } from '@fleetmq/client';
+import { isDomainError, type Random } from '@fleetmq/shared';
+import { exponential } from '@fleetmq/testkit/harness';
+import { insist } from '../operations.ts';
+import { clientNumberOf, type FleetWorld, remadeName } from '../world.ts';
+import { openClient } from './open-client.ts';
+
+const timeoutMs = 5_000;
+const retryMs = 300;
+/** After so long nothing that was sent is on its way any more. */
+const deliveryTimeoutMs = 6_000;
+const lastsMs = 10_000;
+/** Less than a fleet has to become well again: its end is waited for then. */
+const lastsMaxMs = 40_000;
+
+/** Of records that transactions write to it, beside what they write elsewhere. */
+export const transactedText = 'transacted';
+
+export class RemadeTopic {
+  readonly #world: FleetWorld;
+  readonly #random: Random;
+  readonly #owner: Client;
+  readonly #writer: ReturnType<Client['producer']>;
+  readonly #readers: Client;
+  /** When the newest topic was there for certain; Infinity: it is not. */
+  #madeAtMs = Number.POSITIVE_INFINITY;
+  /** When the one before it was still there for certain. */
+  #deletedAtMs = Number.NEGATIVE_INFINITY;
+  /** Values in the order in which they were sent, with when that was, and when they were acknowledged. */
+  readonly #sent: { readonly sentMs: number; ackedMs: number }[] = [];
+  #open = 0;
+  #isOver = false;
+  #isDone = false;
+
+  constructor(world: FleetWorld) {
+    this.#world = world;
+    this.#random = world.random('remade topic');
+    this.#owner = openClient(world, clientNumberOf('remade topic: owner'), true);
+    this.#readers = openClient(world, clientNumberOf('remade topic: reader'), this.#random.next() < 0.5);
+    const client = openClient(world, clientNumberOf('remade topic: writer'), this.#random.next() < 0.5);
+    this.#writer = client.producer({ deliveryTimeoutMs, requestTimeoutMs: 2_000 });
+  }
+
+  start(): void {
+    void this.#remake().then(() => {
+      this.#isDone = true;
+    });
+    this.#write();
+    void this.#follow();
+  }
+
+  rest(): void {
+    this.#isOver = true;
+  }
+
+  /** It is there to stay, and all that was sent has its answer. */
+  get isIdle(): boolean {
+    return this.#isDone && this.#open === 0;
+  }
+
+  /** Reads all of it, and judges that; rejects when it cannot be read. */
+  async readAll(): Promise<void> {
+    const values: number[] = [];
+    const decoder = new TextDecoder();
+    for await (const { value } of this.#readers.consumer({ topic: remadeName, from: 'earliest', until: 'end' })) {
+      const text = decoder.decode(value ?? undefined);
+      if (text !== transactedText) values.push(Number(text));
+    }
+    const read = new Set(values);
+    // Brokers that have not heard of the new topic take records for the old one: what counts begins with the first that the new one took.
+    const [first = Number.POSITIVE_INFINITY] = values;
+    const lost = this.#sent.findIndex(
+      ({ sentMs, ackedMs }, value) => value > first && sentMs > this.#madeAtMs && ackedMs > 0 && !read.has(value),
+    );
+    const old = values.find((value) => {
+      const { ackedMs = 0 } = this.#sent[value] ?? {};
+      return ackedMs > 0 && ackedMs < this.#deletedAtMs;
+    });
+    const disordered = values.find((value, index) => value <= (values[index - 1] ?? -1));
+    this.#world.counts.add('records of a remade topic', values.length);
+    const wrong = Object.entries({ lost: lost < 0 ? undefined : lost, old, disordered }).filter(
+      ([, value]) => value !== undefined,
+    );
+    if (wrong.length === 0) return;
+    this.#world.fail(
+      'safety',
+      'a topic that is made anew has its own records',
+      `${JSON.stringify(wrong)} of ${values}`,
+    );
+  }
+
+  async #remake(): Promise<void> {
+    const { admin } = this.#owner;
+    const { replicationFactor } = this.#world.seed;
+    for (;;) {
+      await this.#insist(() => admin.createTopic(remadeName, { replicationFactor, ifNotExists: true, timeoutMs }));
+      this.#madeAtMs = this.#world.scheduler.time.nowMs;
+      this.#world.counts.add('topics made anew');
+      await this.#world.scheduler.time.pass(Math.min(exponential(this.#random, lastsMs), lastsMaxMs));
+      if (this.#isOver) return;
+      this.#deletedAtMs = this.#world.scheduler.time.nowMs;
+      await this.#insist(() => admin.deleteTopic(remadeName, { timeoutMs }));
+    }
+  }
+
+  /** Until it is done: whoever asks again hears that it is. */
+  #insist(work: () => Promise<unknown>): Promise<void> {
+    return insist(this.#world, work, 'TOPIC_NOT_FOUND');
+  }
+
+  #write(): void {
+    const { scheduler, seed } = this.#world;
+    scheduler.time.after(exponential(this.#random, seed.sendEveryMs), () => {
+      if (this.#isOver) return;
+      for (let left = 1 + Math.floor(this.#random.next() * seed.burstMax); left > 0; left--) void this.#send();
+      this.#write();
+    });
+  }
+
+  async #send(): Promise<void> {
+    const { scheduler, counts } = this.#world;
+    const sent = { sentMs: scheduler.time.nowMs, ackedMs: 0 };
+    const value = String(this.#sent.push(sent) - 1);
+    this.#open++;
+    try {
+      await this.#writer.send(remadeName, value, { partition: 0 });
+      sent.ackedMs = scheduler.time.nowMs;
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      counts.add(`records of a remade topic: ${error.code}`);
+    }
+    this.#open--;
+  }
+
+  /** Somebody who wants all that is new. */
+  async #follow(): Promise<void> {
+    while (!this.#isOver) {
+      const consumer = this.#readers.consumer({ topic: remadeName, from: 'earliest', heartbeatMs: 5_000 });
+      const timer = this.#world.scheduler.time.after(20_000, () => void consumer.close());
+      try {
+        for await (const _ of consumer) this.#world.counts.add('records of a remade topic that were followed');
+      } catch (error) {
+        if (!isDomainError(error)) throw error;
+        this.#world.counts.add(`followers of a remade topic ended: ${error.code}`);
+      }
+      timer.cancel();
+      await this.#world.scheduler.time.pass(retryMs);
+    }
+  }
+}

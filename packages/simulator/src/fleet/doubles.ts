@@ -1,0 +1,40 @@
+/**
+ * Calls that come a second time, as when a proxy or a caller repeats what it took for lost: up to some seconds later, behind whatever has happened
+ * since. Only those about transactions and groups, which all promise that a repetition does no harm.
+ */
+import type { LaneTransport } from '@fleetmq/shared/runtime';
+import type { SimProcess } from '../process.ts';
+import type { FleetWorld } from './world.ts';
+
+const repeatable: ReadonlySet<string> = new Set([
+  'CommitTransaction',
+  'AbortTransaction',
+  'EnlistInTransaction',
+  'EndTransaction',
+  'GroupHeartbeat',
+  'CommitOffsets',
+]);
+/** Most come soon, and some when much has changed. */
+const lateMaxMs = 10_000;
+
+/** A commit without a member has no epoch: once the group is empty nothing tells it from a new one. */
+function isRepeatable(method: string, request: object): boolean {
+  const isPlainCommit = method === 'CommitOffsets' && 'memberId' in request && request.memberId === '';
+  return repeatable.has(method) && !isPlainCommit;
+}
+
+export function withDoubles(lane: LaneTransport, { seed, random, counts }: FleetWorld, process: SimProcess) {
+  if (seed.doubledRate === 0) return lane;
+  const chance = random(`doubles of ${process.name}`);
+  const real = lane.unary;
+  const unary: LaneTransport['unary'] = (method, signal, timeoutMs, header, input, values) => {
+    if (isRepeatable(method.name, input) && chance.next() < seed.doubledRate) {
+      process.after(lateMaxMs * chance.next() ** 3, () => {
+        counts.add(`calls that came twice: ${method.name}`);
+        real(method, undefined, timeoutMs, header, input, values).catch(() => undefined);
+      });
+    }
+    return real(method, signal, timeoutMs, header, input, values);
+  };
+  return Object.assign(lane, { unary });
+}

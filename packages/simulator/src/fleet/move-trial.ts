@@ -1,0 +1,211 @@
+/**
+ * One move under a bound of bytes per second in a fleet that is well: it ends in the time that its bound allows, and not before, while
+ * writes and reads go on. A much slower one is called off just before, and has left nothing of its bound behind.
+ */
+import { createClient } from '@connectrpc/connect';
+import type { Client } from '@fleetmq/client';
+import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
+import { apiVersion } from '@fleetmq/metadata';
+import { SimProcess } from '../process.ts';
+import type { SimBrokers } from './brokers.ts';
+import type { FleetInvariants } from './checks/invariants.ts';
+import type { SimConsumer, SimProducer } from './clients/clients.ts';
+import { openClient } from './clients/open-client.ts';
+import { attempt } from './operations.ts';
+import type { WatchedPartition } from './partition-watch.ts';
+import { transportsOf } from './transports.ts';
+import { clientAddress, clientNumberOf, type FleetWorld, internalListener, topicName, urlOf } from './world.ts';
+
+export interface MoveTrialParts {
+  readonly brokers: SimBrokers;
+  readonly invariants: FleetInvariants;
+  readonly producer: SimProducer;
+  readonly consumer: SimConsumer;
+}
+
+const timeoutMs = 5_000;
+const pauseMs = 200;
+/** Between two writes, or reads of everything, beside a move. */
+const restMs = 500;
+
+/** Records that are written before, so that a log is more than one message. */
+const recordCount = 600;
+/** Of the move that is called off: it would take minutes. */
+const slowBytesPerSecond = 500;
+const slowLastsMs = 2_000;
+/** The other one has a bound by which it takes so long, or less: a bound below what is written meanwhile would never let it end. */
+const wantedMs = 6_000;
+const rateMin = 4_096;
+/** To begin, to join the in-sync replicas, and to tell. */
+const slackMs = 6_000;
+/** Bytes that go ahead of their time: one message, and what a tenth of a second allows. */
+const aheadBytes = 24 * 1_024;
+/** No write, and no read of everything, takes longer meanwhile. */
+const standsStillMs = 4_000;
+
+/** What moves, and where from and to. */
+interface Route {
+  readonly place: WatchedPartition;
+  /** A follower. */
+  readonly sourceId: number;
+  /** Undefined: every broker has a replica. */
+  readonly targetId: number | undefined;
+}
+
+export class MoveTrial {
+  readonly #world: FleetWorld;
+  readonly #parts: MoveTrialParts;
+  /** The one that moves. */
+  readonly #partition: number = 0;
+  readonly #client: Client;
+  #step = 'records are written';
+  #isOver = false;
+  /** Of the brokers, when it began. */
+  #lives: readonly unknown[] = [];
+
+  constructor(world: FleetWorld, parts: MoveTrialParts) {
+    this.#world = world;
+    this.#parts = parts;
+    this.#client = openClient(world, clientNumberOf('move trial'), true);
+  }
+
+  /** What it is at; undefined: it is over. */
+  get step(): string | undefined {
+    return this.#isOver ? undefined : this.#step;
+  }
+
+  /** Once all replicas are in sync. Nothing is tried where no whole copy is left. */
+  async run(): Promise<void> {
+    const { producer, invariants, brokers } = this.#parts;
+    // Calls of other operators, begun before the healing, may still move the partition.
+    await this.#world.scheduler.time.pass(timeoutMs);
+    await this.#until(() => invariants.lost.size > 0 || this.#route.place.move === undefined);
+    this.#isOver = invariants.lost.size > 0;
+    if (this.#isOver) return;
+    this.#lives = brokers.seats.map(({ life }) => life);
+    await Promise.all(Array.from({ length: recordCount }, () => producer.probe(this.#partition)));
+    await this.#makeRoom();
+    await this.#callOff();
+    await this.#watch();
+    this.#isOver = true;
+  }
+
+  async #makeRoom(): Promise<void> {
+    const { place, sourceId, targetId } = this.#route;
+    if (targetId !== undefined) return;
+    this.#step = `broker ${sourceId} gives up its replica`;
+    await this.#begin(place.replicas.filter((id) => id !== sourceId));
+    await this.#until(() => this.#route.targetId !== undefined && this.#route.place.move === undefined);
+  }
+
+  async #callOff(): Promise<void> {
+    const { place, sourceId, targetId } = this.#route;
+    this.#step = `a slow move from broker ${sourceId} to ${targetId} is called off`;
+    const wanted = place.replicas.map((id) => (id === sourceId ? (targetId as number) : id));
+    await this.#begin(wanted, slowBytesPerSecond);
+    await this.#world.scheduler.time.pass(slowLastsMs);
+    const { move } = this.#route.place;
+    if (move === undefined) return;
+    const { reassignments } = this.#client.admin;
+    await this.#attempt('called off', () => reassignments.cancel(move.reassignmentId, { timeoutMs }));
+    await this.#until(() => this.#route.place.move === undefined);
+  }
+
+  async #watch(): Promise<void> {
+    const { time } = this.#world.scheduler;
+    const { place, sourceId, targetId = 0 } = this.#route;
+    const bytes = this.#bytesOn(place.leaderId);
+    const rate = Math.max(rateMin, Math.ceil((bytes * 1_000) / wantedMs));
+    this.#step = `${bytes} bytes go from broker ${sourceId} to ${targetId}, ${rate} in a second`;
+    const beganMs = time.nowMs;
+    const isMoving = () => this.#route.place.replicas.some((id) => id === sourceId);
+    const load = [
+      this.#goOn('a write', isMoving, async () => {
+        if (!(await this.#parts.producer.probe(this.#partition))) this.#fail('a write has failed meanwhile');
+      }),
+      this.#goOn('a read', isMoving, () => this.#parts.consumer.readAll()),
+    ];
+    while (isMoving() && this.#isRunning) {
+      await this.#attempt('watched', () => this.#migrate({ sourceId, targetId, bytesPerSecondMax: BigInt(rate) }));
+    }
+    const tookMs = time.nowMs - beganMs;
+    await Promise.all(load);
+    const copied = Math.min(bytes, this.#bytesOn(targetId));
+    const leastMs = ((copied - aheadBytes) * 1_000) / rate;
+    // Each leader begins with a message of its own.
+    const isBound = leastMs > 0 && this.#route.place.leaderEpoch === place.leaderEpoch;
+    if (isBound) this.#world.counts.add('move trial: held up by its bound');
+    if (this.#isLate(tookMs, wantedMs + slackMs) || (isBound && tookMs < leastMs)) this.#fail(`it took ${tookMs} ms`);
+  }
+
+  /** Until the partition has moved; asked of the broker that gets it. */
+  async #migrate(move: {
+    readonly sourceId: number;
+    readonly targetId: number;
+    readonly bytesPerSecondMax: bigint;
+  }): Promise<void> {
+    const process = new SimProcess({ name: 'mover', time: this.#world.scheduler.time });
+    const transportAt = transportsOf(this.#world, process, clientAddress + clientNumberOf('move trial: mover'));
+    const client = createClient(PartitionManagementService, transportAt(urlOf(internalListener + move.targetId)));
+    const topicPartition = { topic: topicName, partition: this.#partition };
+    for await (const { phase } of client.migratePartition({ version: apiVersion, topicPartition, ...move })) {
+      this.#world.trace.note(`move: ${phase}`);
+    }
+  }
+
+  /** Again and again; none of it may take long. */
+  async #goOn(what: string, isWanted: () => boolean, work: () => Promise<unknown>): Promise<void> {
+    const { time } = this.#world.scheduler;
+    while (isWanted() && this.#isRunning) {
+      const beganMs = time.nowMs;
+      await this.#attempt(what, work);
+      const tookMs = time.nowMs - beganMs;
+      if (this.#isLate(tookMs, standsStillMs)) this.#fail(`${what} took ${tookMs} ms meanwhile`);
+      await this.#world.scheduler.time.pass(restMs);
+    }
+  }
+
+  async #begin(replicas: readonly number[], bytesPerSecondMax = 0): Promise<void> {
+    const wanted = [{ topic: topicName, partition: this.#partition, replicas }];
+    const { reassignments } = this.#client.admin;
+    await this.#attempt('begun', () => reassignments.start(wanted, { bytesPerSecondMax, timeoutMs }));
+  }
+
+  get #route(): Route {
+    const { invariants, brokers } = this.#parts;
+    const place = invariants.partitions.find(({ topic, partition }) => {
+      return topic === topicName && partition === this.#partition;
+    }) as WatchedPartition;
+    const sourceId = place.replicas.findLast((id) => id !== place.leaderId) ?? 0;
+    const free = brokers.seats.find(({ id }) => !place.replicas.some((each) => each === id));
+    return { place, sourceId, targetId: free?.id };
+  }
+
+  #bytesOn(brokerId: number): number {
+    const { node } = this.#parts.brokers.seat(brokerId).life ?? {};
+    return node?.partitions.byName(topicName, this.#partition)?.log?.sizeBytes ?? 0;
+  }
+
+  /** Damage may show only now. A broker that an operator kills for it is away for a session, which is not the move's doing. */
+  #isLate(tookMs: number, limitMs: number): boolean {
+    const restarts = this.#parts.brokers.seats.filter(({ life }) => !this.#lives.includes(life)).length;
+    const { sessionTimeoutMs, brokerHeartbeatMs } = this.#world.seed;
+    return tookMs > limitMs + restarts * (sessionTimeoutMs + brokerHeartbeatMs);
+  }
+
+  get #isRunning(): boolean {
+    return this.#world.failure === undefined;
+  }
+
+  async #until(isDone: () => boolean): Promise<void> {
+    while (!isDone() && this.#isRunning) await this.#world.scheduler.time.pass(pauseMs);
+  }
+
+  async #attempt(what: string, work: () => Promise<unknown>): Promise<void> {
+    await attempt(this.#world, `move trial: ${what}`, work);
+  }
+
+  #fail(text: string): void {
+    this.#world.fail('liveness', 'a throttled move keeps to its bound, and holds up nobody', `${this.#step}: ${text}`);
+  }
+}

@@ -1,0 +1,136 @@
+/** Somebody who makes the topic, hands over leaderships and moves replicas, by the calls that operators have. */
+import type { Client } from '@fleetmq/client';
+import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
+import { apiVersion } from '@fleetmq/metadata';
+import { ControllerCalls } from '@fleetmq/metadata/link';
+import type { Random } from '@fleetmq/shared';
+import { callOptions } from '../controllers/world.ts';
+import { SimProcess } from '../process.ts';
+import type { Deletions } from './checks/deletions.ts';
+import { GroupCalls } from './clients/group-calls.ts';
+import { openClient, openCoordinatorCalls } from './clients/open-client.ts';
+import { attempt, shuffledBrokers } from './operations.ts';
+import type { FleetSeed } from './seed.ts';
+import { clientAddress, type FleetWorld, outputName, type PartitionId, topicName } from './world.ts';
+
+/** Beside those of the load. */
+const operatorClient = 40;
+
+export class FleetOperator {
+  readonly #world: FleetWorld;
+  readonly #client: Client;
+  readonly #calls: ControllerCalls;
+  readonly #random: Random;
+  readonly #deletions: Deletions;
+  #moving: Promise<void> | undefined;
+
+  constructor(world: FleetWorld, deletions: Deletions) {
+    this.#world = world;
+    this.#deletions = deletions;
+    this.#random = world.random('operator');
+    this.#client = openClient(world, operatorClient, true);
+    const process = new SimProcess({ name: 'operator', time: world.scheduler.time });
+    const { controllers, spares } = world.seed;
+    const controllerIds = Array.from({ length: controllers + spares }, (_, index) => index + 1);
+    const address = clientAddress + operatorClient + 1;
+    this.#calls = new ControllerCalls(
+      callOptions(world, { process, address, controllerIds, random: world.random('operator calls') }),
+    );
+  }
+
+  async createTopic(): Promise<void> {
+    const { partitions, firstPartitions, replicationFactor, minInsyncReplicas, logSegmentBytes } = this.#world.seed;
+    const config = {
+      'min.insync.replicas': String(minInsyncReplicas),
+      'segment.bytes': String(logSegmentBytes),
+      'max.message.bytes': '4096',
+    };
+    const options = { partitions, replicationFactor, timeoutMs: 30_000 };
+    const { admin } = this.#client;
+    await admin.createTopic(topicName, {
+      ...options,
+      partitions: Math.min(partitions, firstPartitions),
+      config: { ...config, ...cleanupConfig(this.#world.seed) },
+    });
+    if (this.#world.seed.transforms) await admin.createTopic(outputName, { ...options, config });
+  }
+
+  /** From then on the group is there for good, and its epochs never begin anew. */
+  async createGroup(): Promise<void> {
+    const process = new SimProcess({ name: 'group operator', time: this.#world.scheduler.time });
+    const calls = new GroupCalls(openCoordinatorCalls(this.#world, operatorClient, true, process));
+    const { partitions, firstPartitions } = this.#world.seed;
+    for (let partition = 0; partition < Math.min(partitions, firstPartitions); partition++) {
+      await calls.commit({ memberId: '', memberEpoch: 0 }, { topic: topicName, partition }, 0);
+    }
+  }
+
+  /** One partition gets another leader, if it may; or its preferred one. */
+  transfer(topicPartition: PartitionId = this.#anyPlace()): void {
+    const targetId = Math.floor(this.#random.next() * (this.#world.seed.brokers + 1));
+    const request = { version: apiVersion, topicPartition, targetId };
+    void this.#try('transfer', () =>
+      this.#calls.unary(BrokerReplicationService.method.transferLeadership, request, { timeoutMs: 5_000 }),
+    );
+  }
+
+  /** Some of what is committed, of one partition. */
+  deleteRecords({ topic, partition }: PartitionId, committedEnd: number): void {
+    const start = this.#deletions.allowedStart({ topic, partition });
+    const beforeOffset = start + Math.floor(this.#random.next() * (committedEnd - start + 1));
+    void this.#try('delete records', async () => {
+      this.#deletions.asked({ topic, partition }, beforeOffset);
+      const ask = [{ topic, partition, beforeOffset }];
+      const [answer] = await this.#client.admin.deleteRecords(ask, { timeoutMs: 5_000 });
+      if (answer !== undefined) this.#deletions.answered({ topic, partition }, answer.offset);
+    });
+  }
+
+  /** One partition goes to other brokers, or to the same ones in another order. One move at a time; some are called off. */
+  reassign(): void {
+    const { partitions, replicationFactor } = this.#world.seed;
+    const partition = Math.floor(this.#random.next() * partitions);
+    const replicas = shuffledBrokers(this.#world, this.#random);
+    const isCalledOff = this.#random.next() < 0.3;
+    this.move(partition, replicas.slice(0, replicationFactor), isCalledOff);
+  }
+
+  /** To these brokers; nothing happens while another move is being asked for. */
+  move(partition: number, replicas: readonly number[], isCalledOff = false): void {
+    this.#moving ??= this.#try('reassign', async () => {
+      const { reassignments } = this.#client.admin;
+      const { id } = await reassignments.start([{ topic: topicName, partition, replicas }], { timeoutMs: 5_000 });
+      if (isCalledOff && id !== '') await reassignments.cancel(id, { timeoutMs: 5_000 });
+    }).finally(() => {
+      this.#moving = undefined;
+    });
+  }
+
+  /** The topic has so many partitions then. */
+  addPartitions(partitions: number): void {
+    void this.#try('add partitions', () =>
+      this.#client.admin.addPartitions(topicName, partitions, { timeoutMs: 5_000 }),
+    );
+  }
+
+  #anyPlace(): PartitionId {
+    return { topic: topicName, partition: Math.floor(this.#random.next() * this.#world.seed.partitions) };
+  }
+
+  #try(what: string, work: () => Promise<unknown>): Promise<void> {
+    return attempt(this.#world, `operator: ${what}`, work);
+  }
+}
+
+function cleanupConfig({ cleanup, retentionBytes, retentionMs, tombstonesMs }: FleetSeed): Record<string, string> {
+  switch (cleanup) {
+    case 'bytes':
+      return { 'retention.bytes': String(retentionBytes) };
+    case 'age':
+      return { 'retention.ms': String(retentionMs) };
+    case 'compact':
+      return { 'cleanup.policy': 'compact', 'delete.retention.ms': String(tombstonesMs) };
+    default:
+      return {};
+  }
+}

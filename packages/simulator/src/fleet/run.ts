@@ -1,0 +1,316 @@
+/**
+ * One run of the scenario "fleet": controllers, brokers, a gateway and clients, a phase with faults (safety), then a healed
+ * one in which every partition must take writes again, its replicas converge, and everything that was acknowledged be read
+ * (P25). Everything follows from the seed.
+ */
+import { type Logger, silentLogger } from '@fleetmq/shared';
+import { SimCluster } from '../controllers/cluster.ts';
+import { Invariants } from '../controllers/invariants.ts';
+import { MemberHistory } from '../controllers/member-history.ts';
+import { describeError } from '../failure.ts';
+import type { RunResult } from '../run-result.ts';
+import { newWorld, resultOf, watchingRejections } from '../run-world.ts';
+import { type FleetTwists, SimBrokers } from './brokers.ts';
+import { LiveChanges } from './changes.ts';
+import { Convergence } from './checks/convergence.ts';
+import { CoordinatorStates } from './checks/coordinator-states.ts';
+import { DeletedKeys } from './checks/deleted-keys.ts';
+import { Deletions } from './checks/deletions.ts';
+import { GroupLedger } from './checks/group-ledger.ts';
+import { FleetHistory } from './checks/history.ts';
+import { FleetInvariants } from './checks/invariants.ts';
+import { SimConsumer, SimProducer } from './clients/clients.ts';
+import { KeyedCaller } from './clients/keyed-caller.ts';
+import { LateTopic } from './clients/late-topic.ts';
+import { SimMember } from './clients/members.ts';
+import { OffsetAuditor } from './clients/offset-auditor.ts';
+import { OffsetResets } from './clients/offset-resets.ts';
+import { ProgramWatcher, SimProgram } from './clients/programs.ts';
+import { RemadeTopic } from './clients/remade-topic.ts';
+import { SimTransactor } from './clients/transactions.ts';
+import { ControllerChanges } from './controller-changes.ts';
+import { FleetFaults } from './faults.ts';
+import { SimGateway } from './gateway.ts';
+import { MoveTrial } from './move-trial.ts';
+import { FleetOperator } from './operator.ts';
+import { type FleetSeedPart, fleetSeed } from './seed.ts';
+import { type FleetScript, Stage } from './stage.ts';
+import { ThrottledMoves } from './throttled-moves.ts';
+import { type FleetWorld, firstMember, firstProgram, firstTransactor, outputName } from './world.ts';
+
+export interface FleetRunOptions {
+  readonly seed: number;
+  /** Prints every event. */
+  readonly print?: ((line: string) => void) | undefined;
+  readonly logger?: Logger | undefined;
+  /** Planted bugs. */
+  readonly twists?: FleetTwists;
+  /** Instead of what the seed draws. */
+  readonly fixed?: FleetSeedPart | undefined;
+  /** Instead of the faults that the seed draws. */
+  readonly script?: FleetScript | undefined;
+}
+
+/** Until then the topic has to be there; no fault begins before. */
+const topicByMs = 30_000;
+/** In virtual time: a script that waits for ever ends then. */
+const scriptMaxMs = 3_600_000;
+
+export async function runFleet(options: FleetRunOptions): Promise<RunResult> {
+  const run = new FleetRun(options);
+  return watchingRejections(run.world, async () => {
+    try {
+      return await run.run();
+    } catch (error) {
+      // An assertion in an event: also that time stands still.
+      run.world.fail('crash', 'an assertion failed', describeError(error));
+      return run.result();
+    }
+  });
+}
+
+class FleetRun {
+  readonly world: FleetWorld;
+  readonly #controllerInvariants: Invariants;
+  readonly #invariants: FleetInvariants;
+  readonly #states: CoordinatorStates;
+  readonly #cluster: SimCluster;
+  readonly #brokers: SimBrokers;
+  readonly #gateway: SimGateway;
+  readonly #history: FleetHistory;
+  readonly #operator: FleetOperator;
+  readonly #deletions: Deletions;
+  readonly #deletedKeys: DeletedKeys;
+  readonly #faults: FleetFaults;
+  readonly #changes: LiveChanges;
+  readonly #controllerChanges: ControllerChanges | undefined;
+  readonly #throttledMoves: ThrottledMoves | undefined;
+  readonly #remade: RemadeTopic | undefined;
+  readonly #keyedCaller: KeyedCaller | undefined;
+  readonly #producers: readonly SimProducer[];
+  readonly #consumers: readonly SimConsumer[];
+  readonly #transactors: readonly SimTransactor[];
+  readonly #group: GroupLedger;
+  readonly #auditor: OffsetAuditor;
+  readonly #members: readonly SimMember[];
+  readonly #programGroup: GroupLedger;
+  readonly #programWatcher: ProgramWatcher;
+  readonly #programs: readonly SimProgram[];
+  readonly #lateTopic: LateTopic | undefined;
+  readonly #resets: OffsetResets | undefined;
+  readonly #script: FleetScript | undefined;
+
+  constructor(options: FleetRunOptions) {
+    const { print, twists = {}, logger = silentLogger, fixed = {} } = options;
+    const drawn = { ...fleetSeed(options.seed), ...fixed };
+    const seed = { ...drawn, transforms: drawn.transforms && drawn.groupMembers > 0 };
+    this.world = newWorld(seed, {
+      print,
+      keepaliveMs: seed.keepaliveMs,
+      observe: (seen) => this.#controllerInvariants.observeMessage(seen),
+    });
+    this.#script = options.script;
+    const { world } = this;
+    const memberHistory = new MemberHistory(world);
+    const invariants = new Invariants(world, memberHistory);
+    const { reference } = invariants;
+    this.#controllerInvariants = invariants;
+    this.#cluster = new SimCluster(world, invariants, { twists: {}, logger });
+    const deletions = new Deletions(world, () => this.#brokers.seats);
+    this.#deletions = deletions;
+    this.#invariants = new FleetInvariants(world, { reference, deletions, seats: () => this.#brokers.seats });
+    this.#states = new CoordinatorStates(world, () => this.#brokers.seats);
+    this.#brokers = new SimBrokers(world, { twists, logger, watcher: this.#invariants, reference });
+    this.#gateway = new SimGateway(world, reference);
+    this.#deletedKeys = new DeletedKeys(world, () => this.#brokers.seats);
+    this.#history = new FleetHistory(world, this.#invariants, deletions, this.#deletedKeys);
+    this.#operator = new FleetOperator(world, deletions);
+    this.#faults = new FleetFaults(world, {
+      cluster: this.#cluster,
+      brokers: this.#brokers,
+      gateway: this.#gateway,
+      operator: this.#operator,
+      invariants: this.#invariants,
+    });
+    this.#changes = new LiveChanges(world, { brokers: this.#brokers, invariants: this.#invariants });
+    const controllers = { cluster: this.#cluster, invariants, history: memberHistory };
+    const watchers = { brokers: this.#brokers, gateway: this.#gateway };
+    this.#controllerChanges =
+      seed.operators === 'none' ? undefined : new ControllerChanges(world, { ...controllers, ...watchers });
+    this.#throttledMoves = seed.throttlesMoves ? new ThrottledMoves(world, this.#invariants) : undefined;
+    this.#remade = seed.remakesTopic ? new RemadeTopic(world) : undefined;
+    this.#producers = seed.producers.map((kind, index) => new SimProducer(world, this.#history, index + 1, kind));
+    const first = seed.producers.length + 1;
+    this.#consumers = seed.consumers.map(
+      ({ viaGateway }, index) => new SimConsumer(world, this.#history, first + index, viaGateway),
+    );
+    this.#transactors = Array.from(
+      { length: seed.transactionalIds },
+      (_, index) => new SimTransactor(world, this.#history, this.#operator, firstTransactor + index),
+    );
+    this.#group = new GroupLedger(world);
+    this.#auditor = new OffsetAuditor(world, this.#group);
+    this.#members = Array.from(
+      { length: seed.groupMembers },
+      (_, index) => new SimMember(world, this.#history, this.#group, firstMember + index),
+    );
+    this.#keyedCaller = seed.hasKeyedCaller ? new KeyedCaller(world, this.#history) : undefined;
+    this.#programGroup = new GroupLedger(world);
+    this.#programWatcher = new ProgramWatcher(world, this.#programGroup);
+    this.#programs = Array.from(
+      { length: seed.groupPrograms },
+      (_, index) => new SimProgram(world, this.#programGroup, firstProgram + index),
+    );
+    const hasGroup = seed.groupMembers + seed.groupPrograms > 0;
+    this.#lateTopic = seed.subscribesByPattern && hasGroup ? new LateTopic(world, this.#history) : undefined;
+    // What is read again would be written again.
+    const hasResets = seed.resetsOffsets && seed.groupMembers > 0 && !seed.transforms;
+    this.#resets = hasResets ? new OffsetResets(world, this.#group, this.#members) : undefined;
+  }
+
+  get #load(): readonly { start(): void; rest(): void }[] {
+    const auditors = this.#members.length > 0 ? [this.#auditor] : [];
+    const watchers = this.#programs.length > 0 ? [this.#programWatcher] : [];
+    const clients = [...this.#producers, ...this.#consumers, ...this.#transactors, ...this.#members, ...this.#programs];
+    const others = [this.#remade, this.#keyedCaller, this.#lateTopic, this.#resets].filter(
+      (each) => each !== undefined,
+    );
+    return [...clients, ...auditors, ...watchers, ...others];
+  }
+
+  /** Those who change what is there. */
+  get #operators(): readonly { start(): void; rest(): void }[] {
+    return [this.#changes, this.#controllerChanges, this.#throttledMoves].filter((each) => each !== undefined);
+  }
+
+  async run(): Promise<RunResult> {
+    const { world } = this;
+    const { scheduler, seed } = world;
+    for (const seat of this.#cluster.seats) this.#cluster.start(seat);
+    for (const seat of this.#brokers.seats) this.#brokers.start(seat);
+    this.#gateway.start();
+    const { lossRate, straggleRate } = seed.network;
+    Object.assign(seed.network, { lossRate: 0, straggleRate: 0 });
+    let isReady = false;
+    void this.#begin().then(() => {
+      isReady = true;
+    });
+    if (!(await this.#until(topicByMs, () => isReady))) {
+      world.fail('liveness', 'a quiet fleet makes a topic', `not within ${topicByMs} ms`);
+      return this.result();
+    }
+    Object.assign(seed.network, { lossRate, straggleRate });
+    if (this.#script === undefined) {
+      this.#faults.start();
+      for (const each of this.#operators) each.start();
+      await this.#until(scheduler.time.nowMs + seed.faultsMs, () => false);
+    } else {
+      await this.#play(this.#script);
+    }
+    if (world.failure === undefined) await this.#heal();
+    return this.result();
+  }
+
+  async #play(script: FleetScript): Promise<void> {
+    const { world } = this;
+    const parts = {
+      cluster: this.#cluster,
+      brokers: this.#brokers,
+      operator: this.#operator,
+      invariants: this.#invariants,
+    };
+    let isOver = false;
+    script(new Stage(world, parts)).then(
+      () => {
+        isOver = true;
+      },
+      (error: unknown) => world.fail('safety', 'a case goes as its script says', describeError(error)),
+    );
+    await this.#until(world.scheduler.time.nowMs + scriptMaxMs, () => isOver);
+    if (!isOver) world.fail('liveness', 'a script ends', `not within ${scriptMaxMs} ms`);
+  }
+
+  async #begin(): Promise<void> {
+    while (
+      this.#controllerInvariants.reference.image.brokers().filter(({ state }) => state === 'active').length <
+      this.world.seed.brokers
+    ) {
+      await this.world.scheduler.time.pass(100);
+    }
+    await this.#operator.createTopic();
+    if (this.#members.length > 0) await this.#operator.createGroup();
+    for (const each of this.#load) each.start();
+  }
+
+  /** Runs on; whether it came to pass before that time, and before anything failed. */
+  async #until(untilMs: number, isDone: () => boolean): Promise<boolean> {
+    const { world } = this;
+    let isPassed = false;
+    await world.scheduler.run(untilMs, () => {
+      this.#controllerInvariants.look();
+      this.#invariants.look();
+      this.#states.look();
+      isPassed = isDone();
+      return isPassed || world.failure !== undefined;
+    });
+    return isPassed && world.failure === undefined;
+  }
+
+  async #heal(): Promise<void> {
+    const { world } = this;
+    const { scheduler, counts, seed } = world;
+    const healedMs = scheduler.time.nowMs;
+    this.#faults.heal();
+    for (const each of this.#operators) each.rest();
+    this.#history.healed();
+    for (const each of this.#load) each.rest();
+    const convergence = new Convergence(world, {
+      brokers: this.#brokers,
+      invariants: this.#invariants,
+      reference: this.#controllerInvariants.reference,
+      producers: this.#producers,
+      keyedCaller: this.#keyedCaller,
+      transactors: this.#transactors,
+      remade: this.#remade,
+      lateTopic: this.#lateTopic,
+      deletions: this.#deletions,
+      groups: [
+        ...(this.#members.length > 0 ? [this.#group] : []),
+        ...(this.#programs.length > 0 ? [this.#programGroup] : []),
+      ],
+      consumer: new SimConsumer(world, this.#history, 50, true),
+      direct: new SimConsumer(world, this.#history, 51, false),
+      output: seed.transforms ? new SimConsumer(world, this.#history, 52, false, outputName) : undefined,
+      controllerChanges: this.#controllerChanges,
+      moveTrial: seed.throttlesMoves ? this.#newMoveTrial() : undefined,
+    });
+    for (const phase of convergence.phases()) {
+      phase.begin();
+      if (await this.#until(healedMs + phase.withinMs, () => phase.wants() === undefined)) continue;
+      world.fail('liveness', phase.name, phase.wants() ?? 'well, but too late');
+      return;
+    }
+    counts.add('converged after ms', Math.round(scheduler.time.nowMs - healedMs));
+    this.#invariants.compare();
+    this.#deletedKeys.judge(convergence.lost);
+    this.#history.judge(convergence.lost);
+    convergence.judgeOutput();
+  }
+
+  #newMoveTrial(): MoveTrial {
+    return new MoveTrial(this.world, {
+      brokers: this.#brokers,
+      invariants: this.#invariants,
+      producer: this.#producers[0] as SimProducer,
+      consumer: new SimConsumer(this.world, this.#history, 53, false),
+    });
+  }
+
+  result(): RunResult {
+    const { counts } = this.world;
+    for (const [name, count] of Object.entries(this.#brokers.diskCounters)) counts.add(`broker disk: ${name}`, count);
+    for (const { disk } of this.#brokers.seats) counts.add('broker disk: refusedOpens', disk.refusedOpens);
+    counts.add('invariants looked at', this.#controllerInvariants.checks);
+    return resultOf(this.world, ['elections won', 'leaders that began', 'history: acknowledged', 'records read']);
+  }
+}

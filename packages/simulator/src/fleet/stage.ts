@@ -1,0 +1,187 @@
+/**
+ * What the script of a case does with a fleet, instead of faults at random: it waits for a moment, and then takes chosen nodes
+ * down, apart or back. The load goes on meanwhile, all invariants are looked at, and in the end everything is healed and has to
+ * converge, as in any other run.
+ */
+import type { PartitionImage } from '@fleetmq/metadata';
+import { DomainError } from '@fleetmq/shared';
+import type { SimCluster } from '../controllers/cluster.ts';
+import type { Seat } from '../controllers/seat.ts';
+import type { CrashKind } from '../disk.ts';
+import type { BrokerSeat } from './broker-seat.ts';
+import type { SimBrokers } from './brokers.ts';
+import type { FleetInvariants } from './checks/invariants.ts';
+import type { FleetOperator } from './operator.ts';
+import {
+  addressesOfBroker,
+  clientAddress,
+  clientListener,
+  type FleetWorld,
+  gatewayAddress,
+  topicName,
+} from './world.ts';
+
+export type FleetScript = (stage: Stage) => Promise<void>;
+
+export interface StageParts {
+  readonly cluster: SimCluster;
+  readonly brokers: SimBrokers;
+  readonly operator: FleetOperator;
+  readonly invariants: FleetInvariants;
+}
+
+const lookEveryMs = 20;
+
+export class Stage {
+  readonly world: FleetWorld;
+  readonly operator: FleetOperator;
+  readonly #parts: StageParts;
+
+  constructor(world: FleetWorld, parts: StageParts) {
+    this.world = world;
+    this.operator = parts.operator;
+    this.#parts = parts;
+  }
+
+  /** The first partition, as the controllers have it. */
+  get partition(): PartitionImage {
+    const found = this.#parts.invariants.partitions.find(
+      ({ topic, partition }) => topic === topicName && partition === 0,
+    );
+    if (found === undefined) throw new Error('the topic is gone');
+    return found;
+  }
+
+  /** Of the first partition; 0: nobody. */
+  get leader(): number {
+    return this.partition.leaderId;
+  }
+
+  /** Of the first partition, as the leaders have told it. */
+  get committedEnd(): number {
+    return this.#parts.invariants.committedEnd(this.partition.topicId, 0);
+  }
+
+  /** Other replicas of the first partition than its leader. */
+  get followers(): readonly number[] {
+    return this.partition.replicas.filter((id) => id !== this.leader);
+  }
+
+  broker(id: number): BrokerSeat {
+    return this.#parts.brokers.seat(id);
+  }
+
+  get controllers(): readonly Seat[] {
+    return this.#parts.cluster.seats;
+  }
+
+  /** Of the first partition on this broker; undefined while that does not run. */
+  replicaOf(id: number) {
+    return this.broker(id).life?.node?.partitions.find(this.partition.topicId, 0);
+  }
+
+  /** The log of the first partition on this broker; undefined while it is not open. */
+  logOf(id: number) {
+    return this.replicaOf(id)?.log;
+  }
+
+  pass(ms: number): Promise<void> {
+    return this.world.scheduler.time.pass(ms);
+  }
+
+  /** Rejects when it has not come to pass in virtual time. */
+  async until(what: string, holds: () => boolean, withinMs = 30_000): Promise<void> {
+    const { time } = this.world.scheduler;
+    for (const endMs = time.nowMs + withinMs; !holds(); await this.pass(lookEveryMs)) {
+      if (time.nowMs > endMs) throw new Error(`not within ${withinMs} ms: ${what}`);
+    }
+  }
+
+  kill(...ids: readonly number[]): void {
+    this.#crash('kill', ids);
+  }
+
+  cutPower(...ids: readonly number[]): void {
+    this.#crash('power-loss', ids);
+  }
+
+  /** Those of the first partition, in one moment: no leader has the time to take one of them out of the in-sync replicas. */
+  failLogs(...ids: readonly number[]): void {
+    this.#count('failed logs');
+    for (const id of ids) this.replicaOf(id)?.onLogFailure(new DomainError('STORAGE_FAILED', 'EIO'));
+  }
+
+  start(...ids: readonly number[]): void {
+    for (const id of ids) this.#parts.brokers.start(this.broker(id));
+  }
+
+  pause(...ids: readonly number[]): void {
+    this.#count('pause');
+    for (const id of ids) {
+      const { life } = this.broker(id);
+      if (life === undefined) continue;
+      life.process.pause();
+      this.world.network.paused(life.process);
+    }
+  }
+
+  resume(...ids: readonly number[]): void {
+    for (const id of ids) this.broker(id).life?.process.resume();
+  }
+
+  /** From everybody that is named, in both directions; without names from all other nodes. */
+  cutOff(id: number, others: readonly number[] = this.#otherNodes(id)): void {
+    this.#count('cut');
+    const { network } = this.world;
+    for (const own of addressesOfBroker(id)) {
+      for (const other of others) {
+        network.cut(own, other);
+        network.cut(other, own);
+      }
+    }
+  }
+
+  /** What producers send arrives, and they hear nothing. */
+  muteForProducers(): void {
+    this.#count('answers cut');
+    const { network, seed } = this.world;
+    const servers = [...this.#parts.brokers.seats.map(({ id }) => clientListener + id), gatewayAddress];
+    for (const server of servers) {
+      for (const index of seed.producers.keys()) network.cut(server, clientAddress + index + 1);
+    }
+  }
+
+  /** All links. */
+  reconnect(): void {
+    this.world.network.healAll();
+  }
+
+  /** What comes to it meanwhile waits, and so do the connections to it. */
+  pauseController({ life }: Seat): void {
+    this.#count('controller pause');
+    life?.process.pause();
+  }
+
+  crashController(seat: Seat, kind: CrashKind): void {
+    this.#count(`controller ${kind}`);
+    this.#parts.cluster.crash(seat, kind);
+  }
+
+  startController(seat: Seat): void {
+    this.#parts.cluster.start(seat);
+  }
+
+  #crash(kind: CrashKind, ids: readonly number[]): void {
+    this.#count(kind);
+    for (const id of ids) this.#parts.brokers.crash(this.broker(id), kind);
+  }
+
+  #count(what: string): void {
+    this.world.counts.add(`fault: ${what}, by script`);
+  }
+
+  #otherNodes(id: number): readonly number[] {
+    const brokers = this.#parts.brokers.seats.filter((seat) => seat.id !== id);
+    return [...this.controllers.map((seat) => seat.id), ...brokers.flatMap((seat) => addressesOfBroker(seat.id))];
+  }
+}

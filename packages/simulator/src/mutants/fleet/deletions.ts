@@ -1,0 +1,81 @@
+/** Planted bugs of what goes of a log: retention, DeleteRecords, compaction. */
+import { LeaderState } from '@fleetmq/broker/sim';
+import { AbortedRanges } from '@fleetmq/log';
+import { KeyMap, Log, TransactionIndex } from '@fleetmq/log/sim';
+import { type FleetSeedPart, tombstonesMs } from '../../fleet/seed.ts';
+import type { FleetMutant } from '../fleet-mutant.ts';
+import { method, patch } from '../mutant.ts';
+
+const busy: FleetSeedPart = { sendEveryMs: 150, logSegmentBytes: 4_096, faultEveryMs: 2_000 };
+
+export const deletionMutants: readonly FleetMutant[] = [
+  {
+    name: 'retention-too-early',
+    about: 'records go half a minute before retention.ms is over (P23)',
+    fixed: { ...busy, cleanup: 'age', fleetFaults: ['transfer'] },
+    plant: () => method(Log.prototype, 'applyRetention').withArguments(([at]) => [{ ...at, nowMs: at.nowMs + 30_000 }]),
+  },
+  {
+    name: 'one-segment-too-many',
+    about: 'retention by size leaves less than retention.bytes',
+    fixed: { ...busy, cleanup: 'bytes', fleetFaults: ['transfer'] },
+    plant: () =>
+      patch(
+        Log.prototype,
+        'applyRetention',
+        (real) =>
+          async function applyRetention(this: Log, at) {
+            const { retentionBytes } = this.config;
+            this.configure({ retentionBytes: Math.floor(retentionBytes / 2) });
+            const report = await (real.call(this as never, at as never) as ReturnType<Log['applyRetention']>);
+            this.configure({ retentionBytes });
+            return report;
+          },
+      ),
+  },
+  {
+    name: 'deleted-records-come-back',
+    about: 'DeleteRecords is answered before all in-sync replicas have deleted them',
+    seed: 257,
+    fixed: { ...busy, cleanup: 'none', fleetFaults: ['delete-records', 'delete-records', 'kill', 'isolate-leader'] },
+    plant: () => patch(LeaderState.prototype, 'isStartShared', () => () => true),
+  },
+  {
+    name: 'newest-of-a-key-removed',
+    about: 'compaction removes the newest record of a key, too',
+    seed: 5,
+    fixed: { ...busy, cleanup: 'compact', keys: 300, fleetFaults: ['transfer'] },
+    plant: () =>
+      method(KeyMap.prototype, 'newest').withAnswer((offset) => (offset === undefined ? offset : offset + 1)),
+  },
+  {
+    name: 'tombstones-go-at-once',
+    about: 'compaction removes tombstones together with what they delete',
+    fixed: { ...busy, cleanup: 'compact', keys: 300, tombstonesMs: tombstonesMs.long, fleetFaults: ['transfer'] },
+    plant: () => method(Log.prototype, 'compact').withArguments(([request]) => [{ ...request, deleteRetentionMs: 0 }]),
+  },
+  {
+    name: 'tombstones-do-not-wait',
+    about: 'tombstones go while a replica is away that still has what they delete',
+    fixed: {
+      ...busy,
+      cleanup: 'compact',
+      keys: 300,
+      tombstonesMs: tombstonesMs.short,
+      fleetFaults: ['kill'],
+      faultEveryMs: 8_000,
+      faultLastsMs: 25_000,
+    },
+    plant: () =>
+      method(Log.prototype, 'compact').withArguments(([request]) => [
+        { ...request, deleteRetentionMs: Math.min(request.deleteRetentionMs, tombstonesMs.short) },
+      ]),
+  },
+  {
+    name: 'aborted-records-replace-others',
+    about: 'compaction takes an aborted record for the newest of its key',
+    seed: 2,
+    fixed: { ...busy, cleanup: 'compact', keys: 300, transactionalIds: 2, fleetFaults: ['transfer'] },
+    plant: () => patch(TransactionIndex.prototype, 'abortedRanges', () => () => new AbortedRanges([])),
+  },
+];

@@ -1,0 +1,199 @@
+/**
+ * What listens at an address of the simulated network: the routes of a real listener, each as a handler from bytes to bytes,
+ * so that the wire forms are part of what is simulated.
+ */
+import { type DescMessage, type DescMethod, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
+import { type ContextValues, createContextValues } from '@connectrpc/connect';
+import { concatBytes, DomainError, isDomainError } from '@fleetmq/shared';
+import type { RawContext, RawMessage, RawRoute, ServiceRoutes } from '@fleetmq/shared/runtime';
+import type { SimProcess } from '../process.ts';
+import { answersToFirst, mapped } from './queue.ts';
+
+/** What the caller sent along with its messages. */
+export interface CallFacts {
+  /** Aborts when the caller is gone. */
+  readonly signal: AbortSignal;
+  /** Milliseconds that are left now. */
+  readonly deadlineMs: number | undefined;
+  /** Address of the caller. */
+  readonly from: number;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+type Handler = (request: Uint8Array, facts: CallFacts) => Promise<Uint8Array>;
+type StreamHandler = (requests: AsyncIterable<Uint8Array>, facts: CallFacts) => AsyncIterable<Uint8Array>;
+type TypedHandler = (input: unknown, context: unknown) => unknown;
+
+export class Endpoint {
+  readonly process: SimProcess;
+  readonly #draining: AbortSignal;
+  readonly #unary = new Map<DescMethod, Handler>();
+  readonly #streams = new Map<DescMethod, StreamHandler>();
+
+  constructor(process: SimProcess, routes: readonly ServiceRoutes[], draining: AbortSignal) {
+    this.process = process;
+    this.#draining = draining;
+    for (const each of routes) this.#add(each);
+  }
+
+  /** UNIMPLEMENTED for a call that is not served here. */
+  unary(method: DescMethod): Handler {
+    const handler = this.#unary.get(method);
+    if (handler === undefined) throw notServed(method);
+    return handler;
+  }
+
+  /** As `unary`. */
+  stream(method: DescMethod): StreamHandler {
+    const handler = this.#streams.get(method);
+    if (handler === undefined) throw notServed(method);
+    return handler;
+  }
+
+  #add({ service, typed, raw }: ServiceRoutes): void {
+    const handlers = typed as unknown as Partial<Record<string, TypedHandler>>;
+    for (const method of service.methods) {
+      const route = raw.find((each) => each.method === method);
+      const handler = handlers[method.localName];
+      if (route?.kind === 'unary') {
+        const run = route.handler;
+        this.#unary.set(method, async (bytes, facts) => bytesOf(await run(bytes, this.#context(method, facts))));
+      } else if (handler !== undefined && method.methodKind === 'unary') {
+        this.#unary.set(method, async (bytes, facts) => {
+          const answer = await handler(fromBinary(method.input, bytes), new SimTypedContext(facts));
+          return toBinary(method.output, answer as MessageShape<DescMessage>);
+        });
+      } else if (handler !== undefined) {
+        this.#streams.set(method, typedStream(method, handler));
+      } else if (route !== undefined) {
+        this.#streams.set(
+          method,
+          rawStream(route, (facts) => this.#context(method, facts)),
+        );
+      }
+    }
+  }
+
+  #context(method: DescMethod, facts: CallFacts): RawContext {
+    return new SimRawContext(method, facts, this.#draining);
+  }
+}
+
+/** What costs something is made for those who ask for it. */
+class SimRawContext implements RawContext {
+  readonly method: DescMethod;
+  readonly draining: AbortSignal;
+  readonly #facts: CallFacts;
+  #connection: RawContext['connection'] | undefined;
+  #values: ContextValues | undefined;
+
+  constructor(method: DescMethod, facts: CallFacts, draining: AbortSignal) {
+    this.method = method;
+    this.draining = draining;
+    this.#facts = facts;
+  }
+
+  get peer(): string {
+    return `client:${this.#facts.from}`;
+  }
+
+  get signal(): AbortSignal {
+    return this.#facts.signal;
+  }
+
+  get deadlineMs(): number | undefined {
+    return this.#facts.deadlineMs;
+  }
+
+  /** Taken off the context by some handlers. */
+  readonly header = (name: string): string | undefined => this.#facts.headers[name];
+
+  get connection(): RawContext['connection'] {
+    this.#connection ??= { address: this.peer, encrypted: false, protocol: 'http2', certificate: undefined };
+    return this.#connection;
+  }
+
+  get values(): ContextValues {
+    this.#values ??= createContextValues();
+    return this.#values;
+  }
+}
+
+/** A copy, as a socket makes one: senders use their memory again. */
+export function bytesOf(message: RawMessage): Uint8Array {
+  if (message instanceof Uint8Array) return new Uint8Array(message);
+  if (!('pieces' in message)) return concatBytes(message);
+  const bytes = concatBytes(message.pieces);
+  message.release();
+  return bytes;
+}
+
+/** Of what Connect tells its handlers, that which ours ask for. */
+class SimTypedContext {
+  readonly #facts: CallFacts;
+
+  constructor(facts: CallFacts) {
+    this.#facts = facts;
+  }
+
+  timeoutMs(): number | undefined {
+    return this.#facts.deadlineMs;
+  }
+
+  get signal(): AbortSignal {
+    return this.#facts.signal;
+  }
+
+  get requestHeader(): Headers {
+    return new Headers(this.#facts.headers);
+  }
+}
+
+function rawStream(
+  route: Exclude<RawRoute, { readonly kind: 'unary' }>,
+  contextOf: (facts: CallFacts) => RawContext,
+): StreamHandler {
+  switch (route.kind) {
+    case 'server_streaming':
+      return (requests, facts) =>
+        answersToFirst(requests, (request) => mapped(route.handler(request, contextOf(facts)), bytesOf));
+    case 'bidi_streaming':
+      return (requests, facts) => mapped(route.handler(requests, contextOf(facts)), bytesOf);
+    case 'client_streaming':
+      return async function* serve(requests, facts) {
+        yield bytesOf(await route.handler(requests, contextOf(facts)));
+      };
+  }
+}
+
+function typedStream(method: DescMethod, handler: TypedHandler): StreamHandler {
+  const decode = (bytes: Uint8Array): unknown => fromBinary(method.input, bytes);
+  const encode = (answer: unknown): Uint8Array => toBinary(method.output, answer as MessageShape<DescMessage>);
+  const answersTo = (input: unknown, facts: CallFacts): AsyncIterable<Uint8Array> =>
+    mapped(handler(input, new SimTypedContext(facts)) as AsyncIterable<unknown>, encode);
+  switch (method.methodKind) {
+    case 'server_streaming':
+      return (requests, facts) => answersToFirst(requests, (request) => answersTo(decode(request), facts));
+    case 'client_streaming':
+      return async function* serve(requests, facts) {
+        yield encode(await handler(mapped(requests, decode), new SimTypedContext(facts)));
+      };
+    default:
+      return (requests, facts) => answersTo(mapped(requests, decode), facts);
+  }
+}
+
+function notServed(method: DescMethod): DomainError {
+  return new DomainError('UNIMPLEMENTED', `${method.name} is not served here`);
+}
+
+/** An error as the caller gets it: what the status and its detail carry. */
+export function overTheWire(error: unknown): DomainError {
+  if (!isDomainError(error)) return new DomainError('UNKNOWN_ERROR', String(error));
+  const { code, message, retriable, leaderHint, retryAfterMs } = error;
+  return new DomainError(code, message, {
+    retriable,
+    ...(leaderHint === undefined ? {} : { leaderHint }),
+    ...(retryAfterMs === undefined ? {} : { retryAfterMs }),
+  });
+}

@@ -1,0 +1,22 @@
+/** What a case of the checker of records is: a history in which one thing is wrong, and neighbours of it that are good. */
+import type { RecordCheckOptions } from '../check-records.ts';
+import type { FindingName } from '../findings.ts';
+import type { WrittenHistory } from './written-history.ts';
+
+type Write = (history: WrittenHistory) => WrittenHistory;
+
+export interface Case {
+  readonly name: FindingName;
+  readonly what: string;
+  readonly found: Write;
+  readonly neighbours: Readonly<Record<string, Write>>;
+  readonly options?: RecordCheckOptions;
+}
+
+/** Two values in the log, of one process. */
+export const two: Write = (history) => history.send(['a'], [0]).send(['b'], [1]);
+export const both = [
+  [0, 'a'],
+  [1, 'b'],
+] as const;
+export const [a, b] = both;

@@ -1,0 +1,3 @@
+/** What the simulator shares with the chaos and power-loss runners. */
+export { readArguments } from './arguments.ts';
+export { exponential, streamsOf } from './random.ts';

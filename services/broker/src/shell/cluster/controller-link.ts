@@ -1,0 +1,307 @@
+/**
+ * The broker's side of the controllers: registers, sends heartbeats, proposes ISR changes, says goodbye. The metadata comes
+ * by the watch; this file only says who the broker is and how it is doing.
+ *
+ * States: starting -> registered (fenced until it has caught up) -> active -> draining -> gone. A broker serves nothing before
+ * its metadata has reached the version of its registration. It does not fence itself when the controllers are silent: what
+ * it serves is safe without them (P12), and they tell it when it is fenced. A registration that is no longer the newest ends
+ * the process: another one runs under this id.
+ */
+
+import {
+  type BrokerHeartbeatResponse,
+  ControllerBrokerService,
+  type RegisterBrokerResponse,
+} from '@fleetmq/gen/controller/cluster';
+import { apiVersion, type EndpointImage, supportedFeatures } from '@fleetmq/metadata';
+import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
+import {
+  type BrokerEpoch,
+  type Clock,
+  DomainError,
+  isDomainError,
+  type Logger,
+  type Timer,
+  type Timers,
+  toSafeInteger,
+} from '@fleetmq/shared';
+import { LongList } from '../../domain/long-list.ts';
+import { assertOk } from '../assert-ok.ts';
+import type { FailedLog } from '../partitions/partitions.ts';
+import type { MoveProgress } from '../replication/move-progress.ts';
+
+export interface ControllerLinkOptions {
+  readonly localId: number;
+  readonly incarnationId: string;
+  readonly rackId: string;
+  readonly diskId: string;
+  /** Of the life that closed the data folder in order; 0: not known. Undefined: it was not closed so. */
+  readonly previousBrokerEpoch: BrokerEpoch | undefined;
+  readonly calls: ControllerCalls;
+  readonly watch: MetadataWatch;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  /** Between heartbeats; the controllers' answer may change it. Default 500 ms. */
+  readonly heartbeatMs: number;
+  readonly failures: () => readonly FailedLog[];
+  /** Of partitions that nobody leads and that this broker might lead. */
+  readonly logEnds: () => readonly LogEnd[];
+  /** How far the moves are of what this broker leads. */
+  readonly moves: () => readonly MoveProgress[];
+  /** The broker may not go on: its registration is not the newest any more. */
+  readonly onEnded: (error: DomainError) => void;
+  readonly onStateChange: (state: LinkState) => void;
+}
+
+/** How far a log goes that is open and whole. */
+export interface LogEnd {
+  readonly topicId: string;
+  readonly partition: number;
+  readonly lastEpoch: number;
+  readonly endOffset: bigint;
+}
+
+/** Why a broker need not wait any longer before it stops. */
+export type DrainEnd = 'handed over' | 'the time was over' | 'no controller runs' | 'its registration has ended';
+
+export type LinkState = 'starting' | 'fenced' | 'active' | 'draining';
+
+export class ControllerLink implements AsyncDisposable {
+  readonly #options: ControllerLinkOptions;
+  readonly #stopping = new AbortController();
+  #state: LinkState = 'starting';
+  #brokerEpoch = 0 as BrokerEpoch;
+  #registeredVersion = 0;
+  #heartbeatMs: number;
+  #wantsShutDown = false;
+  #endDrain: ((end: DrainEnd) => void) | undefined;
+  #onceActive: (() => void) | undefined;
+  #timer: Timer | undefined;
+  #beating: Promise<void> | undefined;
+  /** The heartbeat that is under way left without the latest news. */
+  #hasNews = false;
+  #missed = 0;
+  readonly #failures = new LongList(namedMax);
+  readonly #logEnds = new LongList(namedMax);
+  readonly #moves = new LongList(namedMax);
+
+  constructor(options: ControllerLinkOptions) {
+    this.#options = options;
+    this.#heartbeatMs = options.heartbeatMs;
+  }
+
+  get state(): LinkState {
+    return this.#state;
+  }
+
+  /** 0 before the registration. */
+  get brokerEpoch(): BrokerEpoch {
+    return this.#brokerEpoch;
+  }
+
+  /** Whether the metadata has reached the version of the registration. */
+  get isCaughtUp(): boolean {
+    return this.#brokerEpoch !== 0 && this.#options.watch.version >= this.#registeredVersion;
+  }
+
+  /**
+   * Registers under these listeners; retries until a controller leads or the signal fires. Returns the cluster's id.
+   * WRONG_CLUSTER, DUPLICATE_REQUEST and UNSUPPORTED_VERSION end the start.
+   */
+  async register(clusterId: string, endpoints: readonly EndpointImage[], signal: AbortSignal): Promise<string> {
+    const { localId, incarnationId, rackId, diskId, previousBrokerEpoch, calls, logger } = this.#options;
+    const cleanShutdown = previousBrokerEpoch !== undefined;
+    const request = {
+      version: apiVersion,
+      clusterId,
+      brokerId: localId,
+      incarnationId,
+      rackId,
+      endpoints: endpoints.map(({ listener, host, port, tls }) => ({ listener, host, port, tls })),
+      diskId,
+      cleanShutdown,
+      previousBrokerEpoch: BigInt(previousBrokerEpoch ?? 0),
+      features: Object.fromEntries(supportedFeatures),
+    };
+    const answer = await this.#untilAnswered(signal, () =>
+      calls.unary(ControllerBrokerService.method.registerBroker, request, {
+        signal,
+        idempotent: true,
+        timeoutMs: registerTimeoutMs,
+      }),
+    );
+    this.#brokerEpoch = toSafeInteger<BrokerEpoch>(answer.brokerEpoch, 'broker epoch');
+    this.#registeredVersion = toSafeInteger<number>(answer.metadataVersion, 'metadata version');
+    const interval = answer.heartbeatInterval;
+    if (interval !== undefined)
+      this.#heartbeatMs = Math.max(50, Number(interval.seconds) * 1_000 + interval.nanos / 1e6);
+    logger.info(
+      { brokerEpoch: this.#brokerEpoch, metadataVersion: this.#registeredVersion, cleanShutdown },
+      'registered with the controllers',
+    );
+    this.#setState('fenced');
+    return answer.clusterId;
+  }
+
+  /** Resolves when the metadata has reached the version of the registration. */
+  untilCaughtUp(signal: AbortSignal): Promise<void> {
+    return this.#options.watch.waitForVersion(this.#registeredVersion, signal);
+  }
+
+  /** Resolves when the controllers have this broker in service. */
+  untilInService(signal: AbortSignal): Promise<void> {
+    if (this.#state === 'active') return Promise.resolve();
+    return new Promise((resolve, reject) => {
+      const onAbort = (): void => reject(signal.reason);
+      this.#onceActive = () => {
+        signal.removeEventListener('abort', onAbort);
+        resolve();
+      };
+      signal.addEventListener('abort', onAbort, { once: true });
+      if (signal.aborted) onAbort();
+    });
+  }
+
+  /** Begins to send heartbeats. */
+  start(): void {
+    this.#schedule(0);
+  }
+
+  /** Sends a heartbeat now instead of at its time: something changed that the controllers should know. */
+  beatSoon(): void {
+    if (this.#beating !== undefined) this.#hasNews = true;
+    else if (this.#state !== 'starting') this.#schedule(0);
+  }
+
+  /** Asks to hand over all leaderships, for `deadlineMs` at most. Whoever stops together with the controllers need not wait for them. */
+  async drain(deadlineMs: number): Promise<DrainEnd> {
+    if (this.#brokerEpoch === 0) return 'handed over';
+    // Another process has its id, and leads what this one would go on leading.
+    if (this.#stopping.signal.aborted) return 'its registration has ended';
+    this.#setState('draining');
+    this.#wantsShutDown = true;
+    const { timers, calls } = this.#options;
+    const ended = Promise.withResolvers<DrainEnd>();
+    const deadline = timers.after(deadlineMs, () => ended.resolve('the time was over'));
+    const looks = timers.every(lookMs, () => {
+      if (calls.refusedMs() >= refusedMaxMs) ended.resolve('no controller runs');
+    });
+    this.#endDrain = ended.resolve;
+    this.beatSoon();
+    try {
+      return await ended.promise;
+    } finally {
+      deadline.cancel();
+      looks.cancel();
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the broker stops'));
+    this.#timer?.cancel();
+    await this.#beating;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  /** Heartbeats begin at their interval: behind one that was lost, a pause as well would make the silence a whole session. */
+  #schedule(delayMs: number): void {
+    if (this.#stopping.signal.aborted) return;
+    const { clock, timers } = this.#options;
+    this.#timer?.cancel();
+    this.#timer = timers.after(delayMs, () => {
+      const beganMs = clock.monotonicMs();
+      this.#beating = this.#beat().finally(() => {
+        this.#beating = undefined;
+        const tookMs = clock.monotonicMs() - beganMs;
+        this.#schedule(this.#hasNews ? 0 : Math.max(0, this.#heartbeatMs - tookMs));
+        this.#hasNews = false;
+      });
+    });
+  }
+
+  async #beat(): Promise<void> {
+    const { localId, calls, watch, failures, logEnds, moves, logger } = this.#options;
+    try {
+      const answer = await calls.unary(
+        ControllerBrokerService.method.heartbeatBroker,
+        {
+          version: apiVersion,
+          brokerId: localId,
+          brokerEpoch: BigInt(this.#brokerEpoch),
+          metadataVersion: BigInt(watch.version),
+          wantShutDown: this.#wantsShutDown,
+          failedPartitions: this.#failures.part(failures()),
+          logEnds: this.#logEnds.part(logEnds()),
+          moving: this.#moves.part(moves()).map((move) => ({
+            ...move,
+            copiedBytes: BigInt(move.copiedBytes),
+            totalBytes: BigInt(move.totalBytes),
+          })),
+        },
+        { signal: this.#stopping.signal, idempotent: true, timeoutMs: heartbeatTimeoutMs },
+      );
+      assertOk(answer);
+      this.#missed = 0;
+      // At once: the controllers wait only for a while before they choose among the logs that they know of.
+      this.#hasNews ||= this.#failures.hasMore || this.#logEnds.hasMore;
+      this.#onHeartbeat(answer);
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      if (this.#stopping.signal.aborted) return;
+      if (error.code === 'STALE_BROKER_EPOCH' || error.code === 'BROKER_NOT_FOUND') this.#end(error);
+      else if (this.#missed++ === 0) {
+        logger.warn({ code: error.code, reason: error.message }, 'a heartbeat found no controller that leads');
+      }
+    }
+  }
+
+  #onHeartbeat(answer: BrokerHeartbeatResponse): void {
+    if (answer.mayShutDown) this.#endDrain?.('handed over');
+    if (this.#state === 'draining') return;
+    this.#setState(answer.fenced || !this.isCaughtUp ? 'fenced' : 'active');
+  }
+
+  #end(error: DomainError): void {
+    this.#stopping.abort(error);
+    this.#endDrain?.('its registration has ended');
+    this.#options.onEnded(error);
+  }
+
+  #setState(state: LinkState): void {
+    if (state === this.#state) return;
+    this.#options.logger.info({ from: this.#state, to: state }, 'the state of this broker has changed');
+    this.#state = state;
+    this.#options.onStateChange(state);
+    if (state !== 'active') return;
+    this.#onceActive?.();
+    this.#onceActive = undefined;
+  }
+
+  async #untilAnswered(
+    signal: AbortSignal,
+    call: () => Promise<RegisterBrokerResponse>,
+  ): Promise<RegisterBrokerResponse> {
+    for (;;) {
+      try {
+        const answer = await call();
+        assertOk(answer);
+        return answer;
+      } catch (error) {
+        if (!isDomainError(error) || !error.retriable || signal.aborted) throw error;
+        this.#options.logger.warn({ code: error.code, reason: error.message }, 'not registered yet');
+      }
+    }
+  }
+}
+
+const registerTimeoutMs = 10_000;
+const heartbeatTimeoutMs = 2_000;
+/** Nobody has listened at any controller's address for so long: they have been stopped, too. */
+const refusedMaxMs = 500;
+const lookMs = 100;
+/** Partitions of each kind that one heartbeat names. */
+const namedMax = 1_000;

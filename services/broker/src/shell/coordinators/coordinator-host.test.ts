@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Decision } from '@fleetmq/coordinator';
+import { DomainError } from '@fleetmq/shared';
+import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { CoordinatorHost, type HostOptions } from './coordinator-host.ts';
+
+/** Its state is the list of its records. */
+class Machine {
+  readonly records: number[] = [];
+
+  apply(record: number): void {
+    this.records.push(record);
+  }
+
+  expire(): Decision<void, number>[] {
+    return [];
+  }
+}
+
+test('where a part of a change is refused, nothing behind it is stored, and the coordinator starts anew', async () => {
+  const log = { startOffset: 0, endOffset: 0 };
+  const replica = {
+    topic: 't',
+    partition: 0,
+    name: 't-0',
+    config: { maxMessageBytes: 1_000 },
+    state: { leader: { leaderEpoch: 1 } },
+    openLog: () => log,
+  };
+  const refusedAt = 1;
+  let asked = 0;
+  const host = await CoordinatorHost.load<Machine, number>({
+    kind: {
+      topic: 't',
+      idField: 'id',
+      create: () => new Machine(),
+      decode: () => undefined,
+      encode: (record) => ({ key: Uint8Array.of(record), value: new Uint8Array(700) }),
+    },
+    leaderEpoch: 1,
+    checksum: nodeChecksum,
+    replica: replica as unknown as HostOptions<Machine, number>['replica'],
+    producer: {
+      appendBatch: (_, __, tell) => {
+        if (asked++ === refusedAt) return tell(new DomainError('LIMIT_EXCEEDED', 'too much waits for the disk'));
+        log.endOffset++;
+        tell({ baseOffset: log.endOffset - 1 } as never);
+      },
+    },
+    moment: () => ({ nowMs: 0, wallMs: 0 }) as never,
+  });
+  await assert.rejects(
+    host.call(() => ({ answer: undefined, records: [1, 2, 3] })),
+    { code: 'LIMIT_EXCEEDED' },
+  );
+  assert.deepEqual([host.coordinator.records, log.endOffset, host.isCurrent], [[1], 1, false]);
+});
+
+test('a log whose end is undone while it is read, as by a full disk, is read again', async () => {
+  const log = {
+    startOffset: 0,
+    endOffset: 3,
+    async read() {
+      this.endOffset = 0;
+      return { bytes: new Uint8Array(0), nextOffset: 0 };
+    },
+  };
+  const replica = { openLog: () => log, onReadFailure: () => undefined };
+  const options = { kind: { create: () => new Machine() }, replica, checksum: nodeChecksum };
+  const loading = CoordinatorHost.load(options as unknown as HostOptions<Machine, number>);
+  await assert.rejects(loading, { code: 'NOT_AVAILABLE', retriable: true });
+});

@@ -1,0 +1,295 @@
+/**
+ * The coordinator of one partition of groups or transactions, for as long as this broker leads it in one leader epoch. Its state is what the
+ * partition's log says: read once in full, then kept up by the records that it appends itself, since nobody else may write there.
+ *
+ * Invariants: a decision is applied when its records are in the log, and in their order; no answer leaves before everything that
+ * it rests on is committed. After an append that was not acknowledged the host is over: what counts then is the log, read again.
+ */
+import { barrierRecord, type CallMoment, type Decision, type StoredRecord } from '@fleetmq/coordinator';
+import type { PartitionLog } from '@fleetmq/log';
+import { BatchBuilder, FrameCursor, isGap, nextValidFrame, openBatch, viewRecords } from '@fleetmq/record';
+import { assert, type Checksum, DomainError, isDomainError, type Offset } from '@fleetmq/shared';
+import { ackLevel, ackRule } from '../../domain/custom-acks.ts';
+import type { Replica } from '../partitions/replica.ts';
+import type { Producer } from '../produce/producer.ts';
+
+/** A pure state machine whose state is what its records make. */
+export interface Coordinator<Record> {
+  apply(record: Record): void;
+  /** What has to be done because time has passed; asked every second or so. */
+  expire(moment: CallMoment): Iterable<Decision<unknown, Record>>;
+}
+
+/** What is coordinated, and how it is stored. */
+export interface CoordinatorKind<Machine extends Coordinator<Record>, Record> {
+  readonly topic: string;
+  /** Name of the id in requests. */
+  readonly idField: string;
+  readonly create: () => Machine;
+  readonly encode: (record: Record) => StoredRecord;
+  /** Undefined: a record that changes nothing. */
+  readonly decode: (stored: StoredRecord) => Record | undefined;
+  /**
+   * An answer that needs no record leaves only if this broker has led for certain in the last so many ms: a record of that time was committed. Absent:
+   * such answers are right whoever leads by now.
+   */
+  readonly leaseMs?: number;
+  /**
+   * What has to go on though nobody asks for it: called every second or so for each coordinator that this broker has. Absent: there is none before
+   * somebody asks.
+   */
+  readonly attend?: (host: CoordinatorHost<Machine, Record>) => void;
+}
+
+export interface HostOptions<Machine extends Coordinator<Record>, Record> {
+  readonly kind: CoordinatorKind<Machine, Record>;
+  readonly replica: Replica;
+  readonly leaderEpoch: number;
+  readonly checksum: Checksum;
+  readonly producer: Pick<Producer, 'appendBatch'>;
+  readonly moment: () => CallMoment;
+}
+
+const readBytesMax = 1_048_576;
+/** More than a batch, and a record in it, need beside keys and values. */
+const [batchRoom, recordRoom] = [100, 20];
+const commitTimeoutMs = 10_000;
+const committed = ackRule(ackLevel.all, 0, 1);
+
+export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
+  readonly #options: HostOptions<Machine, Record>;
+  readonly #coordinator: Machine;
+  /** The state contains the log up to here. */
+  #endOffset: number;
+  /** When the last record that is committed was appended: nobody else led by then. */
+  #ledAtMs = Number.NEGATIVE_INFINITY;
+  #renewing: Promise<void> | undefined;
+  #isOver = false;
+
+  private constructor(options: HostOptions<Machine, Record>, coordinator: Machine, endOffset: number) {
+    this.#options = options;
+    this.#coordinator = coordinator;
+    this.#endOffset = endOffset;
+  }
+
+  /** Reads the log in full. Rejects with the errors of the log; where that is damaged another replica is to take over. */
+  static async load<Machine extends Coordinator<Record>, Record>(
+    options: HostOptions<Machine, Record>,
+  ): Promise<CoordinatorHost<Machine, Record>> {
+    const { kind, replica, checksum } = options;
+    const coordinator = kind.create();
+    try {
+      const endOffset = await replay(replica.openLog(), checksum, (stored) => {
+        const record = kind.decode(stored);
+        if (record !== undefined) coordinator.apply(record);
+      });
+      return new CoordinatorHost(options, coordinator, endOffset);
+    } catch (error) {
+      if (isDomainError(error)) replica.onReadFailure(error);
+      throw error;
+    }
+  }
+
+  get partition(): number {
+    return this.#options.replica.partition;
+  }
+
+  get leaderEpoch(): number {
+    return this.#options.leaderEpoch;
+  }
+
+  /** As it is now: what it says may not be committed yet, so it is no answer to anybody. */
+  get coordinator(): Machine {
+    return this.#coordinator;
+  }
+
+  /** Whether it may still decide: this broker leads in the same epoch, and no append has failed. */
+  get isCurrent(): boolean {
+    const { replica, leaderEpoch } = this.#options;
+    return !this.#isOver && replica.state.leader?.leaderEpoch === leaderEpoch;
+  }
+
+  /** Resolves with the answer when it is safe. Rejects with the refusal of `decide`, which is as safe, or with what is wrong with the partition. */
+  async call<Answer>(decide: (coordinator: Machine, moment: CallMoment) => Decision<Answer, Record>): Promise<Answer> {
+    let decision: Decision<Answer, Record>;
+    try {
+      decision = decide(this.#coordinator, this.#options.moment());
+    } catch (refusal) {
+      throw await this.#confirmed(refusal);
+    }
+    if (decision.records.length === 0) await Promise.all([this.#untilCommitted(), this.#untilLeading()]);
+    else await this.#store(decision.records);
+    return decision.answer;
+  }
+
+  /**
+   * As `call`, for answers that would do harm if another broker had taken over unnoticed: also one that needs no record leaves only after one is
+   * committed behind it.
+   */
+  async callForCertain<Answer>(
+    decide: (coordinator: Machine, moment: CallMoment) => Decision<Answer, Record>,
+  ): Promise<Answer> {
+    let isNews = false;
+    const answer = await this.call((coordinator, moment) => {
+      const decision = decide(coordinator, moment);
+      isNews = decision.records.length > 0;
+      return decision;
+    });
+    if (!isNews) await this.read(() => undefined);
+    return answer;
+  }
+
+  /** The lease is renewed in its second half, so that hardly anybody waits for it. */
+  async #untilLeading(): Promise<void> {
+    const { kind, moment } = this.#options;
+    const { leaseMs = Number.POSITIVE_INFINITY } = kind;
+    const ageMs = moment().nowMs - this.#ledAtMs;
+    if (leaseMs === Number.POSITIVE_INFINITY || ageMs < leaseMs / 2) return;
+    this.#renewing ??= this.read(() => undefined).finally(() => {
+      this.#renewing = undefined;
+    });
+    // Who does not wait for it hears of its failure with the next call.
+    if (ageMs < leaseMs) this.#renewing.catch(() => undefined);
+    else await this.#renewing;
+  }
+
+  /** The refusal. Who was replaced without knowing it must send nobody away by what it knows: its successor may know the member, or the epoch. */
+  async #confirmed(refusal: unknown): Promise<unknown> {
+    const isOfState = isDomainError(refusal) && refusal.code !== 'INVALID_REQUEST';
+    if (isOfState) await this.read(() => undefined);
+    return refusal;
+  }
+
+  /** Looks at a state that no other coordinator has changed yet: a record behind it is committed before the answer leaves. */
+  async read<Answer>(look: (coordinator: Machine) => Answer): Promise<Answer> {
+    const answer = look(this.#coordinator);
+    await this.#append([barrierRecord], () => undefined);
+    return answer;
+  }
+
+  /** Carries out what has to be done because time has passed. */
+  expire(): Promise<void> {
+    return this.callAll((coordinator, moment) => coordinator.expire(moment));
+  }
+
+  /** Carries out several decisions; nothing else is decided between them. Resolves when all are safe. */
+  async callAll(
+    decide: (coordinator: Machine, moment: CallMoment) => Iterable<Decision<unknown, Record>>,
+  ): Promise<void> {
+    const stored: Promise<void>[] = [];
+    try {
+      for (const { records } of decide(this.#coordinator, this.#options.moment())) stored.push(this.#store(records));
+    } catch (refusal) {
+      throw await this.#confirmed(refusal);
+    }
+    await Promise.all(stored);
+  }
+
+  async #store(records: readonly Record[]): Promise<void> {
+    const { kind, replica } = this.#options;
+    const entries = records.map((record) => ({ record, ...kind.encode(record) }));
+    const stored: Promise<void>[] = [];
+    for (const batch of batchesOf(entries, replica.config.maxMessageBytes)) {
+      const before = this.#endOffset;
+      const apply = (): void => {
+        for (const { record } of batch) this.#coordinator.apply(record);
+      };
+      stored.push(this.#append(batch, apply));
+      if (this.#endOffset !== before) continue;
+      // Refused: what comes behind it would do harm without it, and half a decision is for a coordinator that starts anew.
+      if (stored.length > 1) this.#end('a part of a change was refused');
+      break;
+    }
+    await Promise.all(stored);
+  }
+
+  /** `onAppended` is called before this returns, if the records are in the log. Resolves when they are committed. */
+  async #append(records: readonly StoredRecord[], onAppended: () => void): Promise<void> {
+    const { replica, producer, checksum } = this.#options;
+    const { topic, partition, config } = replica;
+    const { nowMs } = this.#options.moment();
+    const builder = new BatchBuilder({ recordBytesMax: config.maxMessageBytes, initialBytes: 1_024 });
+    for (const { key, value } of records) builder.append(key, value);
+    const log = replica.openLog();
+    const before = this.#endOffset;
+    if (!this.isCurrent || log.endOffset !== before) throw this.#end('leadership has moved');
+    const ask = {
+      target: { topic, partition },
+      acks: ackLevel.all,
+      customAckCount: 0,
+      timeoutMs: commitTimeoutMs,
+      ...({ callMs: undefined, listener: 'internal', isOwn: true } as const),
+    };
+    await new Promise<void>((resolve, reject) => {
+      producer.appendBatch(ask, builder.build({}, checksum).bytes, (outcome) => {
+        if (!isDomainError(outcome)) {
+          this.#ledAtMs = Math.max(this.#ledAtMs, nowMs);
+          resolve();
+        }
+        // Refused at once: nothing was written, and the state is as it was.
+        else if (this.#endOffset === before && log.endOffset === before) reject(outcome);
+        else reject(this.#end(outcome.message));
+      });
+      if (log.endOffset === before) return;
+      this.#endOffset = log.endOffset;
+      onAppended();
+    });
+  }
+
+  async #untilCommitted(): Promise<void> {
+    const { replica, moment } = this.#options;
+    if (!this.isCurrent) throw this.#end('leadership has moved');
+    const deadlineMs = moment().nowMs + commitTimeoutMs;
+    await new Promise<void>((resolve, reject) => {
+      const done = (error: DomainError | undefined): void => {
+        if (error === undefined) resolve();
+        else reject(this.#end(error.message));
+      };
+      replica.acks.wait(committed, { endOffset: this.#endOffset, deadlineMs, done });
+    });
+  }
+
+  #end(reason: string): DomainError {
+    this.#isOver = true;
+    const text = `the coordinator of ${this.#options.replica.name} has to start anew: ${reason}`;
+    return new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 50, outcomeUnknown: true });
+  }
+}
+
+/** In their order, as many in each as a batch of `bytesMax` takes. */
+function batchesOf<Entry extends StoredRecord>(entries: readonly Entry[], bytesMax: number): Entry[][] {
+  const batches: Entry[][] = [];
+  let bytes = Number.POSITIVE_INFINITY;
+  for (const entry of entries) {
+    const entryBytes = entry.key.length + (entry.value?.length ?? 0) + recordRoom;
+    bytes += entryBytes;
+    if (bytes > bytesMax) {
+      batches.push([]);
+      bytes = batchRoom + entryBytes;
+    }
+    batches.at(-1)?.push(entry);
+  }
+  return batches;
+}
+
+/** Shows every record of the log, up to its end, which is returned. NOT_AVAILABLE when a full disk has undone the last ones meanwhile. */
+async function replay(log: PartitionLog, checksum: Checksum, show: (record: StoredRecord) => void): Promise<number> {
+  let from: number = log.startOffset;
+  while (from < log.endOffset) {
+    const read = await log.read({ from: from as Offset, upTo: log.endOffset, maxBytes: readBytesMax });
+    if (read.nextOffset <= from) {
+      assert(log.endOffset <= from, `nothing is at ${from}, and the log ends at ${log.endOffset}`);
+      throw new DomainError('NOT_AVAILABLE', 'the log of the coordinator was cut while it was read');
+    }
+    const cursor = new FrameCursor(read.bytes);
+    while (nextValidFrame(cursor, checksum)) {
+      if (isGap(cursor)) continue;
+      for (const { key, value } of viewRecords(openBatch(read.bytes.subarray(cursor.batchStart, cursor.end)))) {
+        if (key !== undefined) show({ key, value });
+      }
+    }
+    read.lease?.release();
+    from = read.nextOffset;
+  }
+  return from;
+}

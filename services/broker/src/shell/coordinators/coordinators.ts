@@ -1,0 +1,266 @@
+/**
+ * The coordinators of one kind on this broker: of consumer groups, or of transactions. Their topic is made when it is first needed. An id
+ * belongs to one of its partitions, and who leads that one coordinates what has the id: the first call after a change of leader reads the
+ * partition, the others wait for it.
+ */
+import { assertId, type CallMoment } from '@fleetmq/coordinator';
+import { AdminService } from '@fleetmq/gen/controller/admin';
+import { apiVersion, type ListenerName, type MetadataImage, partitionOfId } from '@fleetmq/metadata';
+import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
+import {
+  type Checksum,
+  type Clock,
+  DomainError,
+  isDomainError,
+  type Logger,
+  type Random,
+  randomId,
+  type Timers,
+} from '@fleetmq/shared';
+import { BoundedWall } from '../../domain/bounded-wall.ts';
+import { Alarm } from '../alarm.ts';
+import type { Partitions } from '../partitions/partitions.ts';
+import type { Replica } from '../partitions/replica.ts';
+import type { Producer } from '../produce/producer.ts';
+import { type Coordinator, CoordinatorHost, type CoordinatorKind } from './coordinator-host.ts';
+import type { TopicMatcher } from './topic-matcher.ts';
+
+export interface CoordinatorsOptions {
+  readonly partitions: Partitions;
+  readonly producer: Producer;
+  readonly watch: MetadataWatch;
+  readonly calls: ControllerCalls;
+  readonly checksum: Checksum;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly matcher: TopicMatcher;
+  /** Of the topic, when this broker makes it. */
+  readonly partitionCount: number;
+  /** At most; with fewer brokers there are fewer. */
+  readonly replicationFactor: number;
+  /** Throws NOT_AVAILABLE or SHUTTING_DOWN while this broker may not serve. */
+  readonly assertServing: () => void;
+}
+
+interface Hosting<Host> {
+  readonly replica: Replica;
+  readonly leaderEpoch: number;
+  readonly loading: Promise<Host>;
+  /** Once it is loaded. */
+  host: Host | undefined;
+}
+
+const createTimeoutMs = 10_000;
+/** Timeouts are seen this often. */
+const tickMs = 1_000;
+/**
+ * Coordinators write whole changes at once: batches may be as long as they can. Who takes over reads everything that is not compacted yet, some
+ * 30 ms for each MiB, and only closed segments are compacted: so they are small.
+ */
+const topicConfig = {
+  'cleanup.policy': 'compact',
+  // Whatever the cluster's own default says: exactly once rests on it.
+  'flush.policy': 'fsync',
+  'max.message.bytes': String(3 * 1_048_576),
+  'segment.bytes': String(16 * 1_048_576),
+};
+
+export class Coordinators<Machine extends Coordinator<Record>, Record> implements Disposable {
+  readonly #kind: CoordinatorKind<Machine, Record>;
+  readonly #options: CoordinatorsOptions;
+  /** By partition. */
+  readonly #hostings = new Map<number, Hosting<CoordinatorHost<Machine, Record>>>();
+  readonly #alarm: Alarm;
+  readonly #wall: BoundedWall;
+  #creating: Promise<void> | undefined;
+
+  constructor(kind: CoordinatorKind<Machine, Record>, options: CoordinatorsOptions) {
+    this.#kind = kind;
+    this.#options = options;
+    this.#wall = new BoundedWall(options.clock);
+    this.#alarm = new Alarm({ ...options, onRing: (nowMs) => this.#tick(nowMs) });
+  }
+
+  [Symbol.dispose](): void {
+    this.#alarm[Symbol.dispose]();
+  }
+
+  /** To be called when this broker may have begun to lead a partition of the topic. */
+  wake(): void {
+    this.#alarm.within(tickMs);
+  }
+
+  /** Those that are loaded and may decide. */
+  *hosts(): Generator<CoordinatorHost<Machine, Record>, void> {
+    for (const { host } of this.#hostings.values()) if (host?.isCurrent === true) yield host;
+  }
+
+  /** All that this broker has, once they are loaded: one that has just come to it is not left out. Otherwise as `hostAt`. */
+  async all(): Promise<CoordinatorHost<Machine, Record>[]> {
+    const count = this.#options.watch.image.topicByName(this.#kind.topic)?.partitionCount ?? 0;
+    const hosts = Array.from({ length: count }, async (_, partition) => {
+      try {
+        return [await this.hostAt(partition, 'internal')];
+      } catch (error) {
+        if (isDomainError(error) && error.code === 'NOT_LEADER') return [];
+        throw error;
+      }
+    });
+    return (await Promise.all(hosts)).flat();
+  }
+
+  /** The coordinator of this id. INVALID_REQUEST for one that nobody can have; NOT_LEADER with a hint for listeners of this kind; NOT_AVAILABLE: ask again. */
+  async hostOf(id: string, listener: ListenerName): Promise<CoordinatorHost<Machine, Record>> {
+    const { assertServing, watch } = this.#options;
+    assertId(id, this.#kind.idField);
+    assertServing();
+    if (watch.image.topicByName(this.#kind.topic) === undefined) await this.#createTopic();
+    return this.hostAt(partitionOfId(id, this.#topicOf(watch.image).partitionCount), listener);
+  }
+
+  /** The coordinator of this partition of the topic. Otherwise as `hostOf`. */
+  async hostAt(partition: number, listener: ListenerName): Promise<CoordinatorHost<Machine, Record>> {
+    const { topic } = this.#kind;
+    this.#options.assertServing();
+    const replica = this.#options.partitions.leading(topic, partition, listener);
+    if (!replica.config.compacts || replica.config.deletes) {
+      throw new DomainError('INVALID_CONFIG', `${topic} loses its state unless its cleanup.policy is compact`);
+    }
+    const hosting = this.#hostingOf(replica);
+    try {
+      return await hosting.loading;
+    } catch (error) {
+      if (this.#hostings.get(partition) === hosting) this.#hostings.delete(partition);
+      throw error;
+    }
+  }
+
+  /** What has waited too long ends. Rests while there is nothing to do. */
+  #tick(nowMs: number): number {
+    const isLeading = this.#kind.attend !== undefined && this.#loadAll();
+    for (const [partition, { host }] of this.#hostings) {
+      if (host === undefined) continue;
+      if (host.isCurrent) {
+        host.expire().catch((error: unknown) => this.#onFailure(partition, error));
+        this.#kind.attend?.(host);
+      } else this.#hostings.delete(partition);
+    }
+    return isLeading || this.#hostings.size > 0 ? nowMs + tickMs : Number.POSITIVE_INFINITY;
+  }
+
+  /** Loads the coordinators of all partitions that this broker leads. Whether there are any. */
+  #loadAll(): boolean {
+    const { watch, partitions } = this.#options;
+    const { topic } = this.#kind;
+    let isLeading = false;
+    for (let partition = 0; partition < (watch.image.topicByName(topic)?.partitionCount ?? 0); partition++) {
+      const leader = partitions.byName(topic, partition)?.state.leader;
+      isLeading ||= leader !== undefined;
+      if (leader?.servable !== true) continue;
+      this.hostAt(partition, 'internal').catch((error: unknown) => this.#onFailure(partition, error));
+    }
+    return isLeading;
+  }
+
+  #hostingOf(replica: Replica): Hosting<CoordinatorHost<Machine, Record>> {
+    const leaderEpoch = replica.state.leader?.leaderEpoch ?? 0;
+    const known = this.#hostings.get(replica.partition);
+    const isSame = known?.replica === replica && known.leaderEpoch === leaderEpoch;
+    if (isSame && known.host?.isCurrent !== false) return known;
+    const { checksum, producer, logger } = this.#options;
+    const moment = (): CallMoment => this.#moment();
+    const loading = CoordinatorHost.load({ kind: this.#kind, replica, leaderEpoch, checksum, producer, moment });
+    const hosting: Hosting<CoordinatorHost<Machine, Record>> = { replica, leaderEpoch, loading, host: undefined };
+    this.#hostings.set(replica.partition, hosting);
+    this.wake();
+    loading.then(
+      (host) => {
+        hosting.host = host;
+        logger.info(
+          { partition: replica.name, leaderEpoch },
+          'this broker coordinates what has its state in a partition',
+        );
+      },
+      () => undefined,
+    );
+    return hosting;
+  }
+
+  #moment(): CallMoment {
+    const { clock, watch, matcher } = this.#options;
+    return {
+      nowMs: clock.monotonicMs(),
+      wallMs: this.#wall.nowMs(),
+      topics: (name) => watch.image.topicByName(name),
+      matching: (topicPattern) => matcher.matching(topicPattern),
+      rackOf: ({ topic, partition }) => preferredRack(watch.image, topic, partition),
+    };
+  }
+
+  #topicOf(image: MetadataImage): { readonly partitionCount: number } {
+    const topic = image.topicByName(this.#kind.topic);
+    if (topic !== undefined) return topic;
+    throw creationLate(this.#kind.topic);
+  }
+
+  async #createTopic(): Promise<void> {
+    this.#creating ??= this.#askForTopic().finally(() => {
+      this.#creating = undefined;
+    });
+    await this.#creating;
+  }
+
+  /** Several brokers may ask at once: one of them makes it. */
+  async #askForTopic(): Promise<void> {
+    const { calls, watch, timers, partitionCount, random, logger } = this.#options;
+    const { topic: name } = this.#kind;
+    const wanted = this.#options.replicationFactor;
+    const replicationFactor = Math.min(wanted, watch.image.brokers().length);
+    if (replicationFactor < wanted) {
+      logger.warn(
+        { topic: name, replicationFactor, wanted },
+        'the state of coordinators gets fewer replicas: there are no more brokers',
+      );
+    }
+    const late = new AbortController();
+    const timer = timers.after(createTimeoutMs, () => late.abort(creationLate(name)));
+    const { signal } = late;
+    try {
+      const request = {
+        version: apiVersion,
+        name,
+        partitionCount,
+        replicationFactor,
+        config: topicConfig,
+        requestId: randomId(random, 8),
+      };
+      const options = { signal, timeoutMs: createTimeoutMs, idempotent: true };
+      const { metadataVersion } = await calls.unary(AdminService.method.createTopic, request, options);
+      await watch.waitForVersion(Number(metadataVersion), signal);
+    } catch (error) {
+      if (!isDomainError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error;
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  /** The next round tries again; a coordinator that is over has no say any more. */
+  #onFailure(partition: number, error: unknown): void {
+    if (!isDomainError(error)) throw error;
+    const fields = { topic: this.#kind.topic, partition, reason: error.message };
+    this.#options.logger.warn(fields, 'a coordinator could not do what was due');
+  }
+}
+
+function creationLate(topic: string): DomainError {
+  return new DomainError('NOT_AVAILABLE', `${topic} is being created`, { retryAfterMs: 100 });
+}
+
+/** Of the broker that leads the partition as a rule. */
+function preferredRack(image: MetadataImage, name: string, partition: number): string {
+  const topic = image.topicByName(name);
+  const preferred = topic && image.partition(topic.topicId, partition)?.replicas[0];
+  return (preferred !== undefined && image.broker(preferred)?.rackId) || '';
+}

@@ -1,0 +1,32 @@
+/** Consumer groups on this broker: their coordinators. */
+import {
+  decodeGroupRecord,
+  encodeGroupRecord,
+  GroupCoordinator,
+  type GroupLimits,
+  type GroupRecord,
+} from '@fleetmq/coordinator';
+import { groupsTopic } from '@fleetmq/metadata';
+import type { CoordinatorHost } from './coordinator-host.ts';
+import { Coordinators, type CoordinatorsOptions } from './coordinators.ts';
+
+export interface Groups extends Coordinators<GroupCoordinator, GroupRecord> {}
+
+export function createGroups(limits: GroupLimits, options: CoordinatorsOptions): Groups {
+  const create = (): GroupCoordinator => new GroupCoordinator(limits);
+  return new Coordinators(
+    {
+      topic: groupsTopic,
+      idField: 'group_id',
+      create,
+      encode: encodeGroupRecord,
+      decode: decodeGroupRecord,
+      // A successor gives every member a full session: so long nobody can have got what this one lets a member read.
+      leaseMs: limits.sessionTimeoutMs,
+    },
+    options,
+  );
+}
+
+/** The coordinator of the groups of one partition. */
+export type GroupHost = CoordinatorHost<GroupCoordinator, GroupRecord>;

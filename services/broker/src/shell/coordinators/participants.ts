@@ -1,0 +1,75 @@
+/** What a broker does when it hears that a transaction has ended: in the partitions that it leads, and for the groups that it coordinates. */
+import { type MetadataImage, transactionsTopic } from '@fleetmq/metadata';
+import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
+import type { Partitions } from '../partitions/partitions.ts';
+import type { Producer } from '../produce/producer.ts';
+import type { GroupTransactions } from './group-transactions.ts';
+import type { EndedTransaction } from './transaction-peers.ts';
+
+export interface ParticipantsOptions {
+  readonly image: MetadataImage;
+  readonly partitions: Partitions;
+  readonly producer: Pick<Producer, 'endTransaction'>;
+  readonly groupTransactions: Pick<GroupTransactions, 'end'>;
+}
+
+/** Below the time that coordinators wait for the answer. */
+const timeoutMs = 9_000;
+
+export class Participants {
+  readonly #options: ParticipantsOptions;
+
+  constructor(options: ParticipantsOptions) {
+    this.#options = options;
+  }
+
+  /** One result for each partition, then one for each group. STALE_EPOCH for a coordinator that was replaced. */
+  end(ended: EndedTransaction): Promise<(ErrorName | 'OK')[]> {
+    this.#assertCurrent(ended);
+    return Promise.all([
+      ...ended.partitions.map((place) => codeOf(() => this.#endInPartition(place, ended))),
+      ...ended.groups.map((groupId) => codeOf(() => this.#options.groupTransactions.end(groupId, ended))),
+    ]);
+  }
+
+  #assertCurrent({ coordinatorPartition, coordinatorEpoch }: EndedTransaction): void {
+    const { image } = this.#options;
+    const topic = image.topicByName(transactionsTopic);
+    const known = topic && image.partition(topic.topicId, coordinatorPartition);
+    if (known === undefined || known.leaderEpoch <= coordinatorEpoch) return;
+    const text = `${transactionsTopic}-${coordinatorPartition} has leader epoch ${known.leaderEpoch}, the call comes with ${coordinatorEpoch}`;
+    throw new DomainError('STALE_EPOCH', text);
+  }
+
+  #endInPartition(
+    { topicId, partition }: EndedTransaction['partitions'][number],
+    { producerId, nextEpoch: producerEpoch, isCommitted }: EndedTransaction,
+  ): Promise<void> {
+    const { partitions, producer } = this.#options;
+    const replica = partitions.find(topicId, partition);
+    if (replica === undefined) {
+      throw new DomainError('NOT_LEADER', `partition ${partition} of topic ${topicId} is not on this broker`);
+    }
+    const target = { topic: replica.topic, partition };
+    return new Promise((resolve, reject) => {
+      producer.endTransaction(
+        { target, timeoutMs },
+        { producerId, producerEpoch, isAborted: !isCommitted },
+        (outcome) => {
+          if (isDomainError(outcome)) reject(outcome);
+          else resolve();
+        },
+      );
+    });
+  }
+}
+
+async function codeOf(end: () => Promise<void>): Promise<ErrorName | 'OK'> {
+  try {
+    await end();
+    return 'OK';
+  } catch (error) {
+    if (!isDomainError(error)) throw error;
+    return error.code;
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * What only other brokers know and an answer about groups needs: where partitions end or begin, and which groups the other coordinators
+ * have. Each leader is asked once, over its internal listener; this broker asks itself in the same way. Nothing is repeated here: callers do that.
+ */
+import type { GroupPage } from '@fleetmq/coordinator';
+import { ConsumerService, type GroupSummary, type StartPosition } from '@fleetmq/gen/client/consumer';
+import { apiVersion, endpointOf, groupsTopic, type PartitionImage } from '@fleetmq/metadata';
+import { authorityOf, type MetadataWatch } from '@fleetmq/metadata/link';
+import { chunksOf, DomainError, errorName, isDomainError, type TopicPartitionName, toOffset } from '@fleetmq/shared';
+import type { LaneTransport } from '@fleetmq/shared/runtime';
+import { locatePartition } from '../../domain/topics.ts';
+import { assertOk } from '../assert-ok.ts';
+
+export interface PeerQuestionsOptions {
+  readonly watch: MetadataWatch;
+  readonly transportOf: (url: string) => LaneTransport;
+}
+
+const timeoutMs = 5_000;
+/** What a broker takes in one ListOffsets. */
+const partitionsMax = 1_000;
+
+export class PeerQuestions {
+  readonly #options: PeerQuestionsOptions;
+
+  constructor(options: PeerQuestionsOptions) {
+    this.#options = options;
+  }
+
+  /** The offsets of this position in each partition, in their order, or why it is not known. */
+  async offsetsAt(
+    targets: readonly TopicPartitionName[],
+    position: StartPosition,
+    signal: AbortSignal,
+  ): Promise<(number | DomainError)[]> {
+    const answers = new Map<TopicPartitionName, number | DomainError>();
+    const byLeader = new Map<LaneTransport, TopicPartitionName[]>();
+    for (const target of targets) {
+      try {
+        const transport = this.#leaderOf(target);
+        const led = byLeader.get(transport) ?? [];
+        byLeader.set(transport, led);
+        led.push(target);
+      } catch (error) {
+        if (!isDomainError(error)) throw error;
+        answers.set(target, error);
+      }
+    }
+    const calls = [...byLeader].flatMap(([transport, led]) => {
+      return chunksOf(led, partitionsMax).map(async (chunk) => {
+        const offsets = await askOffsets(transport, chunk, position, signal);
+        for (const [index, target] of chunk.entries()) answers.set(target, offsets[index] ?? unanswered(target));
+      });
+    });
+    await Promise.all(calls);
+    return targets.map((target) => answers.get(target) ?? unanswered(target));
+  }
+
+  /** The next groups of the whole cluster, by id. NOT_AVAILABLE while a coordinator cannot be asked. */
+  async groups({ prefix, after, size }: GroupPage, signal: AbortSignal): Promise<GroupSummary[]> {
+    const { partitionCount } = this.#options.watch.image.topicByName(groupsTopic) ?? { partitionCount: 0 };
+    const request = { version: apiVersion, prefix, pageToken: after, pageSize: size };
+    const ask = async (partition: number): Promise<GroupSummary[]> => {
+      const coordinator = this.#leaderOf({ topic: groupsTopic, partition });
+      const asked = { ...request, coordinatorPartition: partition };
+      try {
+        const { listGroups } = ConsumerService.method;
+        const { message } = await coordinator.unary(listGroups, signal, timeoutMs, undefined, asked);
+        assertOk(message);
+        return message.groups;
+      } catch (error) {
+        if (!isDomainError(error) || signal.aborted) throw error;
+        const text = `the coordinator of ${groupsTopic}-${partition} could not be asked: ${error.message}`;
+        throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 100 });
+      }
+    };
+    const lists = await Promise.all(Array.from({ length: partitionCount }, (_, partition) => ask(partition)));
+    return lists
+      .flat()
+      .sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
+      .slice(0, size);
+  }
+
+  /** TOPIC_NOT_FOUND, PARTITION_NOT_FOUND; NOT_AVAILABLE while nobody leads it. */
+  #leaderOf({ topic, partition }: TopicPartitionName): LaneTransport {
+    const { watch, transportOf } = this.#options;
+    const { leaderId }: PartitionImage = locatePartition(watch.image, topic, partition);
+    const leader = watch.image.broker(leaderId);
+    const endpoint = leader && endpointOf(leader, 'internal');
+    if (endpoint !== undefined) return transportOf(`http://${authorityOf(endpoint)}`);
+    throw new DomainError('NOT_AVAILABLE', `${topic}-${partition} has no leader at the moment`, { retryAfterMs: 100 });
+  }
+}
+
+async function askOffsets(
+  transport: LaneTransport,
+  targets: readonly TopicPartitionName[],
+  position: StartPosition,
+  signal: AbortSignal,
+): Promise<(number | DomainError)[]> {
+  const partitions = targets.map((topicPartition) => ({ topicPartition, position }));
+  const request = { version: apiVersion, partitions };
+  try {
+    const { listOffsets } = ConsumerService.method;
+    const { message } = await transport.unary(listOffsets, signal, timeoutMs, undefined, request);
+    assertOk(message);
+    return message.partitions.map(({ errorCode, errorMessage, offset }) => {
+      return errorCode === 0 ? toOffset(offset) : new DomainError(errorName(errorCode), errorMessage);
+    });
+  } catch (error) {
+    if (!isDomainError(error) || signal.aborted) throw error;
+    return targets.map(() => error);
+  }
+}
+
+function unanswered({ topic, partition }: TopicPartitionName): DomainError {
+  return new DomainError('NOT_AVAILABLE', `the leader of ${topic}-${partition} said nothing about it`);
+}

@@ -1,0 +1,36 @@
+/** ResetOffsets: finds the place in each partition at its leader, then has the coordinator of the group store it. */
+import type { OffsetAnswer, OffsetToCommit } from '@fleetmq/coordinator';
+import { DomainError } from '@fleetmq/shared';
+import type { OffsetReset } from '../../wire/groups.ts';
+import type { GroupHost } from './groups.ts';
+import type { PeerQuestions } from './peer-questions.ts';
+
+/** One answer per partition. GROUP_NOT_EMPTY; GROUP_NOT_FOUND if no partitions are named. */
+export async function resetOffsets(
+  { groupId, partitions, position, isDryRun }: OffsetReset,
+  host: GroupHost,
+  peers: PeerQuestions,
+  signal: AbortSignal,
+): Promise<OffsetAnswer[]> {
+  const targets =
+    partitions.length > 0
+      ? partitions
+      : await host.call((coordinator, { topics }) => {
+          const { offsets } = coordinator.describe(groupId, topics);
+          return { answer: offsets.map(({ target }) => target), records: [] };
+        });
+  const places = await peers.offsetsAt(targets, position, signal);
+  const found = targets.flatMap((target, index): OffsetToCommit[] => {
+    const offset = places[index];
+    return typeof offset === 'number' ? [{ ...target, offset, leaderEpoch: 0, metadata: '', topicId: '' }] : [];
+  });
+  const stored = await host.call((coordinator, moment) => {
+    const decision = coordinator.reset(groupId, found, moment);
+    return isDryRun ? { ...decision, records: [] } : decision;
+  });
+  const answers = stored.values();
+  return targets.map((target, index) => {
+    const error = places[index];
+    return error instanceof DomainError ? { target, error } : (answers.next().value as OffsetAnswer);
+  });
+}

@@ -1,0 +1,61 @@
+/**
+ * What brokers ask each other about transactions. A broker that would ask itself does so without the network: each way between two event loops is
+ * time that the producer waits.
+ */
+import type { EnlistedPartition, EnlistRequest, TransactionEnd } from '@fleetmq/coordinator';
+import { TransactionService } from '@fleetmq/gen/broker/transaction';
+import { apiVersion } from '@fleetmq/metadata';
+import type { BrokerId, ErrorName } from '@fleetmq/shared';
+import { assertOk } from '../assert-ok.ts';
+import type { BrokerCalls } from '../cluster/broker-calls.ts';
+
+/** What everybody who was enlisted at a broker is told. */
+export interface EndedTransaction extends TransactionEnd {
+  readonly coordinatorPartition: number;
+  readonly coordinatorEpoch: number;
+  readonly partitions: readonly EnlistedPartition[];
+  readonly groups: readonly string[];
+}
+
+/** The same questions at this broker. */
+interface LocalPeer {
+  readonly transactions: { enlist(request: EnlistRequest): Promise<void> };
+  readonly participants: { end(ended: EndedTransaction): Promise<readonly (ErrorName | 'OK')[]> };
+}
+
+export interface TransactionPeersOptions {
+  readonly localId: number;
+  readonly brokers: Pick<BrokerCalls, 'call'>;
+  readonly local: () => LocalPeer;
+}
+
+const enlistTimeoutMs = 5_000;
+const endTimeoutMs = 10_000;
+
+export class TransactionPeers {
+  readonly #options: TransactionPeersOptions;
+
+  constructor(options: TransactionPeersOptions) {
+    this.#options = options;
+  }
+
+  /** Rejects with the refusals of the coordinator, and as `BrokerCalls.call`. */
+  async enlist(brokerId: BrokerId, request: EnlistRequest): Promise<void> {
+    const { localId, brokers, local } = this.#options;
+    if (brokerId === localId) return await local().transactions.enlist(request);
+    const { partitions, groups, ...caller } = request;
+    const message = { version: apiVersion, ...caller, partitions: [...partitions], groups: [...groups] };
+    assertOk(await brokers.call(brokerId, TransactionService.method.enlistInTransaction, message, enlistTimeoutMs));
+  }
+
+  /** For each partition, then for each group, whether it knows now. Otherwise as `enlist`. */
+  async end(brokerId: BrokerId, ended: EndedTransaction): Promise<readonly boolean[]> {
+    const { localId, brokers, local } = this.#options;
+    if (brokerId === localId) return (await local().participants.end(ended)).map((code) => code === 'OK');
+    const { isCommitted: committed, partitions, groups, ...head } = ended;
+    const message = { version: apiVersion, ...head, committed, partitions: [...partitions], groups: [...groups] };
+    const answer = await brokers.call(brokerId, TransactionService.method.endTransaction, message, endTimeoutMs);
+    assertOk(answer);
+    return answer.results.map((code) => code === 0);
+  }
+}

@@ -1,0 +1,160 @@
+/**
+ * Transactions on this broker: the coordinators of the transactional ids that it has, and what producers, operators and partition leaders ask
+ * of them. A call that has to wait until a transaction has ended is decided anew after that, as if it had been repeated by its caller.
+ */
+import {
+  type Decision,
+  decodeTransactionRecord,
+  type EndRequest,
+  type EnlistRequest,
+  encodeTransactionRecord,
+  type InitRequest,
+  type NextIdentity,
+  type ProducerIdentity,
+  type TransactionalProducer,
+  TransactionCoordinator,
+  type TransactionLimits,
+  type TransactionRecord,
+} from '@fleetmq/coordinator';
+import { type ListenerName, transactionsTopic } from '@fleetmq/metadata';
+import { type DomainError, isDomainError, type Logger } from '@fleetmq/shared';
+import { Coordinators, type CoordinatorsOptions } from './coordinators.ts';
+import type { TransactionEnds, TransactionHost } from './transaction-ends.ts';
+
+export interface TransactionsOptions extends CoordinatorsOptions {
+  readonly limits: TransactionLimits;
+  readonly ends: TransactionEnds;
+  readonly logger: Logger;
+}
+
+/** Who asks, and until when. */
+export interface TransactionCall {
+  readonly listener: ListenerName;
+  readonly signal: AbortSignal;
+}
+
+export interface ProducerView {
+  readonly producer: TransactionalProducer;
+  /** For how long it has been seen in its phase. */
+  readonly ageMs: number;
+}
+
+export class Transactions implements Disposable {
+  readonly #coordinators: Coordinators<TransactionCoordinator, TransactionRecord>;
+  readonly #options: TransactionsOptions;
+
+  constructor(options: TransactionsOptions) {
+    this.#options = options;
+    const create = (): TransactionCoordinator => new TransactionCoordinator(options.limits);
+    this.#coordinators = new Coordinators(
+      {
+        topic: transactionsTopic,
+        idField: 'transactional_id',
+        create,
+        encode: encodeTransactionRecord,
+        decode: decodeTransactionRecord,
+        attend: (host) => this.#goOn(host),
+      },
+      options,
+    );
+  }
+
+  [Symbol.dispose](): void {
+    this.#coordinators[Symbol.dispose]();
+  }
+
+  /** See `Coordinators.wake`. */
+  wake(): void {
+    this.#coordinators.wake();
+  }
+
+  /** See `Coordinators.hosts`. */
+  hosts(): Generator<TransactionHost, void> {
+    return this.#coordinators.hosts();
+  }
+
+  init(request: InitRequest, call: TransactionCall): Promise<ProducerIdentity> {
+    return this.#untilEnded(request.transactionalId, call, (coordinator) => coordinator.init(request));
+  }
+
+  end(request: EndRequest, call: TransactionCall): Promise<ProducerIdentity> {
+    return this.#untilEnded(request.transactionalId, call, (coordinator) => coordinator.end(request));
+  }
+
+  async enlist(request: EnlistRequest): Promise<void> {
+    for (;;) {
+      const host = await this.#hostOf(request.transactionalId, 'internal');
+      // Who was replaced may not know that the transaction is over.
+      if (await host.callForCertain((coordinator) => coordinator.enlist(request))) return;
+      await this.#options.ends.finish(host, request.transactionalId);
+    }
+  }
+
+  /** Whether there was anything to abort. */
+  async forceAbort(transactionalId: string, { listener, signal }: TransactionCall): Promise<boolean> {
+    const host = await this.#hostOf(transactionalId, listener);
+    const isAborted = await host.call((coordinator) => coordinator.forceAbort(transactionalId));
+    if (isAborted && !signal.aborted) await this.#options.ends.finish(host, transactionalId);
+    return isAborted;
+  }
+
+  /** UNKNOWN_PRODUCER. */
+  async describe(transactionalId: string, listener: ListenerName): Promise<ProducerView> {
+    const host = await this.#hostOf(transactionalId, listener);
+    return host.call((coordinator, { nowMs }) => {
+      const producer = coordinator.producerOf(transactionalId);
+      return { answer: { producer, ageMs: coordinator.ageMs(producer, nowMs) }, records: [] };
+    });
+  }
+
+  /** Those that this broker coordinates, in no order. */
+  async list(): Promise<ProducerView[]> {
+    const lists = (await this.#coordinators.all()).map((host) =>
+      host.call((coordinator, { nowMs }) => {
+        const answer = [...coordinator.producers.keys()].map((transactionalId) => {
+          const producer = coordinator.producerOf(transactionalId);
+          return { producer, ageMs: coordinator.ageMs(producer, nowMs) };
+        });
+        return { answer, records: [] };
+      }),
+    );
+    return (await Promise.all(lists)).flat();
+  }
+
+  /** Nobody may ever ask again for what an earlier coordinator has left half done, or what took too long. */
+  #goOn(host: TransactionHost): void {
+    // What cannot be stored now has its next turn in a second, and does no harm until then.
+    host.callAll((coordinator) => coordinator.settle()).catch(assertDomainError);
+    for (const { transactionalId } of host.coordinator.ending()) {
+      this.#options.ends.finish(host, transactionalId).catch((error: unknown) => {
+        assertDomainError(error);
+        const fields = { transactionalId, reason: error.message };
+        this.#options.logger.info(fields, 'the end of a transaction is left to its next coordinator');
+      });
+    }
+  }
+
+  async #untilEnded(
+    transactionalId: string,
+    { listener, signal }: TransactionCall,
+    decide: (coordinator: TransactionCoordinator) => Decision<NextIdentity, TransactionRecord>,
+  ): Promise<ProducerIdentity> {
+    for (;;) {
+      const host = await this.#hostOf(transactionalId, listener);
+      // A caller that has left may have asked again elsewhere: this call must not take the next epoch from it.
+      signal.throwIfAborted();
+      const next = await host.call(decide);
+      if (next !== undefined) return next;
+      await this.#options.ends.finish(host, transactionalId);
+    }
+  }
+
+  #hostOf(transactionalId: string, listener: ListenerName): Promise<TransactionHost> {
+    return this.#coordinators.hostOf(transactionalId, listener);
+  }
+}
+
+/** Throws anything else. */
+function assertDomainError(error: unknown): asserts error is DomainError {
+  if (!isDomainError(error)) throw error;
+}

@@ -1,0 +1,116 @@
+import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
+import type { AnswerMemory, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
+import type { LaneTransport } from '@fleetmq/shared/runtime';
+import type { BrokerConfig } from '../config.ts';
+import type { Alarm } from './alarm.ts';
+import type { ByteBudget } from './byte-budget.ts';
+import type { ControllerLink, ControllerLinkOptions } from './cluster/controller-link.ts';
+import type { Migrations } from './cluster/migrations.ts';
+import type { GroupTransactions } from './coordinators/group-transactions.ts';
+import type { Groups } from './coordinators/groups.ts';
+import type { Participants } from './coordinators/participants.ts';
+import type { PeerQuestions } from './coordinators/peer-questions.ts';
+import type { TopicMatcher } from './coordinators/topic-matcher.ts';
+import type { Transactions } from './coordinators/transactions.ts';
+import type { Fetcher } from './fetch/fetcher.ts';
+import type { BatchInflater } from './fetch/inflater.ts';
+import type { ReaderAdmission } from './fetch/reader-admission.ts';
+import type { Compactor } from './maintenance/compactor.ts';
+import type { Retention } from './maintenance/retention.ts';
+import type { Scrubber } from './maintenance/scrubber.ts';
+import type { BrokerMetrics } from './metrics.ts';
+import type { Partitions } from './partitions/partitions.ts';
+import type { Producer } from './produce/producer.ts';
+import type { ProducerIds } from './produce/producer-ids.ts';
+import type { Purgatory } from './produce/purgatory.ts';
+import type { ReplicationReceiver } from './replication/follower.ts';
+import type { IsrProposer } from './replication/isr-proposer.ts';
+import type { MoveProgress } from './replication/move-progress.ts';
+import type { Replicator } from './replication/replicator.ts';
+
+export interface CoreOptions {
+  readonly config: BrokerConfig;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly disk: Disk;
+  readonly checksum: Checksum;
+  readonly buffers: BufferPool;
+  readonly inflater: Pick<BatchInflater, 'inflate'>;
+  readonly watch: MetadataWatch;
+  readonly calls: ControllerCalls;
+  readonly latest: LatestMetadata;
+  readonly transportAt: (url: string) => LaneTransport;
+  readonly metrics: BrokerMetrics;
+  readonly watermarks: ReadonlyMap<string, number>;
+  readonly link: Pick<ControllerLinkOptions, 'diskId' | 'previousBrokerEpoch' | 'onEnded' | 'onStateChange'>;
+}
+
+export interface Core extends Handlers, Maintenance, ServingChecks {
+  /** Registration, heartbeats and controlled shutdown. */
+  readonly link: ControllerLink;
+  /** The leader's side of replication. */
+  readonly replicator: Replicator;
+  /** The replicas on this broker. */
+  readonly partitions: Partitions;
+  readonly budgets: Budgets;
+  readonly migrations: Migrations;
+  /** Returns the progress of the reassignments of the partitions that this broker leads. */
+  readonly moves: () => MoveProgress[];
+  /** Opens this broker's replicas, and applies metadata changes from then on. */
+  readonly follow: () => void;
+  /** Refuses new requests from now on. */
+  readonly beginStop: () => void;
+}
+
+/** The objects that handle requests from clients and from other brokers. */
+export interface Handlers extends Coordinators {
+  readonly producer: Producer;
+  readonly producerIds: ProducerIds;
+  readonly fetcher: Fetcher;
+  readonly readerAdmission: ReaderAdmission;
+  /** The follower's side of replication. */
+  readonly receiver: ReplicationReceiver;
+  /** Queries other brokers for offsets and groups. */
+  readonly peers: PeerQuestions;
+}
+
+export interface Coordinators {
+  /** The group coordinators. */
+  readonly groups: Groups;
+  readonly groupTransactions: GroupTransactions;
+  /** Resolves the topic patterns of group members. */
+  readonly matcher: TopicMatcher;
+  readonly newMemberId: () => string;
+  /** The transaction coordinators. */
+  readonly transactions: Transactions;
+  /** Applies the outcome of a transaction to the partitions and groups on this broker. */
+  readonly participants: Participants;
+}
+
+/** Background tasks, which run periodically or while something waits for them. */
+export interface Maintenance {
+  readonly isrProposer: IsrProposer;
+  readonly retention: Retention;
+  readonly compactor: Compactor;
+  readonly scrubber: Scrubber;
+  /** Times out produce requests that wait for acknowledgments. */
+  readonly purgatory: Purgatory;
+  /** Retries rebuilding failed logs from other replicas. */
+  readonly rebuilding: Alarm;
+}
+
+export interface ServingChecks {
+  /** Throws while the broker is stopping or has not caught up with the metadata. */
+  readonly assertServing: () => void;
+  /** Like `assertServing`, and also throws while the broker is fenced. */
+  readonly assertWritable: () => void;
+}
+
+export interface Budgets {
+  /** Batches that are not on disk yet. */
+  readonly pending: ByteBudget;
+  /** Fetch responses that have not been sent yet. */
+  readonly answers: AnswerMemory;
+}

@@ -1,0 +1,427 @@
+/**
+ * Reading for consumers. One pass reads what there is, partition by partition within the bytes that the answer may have; a
+ * fetch that wants more parks until a watermark moves, its time is over, or the server drains. Nothing at or above the high
+ * watermark is read (P8), and for readers of committed transactions nothing at or above the last stable offset (P17).
+ *
+ * Bytes of answers are held in one memory for the whole broker until they have left, so that readers that never read
+ * cannot take it all; what does not fit is refused before anything is read.
+ */
+import type { EndedTransaction, PartitionLog, ReadAnswer } from '@fleetmq/log';
+import type { ListenerName } from '@fleetmq/metadata';
+import {
+  type AnswerMemory,
+  assertSameTopic,
+  type Checksum,
+  type Clock,
+  DomainError,
+  type HeldAnswer,
+  isDomainError,
+  type Lease,
+  type Offset,
+  type Timers,
+  type TopicPartitionName,
+  whenAborted,
+} from '@fleetmq/shared';
+import { hideAborted } from '../../domain/committed.ts';
+import { assertReaderEpoch, assertServable, BehindEnd, clampOffset, readableFrom } from '../../domain/fetch.ts';
+import type { Position } from '../../wire/fetch.ts';
+import {
+  type FetchPartitionParams,
+  type PartitionAnswer,
+  partitionOverhead,
+  releaseAnswers,
+} from '../../wire/fetch.ts';
+import type { Partitions } from '../partitions/partitions.ts';
+import type { Replica } from '../partitions/replica.ts';
+import { Semaphore } from '../semaphore.ts';
+import { EndCheck, type EndCheckOptions } from './end-check.ts';
+import type { BatchInflater } from './inflater.ts';
+import { endOfFrames, needsInflation } from './stored-codecs.ts';
+
+export interface FetcherOptions extends EndCheckOptions {
+  readonly partitions: Partitions;
+  readonly memory: AnswerMemory;
+  readonly checksum: Checksum;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly inflater: Pick<BatchInflater, 'inflate'>;
+  /** Readers of one partition that may be parked. Default 10,000. */
+  readonly readersPerPartitionMax: number;
+  /** Passes that may read at the same time: the memory can be passed by so many answers, and by those that are inflated. Default 16. */
+  readonly passesMax: number;
+  /** Throws NOT_AVAILABLE before this broker has caught up with the metadata. */
+  readonly assertServing: () => void;
+  readonly onInflated: (bytes: number) => void;
+}
+
+/** What is the same for all partitions of one read. */
+export interface ReadContext {
+  readonly listener: ListenerName;
+  readonly acceptedCodecs: ReadonlySet<number>;
+  /** Whole, committed transactions alone are read. */
+  readonly isCommittedOnly: boolean;
+  /** The reader's connection: who does not take its answers leaves room to the others (see AnswerMemory). */
+  readonly holder: object;
+}
+
+/** What was read. Its bytes are held until the reader of this releases them. */
+export interface ReadPass {
+  readonly answers: PartitionAnswer[];
+  readonly bytes: number;
+  readonly held: HeldAnswer;
+}
+
+/** What a pass has found too long for the memory there was: nothing is read again until that much is free. */
+export interface Refusal {
+  bytes: number;
+}
+
+const nothing: Uint8Array = new Uint8Array(0);
+const noneAborted: readonly EndedTransaction[] = [];
+/** What one answer may always have, while there is anything free. */
+const answerBytesMin = 64 * 1024;
+/** A reader that waits for many bytes is not woken more often than this. */
+const gatherMs = 5;
+
+export class Fetcher {
+  readonly #options: FetcherOptions;
+  readonly #passes: Semaphore;
+
+  constructor(options: FetcherOptions) {
+    this.#options = options;
+    this.#passes = new Semaphore(options.passesMax);
+  }
+
+  /**
+   * One pass: an answer per ask, in order; together at most `maxBytes`, but for the first batch. LIMIT_EXCEEDED while the
+   * answers of others fill the memory, or too many others wait to be inflated. Who tries again hands the same `refusal` in.
+   */
+  async readAll(
+    asks: readonly FetchPartitionParams[],
+    maxBytes: number,
+    context: ReadContext,
+    refusal: Refusal = { bytes: 0 },
+  ): Promise<ReadPass> {
+    const { memory } = this.#options;
+    const pass = await this.#passes.run(async () => {
+      const room = memory.roomFor(context.holder);
+      // A gateway takes what it gets, and trusts its own callers or does not.
+      const trust = context.listener === 'internal' ? maxBytes : memory.trustIn(context.holder);
+      // The fuller the memory, the smaller the answers: readers that do not read end up holding little.
+      const left = Math.min(maxBytes, trust, Math.max(answerBytesMin, Math.floor(room / 8)));
+      // Held before it is read: sixteen passes at once would find the same room.
+      const held = room === 0 ? undefined : memory.hold(Math.max(Math.min(left, room), refusal.bytes), context.holder);
+      if (held === undefined) throw this.#noRoom();
+      try {
+        return await this.#pass(asks, left, context, held, refusal);
+      } catch (error) {
+        letGoUnsent(held);
+        throw error;
+      }
+    }, context.holder);
+    // Outside of the passes: the controllers may take their time.
+    return pass.answers.some(({ error }) => error instanceof BehindEnd) ? this.#withEndsChecked(pass) : pass;
+  }
+
+  /** For the partitions of one call. */
+  newEndCheck(): EndCheck {
+    return new EndCheck(this.#options);
+  }
+
+  async #withEndsChecked(pass: ReadPass): Promise<ReadPass> {
+    const check = this.newEndCheck();
+    const answers = pass.answers.map(async (answer) => {
+      const { target, error } = answer;
+      return error instanceof BehindEnd
+        ? { ...answer, error: (await check.doubt(target, error.leaderEpoch)) ?? error }
+        : answer;
+    });
+    return { ...pass, answers: await Promise.all(answers) };
+  }
+
+  #noRoom(): DomainError {
+    const text = `answers of ${this.#options.memory.bytes} bytes wait to be read`;
+    return new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 100 });
+  }
+
+  async #pass(
+    asks: readonly FetchPartitionParams[],
+    bytesMax: number,
+    context: ReadContext,
+    held: HeldAnswer,
+    refusal: Refusal,
+  ): Promise<ReadPass> {
+    const answers: PartitionAnswer[] = [];
+    let left = bytesMax;
+    let bytes = 0;
+    for (const ask of asks) {
+      // The first batch of all comes whole, however long it is: otherwise its reader would never get past it.
+      const mustFit = bytes > 0;
+      const wanted = ask.maxBytes === 0 ? left : Math.min(left, ask.maxBytes);
+      const answer = await this.read(ask, mustFit ? wanted : Math.max(1, wanted), context, mustFit);
+      left = Math.max(0, left - answer.batches.length - partitionOverhead(ask.target));
+      bytes += answer.batches.length;
+      answers.push(answer);
+    }
+    if (!held.resize(bytes)) {
+      refusal.bytes = bytes;
+      releaseAnswers(answers);
+      throw this.#noRoom();
+    }
+    return { answers, bytes, held };
+  }
+
+  /**
+   * What one partition has. Errors are part of the answer. `maxBytes` 0: only its watermarks. A first batch that is longer
+   * than `maxBytes` comes whole, or with `mustFit` is left for the next answer.
+   */
+  async read(
+    ask: FetchPartitionParams,
+    maxBytes: number,
+    context: ReadContext,
+    mustFit: boolean,
+  ): Promise<PartitionAnswer> {
+    try {
+      this.#options.assertServing();
+      const replica = this.#options.partitions.leading(ask.target.topic, ask.target.partition, context.listener);
+      assertSameTopic(ask.target.topic, ask.topicId, replica.topicId);
+      return await this.#readReplica(replica, ask, maxBytes, context, mustFit);
+    } catch (error) {
+      // Too much to do is no property of a partition: the whole pass is to be tried again.
+      if (!isDomainError(error) || error.code === 'LIMIT_EXCEEDED') throw error;
+      return failedAnswer(ask, error);
+    }
+  }
+
+  /** Where a position is now. OFFSET_OUT_OF_RANGE never: it is moved into the log's range, back only if `check` has no doubt. */
+  async locate(
+    target: TopicPartitionName,
+    position: Position,
+    { listener, isCommittedOnly }: Pick<ReadContext, 'listener' | 'isCommittedOnly'>,
+    check: EndCheck = this.newEndCheck(),
+  ): Promise<Located> {
+    this.#options.assertServing();
+    const replica = this.#options.partitions.leading(target.topic, target.partition, listener);
+    const { leader } = replica.state;
+    if (leader === undefined) throw new DomainError('NOT_AVAILABLE', `${replica.name} is changing its leader`);
+    assertServable(leader);
+    const log = replica.openLog();
+    const { highWatermark, leaderEpoch } = leader;
+    const readEnd = isCommittedOnly ? log.lastStableOffset(highWatermark) : highWatermark;
+    const at = (offset: number, timestampMs?: number): Located => ({
+      offset: clampOffset(offset, log.startOffset, highWatermark),
+      timestampMs,
+      leaderEpoch,
+    });
+    switch (position.kind) {
+      case 'earliest':
+        return at(log.startOffset);
+      case 'latest':
+        return at(readEnd);
+      case 'offset': {
+        const doubt = position.offset > highWatermark ? await check.doubt(target, leaderEpoch) : undefined;
+        if (doubt !== undefined) throw doubt;
+        return at(position.offset);
+      }
+      case 'time': {
+        const found = await this.#readLog(replica, (log) => log.offsetForTime(position.timestampMs, readEnd as Offset));
+        return found === undefined ? at(readEnd) : at(found.offset, found.timestampMs);
+      }
+    }
+  }
+
+  /** Resolves when something that these readers may want to see has changed, at `untilMs`, or when a signal fires. */
+  waitForNews(
+    targets: readonly FetchPartitionParams[],
+    untilMs: number,
+    signals: readonly AbortSignal[],
+  ): Promise<void> {
+    const { clock, timers, partitions } = this.#options;
+    return new Promise((resolve, reject) => {
+      const stops: (() => void)[] = [];
+      let isOver = false;
+      const wake = (): void => {
+        if (isOver) return;
+        isOver = true;
+        for (const stop of stops) stop();
+        resolve();
+      };
+      try {
+        for (const { target } of targets) {
+          const replica = partitions.byName(target.topic, target.partition);
+          if (replica !== undefined) stops.push(this.#park(replica, wake));
+        }
+      } catch (error) {
+        for (const stop of stops) stop();
+        reject(error);
+        return;
+      }
+      const timer = timers.after(Math.max(0, untilMs - clock.monotonicMs()), wake);
+      stops.push(() => timer.cancel());
+      for (const signal of signals) {
+        if (signal.aborted) return wake();
+        stops.push(whenAborted(signal, wake));
+      }
+    });
+  }
+
+  /** Passes until there is enough, or the time is over. */
+  async fetch(
+    asks: readonly FetchPartitionParams[],
+    want: { readonly maxBytes: number; readonly minBytes: number; readonly maxWaitMs: number },
+    context: ReadContext,
+    signals: readonly AbortSignal[],
+  ): Promise<ReadPass> {
+    const { clock } = this.#options;
+    const deadlineMs = clock.monotonicMs() + want.maxWaitMs;
+    for (;;) {
+      const pass = await this.readAll(asks, want.maxBytes, context);
+      const isLate = clock.monotonicMs() >= deadlineMs || signals.some(({ aborted }) => aborted);
+      if (isLate || isEnough(pass, want.minBytes, context)) return pass;
+      letGoUnsent(pass.held);
+      releaseAnswers(pass.answers);
+      // What moved between the read and now must not be missed.
+      if (!this.hasNews(pass.answers)) await this.waitForNews(asks, deadlineMs, signals);
+      if (want.minBytes > 1) await this.#gather(Math.min(deadlineMs, clock.monotonicMs() + gatherMs));
+    }
+  }
+
+  /** Whether something has changed since these answers were read. */
+  hasNews(answers: readonly PartitionAnswer[]): boolean {
+    return answers.some(({ target, error, highWatermark }) => {
+      if (error !== undefined) return false;
+      const leader = this.#options.partitions.byName(target.topic, target.partition)?.state.leader;
+      return leader === undefined || leader.highWatermark > highWatermark;
+    });
+  }
+
+  #gather(untilMs: number): Promise<void> {
+    const { clock, timers } = this.#options;
+    return new Promise((resolve) => {
+      timers.after(Math.max(0, untilMs - clock.monotonicMs()), resolve);
+    });
+  }
+
+  #park(replica: Replica, wake: () => void): () => void {
+    if (replica.readerCount >= this.#options.readersPerPartitionMax) {
+      throw new DomainError('LIMIT_EXCEEDED', `too many readers wait for ${replica.name}`, { retryAfterMs: 1_000 });
+    }
+    return replica.onReadable(wake);
+  }
+
+  async #readReplica(
+    replica: Replica,
+    ask: FetchPartitionParams,
+    maxBytes: number,
+    context: ReadContext,
+    mustFit: boolean,
+  ): Promise<PartitionAnswer> {
+    const { leader } = replica.state;
+    if (leader === undefined) throw new DomainError('NOT_AVAILABLE', `${replica.name} is changing its leader`);
+    assertReaderEpoch(ask.leaderEpoch, leader.leaderEpoch);
+    assertServable(leader);
+    const log = replica.openLog();
+    const { highWatermark, leaderEpoch } = leader;
+    const from = readableFrom(ask.fetchOffset, log, leader);
+    const lastStableOffset = log.lastStableOffset(highWatermark);
+    const readEnd = context.isCommittedOnly ? lastStableOffset : highWatermark;
+    let batches = nothing;
+    let aborted = noneAborted;
+    let nextOffset = from;
+    let lease: Lease | undefined;
+    if (maxBytes > 0 && from < readEnd) {
+      const request = { from: from as Offset, upTo: readEnd as Offset, maxBytes, mustFit };
+      let read = await this.#readLog(replica, (log) => log.read(request));
+      if (context.isCommittedOnly) aborted = log.abortedTransactions(read.baseOffset, read.nextOffset);
+      if (aborted.length > 0) read = this.#withoutAborted(read, aborted);
+      ({ bytes: batches, nextOffset, lease } = await this.#inflate(read, maxBytes, context));
+    }
+    const { target } = ask;
+    const { startOffset: logStartOffset } = log;
+    return {
+      target,
+      error: undefined,
+      highWatermark,
+      lastStableOffset,
+      logStartOffset,
+      leaderEpoch,
+      nextOffset,
+      batches,
+      aborted,
+      lease,
+    };
+  }
+
+  #withoutAborted(read: ReadAnswer, aborted: readonly EndedTransaction[]): ReadAnswer {
+    const bytes = hideAborted(read.bytes, aborted, this.#options.checksum);
+    if (bytes === read.bytes) return read;
+    read.lease?.release();
+    return { ...read, bytes, lease: undefined };
+  }
+
+  async #readLog<Answer>(replica: Replica, read: (log: PartitionLog) => Promise<Answer>): Promise<Answer> {
+    try {
+      return await read(replica.openLog());
+    } catch (error) {
+      if (isDomainError(error)) replica.onReadFailure(error);
+      throw error;
+    }
+  }
+
+  /** Stored batches as they lie, except those in a codec that the reader does not take. */
+  async #inflate(
+    read: ReadAnswer,
+    maxBytes: number,
+    { acceptedCodecs, holder }: ReadContext,
+  ): Promise<Omit<ReadAnswer, 'baseOffset'>> {
+    if (!needsInflation(read.bytes, acceptedCodecs)) return read;
+    const { inflater } = this.#options;
+    const answerBytesMax = Math.max(maxBytes, 1);
+    const { bytes, frames, lease } = await this.#passes.lend(
+      () => inflater.inflate(read.bytes, acceptedCodecs, answerBytesMax),
+      holder,
+    );
+    this.#options.onInflated(bytes.length);
+    const nextOffset = endOfFrames(read.bytes, frames);
+    read.lease?.release();
+    return { bytes, nextOffset, lease };
+  }
+}
+
+export interface Located {
+  readonly offset: number;
+  /** Of the record that was found by time. */
+  readonly timestampMs: number | undefined;
+  readonly leaderEpoch: number;
+}
+
+export function failedAnswer(
+  { target, fetchOffset }: Pick<FetchPartitionParams, 'target' | 'fetchOffset'>,
+  error: DomainError,
+): PartitionAnswer {
+  return {
+    target,
+    error,
+    highWatermark: 0,
+    lastStableOffset: 0,
+    logStartOffset: 0,
+    leaderEpoch: 0,
+    nextOffset: fetchOffset,
+    batches: nothing,
+    aborted: noneAborted,
+  };
+}
+
+/** What nobody was sent, nobody has taken: it earns its caller no longer answers. */
+function letGoUnsent(held: HeldAnswer): void {
+  held.resize(0);
+  held.release();
+}
+
+/** Also what is less than was wanted, if there is more that had no room in it: waiting would add nothing. */
+function isEnough({ bytes, answers }: ReadPass, minBytes: number, { isCommittedOnly }: ReadContext): boolean {
+  if (bytes >= minBytes) return true;
+  return answers.some(({ error, nextOffset, highWatermark, lastStableOffset }) => {
+    return error !== undefined || nextOffset < (isCommittedOnly ? lastStableOffset : highWatermark);
+  });
+}

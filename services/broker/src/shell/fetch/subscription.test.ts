@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { fromBinary } from '@bufbuild/protobuf';
+import { FetchResponseSchema } from '@fleetmq/gen/client/consumer';
+import { decodeCursor } from '@fleetmq/metadata';
+import { concatBytes, DomainError, type ErrorName, type TopicId } from '@fleetmq/shared';
+import { nodeChecksum, type RawMessage } from '@fleetmq/shared/runtime';
+import { HandClock } from '@fleetmq/shared/testing';
+import type { FetchPartitionParams } from '../../wire/fetch.ts';
+import type { ReadPass } from './fetcher.ts';
+import { ReaderAdmission } from './reader-admission.ts';
+import { runSubscription } from './subscription.ts';
+
+const target = { topic: 't', partition: 0 };
+const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+/** Subscriptions of a log whose batches have `batchBytes` each, and how many answers were read for all of them. Reading beyond the first fails with `failure`. */
+function subscriptions(batchBytes: number, failure?: ErrorName) {
+  const time = new HandClock();
+  const readerAdmission = new ReaderAdmission({ timers: time.timers, placesMax: 4, placeMs: 250 });
+  const reads = { count: 0 };
+  const held = { watch: () => undefined, resize: () => true, release: () => undefined, drop: () => undefined };
+  const fetcher = {
+    async readAll([ask]: readonly FetchPartitionParams[]): Promise<ReadPass> {
+      reads.count++;
+      const nextOffset = (ask?.fetchOffset ?? 0) + 1;
+      const offsets = { highWatermark: 1_000, lastStableOffset: 1_000, logStartOffset: 0, leaderEpoch: 0, nextOffset };
+      const error = failure === undefined || nextOffset === 1 ? undefined : new DomainError(failure, 'fault');
+      const batches = new Uint8Array(error === undefined ? batchBytes : 0);
+      return { answers: [{ target, error, ...offsets, batches, aborted: [] }], bytes: batchBytes, held };
+    },
+    hasNews: () => true,
+    waitForNews: async () => undefined,
+  };
+  const open = () =>
+    runSubscription({
+      fetcher,
+      readerAdmission,
+      checksum: nodeChecksum,
+      clock: time.clock,
+      signals: [],
+      starts: [{ target, topicId: '0'.repeat(32) as TopicId, nextOffset: 0 }],
+      maxBytes: 1_000_000,
+      heartbeatMs: 5_000,
+      maxAgeMs: 60_000,
+      context: { listener: 'client', isCommittedOnly: false, acceptedCodecs: new Set(), holder: {} },
+      onSent: () => undefined,
+      giveUp: () => undefined,
+    });
+  return { time, reads, open };
+}
+
+test('of many readers that take nothing a few at a time have a long batch read for them', async () => {
+  const { time, reads, open } = subscriptions(800_000);
+  const readers = Array.from({ length: 20 }, open);
+  const first = readers.map((reader) => reader.next());
+  await turn();
+  assert.equal(reads.count, 4);
+  time.moveTo(250);
+  await turn();
+  assert.equal(reads.count, 8);
+  // Who takes its answers makes room at once.
+  await first[7];
+  await readers[7]?.next();
+  await readers[7]?.next();
+  await turn();
+  assert.equal(reads.count, 8 + 2 + 1);
+});
+
+test('readers of short batches do not wait for each other', async () => {
+  const { reads, open } = subscriptions(10_000);
+  await Promise.all(Array.from({ length: 20 }, () => open().next()));
+  assert.equal(reads.count, 20);
+});
+
+test('the cursor keeps the place of a partition that goes to another leader, and none that is gone', async () => {
+  const placesAfter = async (failure: ErrorName): Promise<number[]> => {
+    let last: RawMessage = [];
+    for await (const answer of subscriptions(100, failure).open()) last = answer;
+    const pieces = 'pieces' in last ? last.pieces : (last as readonly Uint8Array[]);
+    const { cursor } = fromBinary(FetchResponseSchema, concatBytes(pieces));
+    return decodeCursor(cursor, nodeChecksum).map(({ nextOffset }) => nextOffset);
+  };
+  assert.deepEqual(await placesAfter('NOT_LEADER'), [1]);
+  assert.deepEqual(await placesAfter('OFFSET_OUT_OF_RANGE'), []);
+});

@@ -1,0 +1,134 @@
+import { defaultBatchLimits } from '@fleetmq/record';
+import { type BrokerId, randomId } from '@fleetmq/shared';
+import { defaultProduceBounds } from '../domain/produce.ts';
+import { BrokerCalls } from './cluster/broker-calls.ts';
+import { groupLimits, transactionLimits } from './configured-limits.ts';
+import { Enlister } from './coordinators/enlister.ts';
+import { GroupTransactions } from './coordinators/group-transactions.ts';
+import { createGroups } from './coordinators/groups.ts';
+import { Participants } from './coordinators/participants.ts';
+import { PeerQuestions } from './coordinators/peer-questions.ts';
+import { TopicMatcher } from './coordinators/topic-matcher.ts';
+import { TransactionEnds } from './coordinators/transaction-ends.ts';
+import { TransactionPeers } from './coordinators/transaction-peers.ts';
+import { Transactions } from './coordinators/transactions.ts';
+import type { Budgets, Coordinators, CoreOptions, Handlers, ServingChecks } from './core-types.ts';
+import { Fetcher } from './fetch/fetcher.ts';
+import { ReaderAdmission } from './fetch/reader-admission.ts';
+import type { Partitions } from './partitions/partitions.ts';
+import { Producer } from './produce/producer.ts';
+import { ProducerIds } from './produce/producer-ids.ts';
+import { ReplicationReceiver } from './replication/follower.ts';
+
+export interface HandlerDependencies {
+  readonly partitions: Partitions;
+  readonly budgets: Budgets;
+  readonly serving: ServingChecks;
+  readonly brokerEpoch: () => number;
+  readonly clusterId: () => string;
+  /** Cancels calls to other brokers. */
+  readonly stopping: AbortSignal;
+}
+
+export function createHandlers(options: CoreOptions, parts: HandlerDependencies): Handlers {
+  const { config, clock, timers, logger, checksum, metrics, calls, watch } = options;
+  const { partitions, budgets, serving, brokerEpoch, clusterId } = parts;
+  const localId = config.node.id;
+  const brokers = new BrokerCalls(watch.image, options.transportAt, parts.stopping);
+  const peers = new TransactionPeers({ localId, brokers, local: () => handlers });
+  const enlister = new Enlister(brokers, peers);
+  const producer = new Producer({
+    enlister,
+    localId,
+    partitions,
+    checksum,
+    clock,
+    pendingBudget: budgets.pending,
+    bounds: defaultProduceBounds,
+    batchLimits: defaultBatchLimits,
+    assertServing: serving.assertWritable,
+    onProduced(records, bytes) {
+      metrics.recordsIn.add(records);
+      metrics.bytesIn.add(bytes);
+      metrics.batchesIn.add();
+    },
+    onRefused: (error) => metrics.refused.series(error.code).add(),
+  });
+  const fetcher = new Fetcher({
+    partitions,
+    checksum,
+    clock,
+    timers,
+    memory: budgets.answers,
+    inflater: options.inflater,
+    latest: options.latest,
+    readersPerPartitionMax: config.limits['parked-readers'],
+    passesMax: 16,
+    assertServing: serving.assertServing,
+    onInflated: (bytes) => metrics.inflatedBytes.add(bytes),
+  });
+  const receiver = new ReplicationReceiver({
+    localId,
+    partitions,
+    logger,
+    clusterId,
+    brokerEpoch,
+    knownEpochOf: (brokerId) => watch.image.broker(brokerId as BrokerId)?.brokerEpoch ?? 0,
+    onReceived: (bytes) => metrics.replicatedIn.add(bytes),
+  });
+  const coordinators = createCoordinators(options, parts, { producer, enlister, brokers, peers });
+  const handlers: Handlers = {
+    producer,
+    fetcher,
+    readerAdmission: new ReaderAdmission({ timers, placesMax: 4, placeMs: 250 }),
+    receiver,
+    ...coordinators,
+    peers: new PeerQuestions({ watch, transportOf: options.transportAt }),
+    producerIds: new ProducerIds({ localId, calls, brokerEpoch, blockSize: 1_000 }),
+  };
+  return handlers;
+}
+
+interface CoordinatorDependencies {
+  readonly producer: Producer;
+  readonly enlister: Enlister;
+  readonly brokers: BrokerCalls;
+  readonly peers: TransactionPeers;
+}
+
+function createCoordinators(
+  options: CoreOptions,
+  { partitions, serving }: HandlerDependencies,
+  { producer, enlister, brokers, peers }: CoordinatorDependencies,
+): Coordinators {
+  const { config, clock, timers, random, logger, checksum, calls, watch } = options;
+  const matcher = new TopicMatcher({ image: watch.image, timers });
+  const coordinating = {
+    matcher,
+    partitions,
+    producer,
+    watch,
+    calls,
+    checksum,
+    clock,
+    timers,
+    logger,
+    random,
+    assertServing: serving.assertWritable,
+  };
+  const groups = createGroups(groupLimits(config), {
+    ...coordinating,
+    partitionCount: config.groups.partitions,
+    replicationFactor: config.groups['replication-factor'],
+  });
+  const groupTransactions = new GroupTransactions(groups, enlister);
+  const transactions = new Transactions({
+    ...coordinating,
+    limits: transactionLimits(config),
+    ends: new TransactionEnds({ brokers, peers, timers, random, logger }),
+    partitionCount: config.transactions.partitions,
+    replicationFactor: config.transactions['replication-factor'],
+  });
+  const participants = new Participants({ image: watch.image, partitions, producer, groupTransactions });
+  return { groups, groupTransactions, transactions, matcher, participants, newMemberId: () => randomId(random) };
+}

@@ -1,0 +1,392 @@
+/**
+ * The replicas of this broker: one for each partition that the metadata gives it, until they take it away. Their logs are
+ * opened and closed by replica-logs.ts. Folders are named by topic id and number, never by a topic's name, so no name
+ * reaches a path and a topic that was created anew never meets the files of the old one.
+ *
+ * Nothing is deleted because it is missing from a snapshot: such a folder is put aside (log-folders.ts). What a live event
+ * takes away is removed at once. A log that failed or was found damaged is rebuilt from the leader, but only once this
+ * replica is neither in sync nor eligible, for until then it may be the last copy, and once the leader has said that it does not count
+ * the failed log any more: what that had confirmed must not let an empty one into the ISR (P14). One job at a time per partition
+ * changes its folder.
+ */
+import { isOutOfRoom } from '@fleetmq/log';
+import {
+  type ClusterImage,
+  effectiveTopicConfig,
+  equalValues,
+  type ListenerName,
+  type MetadataEvent,
+  type MetadataImage,
+  type PartitionImage,
+  replicationFactorOf,
+  type TopicConfig,
+} from '@fleetmq/metadata';
+import {
+  type BrokerId,
+  type BufferPool,
+  type Checksum,
+  type Clock,
+  type Disk,
+  DomainError,
+  isDomainError,
+  type Logger,
+  type Timers,
+  type TopicId,
+} from '@fleetmq/shared';
+import { RebuildPauses } from '../../domain/rebuild-pauses.ts';
+import { mayBeginAnew } from '../../domain/rebuild-permit.ts';
+import { locatePartition, mayLead, notLeader } from '../../domain/topics.ts';
+import type { ByteBudget } from '../byte-budget.ts';
+import { folderOf, LogFolders } from './log-folders.ts';
+import type { PartitionLimits } from './partition-limits.ts';
+import { Replica, type ReplicaListener } from './replica.ts';
+import { ReplicaLogs } from './replica-logs.ts';
+import { type Watermark, watermarkKey } from './watermarks.ts';
+
+export interface PartitionsOptions {
+  readonly localId: number;
+  readonly disk: Disk;
+  readonly checksum: Checksum;
+  /** Where the logs put what they read. */
+  readonly buffers: BufferPool;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  readonly image: MetadataImage;
+  readonly listener: ReplicaListener;
+  readonly pendingBudget: ByteBudget;
+  readonly watermarks: ReadonlyMap<string, number>;
+  readonly limits: PartitionLimits;
+}
+
+/** What the controllers are told of a replica that should not lead. */
+export interface FailedLog {
+  readonly topicId: string;
+  readonly partition: number;
+  /** For people. */
+  readonly reason: string;
+  /** The log is whole, but takes no more in this leader epoch. */
+  readonly needsNewEpoch: boolean;
+}
+
+export class Partitions {
+  readonly #options: PartitionsOptions;
+  /** By topic id and number. No map is empty. */
+  readonly #replicas = new Map<string, Map<number, Replica>>();
+  readonly #folders: LogFolders;
+  readonly #logs: ReplicaLogs;
+  readonly #rebuilds: RebuildPauses;
+  #count = 0;
+  /** The cluster's settings that all logs go by. */
+  #clusterConfig: ClusterImage['config'] | undefined;
+  #closing = false;
+
+  constructor(options: PartitionsOptions) {
+    this.#options = options;
+    this.#rebuilds = new RebuildPauses(options.limits);
+    this.#folders = new LogFolders({ ...options, strayRetentionMs: options.limits.strayRetentionMs });
+    this.#logs = new ReplicaLogs({ ...options, folders: this.#folders, isHeld: (replica) => this.#isHeld(replica) });
+  }
+
+  get size(): number {
+    return this.#count;
+  }
+
+  find(topicId: string, partition: number): Replica | undefined {
+    return this.#replicas.get(topicId)?.get(partition);
+  }
+
+  /** By the topic's name; undefined when there is no such partition here. */
+  byName(topic: string, partition: number): Replica | undefined {
+    const found = this.#options.image.topicByName(topic);
+    return found === undefined ? undefined : this.find(found.topicId, partition);
+  }
+
+  *all(): IterableIterator<Replica> {
+    for (const replicas of this.#replicas.values()) yield* replicas.values();
+  }
+
+  /** Resolves when all that was begun with the partition's log is over: it is open or has failed, or it is gone. */
+  settled(partition: { readonly topicId: string; readonly partition: number }): Promise<void> {
+    return this.#folders.settled(folderOf(partition));
+  }
+
+  /**
+   * The replica of a partition, if this broker leads it. INVALID_REQUEST, TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, NOT_LEADER
+   * with a hint for listeners of this kind, NOT_AVAILABLE, STORAGE_FAILED.
+   */
+  leading(topic: string, partition: number, listener: ListenerName): Replica {
+    const { image, localId } = this.#options;
+    const assigned = locatePartition(image, topic, partition);
+    const replica = this.find(assigned.topicId, partition);
+    if (replica?.state.leader !== undefined) return replica;
+    if (assigned.leaderId !== localId) throw notLeader(image, topic, assigned, listener);
+    replica?.openLog();
+    throw new DomainError('NOT_AVAILABLE', `this broker does not lead ${topic}-${partition} yet, or no longer`, {
+      retryAfterMs: 50,
+    });
+  }
+
+  /** Follows the metadata. To be called with each change, after the image has it. */
+  apply(events: readonly MetadataEvent[]): void {
+    this.#clusterConfig ??= this.#options.image.cluster.config;
+    for (const event of events) this.#applyOne(event);
+  }
+
+  /** Once the image has caught up: folders of partitions that this broker does not hold are put aside. */
+  async setStraysAside(): Promise<void> {
+    const { image, localId } = this.#options;
+    await this.#folders.setAsideAllBut((topicId, number) => {
+      return image.partition(topicId as TopicId, number)?.replicas.includes(localId as BrokerId) === true;
+    });
+  }
+
+  /** Removes what was put aside long enough ago. */
+  removeOldStrays(): Promise<void> {
+    return this.#folders.removeOldStrays();
+  }
+
+  /**
+   * Tries to get back replicas whose log has failed: from their leaders, or, where there was no room to open it, as it is. Whether
+   * there were any: then to be called again.
+   */
+  rebuildFailed(): boolean {
+    const { image, localId, clock } = this.#options;
+    let hasFailed = false;
+    for (const replica of this.all()) {
+      if (replica.failure === undefined) continue;
+      hasFailed = true;
+      const partition = image.partition(replica.topicId as TopicId, replica.partition);
+      if (partition === undefined) continue;
+      if (!hadNoRoom(replica) && !mayBeginAnew(replica.rebuildPermit, partition, localId)) continue;
+      if (!this.#rebuilds.begin(folderOf(replica), clock.monotonicMs())) continue;
+      this.#rebuild(replica);
+    }
+    return hasFailed;
+  }
+
+  watermarks(): Watermark[] {
+    return [...this.all()].map(({ topicId, partition, uncleanElection, state }) => {
+      return { topicId, partition, uncleanElection, highWatermark: state.highWatermark };
+    });
+  }
+
+  /** How far the logs go of partitions that nobody leads and this broker might lead, for the controllers. */
+  logEnds(): { readonly topicId: string; readonly partition: number; lastEpoch: number; endOffset: bigint }[] {
+    const { image, localId } = this.#options;
+    const ends: { topicId: string; partition: number; lastEpoch: number; endOffset: bigint }[] = [];
+    for (const { topicId, partition, log, failure, damage } of this.all()) {
+      if (log === undefined || failure !== undefined) continue;
+      const known = image.partition(topicId as TopicId, partition);
+      if (known?.leaderId !== 0 || !mayLead(known, localId)) continue;
+      // One that is damaged leads only if nobody else can: it stands behind all others.
+      const { lastEpoch, durableEndOffset } = damage === undefined ? log : { lastEpoch: 0, durableEndOffset: 0 };
+      ends.push({ topicId, partition, lastEpoch, endOffset: BigInt(durableEndOffset) });
+    }
+    return ends;
+  }
+
+  /** Logs that are closed after an error, damaged, closed to this leader epoch, or on a disk that hangs, for the controllers. */
+  failures(): FailedLog[] {
+    const failed: FailedLog[] = [];
+    for (const { topicId, partition, failure, damage, isSpoilt, isStuck } of this.all()) {
+      const error = failure ?? damage;
+      const add = (reason: string, needsNewEpoch = false) => failed.push({ topicId, partition, reason, needsNewEpoch });
+      if (error !== undefined) add(error.message);
+      else if (isSpoilt) add('records were undone: no room on the disk, or for open files', true);
+      else if (isStuck) add('the disk does not answer: records wait for it');
+    }
+    return failed;
+  }
+
+  /** Closes all logs in order. False when one of them could not be closed cleanly. */
+  async close(): Promise<boolean> {
+    this.#closing = true;
+    const results = await Promise.all(
+      [...this.all()].map((replica) => this.#folders.run(folderOf(replica), () => this.#logs.close(replica))),
+    );
+    this.#replicas.clear();
+    return results.every((closed) => closed);
+  }
+
+  #applyOne(event: MetadataEvent): void {
+    switch (event.kind) {
+      case 'partition-changed':
+        this.#applyPartition(event.partition);
+        return;
+      case 'topic-changed':
+        this.#configureTopic(event.topic.topicId);
+        return;
+      case 'topic-removed':
+        for (const replica of this.#replicasOf(event.topicId)) this.#drop(replica);
+        return;
+      case 'cluster-changed':
+        this.#configureAll(event.cluster);
+        return;
+      default:
+        return;
+    }
+  }
+
+  #applyPartition(partition: PartitionImage): void {
+    const { localId } = this.#options;
+    const known = this.find(partition.topicId, partition.partition);
+    if (!partition.replicas.includes(localId as BrokerId)) {
+      if (known !== undefined) this.#drop(known);
+    } else if (known === undefined) this.#open(partition);
+    else if (isOvertaken(known, partition)) this.#reopen(known, partition);
+    else if (this.#isNewest(partition)) {
+      this.#assign(known, partition);
+      // Some settings depend on how many replicas there are.
+      if (known.replicationFactor !== replicationFactorOf(partition)) this.#configure(known, partition);
+    }
+  }
+
+  /**
+   * One change may hold many versions, and the image has the settings of the last. In-sync replicas of an earlier one with that minimum would commit what
+   * the next leader never had (P4).
+   */
+  #isNewest({ topicId, partition, partitionEpoch }: PartitionImage): boolean {
+    return this.#options.image.partition(topicId, partition)?.partitionEpoch === partitionEpoch;
+  }
+
+  #open(partition: PartitionImage): void {
+    const { image, listener, limits, localId, pendingBudget, watermarks, clock } = this.#options;
+    const topic = image.topicById(partition.topicId);
+    if (topic === undefined || this.#closing) return;
+    const { topicId, partition: number } = partition;
+    const replicationFactor = replicationFactorOf(partition);
+    const replica = new Replica({
+      localId,
+      topicId,
+      topic: topic.name,
+      partition: number,
+      replicationFactor,
+      config: effectiveTopicConfig(topic, image.cluster, replicationFactor),
+      uncleanElection: partition.uncleanElection,
+      highWatermark: watermarks.get(watermarkKey(partition)) ?? 0,
+      waitersMax: limits.ackWaitersMax,
+      pendingBudget,
+      listener,
+      monotonicMs: () => clock.monotonicMs(),
+    });
+    const replicas = this.#replicas.get(topicId) ?? new Map<number, Replica>();
+    replicas.set(number, replica);
+    this.#replicas.set(topicId, replicas);
+    this.#count++;
+    if (this.#count > limits.partitionsMax) {
+      replica.onLogFailure(new DomainError('LIMIT_EXCEEDED', `${limits.partitionsMax} partitions are held already`));
+      return;
+    }
+    void this.#folders.run(folderOf(replica), () => this.#logs.open(replica));
+  }
+
+  /** After an unclean election nothing holds that a replica knew, its watermark least of all. */
+  #reopen(replica: Replica, partition: PartitionImage): void {
+    const folder = folderOf(replica);
+    this.#letGo(replica);
+    this.#rebuilds.forget(folder);
+    void this.#folders.run(folder, () => this.#logs.close(replica));
+    this.#open(partition);
+  }
+
+  /** Most changes of the cluster give out producer ids: thousands of logs have nothing to do with that. */
+  #configureAll({ config }: ClusterImage): void {
+    if (equalValues(config, this.#clusterConfig)) return;
+    this.#clusterConfig = config;
+    for (const topicId of this.#replicas.keys()) this.#configureTopic(topicId as TopicId);
+  }
+
+  #configureTopic(topicId: TopicId): void {
+    const { image } = this.#options;
+    for (const replica of this.#replicasOf(topicId)) {
+      const partition = image.partition(topicId, replica.partition);
+      // The event of an unclean election may come later in the same change.
+      if (partition === undefined || isOvertaken(replica, partition)) continue;
+      // Settings and assignment are of one version: by the old one it may lead still, or with other in-sync replicas.
+      this.#assign(replica, partition);
+      this.#configure(replica, partition);
+    }
+  }
+
+  #assign(replica: Replica, partition: PartitionImage): void {
+    replica.assign(partition, this.#configOf(partition)?.minInsyncReplicas);
+  }
+
+  #configure(replica: Replica, partition: PartitionImage): void {
+    const config = this.#configOf(partition);
+    if (config === undefined) return;
+    replica.configure(config, replicationFactorOf(partition));
+    this.#logs.configure(replica);
+  }
+
+  #configOf(partition: PartitionImage): TopicConfig | undefined {
+    const { image } = this.#options;
+    const topic = image.topicById(partition.topicId);
+    return topic && effectiveTopicConfig(topic, image.cluster, replicationFactorOf(partition));
+  }
+
+  /** The partition is not this broker's any more: its log goes. */
+  #drop(replica: Replica): void {
+    if (!this.#letGo(replica)) return;
+    const folder = folderOf(replica);
+    this.#rebuilds.forget(folder);
+    void this.#folders.run(folder, async () => {
+      await this.#logs.close(replica);
+      await this.#folders.remove(folder);
+      this.#options.logger.info({ partition: replica.name, topicId: replica.topicId }, 'a log was removed');
+    });
+  }
+
+  /**
+   * Puts the damaged log aside and begins an empty one, which the leader fills; one that had no room is opened again. What cannot be put
+   * aside stays failed until the next attempt: opened again, it would count as whole.
+   */
+  #rebuild(replica: Replica): void {
+    const { logger, image } = this.#options;
+    const isWhole = hadNoRoom(replica);
+    const what = isWhole ? 'a log that had no room is opened again' : 'a failed log is rebuilt from its leader';
+    logger.warn({ partition: replica.name, reason: replica.failure?.message }, what);
+    const folder = folderOf(replica);
+    void this.#folders.run(folder, async () => {
+      if (!this.#isHeld(replica)) return;
+      await this.#logs.close(replica);
+      if (!isWhole) await this.#folders.setAside(folder);
+      if (!this.#letGo(replica)) return;
+      const partition = image.partition(replica.topicId as TopicId, replica.partition);
+      if (partition !== undefined) this.#open(partition);
+    });
+  }
+
+  /** Of a topic; more may come or go meanwhile. */
+  #replicasOf(topicId: string): Iterable<Replica> {
+    return this.#replicas.get(topicId)?.values() ?? [];
+  }
+
+  /** False: it was none of this broker's any more. */
+  #letGo(replica: Replica): boolean {
+    const replicas = this.#replicas.get(replica.topicId);
+    if (replicas?.get(replica.partition) !== replica) return false;
+    replicas.delete(replica.partition);
+    if (replicas.size === 0) this.#replicas.delete(replica.topicId);
+    this.#count--;
+    return true;
+  }
+
+  #isHeld(replica: Replica): boolean {
+    return !this.#closing && this.find(replica.topicId, replica.partition) === replica;
+  }
+}
+
+/** There has been an unclean election since the replica was made. */
+function isOvertaken(replica: Replica, { uncleanElection }: PartitionImage): boolean {
+  return (uncleanElection?.leaderEpoch ?? 0) > (replica.uncleanElection?.leaderEpoch ?? 0);
+}
+
+/**
+ * Its log could not be opened, or made, because the disk was full, or too many files were open, or partitions held: it has lost nothing.
+ * One that is open never fails for that.
+ */
+function hadNoRoom({ failure }: Replica): boolean {
+  return isDomainError(failure?.cause) && isOutOfRoom(failure.cause);
+}

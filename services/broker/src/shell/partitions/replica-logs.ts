@@ -1,0 +1,172 @@
+/**
+ * The logs of replicas: opens and closes them, at most `opensMax` at once, and configures them. Opening and closing are jobs of
+ * the log's folder (log-folders.ts), one after the other. A log that cannot be opened, or fails later, is the replica's failure and
+ * nobody else's.
+ */
+import { type LogConfig, OpenSegments, openLog, type PartitionLog, TailMemory } from '@fleetmq/log';
+import type { MetadataImage, TopicConfig } from '@fleetmq/metadata';
+import { nodeCodecs } from '@fleetmq/record/codecs/node';
+import {
+  type BufferPool,
+  type Checksum,
+  type Clock,
+  type Disk,
+  type DomainError,
+  isDomainError,
+  type Logger,
+  type Timers,
+  type TopicId,
+} from '@fleetmq/shared';
+import { mayLead } from '../../domain/topics.ts';
+import { Semaphore } from '../semaphore.ts';
+import { folderOf, type LogFolders } from './log-folders.ts';
+import type { PartitionLimits } from './partition-limits.ts';
+import type { Replica } from './replica.ts';
+import { joinHistory } from './unclean-election.ts';
+
+export interface ReplicaLogsOptions {
+  readonly localId: number;
+  readonly disk: Disk;
+  readonly checksum: Checksum;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Where the logs put what they read. */
+  readonly buffers: BufferPool;
+  readonly logger: Logger;
+  readonly image: MetadataImage;
+  readonly folders: LogFolders;
+  readonly limits: PartitionLimits;
+  /** Whether the replica is still one of this broker, which is not stopping. */
+  readonly isHeld: (replica: Replica) => boolean;
+}
+
+/** The longest age that a log takes; what is above it is for ever in practice. */
+const logAgeMaxMs = 1000 * 365 * 24 * 3_600_000;
+
+export class ReplicaLogs {
+  readonly #options: ReplicaLogsOptions;
+  readonly #openSegments: OpenSegments;
+  readonly #tailMemory: TailMemory;
+  readonly #opens: Semaphore;
+
+  constructor(options: ReplicaLogsOptions) {
+    this.#options = options;
+    this.#opens = new Semaphore(options.limits.opensMax);
+    this.#openSegments = new OpenSegments(options.limits.openSegmentsMax);
+    this.#tailMemory = new TailMemory(options.limits.tailBytesMax);
+  }
+
+  /** Opens the log of a replica, unless that is gone, and gives it its role. */
+  async open(replica: Replica): Promise<void> {
+    const { isHeld } = this.#options;
+    if (!isHeld(replica)) return;
+    try {
+      const log = await this.#opens.run(() => this.#openLog(replica));
+      // They may have changed meanwhile: to open a log can take minutes.
+      log.configure(this.#logConfig(replica.config));
+      this.#report(replica, log);
+      if (!isHeld(replica)) await log.close();
+      else this.#attach(replica, log);
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      this.#onFailure(replica, error);
+    }
+  }
+
+  /** The replica's settings have changed. */
+  configure(replica: Replica): void {
+    const { log } = replica;
+    const before = log?.config.flushPolicy;
+    log?.configure(this.#logConfig(replica.config));
+    if (log !== undefined && log.config.flushPolicy !== before) this.#reportFlushPolicy(replica);
+  }
+
+  /** False when it could not be closed cleanly. */
+  async close(replica: Replica): Promise<boolean> {
+    const log = replica.detach();
+    try {
+      // Each writes files of its own then: all at once would need as many open files again.
+      if (log !== undefined) await this.#opens.run(() => log.close());
+      return replica.failure === undefined;
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      this.#options.logger.warn({ partition: replica.name, reason: error.message }, 'a log was not closed cleanly');
+      return false;
+    }
+  }
+
+  async #openLog(replica: Replica): Promise<PartitionLog> {
+    const { disk, checksum, timers, buffers, folders } = this.#options;
+    const folder = folderOf(replica);
+    await folders.prepare(folder);
+    const path = folders.pathOf(folder);
+    const log = await openLog({
+      disk,
+      folder: path,
+      mustExist: this.#wasThere(replica),
+      checksum,
+      codecs: nodeCodecs,
+      timers,
+      buffers,
+      openSegments: this.#openSegments,
+      tailMemory: this.#tailMemory,
+      config: this.#logConfig(replica.config),
+      onDurable: (end) => replica.onDurable(end),
+      onFailure: (error) => this.#onFailure(replica, error),
+      onRollback: (end, error) => replica.onRolledBack(end, error),
+    });
+    const { uncleanElection } = replica;
+    if (uncleanElection !== undefined) await joinHistory(log, uncleanElection, { ...this.#options, path });
+    return log;
+  }
+
+  /** Something in the log was committed once, and the replica is one of those that have it. */
+  #wasThere({ topicId, partition: number, state }: Replica): boolean {
+    const { image, localId } = this.#options;
+    const partition = image.partition(topicId as TopicId, number);
+    return state.highWatermark > 0 && partition !== undefined && mayLead(partition, localId);
+  }
+
+  #report(replica: Replica, { recovery }: PartitionLog): void {
+    this.#reportFlushPolicy(replica);
+    if (recovery.cutBytes === 0) return;
+    this.#options.logger.warn({ partition: replica.name, ...recovery }, 'a torn tail was cut');
+  }
+
+  #reportFlushPolicy({ name: partition, config: { flushPolicy } }: Replica): void {
+    if (flushPolicy === 'fsync') return;
+    const text = 'acknowledged records of this partition can be lost with the power';
+    this.#options.logger.warn({ partition, flushPolicy }, text);
+  }
+
+  #attach(replica: Replica, log: PartitionLog): void {
+    replica.attach(log);
+    replica.configure(replica.config, replica.replicationFactor);
+    const partition = this.#options.image.partition(replica.topicId as TopicId, replica.partition);
+    if (partition !== undefined) replica.assign(partition);
+  }
+
+  #onFailure(replica: Replica, error: DomainError): void {
+    this.#options.logger.error(
+      { partition: replica.name, code: error.code, reason: error.message },
+      'a log has failed',
+    );
+    replica.onLogFailure(error);
+  }
+
+  #logConfig(config: TopicConfig): Partial<LogConfig> {
+    const { limits } = this.#options;
+    return {
+      segmentBytes: config.segmentBytes,
+      segmentMs: Math.min(config.segmentMs, logAgeMaxMs),
+      retentionBytes: (config.deletes ? config.retentionBytes : undefined) ?? -1,
+      retentionMs: config.retentionMs === undefined || !config.deletes ? -1 : Math.min(config.retentionMs, logAgeMaxMs),
+      flushPolicy: config.flushPolicy,
+      flushIntervalMs: config.flushIntervalMs,
+      maxPendingBytes: limits.pendingBytesPerLog,
+      checkpointBytes: limits.recoveryBytesPerLog,
+      producerIdsMax: limits.producerIdsPerLog,
+      idempotencyKeysMax: limits.idempotencyKeysPerLog,
+    };
+  }
+}

@@ -1,0 +1,104 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { openLog } from '@fleetmq/log';
+import { MemoryDisk } from '@fleetmq/log/testing';
+import { effectiveTopicConfig } from '@fleetmq/metadata';
+import { BatchBuilder, defaultBatchLimits, validateProduced } from '@fleetmq/record';
+import { DomainError, type LeaderEpoch, tableChecksum, toOffset } from '@fleetmq/shared';
+import { HandClock } from '@fleetmq/shared/testing';
+import { ByteBudget } from '../byte-budget.ts';
+import { Replica } from './replica.ts';
+
+const settings = { config: new Map() };
+const assignment = { replicas: [1, 2], inSyncReplicas: [1, 2] };
+
+/** A replica on broker 1 whose log holds these numbers of records, one batch each, all durable. */
+async function openReplica(...batches: readonly number[]): Promise<Replica> {
+  const replica = new Replica({
+    localId: 1,
+    topicId: 'a'.repeat(32),
+    topic: 't',
+    partition: 0,
+    replicationFactor: 2,
+    highWatermark: 0,
+    config: effectiveTopicConfig(settings, settings, 2),
+    waitersMax: 10,
+    pendingBudget: new ByteBudget('batches', 1_000_000),
+    listener: { onProgress() {}, onRoleChange() {}, onFailure() {}, onAckWaiting() {} },
+    monotonicMs: () => 0,
+  });
+  const onDurable = (end: number): void => replica.onDurable(end);
+  const { timers } = new HandClock();
+  const log = await openLog({ disk: new MemoryDisk(), folder: 'l', checksum: tableChecksum, timers, onDurable });
+  for (const count of batches) {
+    const builder = new BatchBuilder();
+    for (let i = 0; i < count; i++) builder.append(undefined, new Uint8Array(1), [], 0);
+    const batch = validateProduced(builder.build({}, tableChecksum).bytes, defaultBatchLimits, tableChecksum);
+    log.appendAsLeader(batch, { leaderEpoch: 1 as LeaderEpoch, appendTimeMs: 1 });
+  }
+  await log.flush();
+  replica.attach(log);
+  return replica;
+}
+
+test('P7: whoever is to lead while its log is being cut begins where the cut has left it', async () => {
+  const replica = await openReplica(5, 5);
+  replica.assign({ ...assignment, leaderId: 2, leaderEpoch: 2, partitionEpoch: 2 });
+  const cut = replica.runJob(() => replica.openLog().truncateTo(toOffset(5)));
+  replica.assign({ ...assignment, leaderId: 1, leaderEpoch: 3, partitionEpoch: 3 });
+  assert.equal(replica.state.role, 'follower');
+  await cut;
+  await replica.runJob(async () => undefined);
+  assert.equal(replica.state.role, 'leader');
+  assert.deepEqual([replica.state.leader?.epochStartOffset, replica.state.leader?.durableEndOffset], [5, 5]);
+});
+
+test('what the controllers say later is not undone by what had to wait', async () => {
+  const replica = await openReplica(5);
+  const cut = replica.runJob(() => replica.openLog().truncateTo(toOffset(0)));
+  replica.assign({ ...assignment, leaderId: 1, leaderEpoch: 3, partitionEpoch: 3 });
+  replica.assign({ ...assignment, leaderId: 2, leaderEpoch: 4, partitionEpoch: 4 });
+  await cut;
+  await replica.runJob(async () => undefined);
+  assert.deepEqual([replica.state.role, replica.state.leaderEpoch], ['follower', 4]);
+});
+
+test('P4: whoever has waited for its log leads with the minimum that holds by then', async () => {
+  const replica = await openReplica(5);
+  const elected = { ...assignment, leaderId: 1, leaderEpoch: 3, partitionEpoch: 3 };
+  void replica.runJob(() => replica.openLog().truncateTo(toOffset(0)));
+  replica.assign(elected, 1);
+  replica.assign(elected, 2);
+  replica.configure({ ...replica.config, minInsyncReplicas: 2 }, 2);
+  await replica.runJob(async () => undefined);
+  assert.equal(replica.state.leader?.minInsyncReplicas, 2);
+});
+
+/** How many DomainErrors `work` makes, thrown or not: for so long their base class is one that counts. */
+function errorsMadeBy(work: () => void): number {
+  let count = 0;
+  class CountedError extends Error {
+    readonly number = ++count;
+  }
+  Object.setPrototypeOf(DomainError, CountedError);
+  try {
+    work();
+  } finally {
+    Object.setPrototypeOf(DomainError, Error);
+  }
+  return count;
+}
+
+test('a change of the leader makes no error where nobody waits: thousands may come at once', async () => {
+  const replica = await openReplica(1);
+  const elect = (leaderId: number, epoch: number, inSyncReplicas = [1, 2]): number => {
+    const elected = { ...assignment, inSyncReplicas, leaderId, leaderEpoch: epoch, partitionEpoch: epoch };
+    return errorsMadeBy(() => replica.assign(elected, 2));
+  };
+  assert.deepEqual([elect(1, 2), elect(1, 3, [1]), elect(2, 4), elect(2, 5)], [0, 0, 0, 0]);
+
+  const told: unknown[] = [];
+  replica.whenDurable(toOffset(2), (error) => told.push(error?.code));
+  assert.equal(elect(1, 6), 1);
+  assert.deepEqual(told, ['STALE_EPOCH']);
+});

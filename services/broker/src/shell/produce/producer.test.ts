@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { BatchBuilder, defaultBatchLimits } from '@fleetmq/record';
+import { DomainError } from '@fleetmq/shared';
+import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { ackLevel } from '../../domain/custom-acks.ts';
+import { defaultProduceBounds } from '../../domain/produce.ts';
+import type { ProduceOutcome } from '../../wire/produce.ts';
+import { Producer, type ProducerOptions } from './producer.ts';
+
+/** What the first batch of a transactional producer is told, with this log and these answers of the coordinator. */
+function outcomesOf(
+  log: object,
+  enlistPartition: ProducerOptions['enlister']['enlistPartition'],
+  { transactional = true, topicId = (): string => 'f' } = {},
+): ProduceOutcome[] {
+  const leader = { leaderEpoch: 1, replicas: [1], assertCanAck: () => undefined };
+  const replica = {
+    name: 't-0',
+    topic: 't',
+    partition: 0,
+    config: { maxMessageBytes: 10_000 },
+    acks: { hasRoom: () => true },
+    state: { leader },
+    openLog: () => log,
+  };
+  const producer = new Producer({
+    localId: 1,
+    partitions: { leading: () => ({ ...replica, topicId: topicId() }) },
+    pendingBudget: { bytes: 0, fits: () => true },
+    checksum: nodeChecksum,
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
+    bounds: defaultProduceBounds,
+    batchLimits: defaultBatchLimits,
+    assertServing: () => undefined,
+    onProduced: () => undefined,
+    onRefused: () => undefined,
+    enlister: { enlistPartition },
+  } as unknown as ProducerOptions);
+  const builder = new BatchBuilder();
+  builder.append(undefined, new Uint8Array(1));
+  const { bytes } = builder.build({ producerId: 7n, producerEpoch: 1, baseSequence: 0, transactional }, nodeChecksum);
+  const ask = { target: { topic: 't', partition: 0 }, acks: ackLevel.all, customAckCount: 0, transactionalId: 'id' };
+  const told: ProduceOutcome[] = [];
+  producer.appendBatch({ ...ask, timeoutMs: 1, callMs: undefined, listener: 'client' }, bytes, (outcome) => {
+    told.push(outcome);
+  });
+  return told;
+}
+
+test('a batch whose transaction was aborted after its coordinator was asked is not told that another producer came', () => {
+  const log = {
+    opensTransaction: () => true,
+    appendAsLeader: () => {
+      throw new DomainError('PRODUCER_FENCED', 'producer 7 has epoch 2, the batch comes with 1');
+    },
+  };
+  const answers = [undefined, new DomainError('TRANSACTION_ABORTED', 'it took too long')];
+  const told = outcomesOf(log, (_caller, _replica, _bytes, tell) => tell(answers.shift()));
+  assert.deepEqual(
+    told.map((outcome) => (outcome as DomainError).code),
+    ['TRANSACTION_ABORTED'],
+  );
+});
+
+test('a topic that was made anew while the coordinator was asked takes nothing until it is enlisted itself', () => {
+  const log = { opensTransaction: () => true, appendAsLeader: () => assert.fail('nobody would end the transaction') };
+  const asked: string[] = [];
+  outcomesOf(
+    log,
+    (_caller, { topicId }, _bytes, tell) => {
+      asked.push(topicId);
+      if (topicId === 'old') tell(undefined);
+    },
+    { topicId: () => (asked.length === 0 ? 'old' : 'new') },
+  );
+  assert.deepEqual(asked, ['old', 'new']);
+});
+
+test('a producer for whom the log has no room takes no part: the marker of its abort would take the room all the same', () => {
+  const full = new DomainError('LIMIT_EXCEEDED', 'the log remembers 10000 producer ids, no more');
+  const log = {
+    opensTransaction: () => {
+      throw full;
+    },
+  };
+  assert.deepEqual(
+    outcomesOf(log, () => assert.fail('the coordinator is asked')),
+    [full],
+  );
+});
+
+test('records that name a transaction and are not marked as part of it are refused: they would count if it is aborted', () => {
+  const never = () => assert.fail('nothing is to be written');
+  const told = outcomesOf({ opensTransaction: never, appendAsLeader: never }, never, { transactional: false });
+  assert.deepEqual(
+    told.map((outcome) => (outcome as DomainError).code),
+    ['INVALID_REQUEST'],
+  );
+});

@@ -1,0 +1,248 @@
+/**
+ * The way of one batch: find the partition, check what was asked, append, wait for the acknowledgments. The first three
+ * happen at once or not at all; whoever is refused there has written nothing. From the append on an answer that is no ack
+ * says only what is true: undone, not enough replicas, or unknown (P5).
+ *
+ * No promise here: the outcome is told to a callback, once, perhaps before `append` returns.
+ */
+
+import type { AppendOutcome } from '@fleetmq/log';
+import type { ListenerName } from '@fleetmq/metadata';
+import { type BatchLimits, type EndOfTransaction, type ValidatedBatch, validateProduced } from '@fleetmq/record';
+import {
+  type Checksum,
+  type Clock,
+  DomainError,
+  isDomainError,
+  type LeaderEpoch,
+  type Lease,
+  type TopicPartitionName,
+  WireReader,
+} from '@fleetmq/shared';
+import { BoundedWall } from '../../domain/bounded-wall.ts';
+import { type AckRule, ackLevel, ackRule } from '../../domain/custom-acks.ts';
+import type { LeaderState } from '../../domain/leader.ts';
+import {
+  ackTimeoutMs,
+  assertPartOfTransaction,
+  assertTimestamp,
+  buildLooseBatch,
+  type ProduceBounds,
+} from '../../domain/produce.ts';
+import { assertChangeable } from '../../domain/topics.ts';
+import type { ProduceOutcome, ProduceParams } from '../../wire/produce.ts';
+import type { ByteBudget } from '../byte-budget.ts';
+import type { Enlister } from '../coordinators/enlister.ts';
+import type { Partitions } from '../partitions/partitions.ts';
+import type { Replica } from '../partitions/replica.ts';
+
+export interface ProducerOptions {
+  readonly localId: number;
+  readonly partitions: Partitions;
+  readonly pendingBudget: ByteBudget;
+  readonly checksum: Checksum;
+  readonly clock: Clock;
+  readonly bounds: ProduceBounds;
+  readonly enlister: Pick<Enlister, 'enlistPartition'>;
+  /** Limits of batches apart from their size, which is the topic's. */
+  readonly batchLimits: BatchLimits;
+  /** Throws NOT_AVAILABLE while this broker may not take records: not caught up, fenced, stopping. */
+  readonly assertServing: () => void;
+  readonly onProduced: (records: number, bytes: number) => void;
+  readonly onRefused: (error: DomainError) => void;
+}
+
+/** What a batch is appended with. */
+export interface AppendCommand {
+  readonly target: TopicPartitionName;
+  readonly acks: number;
+  readonly customAckCount: number;
+  readonly timeoutMs: number | undefined;
+  /** Left of the call that carries it; undefined: no deadline. */
+  readonly callMs: number | undefined;
+  /** Which kind of addresses hints have. */
+  readonly listener: ListenerName;
+  /** It comes from this broker itself, which may write to the cluster's own topics. Default false. */
+  readonly isOwn?: boolean;
+  /** Of a transactional producer; empty or absent: none. */
+  readonly transactionalId?: string;
+  /** The coordinator of the transaction knows that the partition of this topic takes part. Default: it is asked where that matters. */
+  readonly enlistedTopicId?: string;
+}
+
+export type TellOutcome = (outcome: ProduceOutcome) => void;
+
+export class Producer {
+  readonly #options: ProducerOptions;
+  /** Of all partitions: what one log remembers ages by it. */
+  readonly #wall: BoundedWall;
+
+  constructor(options: ProducerOptions) {
+    this.#options = options;
+    this.#wall = new BoundedWall(options.clock);
+  }
+
+  /** Makes a batch of loose records and appends it. */
+  appendRecords(ask: ProduceParams, context: Pick<AppendCommand, 'callMs' | 'listener'>, tell: TellOutcome): void {
+    const batchOf = (replica: Replica): Uint8Array => {
+      const { maxMessageBytes } = replica.config;
+      if (ask.records.bytes > maxMessageBytes) throw tooLarge(ask.records.bytes, maxMessageBytes);
+      return buildLooseBatch(new WireReader(ask.request), ask.records, ask, this.#wall.steadyMs());
+    };
+    this.#append({ ...ask, ...context }, batchOf, tell);
+  }
+
+  /** Appends a ready-made batch as it comes. `lease` is of the memory that it lies in. */
+  appendBatch(ask: AppendCommand, batch: Uint8Array, tell: TellOutcome, lease?: Lease): void {
+    this.#append(ask, () => batch, tell, lease);
+  }
+
+  /** Writes the marker that ends a transaction in a partition, unless it is there. The outcome is an acknowledgment of ACK_ALL. */
+  endTransaction(ask: Pick<AppendCommand, 'target' | 'timeoutMs'>, end: EndOfTransaction, tell: TellOutcome): void {
+    const whole = { ...ask, acks: ackLevel.all, customAckCount: 0, callMs: undefined, listener: 'internal' } as const;
+    try {
+      const replica = this.#replicaOf(whole);
+      const leader = leaderOf(replica);
+      const rule = this.#ruleOf(replica, leader, whole);
+      const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs: this.#wall.steadyMs() };
+      this.#answer(replica, rule, whole, replica.openLog().endTransaction(end, stamp), tell);
+    } catch (error) {
+      this.#refuse(error, tell);
+    }
+  }
+
+  #append(ask: AppendCommand, batchOf: (replica: Replica) => Uint8Array, tell: TellOutcome, lease?: Lease): void {
+    try {
+      const replica = this.#replicaOf(ask);
+      this.#appendTo(replica, leaderOf(replica), ask, batchOf, tell, lease);
+    } catch (error) {
+      this.#refuse(error, tell);
+    }
+  }
+
+  #refuse(error: unknown, tell: TellOutcome): void {
+    if (!isDomainError(error)) throw error;
+    this.#options.onRefused(error);
+    tell(error);
+  }
+
+  #replicaOf({ target: { topic, partition }, listener, isOwn }: AppendCommand): Replica {
+    this.#options.assertServing();
+    const replica = this.#options.partitions.leading(topic, partition, listener);
+    if (isOwn !== true) assertChangeable(replica.topic);
+    return replica;
+  }
+
+  #appendTo(
+    replica: Replica,
+    leader: LeaderState,
+    ask: AppendCommand,
+    batchOf: (replica: Replica) => Uint8Array,
+    tell: TellOutcome,
+    lease: Lease | undefined,
+  ): void {
+    const rule = this.#ruleOf(replica, leader, ask);
+    const log = replica.openLog();
+    const appendTimeMs = this.#wall.steadyMs();
+    const batch = this.#validate(replica, batchOf(replica), appendTimeMs);
+    assertPartOfTransaction(ask.transactionalId ?? '', batch.attributes);
+    this.#assertRoom(batch.bytes.length);
+    // While the coordinator was asked the name may have gone to another topic, where nobody would end the transaction.
+    const isEnlisted = ask.enlistedTopicId === replica.topicId;
+    if (batch.attributes !== 0 && !isEnlisted && log.opensTransaction(batch, appendTimeMs)) {
+      this.#enlist(replica, ask, batch, tell, lease);
+      return;
+    }
+    const ledMs = this.#options.clock.monotonicMs() - leader.sinceMs;
+    const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs, ledMs };
+    const appended = log.appendAsLeader(batch, stamp, lease);
+    if (appended.kind === 'appended') this.#options.onProduced(batch.recordCount, batch.bytes.length);
+    this.#answer(replica, rule, ask, appended, tell);
+  }
+
+  /** The first batch of a transaction waits until its coordinator knows of it, and those behind it as well: their order stays. */
+  #enlist(
+    replica: Replica,
+    ask: AppendCommand,
+    batch: ValidatedBatch,
+    tell: TellOutcome,
+    lease: Lease | undefined,
+  ): void {
+    const { transactionalId = '' } = ask;
+    const { producerId, producerEpoch, bytes } = batch;
+    const caller = { transactionalId, producerId, producerEpoch };
+    // The log knows that the epoch is over, and not why: the transaction may have been ended since its coordinator was asked.
+    const tellWhy: TellOutcome = (outcome) => {
+      const isFenced = isDomainError(outcome) && outcome.code === 'PRODUCER_FENCED';
+      if (!isFenced) return tell(outcome);
+      this.#options.enlister.enlistPartition(caller, replica, 0, (reason) => this.#refuse(reason ?? outcome, tell));
+    };
+    const enlisted = { ...ask, enlistedTopicId: replica.topicId };
+    lease?.retain();
+    this.#options.enlister.enlistPartition(caller, replica, bytes.length, (refusal) => {
+      if (refusal === undefined) this.#append(enlisted, () => bytes, tellWhy, lease);
+      else this.#refuse(refusal, tell);
+      lease?.release();
+    });
+  }
+
+  /** When to answer. Refuses what could not be answered so. */
+  #ruleOf(replica: Replica, leader: LeaderState, ask: AppendCommand): AckRule {
+    // Followers may have confirmed what was undone: what came in its place would count as confirmed as well (P6).
+    if (replica.isSpoilt) {
+      const text = `records were undone: ${replica.name} takes no more in leader epoch ${leader.leaderEpoch}`;
+      throw new DomainError('DISK_FULL', text);
+    }
+    // Those that a move brings count for no majority: what they lack may take hours to copy.
+    const rule = ackRule(ask.acks, ask.customAckCount, replica.replicationFactor);
+    leader.assertCanAck(rule);
+    if (replica.acks.hasRoom(rule)) return rule;
+    throw new DomainError('LIMIT_EXCEEDED', `too many requests wait for ${replica.name}`, { retryAfterMs: 50 });
+  }
+
+  #answer(replica: Replica, rule: AckRule, ask: AppendCommand, appended: AppendOutcome, tell: TellOutcome): void {
+    const { clock, bounds, localId } = this.#options;
+    const outcome = {
+      offset: appended.baseOffset,
+      appendTimeMs: appended.appendTimeMs,
+      logStartOffset: replica.openLog().startOffset,
+      leaderId: localId,
+    };
+    replica.onAppended();
+    if (rule.kind === 'none') {
+      tell(outcome);
+      return;
+    }
+    const timeoutMs = ackTimeoutMs(ask.timeoutMs, ask.callMs, bounds);
+    replica.acks.wait(rule, {
+      endOffset: appended.endOffset,
+      deadlineMs: clock.monotonicMs() + timeoutMs,
+      done: (error) => tell(error ?? outcome),
+    });
+  }
+
+  #validate(replica: Replica, bytes: Uint8Array, steadyMs: number): ValidatedBatch {
+    const { batchLimits, checksum, clock } = this.#options;
+    const { config } = replica;
+    const limits = { ...batchLimits, batchBytesMax: config.maxMessageBytes };
+    const batch = validateProduced(bytes, limits, checksum);
+    assertTimestamp(batch.maxTimestampMs, { wallMs: clock.wallMs(), steadyMs }, config);
+    return batch;
+  }
+
+  #assertRoom(bytes: number): void {
+    const { pendingBudget } = this.#options;
+    if (pendingBudget.fits(bytes)) return;
+    const text = `${pendingBudget.bytes} bytes wait for the disks of this broker already`;
+    throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 50 });
+  }
+}
+
+function leaderOf({ state, name }: Replica): LeaderState {
+  if (state.leader !== undefined) return state.leader;
+  throw new DomainError('NOT_AVAILABLE', `${name} is changing its leader`);
+}
+
+function tooLarge(bytes: number, bytesMax: number): DomainError {
+  return new DomainError('RECORD_TOO_LARGE', `records of ${bytes} bytes are over ${bytesMax}, max.message.bytes`);
+}

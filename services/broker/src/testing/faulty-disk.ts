@@ -1,0 +1,59 @@
+/** A disk that fails when it is told to: the first writes or syncs of files whose path matches. */
+import { type Disk, type DiskFile, DomainError } from '@fleetmq/shared';
+import { forwardingTo } from '../shell/partitions/timed-disk.ts';
+
+export class FaultyDisk {
+  /** Paths of segments whose next syncs fail. */
+  failSyncOf: RegExp | undefined;
+  /** Paths of files whose writes find the disk full. */
+  fullFor: RegExp | undefined;
+  /** Or too many open files. */
+  fullCode: 'DISK_FULL' | 'LIMIT_EXCEEDED' = 'DISK_FULL';
+  /** Paths of segments that cannot be read. */
+  failReadOf: RegExp | undefined;
+  /** Writes of segments wait for it. */
+  hanging: Promise<void> | undefined;
+  /** Waited for before a write finds the disk full. */
+  beforeFull: () => Promise<void> = () => Promise.resolve();
+
+  readonly wrap = (disk: Disk): Disk => ({
+    ...forwardingTo(disk),
+    open: async (path, mode, options) => this.#wrapFile(await disk.open(path, mode, options)),
+    writeFileAtomic: async (path, bytes) => {
+      if (this.fullFor?.test(path) === true) throw new DomainError(this.fullCode, `${path}: no room`);
+      await disk.writeFileAtomic(path, bytes);
+    },
+    rename: async (source, target) => {
+      if (this.fullFor?.test(target) === true) {
+        await this.beforeFull();
+        throw new DomainError(this.fullCode, `${target}: no room`);
+      }
+      await disk.rename(source, target);
+    },
+  });
+
+  #wrapFile(file: DiskFile): DiskFile {
+    return {
+      path: file.path,
+      write: async (buffers, position) => {
+        if (this.fullFor?.test(file.path) === true) {
+          await this.beforeFull();
+          throw new DomainError(this.fullCode, `${file.path}: no room`);
+        }
+        if (file.path.endsWith('.log')) await this.hanging;
+        await file.write(buffers, position);
+      },
+      sync: async () => {
+        if (this.failSyncOf?.test(file.path) === true) throw new DomainError('STORAGE_FAILED', `${file.path}: EIO`);
+        await file.sync();
+      },
+      read: async (position, length, into) => {
+        if (this.failReadOf?.test(file.path) === true) throw new DomainError('STORAGE_FAILED', `${file.path}: EIO`);
+        return file.read(position, length, into);
+      },
+      truncate: (size) => file.truncate(size),
+      size: () => file.size(),
+      close: () => file.close(),
+    };
+  }
+}

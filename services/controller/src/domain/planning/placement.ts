@@ -1,0 +1,124 @@
+/**
+ * Where new partitions go. For each partition a set of brokers is chosen, then its order: the first is the preferred
+ * leader. Deterministic: equal load gives equal assignments.
+ *
+ * Rules, in this order: brokers in service before fenced ones; a rack that has fewer of the partition's replicas; a broker
+ * that holds fewer replicas; a turn that moves on with each partition, so that equal brokers take turns and the pairs vary.
+ * Within the set the broker that leads least comes first. All of the cluster's load counts, not only this topic's.
+ * Cost: partitions x replicas x brokers.
+ */
+import { type BrokerId, DomainError } from '@fleetmq/shared';
+import type { Assignment } from '../commands.ts';
+import type { MetadataView } from '../view.ts';
+
+export interface BrokerLoad {
+  readonly brokerId: BrokerId;
+  readonly rackId: string;
+  readonly isActive: boolean;
+  /** Partitions of which it is a replica. */
+  readonly replicaCount: number;
+  /** Partitions of which it is the preferred leader. */
+  readonly leaderCount: number;
+}
+
+export interface PlacementRequest {
+  /** Sorted by id. */
+  readonly brokers: readonly BrokerLoad[];
+  readonly partitionCount: number;
+  readonly replicationFactor: number;
+}
+
+export interface Rack {
+  /** Replicas that it has of the partition that is being placed. */
+  chosen: number;
+}
+
+/** A broker while a plan is made: its counts include what was planned so far. */
+export interface Candidate {
+  readonly load: BrokerLoad;
+  /** A broker without a rack is a rack of its own: nothing is known to fail together with it. */
+  readonly rack: Rack;
+  replicaCount: number;
+  leaderCount: number;
+}
+
+/** Below 0: the left one is better. */
+type Comparison = (left: Candidate, right: Candidate) => number;
+
+/** Throws INVALID_REPLICATION_FACTOR when there are not enough brokers. */
+export function placePartitions(request: PlacementRequest): readonly Assignment[] {
+  const { brokers, partitionCount, replicationFactor } = request;
+  if (replicationFactor < 1 || replicationFactor > brokers.length) {
+    throw new DomainError(
+      'INVALID_REPLICATION_FACTOR',
+      `replication factor ${replicationFactor} is outside 1..${brokers.length}, the number of registered brokers`,
+    );
+  }
+  const candidates = candidatesOf(brokers);
+  return Array.from({ length: partitionCount }, (_, number) => placeOne(candidates, replicationFactor, number));
+}
+
+export function candidatesOf(brokers: readonly BrokerLoad[]): Candidate[] {
+  const racks = new Map(brokers.map(({ rackId }): [string, Rack] => [rackId, { chosen: 0 }]));
+  return brokers.map((load) => ({
+    load,
+    rack: (load.rackId === '' ? undefined : racks.get(load.rackId)) ?? { chosen: 0 },
+    replicaCount: load.replicaCount,
+    leaderCount: load.leaderCount,
+  }));
+}
+
+/** What the brokers hold now; by id. */
+export function brokerLoads(view: MetadataView): readonly BrokerLoad[] {
+  return view.brokers().map(({ brokerId, rackId, state }) => {
+    const { replicaCount, preferredCount } = view.holding(brokerId);
+    return { brokerId, rackId, isActive: state === 'active', replicaCount, leaderCount: preferredCount };
+  });
+}
+
+function placeOne(candidates: readonly Candidate[], replicationFactor: number, turn: number): Assignment {
+  const first = candidates.length - (turn % candidates.length);
+  const inTurn = [...candidates.slice(first), ...candidates.slice(0, first)];
+  const chosen = chooseSet(inTurn, replicationFactor, (left, right) => {
+    return activeFirst(left, right) || left.rack.chosen - right.rack.chosen || left.replicaCount - right.replicaCount;
+  });
+  const leader = bestOf(chosen, [], (left, right) => activeFirst(left, right) || left.leaderCount - right.leaderCount);
+  leader.leaderCount++;
+  const followers = chosen.filter((candidate) => candidate !== leader);
+  return [leader, ...followers].map((candidate) => candidate.load.brokerId);
+}
+
+function activeFirst(left: Candidate, right: Candidate): number {
+  if (left.load.isActive === right.load.isActive) return 0;
+  return left.load.isActive ? -1 : 1;
+}
+
+/** One after the other, so that `compare` sees what the racks and brokers have got by then. */
+export function chooseSet(candidates: readonly Candidate[], count: number, compare: Comparison): Candidate[] {
+  const chosen: Candidate[] = [];
+  while (chosen.length < count) {
+    const next = bestOf(candidates, chosen, compare);
+    chosen.push(next);
+    next.replicaCount++;
+    next.rack.chosen++;
+  }
+  for (const { rack } of chosen) rack.chosen = 0;
+  return chosen;
+}
+
+/**
+ * The candidate that `compare` puts first; the first of equal ones. It compares every broker for every replica of every
+ * partition, while nothing else runs: a comparison should make no objects.
+ */
+export function bestOf(
+  candidates: readonly Candidate[],
+  excluded: readonly Candidate[],
+  compare: Comparison,
+): Candidate {
+  let best: Candidate | undefined;
+  for (const candidate of candidates) {
+    if ((best === undefined || compare(candidate, best) < 0) && !excluded.includes(candidate)) best = candidate;
+  }
+  if (best === undefined) throw new RangeError('no broker is left to choose from');
+  return best;
+}

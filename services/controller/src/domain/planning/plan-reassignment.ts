@@ -1,0 +1,180 @@
+/**
+ * From a wish to move replicas to a plan: which partition gets which brokers. Where the caller names them, they are checked;
+ * where not, they are chosen so that little moves: a replica stays where it is unless its broker is out of service, has a
+ * rack-mate among the partition's replicas that another broker would not have, or holds at least two replicas more than
+ * another broker would. Deterministic: equal metadata give equal plans. Runs on the leader before the command is proposed.
+ */
+import { noBroker, type PartitionImage, replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
+import { type BrokerId, DomainError, formatTopicPartition, type TopicPartition } from '@fleetmq/shared';
+import { refuseIfTarget } from '../apply/apply-brokers.ts';
+import { requirePartition } from '../apply/apply-partitions.ts';
+import { possibleLeaders } from '../apply/apply-proven.ts';
+import { refuseIfMoving } from '../apply/apply-reassignments.ts';
+import type { Assignment, ReplicaMove } from '../commands.ts';
+import { equalIds } from '../elect.ts';
+import type { MetadataView } from '../view.ts';
+import { requireLed } from './balance.ts';
+import { bestOf, brokerLoads, type Candidate, candidatesOf, chooseSet } from './placement.ts';
+import { requireTopicByName } from './plan.ts';
+
+/** Partitions of one reassignment. */
+const movesMax = 10_000;
+
+export interface ReassignmentTarget {
+  readonly topicPartition: TopicPartition;
+  /** The first is the preferred leader. Empty: to be chosen. */
+  readonly replicas: Assignment;
+  /** How many to choose; undefined: as many as now. */
+  readonly replicationFactor: number | undefined;
+}
+
+/** A move with the name of its topic, for people. */
+export interface PlannedMove extends ReplicaMove {
+  readonly topic: string;
+}
+
+/** Partitions that would stay as they are are left out. In the order of the wishes. */
+export function planReassignment(view: MetadataView, wishes: readonly ReassignmentTarget[]): readonly PlannedMove[] {
+  if (wishes.length < 1 || wishes.length > movesMax) {
+    throw new DomainError('INVALID_REQUEST', `${wishes.length} partitions: a reassignment has 1 to ${movesMax}`);
+  }
+  const planner = new Planner(view);
+  const seen = new Set<PartitionImage>();
+  return wishes.flatMap(({ topicPartition, replicas, replicationFactor }) => {
+    const topic = requireTopicByName(view, topicPartition.topic);
+    const { partition } = requirePartition(view, topic.topicId, topicPartition.partition);
+    const name = formatTopicPartition(topic.name, partition.partition);
+    if (seen.has(partition)) throw new DomainError('INVALID_REQUEST', `${name} is named twice`);
+    seen.add(partition);
+    refuseIfMoving(partition, name);
+    const target =
+      replicas.length > 0 ? replicas : planner.choose(partition, replicationFactor ?? replicationFactorOf(partition));
+    checkMinInsync(topic, target.length);
+    refuseFenced(view, target, partition);
+    // It would be there at once: the others would go, and one of these lead, before any log is proven.
+    if (target.every((brokerId) => partition.inSyncReplicas.includes(brokerId))) requireLed(partition, topicPartition);
+    return moveTo(topic, partition, target);
+  });
+}
+
+/**
+ * What empties a broker: each of its replicas goes to another one. Partitions that already move away are left alone;
+ * REASSIGNMENT_IN_PROGRESS when one moves to the broker, or stays there while it moves; INVALID_REQUEST when it is away with the only
+ * whole copy of one.
+ */
+export function planEmptying(view: MetadataView, brokerId: BrokerId): readonly PlannedMove[] {
+  refuseIfTarget(view, brokerId, 'emptied');
+  refuseIfNeeded(view, brokerId);
+  const planner = new Planner(view, brokerId);
+  return view.partitionsOfBroker(brokerId).flatMap((partition) => {
+    const topic = view.topicById(partition.topicId);
+    if (topic === undefined || partition.move !== undefined) return [];
+    const { length } = partition.replicas;
+    if (length > planner.usable.length) {
+      throw new DomainError(
+        'INVALID_REPLICATION_FACTOR',
+        `${formatTopicPartition(topic.name, partition.partition)} has ${length} replicas, and without broker ${brokerId} the ` +
+          `brokers in service are ${planner.usable.length}: lower its replication factor first, or start another broker`,
+      );
+    }
+    return moveTo(topic, partition, planner.choose(partition, length));
+  });
+}
+
+/** A replica on a broker that is away would be waited for until it comes back, if it does. One that is there may stay. */
+function refuseFenced(view: MetadataView, target: Assignment, { replicas }: PartitionImage): void {
+  const away = target.find((brokerId) => !replicas.includes(brokerId) && view.broker(brokerId)?.state === 'fenced');
+  if (away === undefined) return;
+  throw new DomainError(
+    'INVALID_REQUEST',
+    `broker ${away} is fenced and can get no replicas: start it, or name another`,
+  );
+}
+
+/** Nobody could copy what the broker alone has while it is away: such a move would not end before it comes back, if it does. */
+function refuseIfNeeded(view: MetadataView, brokerId: BrokerId): void {
+  if (view.broker(brokerId)?.state !== 'fenced') return;
+  const needed = view
+    .partitionsOfBroker(brokerId)
+    .filter((each) => each.leaderId === noBroker && possibleLeaders(each).every((replica) => replica === brokerId));
+  const [first] = needed;
+  if (first === undefined) return;
+  const name = formatTopicPartition(view.topicById(first.topicId)?.name ?? first.topicId, first.partition);
+  throw new DomainError(
+    'INVALID_REQUEST',
+    `broker ${brokerId} is away, and nobody else has all records of ${needed.length} of its partitions, among them ${name}: ` +
+      'start it again, or delete their topics if it is lost; then empty it',
+  );
+}
+
+function moveTo(topic: TopicImage, partition: PartitionImage, targetReplicas: Assignment): PlannedMove[] {
+  const { topicId, partition: number, replicas } = partition;
+  if (equalIds(targetReplicas, replicas)) return [];
+  return [{ topic: topic.name, topicId, partition: number, targetReplicas, sourceReplicas: replicas }];
+}
+
+function checkMinInsync({ name, config }: TopicImage, replicationFactor: number): void {
+  const minInsync = Number(config.get('min.insync.replicas') ?? 1);
+  if (minInsync <= replicationFactor) return;
+  throw new DomainError(
+    'INVALID_REPLICATION_FACTOR',
+    `topic ${name} has min.insync.replicas ${minInsync}: ${replicationFactor} replicas could never take a write`,
+  );
+}
+
+/** Between 0 and 1: who has it wins over whoever holds as much or one less beside it, and loses to whoever holds less. */
+const stayBonus = 0.5;
+
+class Planner {
+  readonly #candidates: readonly Candidate[];
+  /** Brokers that may get replicas. */
+  readonly usable: readonly Candidate[];
+
+  constructor(view: MetadataView, excluded?: BrokerId) {
+    this.#candidates = candidatesOf(brokerLoads(view));
+    this.usable = this.#candidates.filter(({ load }) => load.isActive && load.brokerId !== excluded);
+  }
+
+  /** Throws INVALID_REPLICATION_FACTOR when there are not enough brokers in service. */
+  choose(partition: PartitionImage, replicationFactor: number): Assignment {
+    const { usable } = this;
+    if (replicationFactor < 1 || replicationFactor > usable.length) {
+      throw new DomainError(
+        'INVALID_REPLICATION_FACTOR',
+        `${replicationFactor} replicas cannot be placed on ${usable.length} brokers in service`,
+      );
+    }
+    const held = this.#candidates.filter(({ load }) => partition.replicas.includes(load.brokerId));
+    for (const candidate of held) candidate.replicaCount--;
+    const chosen = this.#chooseSet(usable, held, replicationFactor);
+    return this.#order(chosen, partition);
+  }
+
+  /** One after the other: the one that fits best, where who has it already fits better than who has as much. */
+  #chooseSet(usable: readonly Candidate[], held: readonly Candidate[], count: number): Candidate[] {
+    const loadOf = (candidate: Candidate): number =>
+      candidate.replicaCount + (held.includes(candidate) ? 0 : stayBonus);
+    return chooseSet(
+      usable,
+      count,
+      (left, right) => left.rack.chosen - right.rack.chosen || loadOf(left) - loadOf(right),
+    );
+  }
+
+  /** The preferred leader stays one unless it leads at least two partitions more than another; the others keep their order. */
+  #order(chosen: readonly Candidate[], { replicas }: PartitionImage): Assignment {
+    const [preferred] = replicas;
+    const before = this.#candidates.find(({ load }) => load.brokerId === preferred);
+    if (before !== undefined) before.leaderCount--;
+    const rankOf = ({ load }: Candidate): number => {
+      const place = replicas.indexOf(load.brokerId);
+      return place < 0 ? replicas.length + load.brokerId : place;
+    };
+    const leadOf = (candidate: Candidate): number => candidate.leaderCount + (candidate === before ? 0 : stayBonus);
+    const leader = bestOf(chosen, [], (left, right) => leadOf(left) - leadOf(right) || rankOf(left) - rankOf(right));
+    leader.leaderCount++;
+    const followers = chosen.filter((candidate) => candidate !== leader);
+    followers.sort((left, right) => rankOf(left) - rankOf(right));
+    return [leader, ...followers].map(({ load }) => load.brokerId);
+  }
+}

@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { groupsTopic } from '@fleetmq/metadata';
+import type { PartitionId } from '@fleetmq/shared';
+import { id, Machine, topicId, topicOn } from '../../testing/machine.ts';
+import type { CreateTopic } from '../commands.ts';
+import { assertDeletable, defaultPlanLimits, planAlterConfig, planCreateTopic, requireTopicByName } from './plan.ts';
+
+test('P4: min.insync.replicas above the replicas of any partition is refused', () => {
+  const machine = Machine.with(1, 2);
+  machine.do({ kind: 'add-partitions', topicId: topicId(1), currentCount: 1, assignments: [[1, 2].map(id)] });
+  const plan = () =>
+    planAlterConfig(machine.image, {
+      name: 'topic-1',
+      remove: [],
+      expectedVersion: undefined,
+      set: new Map([['min.insync.replicas', '2']]),
+    });
+  assert.equal(plan().set.get('min.insync.replicas'), '2');
+  const moved = { topicId: topicId(1), partition: 1 as PartitionId };
+  const moves = [{ ...moved, sourceReplicas: [1, 2].map(id), targetReplicas: [id(2)] }];
+  machine.do({ kind: 'start-reassignment', reassignmentId: 'r', moves });
+  assert.throws(plan, { code: 'INVALID_CONFIG', message: /is above the replication factor 1$/ });
+});
+
+test('a cluster that has as many topics or partitions as it may says so at once: trying again helps nobody', () => {
+  const { image } = Machine.with(1, 2);
+  const plan = { name: 'new', partitionCount: 2, replicationFactor: 1, config: new Map(), assignments: [] };
+  for (const limits of [{ topicsMax: 1 }, { partitionsMax: 2 }]) {
+    const create = () => planCreateTopic(image, { ...plan, topicId: topicId(2) }, { ...defaultPlanLimits, ...limits });
+    assert.throws(create, { code: 'LIMIT_EXCEEDED', retriable: false });
+  }
+});
+
+test("a topic of the cluster's own can be deleted once its records are lost with their brokers, and not before", () => {
+  const machine = Machine.at(3, 1, 2, 3);
+  machine.do({ ...topicOn([1, 2], 2, groupsTopic), internal: true } as CreateTopic);
+  const check = (): void => assertDeletable(machine.image, requireTopicByName(machine.image, groupsTopic));
+  assert.throws(check, { code: 'UNAUTHORIZED' });
+  machine.fence(1);
+  assert.throws(check, { code: 'UNAUTHORIZED' });
+  machine.fence(2);
+  check();
+  machine.register(2);
+  machine.unfence(2);
+  assert.throws(check, { code: 'UNAUTHORIZED' }, 'its log is being looked at');
+});

@@ -1,0 +1,184 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { groupsTopic } from '@fleetmq/metadata';
+import { DomainError, type LogIndex, seededRandom, type Term } from '@fleetmq/shared';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import type { CreateTopic } from '../../domain/commands.ts';
+import { defaultPlanLimits } from '../../domain/planning/plan.ts';
+import { Machine, topicId, topicOn } from '../../testing/machine.ts';
+import { LeadershipState } from '../raft/leadership.ts';
+import { LinearReads } from '../raft/linear-reads.ts';
+import { Proposals } from '../raft/propose.ts';
+import { LeaderView } from './leader-view.ts';
+import { TopicAdmin } from './topic-admin.ts';
+
+const term = 5 as Term;
+const call = { signal: new AbortController().signal, validateOnly: false };
+const hasCode = (code: string) => (error: unknown) => error instanceof DomainError && error.code === code;
+
+/** A leader with the topic `topic-1`, whose reads wait until somebody confirms them, or until it is told that it was deposed. */
+class Fixture {
+  readonly machine = Machine.with(1);
+  readonly leadership = new LeadershipState(new Map(), { role: 'StateLeader', leaderId: 1, term });
+  readonly #contexts: Uint8Array[] = [];
+  readonly #reads = new LinearReads({
+    driver: {
+      readIndex: (context) => {
+        this.#contexts.push(context);
+        return undefined;
+      },
+    },
+    leadership: this.leadership,
+    appliedIndex: () => this.machine.index as LogIndex,
+    timers: nodeTimers,
+    timeoutMs: 10_000,
+  });
+  readonly topics: TopicAdmin;
+  readonly proposals: Proposals;
+  proposed = 0;
+
+  constructor() {
+    this.leadership.applied(term);
+    this.proposals = new Proposals({
+      driver: { propose: () => ({ index: (100 + this.proposed++) as LogIndex, term }) },
+      leadership: this.leadership,
+      clock: nodeClock,
+      timers: nodeTimers,
+      pendingMax: 10,
+      timeoutMs: 10_000,
+      commandBytesMax: 10_000,
+      refusal: () => undefined,
+    });
+    this.topics = new TopicAdmin({
+      leader: new LeaderView({ image: () => this.machine.image, leadership: this.leadership, reads: this.#reads }),
+      appliedIndex: () => this.machine.index as LogIndex,
+      proposals: this.proposals,
+      random: seededRandom(1),
+      limits: defaultPlanLimits,
+    });
+  }
+
+  get waiting(): number {
+    return this.#contexts.length;
+  }
+
+  confirm(): void {
+    for (const context of this.#contexts.splice(0)) this.#reads.confirmed({ index: 1 as LogIndex, context });
+  }
+
+  depose(): void {
+    this.leadership.update({ role: 'StateFollower', leaderId: 2, term: 6 as Term });
+  }
+}
+
+/** Everything that a leader may refuse because of the topics that it knows. */
+const refused: readonly (readonly [string, string, (topics: TopicAdmin) => Promise<unknown>])[] = [
+  ['a creation', 'TOPIC_ALREADY_EXISTS', (topics) => topics.create(creation('topic-1'), call)],
+  ['a deletion', 'TOPIC_NOT_FOUND', (topics) => topics.delete({ name: 'absent', topicId: undefined }, call.signal)],
+  [
+    'a deletion by id',
+    'TOPIC_NOT_FOUND',
+    (topics) => topics.delete({ name: 'topic-1', topicId: 'other' }, call.signal),
+  ],
+  ['settings', 'TOPIC_NOT_FOUND', (topics) => topics.alterTopicConfig({ name: 'absent', ...noChange }, call)],
+  ['more partitions', 'TOPIC_NOT_FOUND', (topics) => topics.addPartitions(growth('absent', 2), call)],
+  ['as many partitions', 'INVALID_REQUEST', (topics) => topics.addPartitions(growth('topic-1', 1), call)],
+];
+const noChange = { set: new Map<string, string>(), remove: [] };
+const growth = (name: string, totalCount: number) => ({ name, totalCount, assignments: [] });
+const creation = (name: string, requestId = '') => ({
+  requestId,
+  name,
+  partitionCount: 1,
+  replicationFactor: 1,
+  config: new Map<string, string>(),
+  assignments: [],
+});
+
+describe('refusals of topics', () => {
+  for (const [what, code, ask] of refused) {
+    test(`${what}: refused once a quorum has confirmed the metadata`, async () => {
+      const fixture = new Fixture();
+      const asked = ask(fixture.topics);
+      assert.equal(fixture.waiting, 1);
+      fixture.confirm();
+      await assert.rejects(asked, hasCode(code));
+      assert.equal(fixture.proposed, 0);
+    });
+
+    test(`${what}: a leader that was deposed does not refuse it by what it knew`, async () => {
+      const fixture = new Fixture();
+      const asked = ask(fixture.topics);
+      fixture.depose();
+      await assert.rejects(asked, hasCode('NOT_LEADER'));
+    });
+  }
+
+  test('what is not refused waits for no confirmation, and what a confirmed image allows is done', async () => {
+    const fixture = new Fixture();
+    const done = fixture.topics.delete({ name: 'topic-1', topicId: undefined }, call.signal);
+    const late = fixture.topics.delete({ name: 'late', topicId: undefined }, call.signal);
+    await new Promise(setImmediate);
+    assert.deepEqual([fixture.waiting, fixture.proposed], [1, 1]);
+    fixture.machine.do(topicOn([1], 2, 'late'));
+    fixture.confirm();
+    await new Promise(setImmediate);
+    assert.equal(fixture.proposed, 2);
+    fixture.depose();
+    await Promise.all([done, late].map((each) => assert.rejects(each, hasCode('TIMEOUT'))));
+  });
+});
+
+test("the cluster's own topics are not deleted, and get no partitions", async () => {
+  const fixture = new Fixture();
+  const { topics, machine } = fixture;
+  machine.do({ ...topicOn([1], 2, groupsTopic), internal: true } as CreateTopic);
+  const asked = [
+    topics.delete({ name: groupsTopic, topicId: undefined }, call.signal),
+    topics.addPartitions(growth(groupsTopic, 2), call),
+  ];
+  fixture.confirm();
+  for (const each of [...asked, topics.deleteByIds([topicId(2)], call.signal)]) {
+    await assert.rejects(each, hasCode('UNAUTHORIZED'));
+  }
+  assert.equal(fixture.proposed, 0);
+});
+
+test("a dry run on the cluster's settings answers what they would be, and changes nothing", async () => {
+  const fixture = new Fixture();
+  const { topics, machine } = fixture;
+  const set = new Map([['retention.ms', '60000']]);
+  const asked = topics.alterClusterConfig({ set, remove: [] }, { ...call, validateOnly: true });
+  fixture.confirm();
+  assert.deepEqual((await asked).cluster.config, set);
+  assert.deepEqual([machine.image.cluster.config.size, fixture.proposed], [0, 0]);
+});
+
+describe('a creation that is repeated because its answer was lost', () => {
+  // The ids of this machine's topics begin so.
+  const requestId = '0'.repeat(16);
+
+  test('is answered with the topic that it has made, by who sees it at once and by who finds it in the log', async () => {
+    const fixture = new Fixture();
+    const seen = fixture.topics.create(creation('topic-1', requestId), call);
+    fixture.confirm();
+    assert.equal((await seen).topic.name, 'topic-1');
+    assert.equal(fixture.proposed, 0);
+    const found = fixture.topics.create(creation('late', requestId), call);
+    await new Promise(setImmediate);
+    fixture.machine.do(topicOn([1], 2, 'late'));
+    const error = new DomainError('TOPIC_ALREADY_EXISTS', 'topic late exists already');
+    fixture.proposals.settle({ index: 100 as LogIndex, term }, { events: [], error });
+    assert.equal((await found).topic.name, 'late');
+  });
+
+  test("is refused where the topic is somebody else's, and without a name of its own", async () => {
+    const fixture = new Fixture();
+    for (const other of ['', 'f'.repeat(16)]) {
+      const asked = fixture.topics.create(creation('topic-1', other), call);
+      fixture.confirm();
+      await assert.rejects(asked, hasCode('TOPIC_ALREADY_EXISTS'));
+    }
+    await assert.rejects(fixture.topics.create(creation('new', 'F0'), call), hasCode('INVALID_REQUEST'));
+  });
+});

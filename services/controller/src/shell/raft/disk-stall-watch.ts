@@ -1,0 +1,41 @@
+/**
+ * Lets another controller lead when the disk of the leader hangs. The others commit without it, but it applies nothing that is not on
+ * its own disk: no command would be answered until that comes back. And nobody would take over, since heartbeats need no disk.
+ */
+import type { Logger, Timer, Timers } from '@fleetmq/shared';
+
+export interface DiskStallWatchOptions {
+  /** How long the write under way has taken so far. */
+  readonly writeMs: () => number;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  /** Lets another controller lead, if this one does. */
+  readonly handOver: () => Promise<unknown>;
+}
+
+/** No disk that is well takes so long, however busy it is. */
+const patienceMs = 5_000;
+
+export class DiskStallWatch implements Disposable {
+  readonly #options: DiskStallWatchOptions;
+  readonly #ticker: Timer;
+  #isHandingOver = false;
+
+  constructor(options: DiskStallWatchOptions) {
+    this.#options = options;
+    this.#ticker = options.timers.every(1_000, () => void this.#look());
+  }
+
+  [Symbol.dispose](): void {
+    this.#ticker.cancel();
+  }
+
+  async #look(): Promise<void> {
+    const { writeMs, handOver, logger } = this.#options;
+    if (this.#isHandingOver || writeMs() < patienceMs) return;
+    this.#isHandingOver = true;
+    logger.warn({ writeMs: writeMs() }, 'the disk does not answer');
+    await handOver();
+    this.#isHandingOver = false;
+  }
+}

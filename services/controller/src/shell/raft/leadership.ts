@@ -1,0 +1,112 @@
+/**
+ * Who leads the controllers, as this node knows it, and whether this node may act as leader.
+ *
+ * States: follower (of somebody or nobody) -> elected -> ready, once an entry of its own term is applied: only then does its
+ * metadata hold everything that earlier leaders answered. Back to follower at any time. Listeners hear of each change.
+ */
+import { DomainError, type Term } from '@fleetmq/shared';
+import { ConditionWaiters, type Patience } from '../condition-waiters.ts';
+import type { Leadership } from './raft-driver.ts';
+
+export interface ControllerEndpoint {
+  readonly controllerId: number;
+  readonly host: string;
+  readonly port: number;
+}
+
+/** Who is reached where, as of now. */
+export interface ControllerEndpoints {
+  get(controllerId: number): ControllerEndpoint | undefined;
+}
+
+export class LeadershipState {
+  readonly #endpoints: ControllerEndpoints;
+  readonly #listeners: ((state: LeadershipState) => void)[] = [];
+  readonly #waiters = new ConditionWaiters();
+  #now: Leadership;
+  #isReady = false;
+  #changes = 0;
+
+  constructor(endpoints: ControllerEndpoints, now: Leadership) {
+    this.#endpoints = endpoints;
+    this.#now = now;
+  }
+
+  get leaderId(): number {
+    return this.#now.leaderId;
+  }
+
+  get term(): Term {
+    return this.#now.term;
+  }
+
+  get isLeader(): boolean {
+    return this.#now.role === 'StateLeader';
+  }
+
+  /** Leads, and has applied what earlier leaders committed. */
+  get isReady(): boolean {
+    return this.#isReady;
+  }
+
+  /** How often another leader became known. */
+  get changes(): number {
+    return this.#changes;
+  }
+
+  /** For life. Called after each change of leader, role or term, and when this node has become ready. Must not throw. */
+  addListener(listener: (state: LeadershipState) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  update(next: Leadership): void {
+    if (next.leaderId !== this.#now.leaderId && next.leaderId !== 0) this.#changes++;
+    if (next.role !== 'StateLeader' || next.term !== this.#now.term) this.#isReady = false;
+    this.#now = next;
+    this.#tell();
+  }
+
+  /** An entry of this term was applied. */
+  applied(term: Term): void {
+    if (this.#isReady || !this.isLeader || term !== this.#now.term) return;
+    this.#isReady = true;
+    this.#tell();
+  }
+
+  /** Resolves with whether `condition` came true in time; it is looked at after each change. */
+  waitFor(condition: () => boolean, patience: Patience): Promise<boolean> {
+    return this.#waiters.wait(condition, patience);
+  }
+
+  /** `id@host:port` of another node that leads. */
+  get hint(): string | undefined {
+    const endpoint = this.isLeader ? undefined : this.#endpoints.get(this.#now.leaderId);
+    return endpoint && `${endpoint.controllerId}@${authority(endpoint)}`;
+  }
+
+  /** NOT_LEADER with a hint, or NOT_AVAILABLE while this leader is not ready. */
+  requireReady(): void {
+    if (this.#isReady) return;
+    if (this.isLeader) {
+      throw new DomainError('NOT_AVAILABLE', 'this controller has just been elected', { retryAfterMs: 50 });
+    }
+    throw this.notLeader();
+  }
+
+  notLeader(): DomainError {
+    const leaderHint = this.hint;
+    if (leaderHint === undefined) {
+      return new DomainError('NOT_LEADER', 'no leader of the controllers is known', { retryAfterMs: 100 });
+    }
+    return new DomainError('NOT_LEADER', `the controllers are led by ${leaderHint}`, { leaderHint });
+  }
+
+  #tell(): void {
+    for (const listener of this.#listeners) listener(this);
+    this.#waiters.look();
+  }
+}
+
+function authority({ host, port }: ControllerEndpoint): string {
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}

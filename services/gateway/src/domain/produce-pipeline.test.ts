@@ -1,0 +1,336 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+import { ProduceRequestSchema, ProduceResponseSchema } from '@fleetmq/gen/client/producer';
+import type { ErrorCode } from '@fleetmq/gen/common/errors';
+import { DomainError, type ErrorName, errorNumber } from '@fleetmq/shared';
+import fc from 'fast-check';
+import { produceError, readProduce, readProduceCode } from '../wire/produce.ts';
+import { type PipelinedRequest, type PipelineResponse, ProducePipeline } from './produce-pipeline.ts';
+import { failureInBody } from './retry.ts';
+
+const timeoutMs = 1_000;
+
+function headOf(number: number, isSafe: boolean) {
+  const init = { topicPartition: { topic: 't', partition: 0 }, correlationId: BigInt(number), baseSequence: number };
+  const message = create(ProduceRequestSchema, { ...init, producerId: isSafe ? 7n : 0n, timeout: { seconds: 1n } });
+  return readProduce(toBinary(ProduceRequestSchema, message));
+}
+
+function answerOf(
+  { head, attempt }: Pick<PipelinedRequest, 'head' | 'attempt'>,
+  code: ErrorName | 'OK',
+): PipelineResponse {
+  const { correlationId } = head;
+  const errorCode = (code === 'OK' ? 0 : errorNumber(code)) as ErrorCode;
+  const content = toBinary(ProduceResponseSchema, create(ProduceResponseSchema, { correlationId, errorCode }));
+  return { attempt, failure: code === 'OK' ? undefined : failureInBody(code, code), content };
+}
+
+const newPipeline = (): ProducePipeline =>
+  new ProducePipeline({ topic: 't', partition: 0 }, { refuse: produceError, graceMs: 500 });
+
+const upstream = { name: 'first' };
+const other = { name: 'second' };
+
+function sendAll(pipeline: ProducePipeline, to: object, nowMs = 0): PipelinedRequest[] {
+  const sent: PipelinedRequest[] = [];
+  for (let request = pipeline.send(to, nowMs); request !== undefined; request = pipeline.send(to, nowMs))
+    sent.push(request);
+  return sent;
+}
+
+function outcomes(pipeline: ProducePipeline): (readonly [number, string])[] {
+  return pipeline.answered().map((request) => {
+    const { correlationId } = fromBinary(ProduceResponseSchema, request.answer as Uint8Array);
+    return [Number(correlationId), readProduceCode(request.answer as Uint8Array).code];
+  });
+}
+
+describe('a pipeline of a produce stream', () => {
+  test('sends without waiting, and answers in order', () => {
+    const pipeline = newPipeline();
+    for (let i = 0; i < 3; i++) pipeline.add(headOf(i, false), 0);
+    const sent = sendAll(pipeline, upstream);
+    assert.equal(sent.length, 3);
+    pipeline.take(sent[1] as PipelinedRequest, answerOf(sent[1] as PipelinedRequest, 'OK'));
+    assert.deepEqual(outcomes(pipeline), []);
+    pipeline.take(sent[0] as PipelinedRequest, answerOf(sent[0] as PipelinedRequest, 'OK'));
+    assert.deepEqual(outcomes(pipeline), [
+      [0, 'OK'],
+      [1, 'OK'],
+    ]);
+    assert.equal(pipeline.isEmpty, false);
+  });
+
+  test('after a failure waits for what is under way, then sends the failed ones again, in order', () => {
+    const pipeline = newPipeline();
+    for (let i = 0; i < 3; i++) pipeline.add(headOf(i, false), 0);
+    const sent = sendAll(pipeline, upstream);
+    pipeline.take(sent[0] as PipelinedRequest, answerOf(sent[0] as PipelinedRequest, 'NOT_LEADER'));
+    pipeline.add(headOf(3, false), 0);
+    assert.deepEqual(sendAll(pipeline, other), [], 'two are under way');
+    pipeline.take(sent[1] as PipelinedRequest, answerOf(sent[1] as PipelinedRequest, 'NOT_LEADER'));
+    assert.equal(pipeline.recover(), false);
+    pipeline.take(sent[2] as PipelinedRequest, answerOf(sent[2] as PipelinedRequest, 'NOT_AVAILABLE'));
+    assert.equal(pipeline.recover(), true);
+    assert.deepEqual(
+      sendAll(pipeline, other).map((request) => Number(request.head.correlationId)),
+      [0, 1, 2, 3],
+    );
+  });
+
+  test('does not send a request again behind a later one that is written', () => {
+    const pipeline = newPipeline();
+    for (let i = 0; i < 3; i++) pipeline.add(headOf(i, false), 0);
+    const sent = sendAll(pipeline, upstream);
+    for (const [index, code] of (['NOT_LEADER', 'OK', 'NOT_LEADER'] as const).entries()) {
+      pipeline.take(sent[index] as PipelinedRequest, answerOf(sent[index] as PipelinedRequest, code));
+    }
+    assert.equal(pipeline.recover(), true);
+    assert.deepEqual(outcomes(pipeline), [
+      [0, 'NOT_AVAILABLE'],
+      [1, 'OK'],
+    ]);
+    assert.deepEqual(
+      sendAll(pipeline, other).map((request) => Number(request.head.correlationId)),
+      [2],
+    );
+  });
+
+  test('takes a gap in the sequence behind a failed request for its doing, and any other for an answer', () => {
+    const pipeline = newPipeline();
+    for (let i = 0; i < 2; i++) pipeline.add(headOf(i, true), 0);
+    let sent = sendAll(pipeline, upstream);
+    pipeline.take(sent[0] as PipelinedRequest, answerOf(sent[0] as PipelinedRequest, 'NOT_LEADER'));
+    pipeline.take(sent[1] as PipelinedRequest, answerOf(sent[1] as PipelinedRequest, 'OUT_OF_ORDER_SEQUENCE'));
+    assert.equal(pipeline.recover(), true);
+    sent = sendAll(pipeline, upstream);
+    assert.equal(sent.length, 2);
+    pipeline.take(sent[0] as PipelinedRequest, answerOf(sent[0] as PipelinedRequest, 'OUT_OF_ORDER_SEQUENCE'));
+    assert.deepEqual(outcomes(pipeline), [[0, 'OUT_OF_ORDER_SEQUENCE']]);
+  });
+
+  test('a lost connection: what may be repeated is sent again, the rest is unknown', () => {
+    const pipeline = newPipeline();
+    pipeline.add(headOf(0, false), 0);
+    pipeline.add(headOf(1, true), 0);
+    sendAll(pipeline, upstream);
+    pipeline.lose({ code: 'NOT_AVAILABLE', message: 'lost', outcomeUnknown: true });
+    assert.equal(pipeline.recover(), true);
+    assert.deepEqual(outcomes(pipeline), [[0, 'TIMEOUT']]);
+    assert.equal(sendAll(pipeline, other).length, 1);
+  });
+
+  test('an attempt that was given up does not answer for the next one', () => {
+    const pipeline = newPipeline();
+    pipeline.add(headOf(0, true), 0);
+    const [request] = sendAll(pipeline, upstream) as [PipelinedRequest];
+    const late = answerOf(request, 'OUT_OF_ORDER_SEQUENCE');
+    pipeline.lose({ code: 'NOT_AVAILABLE', message: 'its leader has changed', outcomeUnknown: true });
+    pipeline.recover();
+    sendAll(pipeline, other);
+    pipeline.take(request, late);
+    pipeline.take(request, answerOf(request, 'OK'));
+    assert.deepEqual(outcomes(pipeline), [[0, 'OK']]);
+  });
+
+  test('behind an unknown outcome no answer says that nothing was written', () => {
+    for (const end of ['expire', 'NOT_ENOUGH_REPLICAS'] as const) {
+      const pipeline = newPipeline();
+      pipeline.add(headOf(0, true), 0);
+      sendAll(pipeline, upstream);
+      pipeline.lose({ code: 'NOT_AVAILABLE', message: 'lost', outcomeUnknown: true });
+      pipeline.recover();
+      if (end === 'expire') pipeline.expire(timeoutMs);
+      else for (const request of sendAll(pipeline, other)) pipeline.take(request, answerOf(request, end));
+      assert.deepEqual(outcomes(pipeline), [[0, 'TIMEOUT']], end);
+    }
+  });
+
+  test('answers what has waited too long, and tells when to look again', () => {
+    const pipeline = newPipeline();
+    pipeline.add(headOf(0, false), 0);
+    sendAll(pipeline, upstream);
+    pipeline.add(headOf(1, false), 100);
+    assert.equal(pipeline.expire(500), 1_100);
+    assert.equal(pipeline.expire(1_100), 1_500);
+    assert.deepEqual(outcomes(pipeline), [], 'the first one is not answered yet');
+    assert.equal(pipeline.expire(1_500), Number.POSITIVE_INFINITY);
+    assert.deepEqual(outcomes(pipeline), [
+      [0, 'TIMEOUT'],
+      [1, 'NOT_AVAILABLE'],
+    ]);
+  });
+
+  test('a partition that does not exist', () => {
+    const pipeline = newPipeline();
+    for (let i = 0; i < 2; i++) pipeline.add(headOf(i, false), 0);
+    pipeline.refuseWaiting(new DomainError('TOPIC_NOT_FOUND', 'there is no topic t'));
+    assert.deepEqual(outcomes(pipeline), [
+      [0, 'TOPIC_NOT_FOUND'],
+      [1, 'TOPIC_NOT_FOUND'],
+    ]);
+    assert.equal(pipeline.isEmpty, true);
+  });
+});
+
+/** What was sent to a broker and not handled yet. */
+interface Wire {
+  readonly to: object;
+  readonly queue: { readonly request: PipelinedRequest; readonly attempt: number }[];
+}
+
+describe('a pipeline under random faults', () => {
+  /** One partition with two brokers over one log; the true leader may differ from the one that is asked. */
+  class World {
+    readonly log: number[] = [];
+    readonly pipeline = newPipeline();
+    readonly answers = new Map<number, string>();
+    readonly isSafe: boolean;
+    readonly #wires: readonly Wire[] = [upstream, other].map((to) => ({ to, queue: [] }));
+    #leader = 0;
+    #believed = 0;
+    #next = 0;
+    #nowMs = 0;
+
+    constructor(isSafe: boolean) {
+      this.isSafe = isSafe;
+    }
+
+    step(kind: string, value: number): void {
+      if (kind === 'add') this.pipeline.add(headOf(this.#next++, this.isSafe), this.#nowMs);
+      else if (kind === 'send') this.#send();
+      else if (kind === 'move') this.#leader = value % 2;
+      else if (kind === 'learn') this.#learn();
+      else if (kind === 'handle') this.#handle(value % 2, false);
+      else if (kind === 'break') this.#break(value % 2, value % 3);
+      else if (kind === 'time') {
+        this.#nowMs += value;
+        this.pipeline.expire(this.#nowMs);
+      }
+      this.pipeline.recover();
+      this.#collect();
+    }
+
+    /** Faults are over: everything gets its answer. */
+    heal(): void {
+      this.#believed = this.#leader;
+      for (let round = 0; round < 200 && !this.pipeline.isEmpty; round++) {
+        for (const broker of [0, 1]) this.#handle(broker, false);
+        this.pipeline.recover();
+        this.#send();
+        this.#collect();
+      }
+    }
+
+    get asked(): number {
+      return this.#next;
+    }
+
+    /** What is under way at a leader that leads no more may be given up. It stays on the wire: that broker may get to it later. */
+    #learn(): void {
+      this.#believed = this.#leader;
+      const { upstream, isAllSafe } = this.pipeline;
+      if (upstream === undefined || upstream === this.#wires[this.#believed]?.to || !isAllSafe) return;
+      this.pipeline.lose({ code: 'NOT_AVAILABLE', message: 'its leader has changed', outcomeUnknown: true });
+    }
+
+    #send(): void {
+      const wire = this.#wires[this.#believed] as Wire;
+      const request = this.pipeline.send(wire.to, this.#nowMs);
+      if (request !== undefined) wire.queue.push({ request, attempt: request.attempt });
+    }
+
+    /** The broker takes the next request on its wire; the answer may be lost with the wire. */
+    #handle(broker: number, isAnswerLost: boolean): void {
+      const sent = this.#wires[broker]?.queue.shift();
+      if (sent === undefined) return;
+      const { request, attempt } = sent;
+      const code = this.#append(broker, Number(request.head.correlationId));
+      if (!isAnswerLost) this.pipeline.take(request, answerOf({ head: request.head, attempt }, code));
+    }
+
+    #append(broker: number, number: number): ErrorName | 'OK' {
+      if (broker !== this.#leader) return 'NOT_LEADER';
+      if (this.isSafe) {
+        if (this.log.includes(number)) return 'OK';
+        const last = this.log.at(-1) ?? -1;
+        if (number !== last + 1) return 'OUT_OF_ORDER_SEQUENCE';
+      }
+      this.log.push(number);
+      return 'OK';
+    }
+
+    #break(broker: number, handledFirst: number): void {
+      for (let i = 0; i < handledFirst; i++) this.#handle(broker, true);
+      const wire = this.#wires[broker] as Wire;
+      wire.queue.length = 0;
+      if (this.pipeline.upstream !== wire.to) return;
+      this.pipeline.lose({ code: 'NOT_AVAILABLE', message: 'lost', outcomeUnknown: true });
+    }
+
+    #collect(): void {
+      for (const [number, code] of outcomes(this.pipeline)) {
+        assert.equal(number, this.answers.size, 'answers come in the order of the requests');
+        this.answers.set(number, code);
+      }
+    }
+  }
+
+  const steps = fc.array(
+    fc.tuple(
+      fc.constantFrom(
+        'add',
+        'add',
+        'send',
+        'send',
+        'send',
+        'handle',
+        'handle',
+        'handle',
+        'move',
+        'learn',
+        'break',
+        'time',
+      ),
+      fc.nat(400),
+    ),
+    { maxLength: 120, size: 'max' },
+  );
+
+  /** What was given up at a leader is still on its way when it leads again: its answer comes late, or the records do. */
+  const leadersThatComeBack = [
+    'add send add send move:1 learn handle send send move handle move:1 add',
+    'move:1 add time:268 time:259 add learn send send time:219 move learn time:254 send handle move:1 add',
+  ].map((moves) => {
+    return moves.split(' ').map((move): [string, number] => {
+      const [kind = '', value = '0'] = move.split(':');
+      return [kind, Number(value)];
+    });
+  });
+
+  for (const isSafe of [false, true]) {
+    test(`${isSafe ? 'recognised' : 'plain'} writes: in order, never twice, and no answer lies`, () => {
+      fc.assert(
+        fc.property(steps, (sequence) => {
+          const world = new World(isSafe);
+          for (const [kind, value] of sequence) world.step(kind, value);
+          world.heal();
+          assert.equal(world.answers.size, world.asked, 'every request has its answer');
+          // A plain write whose outcome is unknown may still be on its way, and land late: nobody can call it back.
+          const inOrder = world.log.filter((number) => isSafe || world.answers.get(number) === 'OK');
+          const sorted = [...inOrder].sort((left, right) => left - right);
+          assert.deepEqual(inOrder, sorted, 'the log has their order');
+          assert.equal(new Set(world.log).size, world.log.length, 'nothing is written twice');
+          for (const [number, code] of world.answers) {
+            const isWritten = world.log.includes(number);
+            if (code === 'OK') assert.ok(isWritten, `${number} was acknowledged`);
+            if (code !== 'OK' && code !== 'TIMEOUT') assert.ok(!isWritten, `${number} got ${code} and was written`);
+          }
+        }),
+        { numRuns: 1_000, examples: leadersThatComeBack.map((moves) => [moves]) },
+      );
+    });
+  }
+});
