@@ -1,0 +1,86 @@
+/** Every release's data opens intact in this code, and every name that it exported is still exported. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { type Fleet, startFleet } from '@fleetmq/testkit';
+import { codecs, committedOffset, firstSurvivor, records, settings, updates } from './testing/contents.ts';
+import { exportedNames, releases, unpack } from './testing/release.ts';
+
+const text = (bytes) => (bytes === null ? null : new TextDecoder().decode(bytes));
+
+test('release 0.1.0 is frozen', () => assert.ok(releases().some(({ version }) => version === '0.1.0')));
+
+for (const release of releases()) {
+  describe(`release ${release.version}`, () => {
+    const folder = mkdtempSync(join(tmpdir(), 'fleetmq-release-'));
+    let fleet: Fleet;
+    const read = (topic, options) =>
+      Array.fromAsync(fleet.client.consumer({ topic, from: 'earliest', until: 'end', ...options }));
+
+    before(async () => {
+      unpack(release, folder);
+      fleet = await startFleet({ controllers: 1, brokers: 1, storage: { folder }, settings });
+    });
+
+    after(async () => {
+      await fleet?.[Symbol.asyncDispose]();
+      rmSync(folder, { recursive: true });
+    });
+
+    test('every exported name is still exported', async () => {
+      const current = await exportedNames(join(import.meta.dirname, '../..'));
+      for (const [entry, names] of Object.entries(release.exports)) {
+        assert.ok(entry in current, `${entry} is gone`);
+        assert.deepEqual(
+          names.filter((name) => !current[entry].includes(name)),
+          [],
+          entry,
+        );
+      }
+    });
+
+    for (const codec of codecs) {
+      test(`records with codec ${codec} are intact`, async () => {
+        const stored = (await read(`codec-${codec}`)).map((record) => ({
+          offset: record.offset,
+          key: text(record.key),
+          value: text(record.value),
+          headers: Object.fromEntries(record.headers.map(({ key, value }) => [key, text(value)])),
+          timestamp: record.timestampMs,
+        }));
+        assert.deepEqual(
+          stored,
+          records.map((record, offset) => ({ offset, ...record })),
+        );
+      });
+    }
+
+    test('a compacted topic keeps the newest value of each key at its offset, and its tombstone', async () => {
+      const stored = (await read('compacted')).map(({ offset, key, value }) => [offset, text(key), text(value)]);
+      const newest = updates
+        .map(({ key, value }, offset) => [offset, key, value])
+        .filter(([offset, key]) => updates.findLastIndex((update) => update.key === key) === offset);
+      assert.equal(newest[0][0], firstSurvivor);
+      assert.deepEqual(stored, newest);
+    });
+
+    test('a group resumes at its committed offset', async () => {
+      for await (const record of fleet.client.consumer({ group: 'readers', topic: 'codec-none', from: 'earliest' })) {
+        assert.equal(record.offset, committedOffset);
+        return;
+      }
+      assert.fail('the group read nothing');
+    });
+
+    test('aborted and open transactions stay invisible, and their producer can continue', async () => {
+      const values = async (isolation) => (await read('transactions', { isolation })).map(({ value }) => text(value));
+      assert.deepEqual(await values('uncommitted'), ['committed', 'aborted', 'open']);
+      assert.deepEqual(await values('committed'), ['committed']);
+      await using writer = fleet.client.transactionalProducer({ transactionalId: 'writer' });
+      await writer.transaction((tx) => tx.send('transactions', 'after the upgrade'));
+      assert.deepEqual(await values('committed'), ['committed', 'after the upgrade']);
+    });
+  });
+}

@@ -1,0 +1,43 @@
+/** What the data directory of a release fixture contains. `write-release.ts` stores it, and the tests expect it. */
+export const codecs = ['none', 'lz4', 'zstd', 'snappy'];
+
+/** Nothing expires, so the fixture reads the same on any date. */
+const keep = { 'retention.ms': '-1', 'segment.bytes': '4096' };
+
+export const topics = {
+  ...Object.fromEntries(codecs.map((codec) => [`codec-${codec}`, { partitions: 1, config: keep }])),
+  compacted: {
+    partitions: 1,
+    config: { ...keep, 'cleanup.policy': 'compact', 'delete.retention.ms': String(Number.MAX_SAFE_INTEGER) },
+  },
+  transactions: { partitions: 1, config: keep },
+};
+
+export const settings = {
+  broker: {
+    'groups.partitions': 1,
+    'groups.offsets-retention-ms': Number.MAX_SAFE_INTEGER,
+    'transactions.partitions': 1,
+  },
+};
+
+/** The records of each `codec-*` topic, with null keys, empty values and headers among them. */
+export const records = Array.from({ length: 120 }, (_, index) => ({
+  key: index % 5 === 0 ? null : `key-${index}`,
+  value: index % 17 === 0 ? '' : `value ${index} ${'é'.repeat(index)}`,
+  headers: index % 3 === 0 ? { index: String(index) } : {},
+  timestamp: Date.UTC(2026, 0, 1) + index,
+}));
+
+/** The writes to `compacted`, in offset order: ten keys are overwritten, one is deleted, and new keys follow. */
+export const updates = [
+  ...Array.from({ length: 100 }, (_, index) => ({ key: `key-${index % 10}`, value: `update ${index}`.padEnd(100) })),
+  { key: 'key-3', value: null },
+  ...Array.from({ length: 60 }, (_, index) => ({ key: `other-${index}`, value: 'x'.repeat(100) })),
+];
+
+/** The offsets of `updates` that survive compaction begin here. */
+export const firstSurvivor = 90;
+
+/** The group `readers` has committed this offset in `codec-none`. */
+export const committedOffset = 42;
