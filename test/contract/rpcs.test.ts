@@ -1,9 +1,8 @@
 /**
- * docs/rpcs.md against the truth: every method of every descriptor has a line, and a running fleet answers UNIMPLEMENTED
- * exactly where the table says so, on every listener that the table names.
+ * Checks docs/reference/rpcs.md: it lists every method of every service, and on each listener that it names, a running
+ * cluster returns UNIMPLEMENTED for exactly the calls marked "Not implemented".
  */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { create, type DescMethod, type DescService, toBinary } from '@bufbuild/protobuf';
 import { HealthService } from '@fleetmq/gen/broker/health';
@@ -21,6 +20,7 @@ import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { isDomainError } from '@fleetmq/shared';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
+import { namesIn, readPage, tableRows } from '../docs/testing/markdown.ts';
 
 const services: readonly DescService[] = [
   ProducerService,
@@ -43,18 +43,18 @@ interface Line {
   readonly works: boolean;
 }
 
-/** `package.Service/Method` -> its line of docs/rpcs.md. */
+/** Maps `package.Service/Method` to what the page says about it. */
 function readTable(): Map<string, Line> {
   const lines = new Map<string, Line>();
-  let service = '';
-  for (const line of readFileSync(new URL('../../docs/rpcs.md', import.meta.url), 'utf8').split('\n')) {
-    if (line.startsWith('## ')) service = line.slice(3).trim();
-    const cells = line.split('|').map((cell) => cell.trim());
-    if (cells.length !== 7 || cells[1] === 'call' || cells[1]?.startsWith('---')) continue;
-    const [, call = '', , , servedBy = '', state = ''] = cells;
-    assert.match(state, /^(works|UNIMPLEMENTED: )/, `state of ${call}`);
-    const key = `${service}/${call}`;
-    lines.set(key, { call: key, servedBy: servedBy.split(', '), works: state.startsWith('works') });
+  for (const section of readPage('docs/reference/rpcs.md').split('\n## ')) {
+    const [service] = section.split('\n');
+    for (const [calls = '', servedBy = '', description = ''] of tableRows(section, 'Call')) {
+      const works = !description.startsWith('Not implemented');
+      for (const name of namesIn(calls)) {
+        const call = `${service}/${name}`;
+        lines.set(call, { call, servedBy: servedBy.split(', '), works });
+      }
+    }
   }
   return lines;
 }
@@ -118,7 +118,7 @@ describe('the running fleet and the table agree', () => {
     test(`${line.call}: ${line.works ? 'works' : 'UNIMPLEMENTED'} on ${line.servedBy.join(', ')}`, async () => {
       for (const place of line.servedBy) {
         const transport = transports.get(place);
-        assert.ok(transport, `docs/rpcs.md names an unknown listener: ${place}`);
+        assert.ok(transport, `the page names an unknown listener: ${place}`);
         assert.equal(await isUnimplemented(transport, method), !line.works, `${line.call} on ${place}`);
       }
     });

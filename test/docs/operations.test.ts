@@ -1,37 +1,17 @@
-/** The tables of docs/operations.md say what the services know: every setting with its default, every metric with its words. */
+/** The manual's tables of settings, topic settings and metrics match what the services report. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
+import { connect } from '@fleetmq/client/node';
 import type { FleetRole } from '@fleetmq/shared/runtime/fleet';
 import { mainOf, startTestFleet, type TestFleet } from '@fleetmq/testkit';
+import { namesIn, readPage, tableRows } from './testing/markdown.ts';
 
-const page = readFileSync(new URL('../../docs/operations.md', import.meta.url), 'utf8');
 const roles = ['controller', 'broker', 'gateway'] as const;
-
-/** The cells of the table whose head begins so. */
-function tableOf(head: string): string[][] {
-  const [, rows = ''] = page.split(`\n| ${head} |`)[1]?.split(/\|\n\|-[-|]*\|\n/) ?? [];
-  const lines = rows.slice(0, rows.indexOf('\n\n')).split('\n');
-  return lines.map((line) =>
-    line
-      .split('|')
-      .slice(1, -1)
-      .map((cell) => cell.trim()),
-  );
-}
-
-const namesIn = (cell: string): string[] =>
-  [...cell.matchAll(/`([^`]+)`/g)].flatMap(([, name]) => expand(name as string));
-
-/** `a.{b,c}` is `a.b` and `a.c`. */
-function expand(name: string): string[] {
-  const [, before, choices, rest] = /^(.*?)\{(.*?)\}(.*)$/.exec(name) ?? [];
-  return choices === undefined ? [name] : choices.split(',').flatMap((each) => expand(`${before}${each}${rest}`));
-}
 
 const units: Record<string, number> = {
   '': 1,
@@ -50,10 +30,11 @@ function amountOf(text: string): unknown {
   return digits === undefined ? text : Number(digits.replaceAll(',', '')) * (units[unit as string] as number);
 }
 
-describe('docs/operations.md', { timeout: 120_000 }, () => {
+describe('the manual', { timeout: 120_000 }, () => {
   test('has each setting, with its default', async () => {
     const documented = new Map<string, unknown>();
-    for (const [keys = '', of = '', defaults = ''] of tableOf('setting | of')) {
+    const rows = tableRows(readPage('docs/operating/configuration.md'), 'Setting');
+    for (const [keys = '', of = '', defaults = ''] of rows) {
       const names = namesIn(keys);
       const values = defaults.split(', ').map(amountOf);
       for (const role of of.split(', ')) {
@@ -75,6 +56,7 @@ describe('docs/operations.md', { timeout: 120_000 }, () => {
   test('its configuration files are valid', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'fleetmq-docs-'));
     t.after(() => rmSync(folder, { recursive: true }));
+    const page = readPage('docs/operating/deployment.md');
     const files = [...page.matchAll(/```yaml\n# \/etc\/fleetmq\/(\w+)\.yaml\n(.*?)```/gs)];
     assert.deepEqual(files.map(([, role]) => role).sort(), [...roles].sort());
     for (const [, role, text] of files) {
@@ -84,16 +66,25 @@ describe('docs/operations.md', { timeout: 120_000 }, () => {
     }
   });
 
-  describe('metrics', () => {
+  describe('compared with a running cluster', () => {
     let fleet: TestFleet;
     before(async () => {
       fleet = await startTestFleet({ controllers: 1, brokers: 1 });
     });
     after(() => fleet[Symbol.asyncDispose]());
 
-    test('has each metric, in its own words', async () => {
-      const documented = tableOf('metric | of').flatMap(([name = '', of = '', meaning = '']) =>
-        of.split(', ').flatMap((role) => namesIn(name).map((each) => `${role} ${each} ${meaning}`)),
+    test('has each topic setting, with its default', async () => {
+      const rows = tableRows(readPage('docs/reference/topic-settings.md'), 'Setting');
+      const documented = rows.map(([name = '', value = '']) => `${namesIn(name)} ${namesIn(value)}`);
+      await using client = await connect({ url: fleet.url });
+      const { config } = await client.admin.clusterConfig.describe();
+      assert.deepEqual(documented.sort(), config.map(({ name, value }) => `${name} ${value}`).sort());
+    });
+
+    test('has each metric, with its type', async () => {
+      const rows = tableRows(readPage('docs/operating/monitoring.md'), 'Metric');
+      const documented = rows.flatMap(([name = '', of = '', type = '']) =>
+        of.split(', ').flatMap((role) => namesIn(name).map((each) => `${role} ${each} ${type}`)),
       );
       const { ports } = fleet.processes;
       const places = {
@@ -105,7 +96,7 @@ describe('docs/operations.md', { timeout: 120_000 }, () => {
       for (const role of roles) {
         for (const path of ['/metrics', '/metrics/detail']) {
           const text = await (await fetch(`http://127.0.0.1:${places[role]}${path}`)).text();
-          known.push(...[...text.matchAll(/^# HELP (.*)$/gm)].map(([, help]) => `${role} ${help}`));
+          known.push(...[...text.matchAll(/^# TYPE (.*)$/gm)].map(([, metric]) => `${role} ${metric}`));
         }
       }
       assert.deepEqual(documented.sort(), known.sort());
