@@ -1,6 +1,6 @@
 /**
- * The one mapping between DomainError and what Connect carries: a status with `rustmq.common.ErrorResponse` as its detail.
- * Both ways: `toConnectError` for servers, `fromConnectError` for clients; the lane's trailers carry the same.
+ * How a server reports a DomainError: as a status with `rustmq.common.ErrorResponse` as its detail. The lane's trailers carry
+ * the same. `connect-errors.ts` has the reverse mapping.
  *
  * Invariants: the status of a code comes from the catalogue and nowhere else; a text that leaves the process is bounded,
  * well-formed Unicode; the detail of an unknown error (message, stack, paths) goes to the log, and only its id to the caller.
@@ -13,13 +13,14 @@ import {
   AssertionFailure,
   boundText,
   DomainError,
-  errorNameOfStatus,
   errorNumber,
-  fromErrorResponse,
   isDomainError,
   type Logger,
   statusOf,
 } from '@fleetmq/shared';
+import { fromConnectError } from './connect-errors.ts';
+
+export { fromConnectError };
 
 /** The detail message that carries a DomainError, in a status or inside a response body. */
 export function toErrorResponse(error: DomainError): ErrorResponse {
@@ -45,14 +46,6 @@ export function toErrorResponse(error: DomainError): ErrorResponse {
 export function toConnectError(error: DomainError): ConnectError {
   const detail = { desc: ErrorResponseSchema, value: toErrorResponse(error) };
   return new ConnectError(boundText(error.message), statusOf(error.code), undefined, [detail], error);
-}
-
-/** What a Connect client got, as a DomainError: the ErrorResponse if there is one, else by its status alone. */
-export function fromConnectError(error: ConnectError): DomainError {
-  if (isDomainError(error.cause)) return error.cause;
-  const detail = error.findDetails(ErrorResponseSchema)[0];
-  if (detail !== undefined) return fromErrorResponse(detail, error);
-  return new DomainError(errorNameOfStatus(error.code), error.rawMessage, { cause: error });
 }
 
 /**

@@ -5,16 +5,8 @@
  * `isOutcomeUnknown` is the client's one judgement on writes: only an answer that says "not written" means not written.
  */
 import { Code, ConnectError } from '@connectrpc/connect';
-import { ErrorResponseSchema } from '@fleetmq/gen/common/errors';
-import {
-  DomainError,
-  type DomainErrorOptions,
-  type ErrorName,
-  errorName,
-  errorNameOfStatus,
-  fromErrorResponse,
-  isDomainError,
-} from '@fleetmq/shared';
+import { DomainError, type DomainErrorOptions, type ErrorName, errorName, isDomainError } from '@fleetmq/shared';
+import { fromConnectError } from '@fleetmq/shared/connect-errors';
 
 interface WireDuration {
   readonly seconds: bigint;
@@ -36,15 +28,12 @@ export function toDuration(ms: number): { seconds: bigint; nanos: number } {
 export function toClientError(thrown: unknown): DomainError {
   if (isDomainError(thrown)) return thrown;
   if (thrown instanceof ConnectError) {
-    if (isDomainError(thrown.cause)) return thrown.cause;
-    const detail = thrown.findDetails(ErrorResponseSchema)[0];
-    if (detail !== undefined) return fromErrorResponse(detail, thrown);
-    // fetch says no more than TypeError when there is no connection (https://fetch.spec.whatwg.org, "network error").
+    // fetch reports every network error as a TypeError, even if the request was sent (https://fetch.spec.whatwg.org).
     if (thrown.code === Code.Unknown && thrown.cause instanceof TypeError) {
       const text = `no answer (${thrown.rawMessage}): the server is away, or does not let pages of this origin in`;
-      return new DomainError('NOT_AVAILABLE', text, { cause: thrown });
+      return new DomainError('NOT_AVAILABLE', text, { cause: thrown, outcomeUnknown: true });
     }
-    return new DomainError(errorNameOfStatus(thrown.code), thrown.rawMessage, { cause: thrown });
+    return fromConnectError(thrown);
   }
   if (thrown instanceof Error && thrown.name === 'AbortError') return cancelled(thrown);
   return new DomainError('UNKNOWN_ERROR', `unexpected failure of the transport: ${String(thrown)}`, { cause: thrown });
