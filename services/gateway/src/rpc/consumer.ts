@@ -4,7 +4,7 @@ import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import type { AnswerMemory, Checksum, Random } from '@fleetmq/shared';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { heldAnswer, heldAnswers } from '../shell/answers.ts';
-import { callAnyBroker } from '../shell/any-broker.ts';
+import { callAnyBroker } from '../shell/broker-calls.ts';
 import { callCoordinator } from '../shell/coordinator-calls.ts';
 import { fetchBatch } from '../shell/fetch-batch.ts';
 import { fetchRaw } from '../shell/fetch-calls.ts';

@@ -3,7 +3,7 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import type { Random } from '@fleetmq/shared';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
-import { callAnyBroker } from '../shell/any-broker.ts';
+import { callAnyBroker } from '../shell/broker-calls.ts';
 import { callCoordinator, idOf } from '../shell/coordinator-calls.ts';
 import { produceBatch, produceOne } from '../shell/produce-calls.ts';
 import { produceStream, type StreamWindow } from '../shell/produce-stream.ts';

@@ -9,9 +9,7 @@ import { ProducerService } from '@fleetmq/gen/client/producer';
 import { groupsTopic, partitionOfId, transactionsTopic } from '@fleetmq/metadata';
 import {
   concatBytes,
-  DomainError,
   type ErrorName,
-  isDomainError,
   type Random,
   randomId,
   readText,
@@ -20,13 +18,11 @@ import {
   WireWriter,
   writeText,
 } from '@fleetmq/shared';
-import type { RawContext } from '@fleetmq/shared/runtime';
 import type { Leader, Location } from '../domain/locate.ts';
-import { isOpen, stepAfter, unansweredError } from '../domain/retry.ts';
-import { budgetMs, isLedBy, untilLeft } from './leader-calls.ts';
-import { forwardedHeaders, type Upstreams } from './upstreams.ts';
+import { type BrokerCall, type CallContext, callBroker } from './broker-calls.ts';
+import { isLedBy } from './leader-calls.ts';
+import type { Upstreams } from './upstreams.ts';
 
-const deadlineDefaultMs = 30_000;
 /** Longer ids are refused by the coordinator, with its own text. */
 const idBytesMax = 65_536;
 /** The same in the requests of all these calls: group_id or transactional_id. */
@@ -39,48 +35,27 @@ const endedCodes: ReadonlyMap<DescMethod, ErrorName> = new Map<DescMethod, Error
   [ConsumerService.method.leaveGroup, 'UNKNOWN_MEMBER'],
   [ConsumerService.method.deleteGroup, 'GROUP_NOT_FOUND'],
 ]);
-/** OK, without anything else. */
-const emptyAnswer = new Uint8Array(0);
 
 /** The coordinator's answer. */
 export async function callCoordinator(
   upstreams: Upstreams,
   method: DescMethod,
   request: Uint8Array,
-  context: Pick<RawContext, 'signal' | 'deadlineMs' | 'header'>,
+  context: CallContext,
   random: Random,
 ): Promise<Uint8Array> {
-  const { signal } = context;
   const isNew = method === ConsumerService.method.joinGroup && readId(request, memberIdField) === '';
   const message = isNew ? withMemberId(request, randomId(random)) : request;
   const place = { topic: method.parent === ProducerService ? transactionsTopic : groupsTopic, id: idOf(request) };
-  const headers = forwardedHeaders(context);
-  const startedAtMs = upstreams.clock.monotonicMs();
-  const limitMs = budgetMs(context.deadlineMs, deadlineDefaultMs);
-  const leftMs = (): number => limitMs - (upstreams.clock.monotonicMs() - startedAtMs);
-  let last = new DomainError('NOT_AVAILABLE', 'nobody coordinates it at the moment');
-  let mayBeDone = false;
-  for (let attempt = 1; leftMs() > 0; attempt++) {
-    const coordinator = coordinatorOf(upstreams, place);
-    try {
-      if (coordinator !== undefined) {
-        const isLeft = (): boolean => !isLedBy(locationOf(upstreams, place), coordinator);
-        const timeoutMs = leftMs();
-        return await untilLeft(upstreams, signal, isLeft, (attempt) =>
-          upstreams.transportTo(coordinator).rawUnary(method, message, { signal: attempt, headers, timeoutMs }),
-        );
-      }
-    } catch (error) {
-      if (!isDomainError(error) || signal.aborted) throw error;
-      if (mayBeDone && error.code === endedCodes.get(method)) return emptyAnswer;
-      if (stepAfter(error, true) !== 'retry') throw error;
-      mayBeDone ||= isOpen(error);
-      last = error;
-    }
-    await upstreams.beforeRetry(attempt, Math.max(0, leftMs()), signal);
-    if (signal.aborted) throw signal.reason;
-  }
-  throw unansweredError(method.name, limitMs, last.message);
+  const call: BrokerCall = {
+    method,
+    request: message,
+    choose: () => coordinatorOf(upstreams, place),
+    isCurrent: (broker) => isLedBy(locationOf(upstreams, place), broker),
+    noBrokerText: 'nobody coordinates it at the moment',
+    doneCode: endedCodes.get(method),
+  };
+  return await callBroker(upstreams, call, context);
 }
 
 /** Whose call it is: the group, or the transactional id; empty for none. */
