@@ -19,8 +19,45 @@ export interface AdminDeps {
 const timeoutDefaultMs = 30_000;
 /** Longest wait for the metadata to contain a change; it takes milliseconds unless the watch is broken. */
 const catchUpMs = 2_000;
-/** Calls that change nothing: repeating them does no harm. */
-const reads = /^(describe|list|evaluate)/;
+
+type AdminMethod = keyof typeof AdminService.method;
+
+/**
+ * A read is always safe to retry. A write is retried only when the previous attempt certainly did nothing; otherwise the
+ * caller gets TIMEOUT. A new method of AdminService does not compile until it is listed here.
+ */
+const methodKinds: Readonly<Record<AdminMethod, 'read' | 'write'>> = {
+  describeTopic: 'read',
+  describeClusterConfig: 'read',
+  describeCluster: 'read',
+  listReassignments: 'read',
+  listScramUsers: 'read',
+  listAcls: 'read',
+  evaluateAcl: 'read',
+  listQuotas: 'read',
+  listControllers: 'read',
+  listFeatures: 'read',
+  createTopic: 'write',
+  deleteTopic: 'write',
+  alterTopicConfig: 'write',
+  alterClusterConfig: 'write',
+  addPartitions: 'write',
+  drainBroker: 'write',
+  upsertScramUser: 'write',
+  deleteScramUser: 'write',
+  createAcls: 'write',
+  deleteAcls: 'write',
+  setQuotas: 'write',
+  addController: 'write',
+  removeController: 'write',
+  transferController: 'write',
+  replaceController: 'write',
+  startReassignment: 'write',
+  cancelReassignment: 'write',
+  updateFeatures: 'write',
+  electLeaders: 'write',
+  unregisterBroker: 'write',
+};
 
 export function adminRoutes(deps: AdminDeps): ServiceRoutes {
   const handlers = AdminService.methods.map((method) => {
@@ -31,7 +68,7 @@ export function adminRoutes(deps: AdminDeps): ServiceRoutes {
 }
 
 function forward<I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>, deps: AdminDeps) {
-  const idempotent = reads.test(method.localName);
+  const idempotent = methodKinds[method.localName as AdminMethod] === 'read';
   return async (request: MessageShape<I>, context: HandlerContext): Promise<MessageShape<O>> => {
     const { signal } = context;
     const headers = forwardedHeaders({ header: (name) => context.requestHeader.get(name) ?? undefined });
