@@ -1,3 +1,4 @@
+export { apiVersion, assertMajor, readVersion } from '@fleetmq/shared';
 export { type CursorEntry, cursorEntriesMax, decodeCursor, encodeCursor } from './cursor.ts';
 export { equalValues } from './equal.ts';
 export { differenceOf, type MetadataEvent, partitionKey } from './events.ts';
@@ -52,4 +53,3 @@ export {
   type TopicImage,
   type UncleanElection,
 } from './values.ts';
-export { apiVersion, assertMajor, readVersion } from './version.ts';

@@ -15,4 +15,5 @@ export { seededRandom } from './prng.ts';
 export { randomId } from './random-id.ts';
 export { Ring } from './ring.ts';
 export * from './statuses.ts';
+export { apiVersion, assertMajor, readVersion } from './version.ts';
 export { whenAborted } from './when-aborted.ts';

@@ -12,6 +12,7 @@ import type { ContextValues, ServiceImpl } from '@connectrpc/connect';
 import type { DomainError } from '@fleetmq/shared';
 import type { PeerConnection } from './connection.ts';
 import type { RawMessage } from './frames.ts';
+import { type TypedHandler, withVersionCheck } from './version-check.ts';
 
 /** What a raw handler knows of its call. */
 export interface RawContext {
@@ -101,7 +102,7 @@ export type TypedServiceImpl<Service extends DescService, RawNames> = {
 
 /** A service without raw methods. */
 export function typedRoutes<Service extends DescService>(service: Service, typed: ServiceImpl<Service>): ServiceRoutes {
-  return { service, typed: typed as Partial<ServiceImpl<DescService>>, raw: [] };
+  return { service, typed: wrapTyped(service, typed), raw: [] };
 }
 
 /**
@@ -117,5 +118,19 @@ export function serviceRoutes<Service extends DescService, RawNames extends keyo
     ([name, handler]) =>
       ({ kind: service.method[name]?.methodKind, method: service.method[name], handler }) as RawRoute,
   );
-  return { service, typed: typed as Partial<ServiceImpl<DescService>>, raw: routes };
+  return { service, typed: wrapTyped(service, typed), raw: routes };
+}
+
+/**
+ * Adds what runs before every typed handler, on real listeners and in the simulator alike. Raw handlers check the API
+ * version while they decode (`readVersion`), which saves a second pass over the request.
+ */
+function wrapTyped(service: DescService, typed: object): ServiceRoutes['typed'] {
+  const handlers = typed as Partial<Record<string, TypedHandler>>;
+  const wrapped: Record<string, unknown> = {};
+  for (const method of service.methods) {
+    const handler = handlers[method.localName];
+    if (handler !== undefined) wrapped[method.localName] = withVersionCheck(method, handler.bind(typed));
+  }
+  return wrapped as ServiceRoutes['typed'];
 }

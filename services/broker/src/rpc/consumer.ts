@@ -1,7 +1,7 @@
 /** ConsumerService: the reading calls as raw bytes, the others typed; those of groups are in groups.ts. */
 import { create } from '@bufbuild/protobuf';
 import { ConsumerService, DeleteRecordsResponseSchema, ListOffsetsResponseSchema } from '@fleetmq/gen/client/consumer';
-import { checkVersion, durationFromProto } from '@fleetmq/metadata/wire';
+import { durationFromProto } from '@fleetmq/metadata/wire';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { readsCommitted } from '../domain/committed.ts';
@@ -63,7 +63,6 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
     },
     {
       async listOffsets(request) {
-        checkVersion(request.version);
         assertCount(request.partitions.length);
         const context = { listener, isCommittedOnly: readsCommitted(request.isolationLevel) };
         const partitions = await Promise.all(
@@ -78,7 +77,6 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
         return create(ListOffsetsResponseSchema, { partitions });
       },
       async deleteRecords(request, { signal }) {
-        checkVersion(request.version);
         const askedMs = durationFromProto(request.timeout, 'timeout') ?? deleteTimeoutMs;
         const timeoutMs = Math.min(Math.max(1, askedMs), deleteTimeoutMs);
         assertCount(request.partitions.length);

@@ -15,7 +15,7 @@ import {
   ResetOffsetsResponseSchema,
   StartPositionSchema,
 } from '@fleetmq/gen/client/consumer';
-import { checkVersion, durationToProto } from '@fleetmq/metadata/wire';
+import { durationToProto } from '@fleetmq/metadata/wire';
 import type { GroupHost } from '../shell/coordinators/groups.ts';
 import { resetOffsets } from '../shell/coordinators/reset-offsets.ts';
 import {
@@ -55,7 +55,6 @@ export function groupCalls(context: RpcContext): GroupCalls {
   };
   return {
     async joinGroup(request) {
-      checkVersion(request.version);
       const join = joinFromProto(request, newMemberId());
       await matcher.prepare(join.topicPattern);
       const host = await assigningHostOf(request.groupId);
@@ -69,7 +68,6 @@ export function groupCalls(context: RpcContext): GroupCalls {
       });
     },
     async groupHeartbeat(request) {
-      checkVersion(request.version);
       const heartbeat = heartbeatFromProto(request);
       const host = await assigningHostOf(request.groupId);
       const answer = await host.call((coordinator, moment) => coordinator.heartbeat(heartbeat, moment));
@@ -81,13 +79,11 @@ export function groupCalls(context: RpcContext): GroupCalls {
       });
     },
     async leaveGroup(request) {
-      checkVersion(request.version);
       const host = await assigningHostOf(request.groupId);
       await host.call((coordinator, moment) => coordinator.leave(request, moment));
       return create(LeaveGroupResponseSchema);
     },
     async commitOffsets(request) {
-      checkVersion(request.version);
       const commit = commitFromProto(request);
       const host = await groups.hostOf(request.groupId, listener);
       const { transaction } = commit;
@@ -98,7 +94,6 @@ export function groupCalls(context: RpcContext): GroupCalls {
       return create(CommitOffsetsResponseSchema, { offsets: answers.map(offsetToProto) });
     },
     async fetchOffsets(request) {
-      checkVersion(request.version);
       const partitions = partitionsFromProto(request.partitions);
       const moment = { topics: (name: string) => watch.image.topicByName(name), isStable: request.requireStable };
       const host = await groups.hostOf(request.groupId, listener);
@@ -106,7 +101,6 @@ export function groupCalls(context: RpcContext): GroupCalls {
       return create(FetchOffsetsResponseSchema, { offsets: answers.map(offsetToProto) });
     },
     async deleteGroup(request) {
-      checkVersion(request.version);
       const host = await groups.hostOf(request.groupId, listener);
       await host.call((coordinator) => coordinator.deleteGroup(request.groupId));
       return create(DeleteGroupResponseSchema);
@@ -124,7 +118,6 @@ function overviewCalls({
 }: RpcContext): Pick<GroupCalls, 'listGroups' | 'describeGroup' | 'resetOffsets'> {
   return {
     async listGroups(request, { signal }) {
-      checkVersion(request.version);
       const page = pageFromProto(request);
       const { coordinatorPartition } = request;
       const list = async (partition: number) => {
@@ -137,8 +130,7 @@ function overviewCalls({
       const nextPageToken = found.length < page.size ? '' : found.at(-1)?.groupId;
       return create(ListGroupsResponseSchema, { groups: found, ...(nextPageToken && { nextPageToken }) });
     },
-    async describeGroup({ version, groupId }, { signal }) {
-      checkVersion(version);
+    async describeGroup({ groupId }, { signal }) {
       const host = await groups.hostOf(groupId, listener);
       const group = await host.call((coordinator, { topics }) => {
         return { answer: coordinator.describe(groupId, topics), records: [] };
@@ -148,7 +140,6 @@ function overviewCalls({
       return create(DescribeGroupResponseSchema, descriptionToProto(group, ends));
     },
     async resetOffsets(request, { signal }) {
-      checkVersion(request.version);
       const reset = resetFromProto(request, clock.wallMs());
       const host = await groups.hostOf(request.groupId, listener);
       const answers = await resetOffsets(reset, host, peers, signal);

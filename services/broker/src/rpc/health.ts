@@ -1,7 +1,7 @@
 /** HealthService, on internal listeners only. */
 import { create } from '@bufbuild/protobuf';
 import { GetHealthResponseSchema, HealthService, MetricsResponseSchema } from '@fleetmq/gen/broker/health';
-import { checkVersion, durationToProto } from '@fleetmq/metadata/wire';
+import { durationToProto } from '@fleetmq/metadata/wire';
 import { type BrokerId, formatTopicPartition, type TopicId } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { countLeaders, underReplicated } from '../shell/metrics.ts';
@@ -14,8 +14,7 @@ export function healthRoutes(context: RpcContext): ServiceRoutes {
   const { localId, link, watch, image, partitions, history, clock } = context;
   const startedAtMs = clock.monotonicMs();
   return typedRoutes(HealthService, {
-    getHealth(request) {
-      checkVersion(request.version);
+    getHealth() {
       const failed = partitions.failures();
       const lacking = underReplicated(partitions);
       const problems = failed.map(({ topicId, partition, reason }) => {
@@ -39,7 +38,6 @@ export function healthRoutes(context: RpcContext): ServiceRoutes {
       });
     },
     getMetrics(request) {
-      checkVersion(request.version);
       const wanted = new Set(request.metricNames);
       const { startTime, endTime } = request;
       const endMs = endTime === undefined ? Number.POSITIVE_INFINITY : timestampMs(endTime);

@@ -8,7 +8,7 @@ import {
   RemovePartitionResponseSchema,
   UpdatePartitionConfigResponseSchema,
 } from '@fleetmq/gen/broker/partition';
-import { checkVersion, durationToProto, partitionToProto } from '@fleetmq/metadata/wire';
+import { durationToProto, partitionToProto } from '@fleetmq/metadata/wire';
 import type { BrokerId } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { locatePartition } from '../domain/topics.ts';
@@ -22,23 +22,19 @@ export function partitionRoutes(context: RpcContext): ServiceRoutes {
   const assignments = new Assignments(context);
   return typedRoutes(PartitionManagementService, {
     async assignPartition(request, { signal }) {
-      checkVersion(request.version);
       const command = { ...request, partition: request.partition?.partition ?? 0 };
       const version = await assignments.assign(command, signal);
       return create(AssignPartitionResponseSchema, { metadataVersion: BigInt(version) });
     },
     async removePartition(request, { signal }) {
-      checkVersion(request.version);
       const version = await assignments.remove(request, signal);
       return create(RemovePartitionResponseSchema, { metadataVersion: BigInt(version) });
     },
     async updatePartitionConfig(request, { signal }) {
-      checkVersion(request.version);
       const version = await assignments.configure(request, signal);
       return create(UpdatePartitionConfigResponseSchema, { metadataVersion: BigInt(version) });
     },
     getPartitionState(request) {
-      checkVersion(request.version);
       const { topic, partition: number } = targetOf(request.topicPartition);
       const partition = locatePartition(image, topic, number);
       const replica = partitions.find(partition.topicId, number);
@@ -61,7 +57,6 @@ export function partitionRoutes(context: RpcContext): ServiceRoutes {
       });
     },
     async *migratePartition(request, { signal }) {
-      checkVersion(request.version);
       const ask = {
         ...targetOf(request.topicPartition),
         sourceId: request.sourceId as BrokerId,

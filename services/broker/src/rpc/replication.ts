@@ -9,7 +9,6 @@ import {
   GetLeaderEpochResponseSchema,
   HeartbeatResponseSchema,
 } from '@fleetmq/gen/broker/replication';
-import { checkVersion } from '@fleetmq/metadata/wire';
 import { type BrokerId, DomainError, type LeaderEpoch } from '@fleetmq/shared';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { requireAddressee } from '../domain/addressee.ts';
@@ -40,7 +39,6 @@ export function replicationRoutes(context: RpcContext): ServiceRoutes {
     },
     {
       sendHeartbeat(request) {
-        checkVersion(request.version);
         requireAddressee(request, image.cluster.clusterId, localId);
         const known = image.broker(request.brokerId as BrokerId)?.brokerEpoch ?? 0;
         if (request.brokerEpoch < BigInt(known)) {
@@ -51,7 +49,6 @@ export function replicationRoutes(context: RpcContext): ServiceRoutes {
         return create(HeartbeatResponseSchema, answer);
       },
       getLeaderEpoch(request) {
-        checkVersion(request.version);
         const replica = partitions.find(request.topicId, request.partition);
         if (replica === undefined) {
           const text = `partition ${request.partition} of topic ${request.topicId} is not on this broker`;
@@ -66,15 +63,12 @@ export function replicationRoutes(context: RpcContext): ServiceRoutes {
         return create(GetLeaderEpochResponseSchema, answer);
       },
       transferLeadership(request, { signal }) {
-        checkVersion(request.version);
         return calls.unary(method.transferLeadership, request, { signal, timeoutMs: forwardTimeoutMs });
       },
       updateISR(request, { signal }) {
-        checkVersion(request.version);
         return calls.unary(method.updateISR, request, { signal, timeoutMs: forwardTimeoutMs });
       },
       async getISR(request, { signal }) {
-        checkVersion(request.version);
         const answer = await calls.unary(method.getISR, request, {
           signal,
           timeoutMs: forwardTimeoutMs,

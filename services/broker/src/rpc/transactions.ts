@@ -16,7 +16,6 @@ import {
   type ProducerService,
 } from '@fleetmq/gen/client/producer';
 import type { ErrorCode } from '@fleetmq/gen/common/errors';
-import { checkVersion } from '@fleetmq/metadata/wire';
 import { DomainError, errorNumber, formatTopicPartition, type TopicId } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { pageOf } from '../domain/transaction-page.ts';
@@ -39,7 +38,6 @@ const producerEpochMax = 32_767;
 export function transactionCalls({ transactions, producerIds, listener, assertServing }: RpcContext): TransactionCalls {
   return {
     async initTransaction(request, { signal }) {
-      checkVersion(request.version);
       assertServing();
       const { transactionalId, producerId, producerEpoch } = request;
       if (transactionalId === '' && producerId !== 0n && producerEpoch < producerEpochMax) {
@@ -53,23 +51,19 @@ export function transactionCalls({ transactions, producerIds, listener, assertSe
       return create(InitTransactionResponseSchema, identity);
     },
     async commitTransaction(request, { signal }) {
-      checkVersion(request.version);
       const next = await transactions.end(endFromProto(request, true), { listener, signal });
       return create(CommitTransactionResponseSchema, next);
     },
     async abortTransaction(request, { signal }) {
-      checkVersion(request.version);
       const next = await transactions.end(endFromProto(request, false), { listener, signal });
       return create(AbortTransactionResponseSchema, next);
     },
     async listTransactions(request) {
-      checkVersion(request.version);
       assertServing();
       const { page, nextPageToken } = pageOf(await transactions.list(), request);
       return create(ListTransactionsResponseSchema, { transactions: page.map(summaryToProto), nextPageToken });
     },
     async describeTransaction(request) {
-      checkVersion(request.version);
       const view = await transactions.describe(request.transactionalId, listener);
       const { partitions, groups } = view.producer;
       return create(DescribeTransactionResponseSchema, {
@@ -79,7 +73,6 @@ export function transactionCalls({ transactions, producerIds, listener, assertSe
       });
     },
     async forceAbortTransaction(request, { signal }) {
-      checkVersion(request.version);
       const aborted = await transactions.forceAbort(request.transactionalId, { listener, signal });
       return create(ForceAbortTransactionResponseSchema, { aborted });
     },
@@ -90,7 +83,6 @@ export function transactionCalls({ transactions, producerIds, listener, assertSe
 export function transactionRoutes({ transactions, participants, image }: RpcContext): ServiceRoutes {
   return typedRoutes(TransactionService, {
     async enlistInTransaction(request) {
-      checkVersion(request.version);
       const enlisted = enlistFromProto(request);
       // Later on a partition that this broker does not know counts as deleted.
       const unknown = enlisted.partitions.find(({ topicId, partition }) => {
@@ -104,7 +96,6 @@ export function transactionRoutes({ transactions, participants, image }: RpcCont
       return create(EnlistInTransactionResponseSchema);
     },
     async endTransaction(request) {
-      checkVersion(request.version);
       const codes = await participants.end(endedFromProto(request));
       const results = codes.map((code) => (code === 'OK' ? 0 : errorNumber(code)) as ErrorCode);
       return create(EndTransactionResponseSchema, { results });

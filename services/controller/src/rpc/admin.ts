@@ -24,7 +24,7 @@ import {
   UpdateFeaturesResponseSchema,
 } from '@fleetmq/gen/controller/admin';
 import type { MetadataImage } from '@fleetmq/metadata';
-import { brokerIdFromProto, checkVersion } from '@fleetmq/metadata/wire';
+import { brokerIdFromProto } from '@fleetmq/metadata/wire';
 import { DomainError } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import type { TopicAnswer } from '../domain/view.ts';
@@ -79,7 +79,6 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
   const { image, topics, sessions, reads, quorum } = options;
   return typedRoutes(AdminService, {
     async createTopic(request, { signal }) {
-      checkVersion(request.version);
       const answer = await topics.create(createTopicFromProto(request), { signal, validateOnly: request.validateOnly });
       return create(CreateTopicResponseSchema, {
         topic: topicAnswerToProto(answer),
@@ -87,13 +86,11 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
       });
     },
     async deleteTopic(request, { signal }) {
-      checkVersion(request.version);
       const topicId = request.topicId === '' ? undefined : request.topicId;
       const version = await topics.delete({ name: request.name, topicId }, signal);
       return create(DeleteTopicResponseSchema, { metadataVersion: BigInt(version) });
     },
     async describeTopic(request, { signal }) {
-      checkVersion(request.version);
       const answer = await topics.describe(request.name, signal);
       return create(DescribeTopicResponseSchema, {
         topic: topicAnswerToProto(answer),
@@ -103,7 +100,6 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
       });
     },
     async alterTopicConfig(request, { signal }) {
-      checkVersion(request.version);
       const change = { name: request.name, set: toMap(request.set), remove: request.remove };
       const answer = await topics.alterTopicConfig(change, { signal, validateOnly: request.validateOnly });
       return create(AlterTopicConfigResponseSchema, {
@@ -112,7 +108,6 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
       });
     },
     async addPartitions(request, { signal }) {
-      checkVersion(request.version);
       const plan = { name: request.name, totalCount: request.totalCount, assignments: [] };
       const answer = await topics.addPartitions(plan, { signal, validateOnly: request.validateOnly });
       return create(AddPartitionsResponseSchema, {
@@ -120,8 +115,7 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
         metadataVersion: BigInt(answer.version),
       });
     },
-    async describeCluster(request, { signal }) {
-      checkVersion(request.version);
+    async describeCluster(_request, { signal }) {
       await reads.read(signal);
       return describeCluster(image(), quorum.report(), sessions.failedReplicas());
     },
@@ -131,7 +125,6 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
     ...reassignmentCalls(options),
     ...featureCalls(options),
     async electLeaders(request, { signal }) {
-      checkVersion(request.version);
       const results = await options.leaders.elect(request.choices.map(leaderChoiceFromProto), signal);
       return create(ElectLeadersResponseSchema, {
         results: results.map(electedLeaderToProto),
@@ -158,8 +151,7 @@ type ClusterConfigCalls = Pick<ServiceImpl<typeof AdminService>, 'describeCluste
 
 function clusterConfigCalls({ image, topics, reads }: AdminRoutesOptions): ClusterConfigCalls {
   return {
-    async describeClusterConfig(request, { signal }) {
-      checkVersion(request.version);
+    async describeClusterConfig(_request, { signal }) {
       await reads.read(signal);
       return create(DescribeClusterConfigResponseSchema, {
         config: clusterConfigToProto(image()),
@@ -167,7 +159,6 @@ function clusterConfigCalls({ image, topics, reads }: AdminRoutesOptions): Clust
       });
     },
     async alterClusterConfig(request, { signal }) {
-      checkVersion(request.version);
       const call = { signal, validateOnly: request.validateOnly };
       const answer = await topics.alterClusterConfig(clusterChangeFromProto(request), call);
       return create(AlterClusterConfigResponseSchema, {
@@ -183,7 +174,6 @@ type BrokerCalls = Pick<ServiceImpl<typeof AdminService>, 'drainBroker' | 'unreg
 function brokerCalls({ image, sessions, removal, reassignments }: AdminRoutesOptions): BrokerCalls {
   return {
     async drainBroker(request, { signal }) {
-      checkVersion(request.version);
       const { cancel, moveReplicas } = request;
       const brokerId = brokerIdFromProto(request.brokerId);
       if (cancel && moveReplicas) {
@@ -197,7 +187,6 @@ function brokerCalls({ image, sessions, removal, reassignments }: AdminRoutesOpt
       return create(DrainBrokerResponseSchema, { remainingLeaders, reassignmentId });
     },
     async unregisterBroker(request, { signal }) {
-      checkVersion(request.version);
       const { force } = request;
       await removal.remove({ brokerId: brokerIdFromProto(request.brokerId), force }, signal);
       return create(AdminServiceUnregisterBrokerResponseSchema, { metadataVersion: BigInt(image().version) });
@@ -212,13 +201,11 @@ type ReassignmentCalls = Pick<
 
 function reassignmentCalls({ image, reads, reassignments }: AdminRoutesOptions): ReassignmentCalls {
   return {
-    async listReassignments(request, { signal }) {
-      checkVersion(request.version);
+    async listReassignments(_request, { signal }) {
       await reads.read(signal);
       return listReassignments(image(), (id) => reassignments.copiedBytes(id));
     },
     async startReassignment(request, { signal }) {
-      checkVersion(request.version);
       const { validateOnly } = request;
       const { reassignmentId, moves } = await reassignments.start(request.partitions.map(wishFromProto), {
         signal,
@@ -232,7 +219,6 @@ function reassignmentCalls({ image, reads, reassignments }: AdminRoutesOptions):
       });
     },
     async cancelReassignment(request, { signal }) {
-      checkVersion(request.version);
       const { cancelled, remaining } = await reassignments.cancel(request.reassignmentId, signal);
       return create(CancelReassignmentResponseSchema, {
         cancelledPartitions: cancelled,
@@ -247,15 +233,13 @@ type FeatureCalls = Pick<ServiceImpl<typeof AdminService>, 'listFeatures' | 'upd
 
 function featureCalls({ image, features }: AdminRoutesOptions): FeatureCalls {
   return {
-    async listFeatures(request, { signal }) {
-      checkVersion(request.version);
+    async listFeatures(_request, { signal }) {
       return create(ListFeaturesResponseSchema, {
         features: featuresToProto(await features.list(signal)),
         metadataVersion: BigInt(image().version),
       });
     },
     async updateFeatures(request, { signal }) {
-      checkVersion(request.version);
       const { validateOnly, levels } = request;
       return create(UpdateFeaturesResponseSchema, {
         features: featuresToProto(await features.update(toMap(levels), { signal, validateOnly })),
@@ -268,8 +252,7 @@ function featureCalls({ image, features }: AdminRoutesOptions): FeatureCalls {
 /** The quorum itself. */
 function controllerCalls({ reads, quorum, members }: AdminRoutesOptions): ControllerCalls {
   return {
-    async listControllers(request, { signal }) {
-      checkVersion(request.version);
+    async listControllers(_request, { signal }) {
       await reads.read(signal);
       const report = quorum.report();
       return create(ListControllersResponseSchema, {
@@ -279,17 +262,14 @@ function controllerCalls({ reads, quorum, members }: AdminRoutesOptions): Contro
       });
     },
     async addController(request, { signal }) {
-      checkVersion(request.version);
       const controllerId = await members.add(request, signal);
       return create(AddControllerResponseSchema, { controllers: controllersToProto(quorum.report()), controllerId });
     },
     async removeController(request, { signal }) {
-      checkVersion(request.version);
       await members.remove(request.controllerId, { force: request.force, signal });
       return create(RemoveControllerResponseSchema, { controllers: controllersToProto(quorum.report()) });
     },
     async replaceController(request, { signal }) {
-      checkVersion(request.version);
       const controllerId = await members.replace(request, signal);
       return create(ReplaceControllerResponseSchema, {
         controllers: controllersToProto(quorum.report()),
@@ -297,7 +277,6 @@ function controllerCalls({ reads, quorum, members }: AdminRoutesOptions): Contro
       });
     },
     async transferController(request, { signal }) {
-      checkVersion(request.version);
       const { leaderId, term } = await quorum.transferLeadership(request.targetId, signal);
       return create(TransferControllerResponseSchema, { leaderId, term: BigInt(term) });
     },

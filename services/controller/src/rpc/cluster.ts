@@ -16,13 +16,7 @@ import {
   UpdateClusterConfigResponseSchema,
   WatchMetadataResponseSchema,
 } from '@fleetmq/gen/controller/cluster';
-import {
-  brokerIdFromProto,
-  checkVersion,
-  durationToProto,
-  partitionToProto,
-  topicIdFromProto,
-} from '@fleetmq/metadata/wire';
+import { brokerIdFromProto, durationToProto, partitionToProto, topicIdFromProto } from '@fleetmq/metadata/wire';
 import { DomainError } from '@fleetmq/shared';
 import { rawServerStream, type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';
@@ -60,7 +54,6 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
   const { image, sessions, proposals, topics, reads, clusterName } = options;
   const routes = typedRoutes(ControllerBrokerService, {
     async registerBroker(request, { signal }) {
-      checkVersion(request.version);
       const clusterId = clusterName.require(request.clusterId);
       const brokerEpoch = await sessions.register(registrationFromProto(request), signal);
       return create(RegisterBrokerResponseSchema, {
@@ -72,16 +65,13 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
       });
     },
     async unregisterBroker(request, { signal }) {
-      checkVersion(request.version);
       await proposals.propose({ kind: 'unregister-broker', brokerId: brokerIdFromProto(request.brokerId) }, signal);
       return create(UnregisterBrokerResponseSchema);
     },
     async heartbeatBroker(request, { signal }) {
-      checkVersion(request.version);
       return heartbeatToProto(await sessions.heartbeat(heartbeatFromProto(request), signal));
     },
     async createPartitions(request, { signal }) {
-      checkVersion(request.version);
       const before = image().topicByName(request.topic)?.partitionCount ?? 0;
       const call = { signal, validateOnly: request.validateOnly };
       const { partitions, version } = await topics.addPartitions(addPartitionsFromProto(request), call);
@@ -91,7 +81,6 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
       });
     },
     async deletePartitions(request, { signal }) {
-      checkVersion(request.version);
       const { topicIds } = request;
       if (topicIds.length < 1 || topicIds.length > topicIdsMax) {
         throw new DomainError('INVALID_REQUEST', `${topicIds.length} topic ids: there must be 1 to ${topicIdsMax}`);
@@ -103,17 +92,14 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
       });
     },
     async *reassignPartitions(request, { signal }) {
-      checkVersion(request.version);
       yield* reassign(options, request, signal);
     },
     async updateClusterConfig(request, { signal }) {
-      checkVersion(request.version);
       const call = { signal, validateOnly: request.validateOnly };
       const { version } = await topics.alterClusterConfig(clusterChangeFromProto(request), call);
       return create(UpdateClusterConfigResponseSchema, { metadataVersion: BigInt(version) });
     },
-    async getClusterConfig(request, { signal }) {
-      checkVersion(request.version);
+    async getClusterConfig(_request, { signal }) {
       await reads.read(signal);
       return create(GetClusterConfigResponseSchema, {
         entries: clusterConfigToProto(image()),
@@ -127,7 +113,6 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
       }
     },
     async allocateProducerIds(request, { signal }) {
-      checkVersion(request.version);
       const count = producerIdCount(request.count);
       const block = await proposals.propose(
         { kind: 'allocate-producer-ids', ...lifeFromProto(request), count },

@@ -56,7 +56,6 @@ export function raftRoutes(options: RaftRoutesOptions): ServiceRoutes {
     return { from, to: controllerId };
   };
   const vote = async (request: Omit<VoteRequest, '$typeName' | 'preVote'>, isPreVote: boolean, signal: AbortSignal) => {
-    checkVersion(request.version);
     if (identity.isRetired(request.envelope)) {
       return { term: BigInt(driver.durableTerm), removed: true, envelope: identity.answerTo(request.envelope) };
     }
@@ -94,7 +93,6 @@ export function raftRoutes(options: RaftRoutesOptions): ServiceRoutes {
         return wire.snapshotResponse(answer, envelope, receivedBytes);
       },
       async timeoutNow(request) {
-        checkVersion(request.version);
         const message = wire.timeoutNowFromProto(request, await endsOf(request.envelope));
         quorum.requireLeaderOfTerm(message);
         driver.step(message);
@@ -118,19 +116,16 @@ function operatorCalls(options: RaftRoutesOptions): OperatorCalls {
   const { controllerId, driver, identity, reads, quorum, members, memberStatus, clusterName } = options;
   return {
     async addPeer(request, { signal }) {
-      checkVersion(request.version);
       const { peer, learnerOnly } = request;
       if (peer === undefined) throw new DomainError('INVALID_REQUEST', 'peer is missing: who is to be added?');
       await members.add({ ...memberFromProto(peer), learnerOnly }, signal);
       return create(AddPeerResponseSchema, { configuration: reportedConfiguration(quorum.report()) });
     },
     async removePeer(request, { signal }) {
-      checkVersion(request.version);
       await members.remove(request.controllerId, { force: request.force, signal });
       return create(RemovePeerResponseSchema, { configuration: reportedConfiguration(quorum.report()) });
     },
     async getConfiguration(request, { signal }) {
-      checkVersion(request.version);
       if (request.linearizable) await reads.read(signal);
       const { known: clusterId } = clusterName;
       return quorumToProto(quorum.report(), {
@@ -140,7 +135,6 @@ function operatorCalls(options: RaftRoutesOptions): OperatorCalls {
       });
     },
     async readIndex(request, { signal }) {
-      checkVersion(request.version);
       if (request.envelope !== undefined) await identity.check(request.envelope);
       const index = await reads.read(signal);
       return create(ReadIndexResponseSchema, {
@@ -150,7 +144,6 @@ function operatorCalls(options: RaftRoutesOptions): OperatorCalls {
       });
     },
     async transferControllerLeadership(request, { signal }) {
-      checkVersion(request.version);
       const { leaderId, term } = await quorum.transferLeadership(request.targetId, signal);
       return create(TransferControllerLeadershipResponseSchema, { leaderId, term: BigInt(term) });
     },

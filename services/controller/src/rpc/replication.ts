@@ -10,7 +10,7 @@ import {
   UpdateISRResponseSchema,
 } from '@fleetmq/gen/broker/replication';
 import type { MetadataImage } from '@fleetmq/metadata';
-import { checkVersion, inBand, partitionToProto } from '@fleetmq/metadata/wire';
+import { inBand, partitionToProto } from '@fleetmq/metadata/wire';
 import { type BrokerId, DomainError, type LeaderEpoch, type TopicId } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { requirePartition } from '../domain/apply/apply-partitions.ts';
@@ -36,7 +36,6 @@ export function replicationRoutes({ image, proposals, leader, sessions }: Replic
   };
   return typedRoutes(BrokerReplicationService, {
     async updateISR(request, { signal }) {
-      checkVersion(request.version);
       const command = changeIsrFromProto(request);
       const outcome = await proposals.submit(command, signal);
       const refusal = 'error' in outcome ? inBand(outcome.error.code, outcome.error.message) : {};
@@ -47,7 +46,6 @@ export function replicationRoutes({ image, proposals, leader, sessions }: Replic
       return create(UpdateISRResponseSchema, { ...refusal, ...state, metadataVersion: BigInt(image().version) });
     },
     async getISR(request, { signal }) {
-      checkVersion(request.version);
       const asked = topicPartitionFromProto(request.topicPartition);
       const now = await leader.confirmed(signal);
       const { topicId } = requireTopicByName(now, asked.topic);
@@ -59,7 +57,6 @@ export function replicationRoutes({ image, proposals, leader, sessions }: Replic
       return create(GetISRResponseSchema, { partition: partitionToProto(partition), replicas });
     },
     async transferLeadership(request, { signal }) {
-      checkVersion(request.version);
       const asked = topicPartitionFromProto(request.topicPartition);
       const targetId = request.targetId as BrokerId;
       const { topicId } = await leader.plan({ signal, validateOnly: false }, (image) => {

@@ -1,5 +1,7 @@
 /** The version of the contract. A major says what calls mean; minor and patch never lead to a refusal. */
-import { DomainError, readMessage, readUint32, visitFields, type WireReader } from '@fleetmq/shared';
+import type { WireReader } from './bytes.ts';
+import { DomainError } from './errors.ts';
+import { readMessage, readUint32, visitFields } from './fields.ts';
 
 /** Highest version of the contract that this code speaks. */
 export const apiVersion = { major: 1, minor: 0, patch: 0 } as const;

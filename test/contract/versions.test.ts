@@ -1,0 +1,59 @@
+/**
+ * Every RPC refuses a newer major version with a status, on every listener that serves it. The route wrapper checks typed
+ * handlers; this test also catches a raw handler whose decoder omits the check.
+ */
+import assert from 'node:assert/strict';
+import { globSync } from 'node:fs';
+import { test } from 'node:test';
+import { create, toBinary } from '@bufbuild/protobuf';
+import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { startTestFleet } from '@fleetmq/testkit';
+
+const files = globSync(`${import.meta.dirname}/../../gen/es/**/*_pb.ts`);
+const methods = (await Promise.all(files.map((file) => import(file))))
+  .flatMap((module) => Object.values(module))
+  .filter((value) => value.kind === 'service' && value.typeName.startsWith('rustmq.'))
+  .flatMap((service) => service.methods);
+
+/** Returns the error code of the call's status, or OK. */
+async function callWithNewerVersion(transport, method) {
+  const version = { major: 2 };
+  const fields = method.name === 'InstallSnapshot' ? { part: { case: 'header', value: { version } } } : { version };
+  const stream = transport.rawBidi(method, { timeoutMs: 10_000 });
+  try {
+    stream.send(toBinary(method.input, create(method.input, fields)));
+    stream.end();
+    for await (const _ of stream.responses);
+    return 'OK';
+  } catch (error) {
+    return error.code;
+  } finally {
+    stream.close();
+  }
+}
+
+test('every RPC refuses a newer major version', async () => {
+  await using fleet = await startTestFleet({ controllers: 1, brokers: 1 });
+  const { brokers, controllers } = fleet.processes.ports;
+  const listeners = {
+    gateway: fleet.url,
+    broker: `http://${fleet.brokers[0]}`,
+    'broker-internal': `http://127.0.0.1:${brokers[0].internal}`,
+    controller: `http://127.0.0.1:${controllers[0].internal}`,
+  };
+  const refused = new Set();
+  const unchecked = [];
+  for (const [listener, baseUrl] of Object.entries(listeners)) {
+    await using transport = createLaneTransport({ baseUrl });
+    for (const method of methods) {
+      const code = await callWithNewerVersion(transport, method);
+      if (code === 'UNSUPPORTED_VERSION') refused.add(method);
+      else if (code !== 'UNIMPLEMENTED') unchecked.push(`${method} on ${listener}: ${code}`);
+    }
+  }
+  assert.deepEqual(unchecked, []);
+  // An unimplemented handler of a request stream reads no message, so only unary calls must be refused somewhere.
+  const unary = methods.filter(({ methodKind }) => methodKind === 'unary');
+  assert.ok(unary.length > 0);
+  assert.deepEqual(unary.filter((method) => !refused.has(method)).map(String), []);
+});
