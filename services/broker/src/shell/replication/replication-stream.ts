@@ -35,6 +35,8 @@ export async function* runReplicationStream(
   const read = async (): Promise<void> => {
     try {
       for await (const request of requests) {
+        // Decode before counting: an invalid message gets no response, so the stream must not wait for one.
+        const message = decodeReplicate(request);
         unanswered++;
         bytes += request.length;
         const onAnswer = (answer: ReplicateAnswer): void => {
@@ -43,7 +45,7 @@ export async function* runReplicationStream(
           push(answer);
           room.set();
         };
-        receiver.handle(decodeReplicate(request), onAnswer, buffers.leaseOf(request));
+        receiver.handle(message, onAnswer, buffers.leaseOf(request));
         while (bytes > bytesMax && !signal.aborted) await room.wait();
         if (signal.aborted) return;
       }
