@@ -15,7 +15,7 @@ function run(body: string, timeoutMs = 60_000): Promise<FileResult> {
   return runTestFile(file, timeoutMs);
 }
 
-const counts = ({ passed, failed, skipped }: FileResult): readonly number[] => [passed, failed, skipped];
+const counts = ({ passed, failed, skips }: FileResult): readonly number[] => [passed, failed, skips.length];
 
 describe('the verdict on a test file', () => {
   test('counts what passed, failed and was skipped; suites do not count', async () => {
@@ -32,6 +32,23 @@ describe('the verdict on a test file', () => {
     );
     assert.match(result.output, /printed/);
     assert.match(formatFailure(result.failures[0] as never), /FAILED {2}b\n {2}at .*1\.test\.ts:4\n.*broken.*deep/s);
+  });
+
+  test('reports skipped suites and tests that skip themselves, with their reasons', async () => {
+    const result = await run(`
+      describe('s', { skip: 'needs root' }, () => { test('a', () => {}); });
+      test('b', (t) => t.skip('needs Chromium'));
+      test('c', { skip: false }, () => {});`);
+    assert.deepEqual(counts(result), [1, 0, 2]);
+    assert.deepEqual(
+      result.skips.map(({ name, reason }) => `${name}: ${reason}`),
+      ['s: needs root', 'b: needs Chromium'],
+    );
+  });
+
+  test('a test that fails and also skips itself has failed', async () => {
+    const result = await run(`test('a', (t) => { t.skip('too late'); throw new Error('broken'); });`);
+    assert.equal(result.failed, 1);
   });
 
   test('a file that cannot be loaded, or ends early, has failed', async () => {
@@ -64,7 +81,7 @@ describe('the verdict on a test file', () => {
       6_000,
     );
     assert.ok(result.failed >= 1);
-    assert.match(result.failures.map((failure) => failure.error).join('\n'), /did not end in time/);
+    assert.match(result.failures.map((failure) => failure.error).join('\n'), /timed out/);
     const pid = Number(/child (\d+)/.exec(result.output)?.[1]);
     await waitUntilGone(pid);
   });

@@ -1,6 +1,6 @@
 /**
- * Runs one test file in a process of its own. The process leads its own group, so that a file that overruns its time is
- * ended together with whatever it started. A verdict is never guessed: without the reporter's totals the file has failed.
+ * Runs one test file in its own process. The process leads a process group, so a file that times out is killed together
+ * with everything it started. The result is never guessed: a file without the reporter's totals has failed.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -14,21 +14,28 @@ const reporter = fileURLToPath(new URL('./test-reporter.ts', import.meta.url));
 const preload = new URL('./test-preload.mjs', import.meta.url).href;
 const OUTPUT_BYTES_MAX = 256 * 1024;
 const KILL_AFTER_MS = 5_000;
-/** How long to wait for output after the end, should a process outside the group still hold the pipes. */
+/** How long to wait for output after the exit, in case a process outside the group still holds the pipes. */
 const PIPES_CLOSE_MS = 5_000;
 const running = new Set<ChildProcess>();
 
 export interface Failure {
   readonly name: string;
-  readonly place: string;
+  readonly location: string;
   readonly error: string;
+}
+
+/** A skipped test, a skipped suite, or a test marked as `todo`. */
+export interface Skip {
+  readonly file: string;
+  readonly name: string;
+  readonly reason: string;
 }
 
 export interface FileResult {
   readonly file: string;
   readonly passed: number;
   readonly failed: number;
-  readonly skipped: number;
+  readonly skips: readonly Skip[];
   readonly failures: readonly Failure[];
   /** The last 256 KiB that the file printed. */
   readonly output: string;
@@ -37,8 +44,8 @@ export interface FileResult {
 
 /** `file` is relative to the workspace root. Never rejects because of what the file does. */
 export async function runTestFile(file: string, timeoutMs: number): Promise<FileResult> {
-  const folder = mkdtempSync(join(tmpdir(), 'fleetmq-test-report-'));
-  const reportPath = join(folder, 'report.ndjson');
+  const directory = mkdtempSync(join(tmpdir(), 'fleetmq-test-report-'));
+  const reportPath = join(directory, 'report.ndjson');
   const started = performance.now();
   try {
     const ending = await execute(file, reportPath, timeoutMs);
@@ -48,11 +55,11 @@ export async function runTestFile(file: string, timeoutMs: number): Promise<File
       tookMs: performance.now() - started,
     };
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 
-/** Ends every test process that runs now, with what it started. */
+/** Kills every running test process and the processes it started. */
 export function stopRunningTests(): void {
   for (const child of running) signalGroup(child, 'SIGKILL');
 }
@@ -88,7 +95,7 @@ function execute(file: string, reportPath: string, timeoutMs: number): Promise<E
     child.on('exit', (code, signal) => {
       clearTimeout(deadline);
       running.delete(child);
-      // What the file started and left behind would hold the pipes open: it goes too.
+      // Processes that the file left running would hold the pipes open.
       signalGroup(child, 'SIGKILL');
       const ending = (): void => resolve({ code, signal, overran, output: output() });
       child.on('close', ending);
@@ -138,30 +145,29 @@ function judge(file: string, lines: readonly ReportLine[], ending: Ending): Omit
   const failures: Failure[] = lines.filter((line) => line.kind === 'failure');
   const totals = lines.find((line) => line.kind === 'totals');
   const wrong = whatWentWrong(ending, totals?.failed, failures.length);
-  if (wrong !== undefined) failures.push({ name: 'the whole file', place: file, error: wrong });
+  if (wrong !== undefined) failures.push({ name: 'the whole file', location: file, error: wrong });
   return {
     file,
     passed: totals?.passed ?? 0,
     failed: Math.max(totals?.failed ?? 0, failures.length),
-    skipped: totals?.skipped ?? 0,
+    skips: lines.filter((line) => line.kind === 'skip').map(({ name, reason }) => ({ file, name, reason })),
     failures,
   };
 }
 
 function whatWentWrong(ending: Ending, failed: number | undefined, failures: number): string | undefined {
-  if (ending.overran)
-    return 'did not end in time: a timer, socket or child process was left open, or a wait has no end';
-  if (ending.signal !== null) return `ended by ${ending.signal}`;
-  if (failed === undefined) return `ended with code ${ending.code} before its tests were done`;
+  if (ending.overran) return 'timed out: a timer, socket or child process was left open, or a wait has no deadline';
+  if (ending.signal !== null) return `killed by ${ending.signal}`;
+  if (failed === undefined) return `exited with code ${ending.code} before its tests were done`;
   if (ending.code !== 0 && failed + failures === 0)
-    return `all tests passed, but the process ended with code ${ending.code}`;
+    return `all tests passed, but the process exited with code ${ending.code}`;
   return undefined;
 }
 
-/** One failure as text, with the place first, so that terminals link it. */
+/** Formats a failure with its location in a form that terminals turn into a link. */
 export function formatFailure(failure: Failure): string {
-  const place = failure.place.startsWith(root) ? failure.place.slice(root.length) : failure.place;
-  return `FAILED  ${failure.name}\n  at ${place}\n${failure.error.replace(/^/gm, '  ')}`;
+  const location = failure.location.startsWith(root) ? failure.location.slice(root.length) : failure.location;
+  return `FAILED  ${failure.name}\n  at ${location}\n${failure.error.replace(/^/gm, '  ')}`;
 }
 
 export function formatSlowFiles(results: readonly FileResult[], overMs: number): string {

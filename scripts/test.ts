@@ -1,16 +1,25 @@
 /**
- * `npm test [path filter...]`: the type check, then every test of the repository, two files at a time. Those below test/ run one after the
- * other, since a fleet keeps a small machine busy by itself; it waits for much, too, and meanwhile those beside the code get done. With
- * filters (parts of file paths) only matching files run, without the type check.
- * The last line is always `N passed, N failed`, with `, N skipped` if there are any; the exit code is 1 if any failed.
+ * `npm test -- [--unit] [--strict] [PATH ...]` runs the type check and then every test file, two files at a time.
+ *
+ * - PATH selects the files whose path contains it, and `--unit` selects the unit tests. Both leave out the type check.
+ * - `--strict` fails on a skipped test unless test-skips.ts lists it. Without it, skipped tests are only reported.
+ *
+ * The last line is `N passed, N failed`. The exit code is 1 if anything failed, and 2 for invalid arguments.
  */
-import { globSync } from 'node:fs';
+import { parseArgs } from 'node:util';
 import { type FileResult, formatFailure, formatSlowFiles, runTestFile, stopRunningTests } from './test-file.ts';
-import { formatSeconds, root, runTool } from './tools.ts';
+import { applyFilters, findTestFiles, isUnitTest } from './test-selection.ts';
+import { formatSkip, isExpectedSkip } from './test-skips.ts';
+import { formatSeconds, print, refuse, runTool } from './tools.ts';
 
-const filters = process.argv.slice(2);
-const totals = { passed: 0, failed: 0, skipped: 0 };
-/** The first lines of each failure, said again at the end, where people look. */
+const { values: flags, positionals: filters } = readArguments();
+const candidates = findTestFiles().filter((file) => !flags.unit || isUnitTest(file));
+const { selected, unmatched } = applyFilters(candidates, filters);
+if (unmatched.length > 0) refuse('test', `no ${flags.unit ? 'unit ' : ''}test file matches ${unmatched.join(', ')}`);
+
+const totals = { passed: 0, failed: 0 };
+const skips: string[] = [];
+/** The first lines of each failure, repeated at the end of the output. */
 const reminders: string[] = [];
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.once(signal, () => {
@@ -19,22 +28,17 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   });
 }
 
-const beside = testFiles(['packages', 'services', 'apps', 'gen', 'scripts', 'bench']);
-const across = testFiles(['test']);
-if (filters.length === 0) await runTypeCheck();
-await runAll();
-if (beside.length + across.length === 0) {
-  totals.failed++;
-  print(`no test file matches ${filters.join(' ')}`);
-}
-print(...reminders);
+if (filters.length === 0 && !flags.unit) await runTypeCheck();
+await runAll(selected);
+print(...skips, ...reminders, `${totals.passed} passed, ${totals.failed} failed`);
 process.exitCode = totals.failed === 0 ? 0 : 1;
-print(`${totals.passed} passed, ${totals.failed} failed${totals.skipped === 0 ? '' : `, ${totals.skipped} skipped`}`);
 
-function testFiles(folders: readonly string[]): string[] {
-  const exclude = (path: string): boolean => /(^|\/)(node_modules|dist)(\/|$)/.test(path);
-  const files = folders.flatMap((folder) => globSync(`${folder}/**/*.test.ts`, { cwd: root, exclude }));
-  return files.filter((file) => filters.length === 0 || filters.some((filter) => file.includes(filter))).sort();
+function readArguments() {
+  try {
+    return parseArgs({ options: { unit: { type: 'boolean' }, strict: { type: 'boolean' } }, allowPositionals: true });
+  } catch (error) {
+    return refuse('test', `${(error as Error).message}\nusage: npm test -- [--unit] [--strict] [PATH ...]`);
+  }
 }
 
 async function runTypeCheck(): Promise<void> {
@@ -45,49 +49,68 @@ async function runTypeCheck(): Promise<void> {
   printGroup('type check', types.code === 0 ? '1 passed' : '1 FAILED', types.tookMs);
 }
 
-/** One lane has the fleets, and helps the other one with the rest when they are done. */
-async function runAll(): Promise<void> {
-  const groups = Map.groupBy([...across, ...beside], groupOf);
+/**
+ * The files in test/ start whole clusters, and one cluster keeps a small machine busy, so they share a single worker.
+ * The second worker runs the other files, and the first joins it when it is done.
+ */
+async function runAll(files: readonly string[]): Promise<void> {
+  const groups = Map.groupBy(files, groupOf);
   const results = new Map<string, FileResult[]>();
-  const run = async (file: string, timeoutMs: number): Promise<void> => {
-    const group = groupOf(file);
-    const result = await runTestFile(file, timeoutMs);
-    const soFar = [...(results.get(group) ?? []), result];
-    results.set(group, soFar);
-    showFailures(result);
-    if (soFar.length === groups.get(group)?.length) showGroup(group, soFar);
+  const drain = async (queue: string[], timeoutMs: number): Promise<void> => {
+    for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
+      const group = groupOf(file);
+      const result = judgeSkips(await runTestFile(file, timeoutMs));
+      const soFar = [...(results.get(group) ?? []), result];
+      results.set(group, soFar);
+      record(result);
+      if (soFar.length === groups.get(group)?.length) showGroup(group, soFar);
+    }
   };
-  const queue = [...beside];
-  const runBeside = async (): Promise<void> => {
-    for (let file = queue.shift(); file !== undefined; file = queue.shift()) await run(file, 120_000);
-  };
-  const runAcross = async (): Promise<void> => {
-    for (const file of across) await run(file, 300_000);
-  };
-  await Promise.all([runAcross().then(runBeside), runBeside()]);
+  const clusterFiles = files.filter((file) => file.startsWith('test/'));
+  const otherFiles = files.filter((file) => !file.startsWith('test/'));
+  const drainOthers = (): Promise<void> => drain(otherFiles, 120_000);
+  await Promise.all([drain(clusterFiles, 300_000).then(drainOthers), drainOthers()]);
 }
 
-/** `packages/log`, `test/fleet`: the first two folders of a path. */
+/** The first two directories of a path, such as `packages/log` or `test/fleet`. */
 function groupOf(file: string): string {
   return file.split('/').slice(0, -1).slice(0, 2).join('/');
 }
 
-function showFailures(result: FileResult): void {
+/** With `--strict`, turns each unexpected skip into a failure. */
+function judgeSkips(result: FileResult): FileResult {
+  if (!flags.strict) return result;
+  const unexpected = result.skips
+    .filter((skip) => !isExpectedSkip(skip))
+    .map(({ file, name, reason }) => ({
+      name,
+      location: file,
+      error: `skipped (${reason}), but not listed in scripts/test-skips.ts`,
+    }));
+  return {
+    ...result,
+    failed: result.failed + unexpected.length,
+    failures: [...result.failures, ...unexpected],
+    skips: result.skips.filter(isExpectedSkip),
+  };
+}
+
+function record(result: FileResult): void {
   totals.passed += result.passed;
   totals.failed += result.failed;
-  totals.skipped += result.skipped;
+  skips.push(...result.skips.map(formatSkip));
   if (result.failed === 0) return;
   const failures = result.failures.map(formatFailure);
   reminders.push(...failures.flatMap((text) => text.split('\n').slice(0, 10)));
   print('', ...failures);
-  if (result.output !== '') print(`  -- printed by ${result.file}:`, result.output.trimEnd().replace(/^/gm, '  | '));
+  if (result.output !== '') print(`  -- output of ${result.file}:`, result.output.trimEnd().replace(/^/gm, '  | '));
   print('');
 }
 
 function showGroup(group: string, results: readonly FileResult[]): void {
   const sum = (pick: (result: FileResult) => number): number => results.reduce((total, each) => total + pick(each), 0);
   const failed = sum((result) => result.failed);
-  const skipped = sum((result) => result.skipped);
+  const skipped = sum((result) => result.skips.length);
   const counts = [`${sum((result) => result.passed)} passed`];
   if (failed > 0) counts.push(`${failed} FAILED`);
   if (skipped > 0) counts.push(`${skipped} skipped`);
@@ -102,8 +125,4 @@ function showGroup(group: string, results: readonly FileResult[]): void {
 
 function printGroup(group: string, counts: string, tookMs: number, remark = ''): void {
   print(`${group.padEnd(24)} ${counts.padEnd(24)} ${formatSeconds(tookMs).padStart(8)}  ${remark}`.trimEnd());
-}
-
-function print(...lines: readonly string[]): void {
-  for (const line of lines) process.stdout.write(`${line}\n`);
 }

@@ -1,4 +1,4 @@
-/** How the scripts start the workspace's tools: the Node that runs the script, the binaries below node_modules, no shell. */
+/** What the scripts share: starting the workspace's tools from node_modules, and printing. */
 import { spawn } from 'node:child_process';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -44,4 +44,14 @@ export function runTool(
 
 export function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
+}
+
+export function print(...lines: readonly string[]): void {
+  for (const line of lines) process.stdout.write(`${line}\n`);
+}
+
+/** Exits with code 2, which the scripts reserve for invalid arguments. */
+export function refuse(program: string, reason: string): never {
+  process.stderr.write(`${program}: ${reason}\n`);
+  process.exit(2);
 }
