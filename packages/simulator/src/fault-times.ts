@@ -31,7 +31,15 @@ export class FaultTimes {
   }
 
   undoLater(undo: () => void): void {
-    this.after(this.lasts(), undo);
+    this.after(this.#lasts(), undo);
+  }
+
+  /**
+   * Restarts a node after a random outage, or immediately if healing has begun. Healing cannot start a node that is still
+   * in a controlled stop, and the liveness deadlines assume that no outage begins after it.
+   */
+  restartLater(start: () => void): void {
+    this.#world.scheduler.time.after(this.#isOver ? 0 : this.#lasts(), start);
   }
 
   healLater(): void {
@@ -45,7 +53,7 @@ export class FaultTimes {
     });
   }
 
-  lasts(): number {
+  #lasts(): number {
     return this.exponential(this.#world.seed.faultLastsMs);
   }
 

@@ -164,9 +164,7 @@ export class Faults {
   }
 
   #restartLater(seat: Seat): void {
-    // Also when the faults are over: a stop that was under way ends after that.
-    const delayMs = this.#times.lasts();
-    this.#world.scheduler.time.after(delayMs, () => this.#cluster.start(seat));
+    this.#times.restartLater(() => this.#cluster.start(seat));
   }
 
   #pause({ life }: Seat): void {

@@ -183,15 +183,14 @@ export class FleetFaults {
   }
 
   #restartLater(seat: BrokerSeat): void {
-    // Also when the faults are over: a stop that was under way ends after that.
-    this.#world.scheduler.time.after(this.#times.lasts(), () => this.#parts.brokers.start(seat));
+    this.#times.restartLater(() => this.#parts.brokers.start(seat));
   }
 
   #crashController(kind: CrashKind): void {
     const { cluster } = this.#parts;
     const seat = this.#anyController();
     cluster.crash(seat, kind);
-    this.#world.scheduler.time.after(this.#times.lasts(), () => cluster.start(seat));
+    this.#times.restartLater(() => cluster.start(seat));
   }
 
   #pause({ life }: BrokerSeat): void {

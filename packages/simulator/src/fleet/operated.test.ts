@@ -24,6 +24,10 @@ test('a move that stands still for long does not raise the majority that an ackn
   assert.equal((await runFleet({ seed: 29001192 })).failure, undefined);
 });
 
+test('a broker whose controlled stop ends after healing has begun is restarted in time', async () => {
+  assert.equal((await runFleet({ seed: 892067089 })).failure, undefined);
+});
+
 test('a broker that the operator kills during a throttled move is not held against the move', async () => {
   const fleetFaults = ['bit-rot', 'misdirected-write', 'isolate'] as const;
   const fixed = { throttlesMoves: true, fleetFaults, faultsMs: 12_000, faultEveryMs: 2_000 };
