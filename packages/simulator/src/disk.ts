@@ -4,7 +4,7 @@
  *
  * Reads and writes take place at once; what they wait for is the page cache. A sync takes virtual time and takes place at
  * its end, so that a crash in between loses or tears what it was to keep. A dead process gets no answer and changes nothing.
- * Faults are set from outside: slow syncs, failing writes and syncs, a disk that is full, and, for planted bugs, a disk that
+ * Faults are set from outside: slow syncs, failing writes and syncs, a disk that is full, and, for mutants, a disk that
  * lies about some of its syncs.
  */
 import { MemoryDisk } from '@fleetmq/log/testing';
@@ -32,7 +32,7 @@ export interface DiskState {
   misdirects: ((path: string) => number | undefined) | undefined;
   /** The next write to this path does not fail, and is durable at once. */
   mustKeep: string | undefined;
-  /** Syncs of these paths do nothing although they say so: for planted bugs. */
+  /** Syncs of these paths do nothing although they say so: for mutants. */
   liesAbout: ((path: string) => boolean) | undefined;
 }
 
@@ -52,7 +52,7 @@ export function healthyDisk(): DiskState {
   };
 }
 
-/** No fault of the disk is left. What it is, and the planted bugs in it, stay. */
+/** No fault of the disk is left. What it is, and the mutants in it, stay. */
 export function repairDisk(disk: DiskState): void {
   const { liesAbout, hasDurableWrites, refusedOpens } = disk;
   Object.assign(disk, healthyDisk(), { liesAbout, hasDurableWrites, refusedOpens });

@@ -1,16 +1,23 @@
 /**
- * `npm run sim -- [--scenario controllers | fleet] [--seeds N] [--from S | --fresh] [options]`: runs seeds S to S+N-1 of a scenario and
- * prints what they covered. `--fresh` takes seeds that depend on the time. `--twice` runs each seed two times and compares the
- * traces. `--faults-ms T` is the length of the phase with faults, in virtual ms. `--trace` prints every event.
- * `--mutants [name,...]` plants each bug of the scenario in turn and runs seeds until it is caught, without `--from` first the one that
- * is known to do so; exit code 1 if one is not.
- * `--journal FILE` notes each seed there, and leaves out those that it has as passed: the same command goes on where it was stopped.
- * `--workers N` uses N threads. `--seconds T` begins no further seed after that time. `--keep-going` does not stop at the first
- * failure. `-o json` prints one JSON value instead of lines. The exit code says what was found first: 10 crash, 11 safety, 12
- * liveness, 13 a seed in which nothing happened; 2 for arguments that are none.
+ * `npm run sim -- [--scenario controllers|fleet] [--seeds N] [--from S | --fresh]` runs seeds S to S+N-1 of a scenario and
+ * prints what they covered.
+ *
+ * - `--fresh` takes the first seed from the clock.
+ * - `--twice` runs each seed twice and compares the traces.
+ * - `--faults-ms T` sets the length of the fault phase, in virtual milliseconds.
+ * - `--trace` prints every event.
+ * - `--mutants [name,...]` applies each mutant in turn and runs seeds until the failure that it names occurs. Without
+ *   `--from`, the search starts at the mutant's own seed. The exit code is 1 if a mutant is not caught.
+ * - `--journal FILE` records each seed and skips those that have already passed, so an interrupted run can resume.
+ * - `--workers N` uses N threads, `--seconds T` starts no seed after that time, and `--keep-going` continues after a failure.
+ * - `-o json` prints one JSON value instead of text.
+ *
+ * The exit code names the first failure: 10 crash, 11 safety, 12 liveness, 13 a seed that exercised nothing. It is 2 for
+ * invalid arguments.
  */
 import { readArguments } from '@fleetmq/testkit/harness';
 import { currentCommit, Journal } from './journal.ts';
+import { describeMutant } from './mutants/describe.ts';
 import { performAll } from './pool.ts';
 import { describeFailure, Report } from './report.ts';
 import { type Scenario, scenarioOf, scenarios } from './scenarios.ts';
@@ -35,12 +42,12 @@ const { values, positionals } = readArguments('sim', {
   allowPositionals: true,
 });
 
-/** More seeds than that a planted bug may not take. */
+/** A mutant that survives this many seeds is not caught. */
 const mutantSeedsMax = 2_000;
-/** Between two lines about progress, where nobody watches a terminal. */
+/** The interval between progress lines when stderr is not a terminal. */
 const progressEveryMs = 30_000;
 
-// Errors are part of every run, and their stacks cost more than all that is compared; a replay has them.
+// Every run creates many errors, and capturing their stacks costs more than all the checks. A replay with --trace keeps them.
 if (!values.trace) Error.stackTraceLimit = 0;
 
 const isJson = values.output === 'json';
@@ -54,7 +61,7 @@ const from = chosenFrom ?? 1;
 
 const scenario = scenarioOf(values.scenario);
 if (scenario === undefined) {
-  refuse(`there is no scenario ${values.scenario}, but ${scenarios.map(({ name }) => name).join(' and ')}`);
+  refuse(`unknown scenario "${values.scenario}": expected ${scenarios.map(({ name }) => name).join(' or ')}`);
 } else if (values.mutants) {
   process.exitCode = (await catchMutants(scenario)) ? 0 : 1;
 } else {
@@ -64,7 +71,7 @@ if (scenario === undefined) {
 async function runSeeds(): Promise<number> {
   const report = new Report();
   const journal = openJournal();
-  if (values.fresh && !isJson) print(`fresh seeds, from ${from} on`);
+  if (values.fresh && !isJson) print(`fresh seeds, starting at ${from}`);
   const isTerminal = process.stderr.isTTY === true;
   const showProgress = (): void => {
     process.stderr.write(isTerminal ? `\r${report.progress} ` : `${report.progress}\n`);
@@ -96,7 +103,7 @@ function openJournal(): Journal | undefined {
   }
 }
 
-/** Those that are still to be run; the others go from the journal into the report. */
+/** Yields the seeds that still have to run. Seeds that passed according to the journal go straight into the report. */
 function* seedTasks(journal: Journal | undefined, report: Report): Generator<SeedTask> {
   for (let seed = from; seed < from + seeds && Date.now() < untilMs; seed++) {
     const task: SeedTask = { kind: 'seed', scenario: values.scenario, seed, twice: values.twice, faultsMs };
@@ -110,7 +117,7 @@ function* seedTasks(journal: Journal | undefined, report: Report): Generator<See
 async function catchMutants({ name: scenario, mutants }: Scenario): Promise<boolean> {
   const names = positionals.flatMap((text) => text.split(','));
   const unknown = names.filter((name) => !mutants.some((mutant) => mutant.name === name));
-  if (unknown.length > 0) refuse(`there is no mutant ${unknown.join(', ')}`);
+  if (unknown.length > 0) refuse(`unknown mutant ${unknown.join(', ')}`);
   const chosen = mutants.filter(({ name }) => names.length === 0 || names.includes(name));
   const tasks = chosen.map(({ name, seed = 1 }): MutantTask => {
     const first = chosenFrom === undefined ? seed : from;
@@ -121,25 +128,18 @@ async function catchMutants({ name: scenario, mutants }: Scenario): Promise<bool
     workers,
     onDone: (done) => {
       results.push(done as MutantDone);
-      if (!isJson) print(describeMutant(done as MutantDone));
+      if (!isJson) print(describeMutant(done as MutantDone, values.trace));
       return true;
     },
   });
-  const missed = results.filter(({ failure }) => failure === undefined);
-  const summary = `planted bugs: ${results.length - missed.length} passed, ${missed.length} failed`;
+  const missed = results.filter(({ caught }) => caught === undefined);
+  const summary = `mutants: ${results.length - missed.length} passed, ${missed.length} failed`;
   if (isJson) print(JSON.stringify(results.map(({ task, ...rest }) => ({ name: task.name, ...rest }))));
-  else print([...missed.map(describeMutant), summary].join('\n'));
+  else print([...missed.map((each) => describeMutant(each, false)), summary].join('\n'));
   return missed.length === 0;
 }
 
-function describeMutant({ task, seed, failure, seconds }: MutantDone): string {
-  const tried = seed === undefined ? '' : `${seed - task.from + 1} seeds`;
-  const verdict = failure === undefined ? 'NOT CAUGHT' : `${failure.kind}: ${failure.name}`;
-  const line = `${task.name.padEnd(30)} ${tried.padStart(10)} ${seconds.toFixed(0).padStart(5)} s  ${verdict}`;
-  return values.trace && failure !== undefined ? `${line}\n  seed ${seed}: ${failure.text}` : line;
-}
-
-/** The value of a flag. Anything else than a number would run no seed, and pass. */
+/** Parses a numeric flag. An unchecked typo would run no seeds and pass. */
 function wholeNumber(flag: 'seeds' | 'from' | 'faults-ms' | 'seconds' | 'workers', least: number): number {
   const text = values[flag] ?? '';
   if (/^\d{1,15}$/.test(text) && Number(text) >= least) return Number(text);

@@ -1,4 +1,4 @@
-/** Planted bugs: each turns one rule of Raft, of its disk or of the metadata off, and must be caught by an invariant. */
+/** The mutants of the controllers scenario. Each disables one rule of Raft, its storage or the metadata. */
 import { durabilityMutants } from './mutants/durability.ts';
 import { electionMutants } from './mutants/elections.ts';
 import { memberMutants } from './mutants/members.ts';

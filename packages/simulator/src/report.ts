@@ -1,13 +1,15 @@
-/** What runs have covered and found, counted, as lines for people or as one value for programs. */
+/** Sums up the coverage and failures of a series of seeds, as text for people or JSON for programs. */
 import { Counts } from './counts.ts';
 import { exitCodes, type Failure } from './failure.ts';
 import type { JournalEntry } from './journal.ts';
-import type { SeedDone } from './tasks.ts';
+import type { SeedDone, SeedTask } from './tasks.ts';
 
 export interface FailedSeed extends Failure {
   readonly scenario: string;
   readonly seed: number;
   readonly traceHash: string;
+  /** The command that runs this seed again. */
+  readonly replay: string;
 }
 
 export class Report {
@@ -29,7 +31,7 @@ export class Report {
     this.#events += events;
     this.#processorMs += processorMs;
     if (failure === undefined) return undefined;
-    const failed = { scenario: task.scenario, seed: task.seed, traceHash, ...failure };
+    const failed = { scenario: task.scenario, seed: task.seed, traceHash, replay: replayCommand(task), ...failure };
     this.failures.push(failed);
     return failed;
   }
@@ -58,11 +60,13 @@ export class Report {
     const secondsEach = (totalMs: number): number => totalMs / 1_000 / Math.max(1, seeds);
     return [
       ...this.#counts.entries().map(([name, count]) => `${name.padEnd(44)} ${count}`),
-      ...this.#earlier.entries().map(([commit, count]) => `${count} seeds are from the journal, of commit ${commit}`),
+      ...this.#earlier
+        .entries()
+        .map(([commit, count]) => `${count} seeds come from the journal, run at commit ${commit}`),
       `${seeds} seeds, ${this.#events} events, ${(this.#virtualMs / 1_000).toFixed(0)} virtual seconds in ` +
         `${seconds.toFixed(1)} s: ${seedsPerSecond.toFixed(1)} seeds/s, ` +
         `${secondsEach(this.#virtualMs).toFixed(1)} virtual seconds and ` +
-        `${secondsEach(this.#processorMs).toFixed(2)} s of a processor each`,
+        `${secondsEach(this.#processorMs).toFixed(2)} s of CPU time each`,
       ...this.failures.map(describeFailure),
       `simulation: ${seeds - failed} passed, ${failed} failed`,
     ];
@@ -87,9 +91,13 @@ export class Report {
   }
 }
 
-export function describeFailure({ scenario, seed, kind, name, text, atMs, traceHash }: FailedSeed): string {
+export function describeFailure({ seed, kind, name, text, atMs, traceHash, replay }: FailedSeed): string {
   return (
-    `seed ${seed}: ${kind} at ${atMs.toFixed(3)} ms: ${name}\n  ${text}\n` +
-    `  trace ${traceHash}; again: npm run sim -- --scenario ${scenario} --seeds 1 --from ${seed} --trace`
+    `seed ${seed}: ${kind} at ${atMs.toFixed(3)} ms: ${name}\n  ${text}\n` + `  trace ${traceHash}; replay: ${replay}`
   );
+}
+
+function replayCommand({ scenario, seed, twice, faultsMs }: SeedTask): string {
+  const options = `${twice ? ' --twice' : ''}${faultsMs === undefined ? '' : ` --faults-ms ${faultsMs}`}`;
+  return `npm run sim -- --scenario ${scenario} --seeds 1 --from ${seed}${options} --trace`;
 }

@@ -1,9 +1,9 @@
-/** What can be simulated: each scenario runs a seed, and knows the bugs that may be planted in it. */
+/** The scenarios that the simulator can run, each with its mutants. */
 import { catchMutant } from './controllers/catch-mutant.ts';
 import { runControllers } from './controllers/run.ts';
 import { catchFleetMutant } from './fleet/catch-mutant.ts';
 import { runFleet } from './fleet/run.ts';
-import type { CatchOptions } from './mutants/catch.ts';
+import type { CatchOptions, CatchResult } from './mutants/catch.ts';
 import { fleetMutants } from './mutants/fleet.ts';
 import { mutants } from './mutants.ts';
 import type { RunResult } from './run-result.ts';
@@ -19,10 +19,9 @@ export interface ScenarioRun {
 export interface Scenario {
   readonly name: string;
   readonly run: (options: ScenarioRun) => Promise<RunResult>;
-  /** Planted bugs, with seeds that are known to catch them. */
+  /** Each with a seed that is known to catch it. */
   readonly mutants: readonly { readonly name: string; readonly seed?: number }[];
-  /** The run that failed; undefined when none did. */
-  readonly catchMutant: (name: string, options: CatchOptions) => Promise<RunResult | undefined>;
+  readonly catchMutant: (name: string, options: CatchOptions) => Promise<CatchResult>;
 }
 
 export const scenarios: readonly Scenario[] = [
@@ -45,8 +44,8 @@ export function scenarioOf(name: string): Scenario | undefined {
   return scenarios.find((each) => each.name === name);
 }
 
-function named<Planted extends { readonly name: string }>(planted: readonly Planted[], name: string): Planted {
-  const found = planted.find((each) => each.name === name);
+function named<Named extends { readonly name: string }>(all: readonly Named[], name: string): Named {
+  const found = all.find((each) => each.name === name);
   if (found === undefined) throw new Error(`there is no mutant ${name}`);
   return found;
 }

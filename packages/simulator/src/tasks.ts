@@ -1,5 +1,6 @@
-/** What the simulator does for one seed or one planted bug, in this thread. What goes in and comes out is plain data. */
+/** Runs one seed or one mutant in this thread. Tasks and results are plain data, so they can cross threads. */
 import type { Failure } from './failure.ts';
+import type { CatchResult } from './mutants/catch.ts';
 import type { RunResult } from './run-result.ts';
 import { type Scenario, scenarioOf } from './scenarios.ts';
 
@@ -36,11 +37,8 @@ export interface SeedDone {
   readonly processorMs: number;
 }
 
-export interface MutantDone {
+export interface MutantDone extends CatchResult {
   readonly task: MutantTask;
-  /** That caught it; undefined: none did. */
-  readonly seed: number | undefined;
-  readonly failure: Failure | undefined;
   readonly seconds: number;
 }
 
@@ -77,8 +75,8 @@ function unrepeatable(first: string, second: string): Failure {
 async function runMutant(task: MutantTask): Promise<MutantDone> {
   const scenario = requireScenario(task.scenario);
   const startedMs = performance.now();
-  const caught = await scenario.catchMutant(task.name, { ...task, hasTime: () => Date.now() < task.untilMs });
-  return { task, seed: caught?.seed, failure: caught?.failure, seconds: (performance.now() - startedMs) / 1_000 };
+  const result = await scenario.catchMutant(task.name, { ...task, hasTime: () => Date.now() < task.untilMs });
+  return { task, ...result, seconds: (performance.now() - startedMs) / 1_000 };
 }
 
 function requireScenario(name: string): Scenario {

@@ -1,13 +1,9 @@
-/** Runs seeds with a planted bug of the controllers until an invariant catches it. */
-import { type CatchOptions, catchPlanted } from '../mutants/catch.ts';
+/** Runs seeds of the controllers scenario with a mutant until the failure that it names occurs. */
+import { type CatchOptions, type CatchResult, searchSeeds } from '../mutants/catch.ts';
 import type { Mutant } from '../mutants/mutant.ts';
-import type { RunResult } from '../run-result.ts';
 import { runControllers } from './run.ts';
 
-/** The run that failed; undefined when none did. */
-export function catchMutant(
-  { plant, twists = {}, fixed }: Mutant,
-  options: CatchOptions,
-): Promise<RunResult | undefined> {
-  return catchPlanted(plant, options, (seed) => runControllers({ seed, twists, fixed }));
+export function catchMutant(mutant: Mutant, options: CatchOptions): Promise<CatchResult> {
+  const { twists = {}, fixed } = mutant;
+  return searchSeeds(mutant, options, (seed) => runControllers({ seed, twists, fixed }));
 }

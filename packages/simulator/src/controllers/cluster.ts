@@ -23,7 +23,7 @@ import { isStranger, type Life, newSeat, type Seat } from './seat.ts';
 import { endPath } from './wal-layout.ts';
 import type { World } from './world.ts';
 
-/** What planted bugs change in a node's surroundings. */
+/** What mutants change in a node's surroundings. */
 export interface ClusterTwists {
   readonly ports?: (ports: NodePorts) => NodePorts;
   readonly disk?: (state: DiskState) => void;

@@ -37,11 +37,11 @@ describe('simulation of the controllers', () => {
     assert.deepEqual([...faults].sort(), [...faultKinds].sort());
   });
 
-  test('a planted bug is caught: a candidate that wins with too few votes', async () => {
+  test('a mutant is caught: a candidate that wins with too few votes', async () => {
     const canary = mutants.find(({ name }) => name === 'elected-by-one-less');
     assert.ok(canary !== undefined);
-    const caught = await catchMutant(canary, { from: 1, seedsMax: 20, hasTime: () => true });
-    assert.equal(caught?.failure?.kind, 'safety');
+    const { caught } = await catchMutant(canary, { from: 1, seedsMax: 20, hasTime: () => true });
+    assert.equal(caught?.failure.kind, 'safety');
     // And it is gone afterwards.
     assert.equal((await runControllers({ seed: 1 })).failure, undefined);
   });

@@ -24,7 +24,7 @@ export interface RunOptions {
   /** Prints every event. */
   readonly print?: ((line: string) => void) | undefined;
   readonly logger?: Logger | undefined;
-  /** Planted bugs. */
+  /** What a mutant changes. */
   readonly twists?: ClusterTwists;
   /** Instead of what the seed draws. */
   readonly fixed?: SeedPart | undefined;

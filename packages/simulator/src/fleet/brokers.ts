@@ -22,7 +22,7 @@ import { type BrokerLife, type BrokerSeat, newBrokerSeat } from './broker-seat.t
 import { transportsOf } from './transports.ts';
 import { clientListener, configuredControllers, type FleetWorld, internalListener } from './world.ts';
 
-/** What planted bugs change in a broker's surroundings. */
+/** What mutants change in a broker's surroundings. */
 export interface FleetTwists {
   readonly ports?: (ports: BrokerNodePorts) => BrokerNodePorts;
   readonly disk?: (state: DiskState) => void;

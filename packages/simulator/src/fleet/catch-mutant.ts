@@ -1,11 +1,10 @@
-/** Runs seeds with a planted bug of the fleet until an invariant catches it. */
-import { type CatchOptions, catchPlanted } from '../mutants/catch.ts';
+/** Runs seeds of the fleet scenario with a mutant until the failure that it names occurs. */
+import { type CatchOptions, type CatchResult, searchSeeds } from '../mutants/catch.ts';
 import type { FleetMutant } from '../mutants/fleet-mutant.ts';
-import type { RunResult } from '../run-result.ts';
 import { runFleet } from './run.ts';
 import { type FleetSeedPart, unchanged } from './seed.ts';
 
-/** Much happens in little time: what is wrong shows early, or in the next seed. */
+/** Short runs with frequent faults, so that a mutant shows early or in the next seed. */
 const dense: FleetSeedPart = {
   faultsMs: 60_000,
   faultEveryMs: 2_000,
@@ -17,10 +16,7 @@ const dense: FleetSeedPart = {
   ...unchanged,
 };
 
-/** The run that failed; undefined when none did. */
-export function catchFleetMutant(
-  { plant, twists = {}, fixed }: FleetMutant,
-  options: CatchOptions,
-): Promise<RunResult | undefined> {
-  return catchPlanted(plant, options, (seed) => runFleet({ seed, twists, fixed: { ...dense, ...fixed } }));
+export function catchFleetMutant(mutant: FleetMutant, options: CatchOptions): Promise<CatchResult> {
+  const { twists = {}, fixed } = mutant;
+  return searchSeeds(mutant, options, (seed) => runFleet({ seed, twists, fixed: { ...dense, ...fixed } }));
 }

@@ -37,10 +37,10 @@ describe('simulation of a fleet', () => {
     assert.deepEqual([...faults].sort(), [...fleetFaultKinds].sort());
   });
 
-  test('a planted bug is caught: batches are acknowledged at once', async () => {
+  test('a mutant is caught: batches are acknowledged at once', async () => {
     const canary = fleetMutants.find(({ name }) => name === 'acknowledged-at-once');
     assert.ok(canary !== undefined);
-    const caught = await catchFleetMutant(canary, { from: 1, seedsMax: 5, hasTime: () => true });
-    assert.equal(caught?.failure?.kind, 'safety');
+    const { caught } = await catchFleetMutant(canary, { from: 1, seedsMax: 5, hasTime: () => true });
+    assert.equal(caught?.failure.kind, 'safety');
   });
 });

@@ -43,7 +43,7 @@ export interface FleetRunOptions {
   /** Prints every event. */
   readonly print?: ((line: string) => void) | undefined;
   readonly logger?: Logger | undefined;
-  /** Planted bugs. */
+  /** What a mutant changes. */
   readonly twists?: FleetTwists;
   /** Instead of what the seed draws. */
   readonly fixed?: FleetSeedPart | undefined;

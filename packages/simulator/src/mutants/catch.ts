@@ -1,5 +1,10 @@
-/** Plants a bug in this process and runs seeds of its scenario until one of them fails. */
+/**
+ * Applies a mutant in this process and runs seeds until one fails in the way that the mutant names. Any other failure
+ * proves nothing about the check under test: a mutant that merely breaks the code would crash every seed.
+ */
+import type { Failure } from '../failure.ts';
 import type { RunResult } from '../run-result.ts';
+import type { MutantBase } from './mutant.ts';
 
 export interface CatchOptions {
   readonly from: number;
@@ -7,20 +12,45 @@ export interface CatchOptions {
   readonly hasTime: () => boolean;
 }
 
-/** The run that failed; undefined when none did. A seed in which nothing happened shows nothing. */
-export async function catchPlanted(
-  plant: (() => () => void) | undefined,
+export interface SeedFailure {
+  readonly seed: number;
+  readonly failure: Failure;
+}
+
+export interface CatchResult {
+  /** Undefined if no seed produced the named failure. */
+  readonly caught: SeedFailure | undefined;
+  /** The seeds that failed in another way. */
+  readonly otherFailures: readonly SeedFailure[];
+  readonly seedsRun: number;
+}
+
+/** The search stops after this many other failures, because the mutant or its `caughtBy` is then out of date. */
+const otherFailuresMax = 100;
+
+export async function searchSeeds(
+  { apply, caughtBy }: Pick<MutantBase, 'apply' | 'caughtBy'>,
   { from, seedsMax, hasTime }: CatchOptions,
-  run: (seed: number) => Promise<RunResult>,
-): Promise<RunResult | undefined> {
-  const undo = plant?.();
+  run: (seed: number) => Promise<Pick<RunResult, 'failure'>>,
+): Promise<CatchResult> {
+  const otherFailures: SeedFailure[] = [];
+  let seedsRun = 0;
+  const undo = apply?.();
   try {
-    for (let seed = from; seed < from + seedsMax && hasTime(); seed++) {
-      const result = await run(seed);
-      if (result.failure !== undefined && result.failure.kind !== 'generator') return result;
+    while (seedsRun < seedsMax && otherFailures.length < otherFailuresMax && hasTime()) {
+      const seed = from + seedsRun++;
+      const { failure } = await run(seed);
+      if (failure === undefined || failure.kind === 'generator') continue;
+      if (isNamedBy(caughtBy, failure)) return { caught: { seed, failure }, otherFailures, seedsRun };
+      otherFailures.push({ seed, failure });
     }
-    return undefined;
+    return { caught: undefined, otherFailures, seedsRun };
   } finally {
     undo?.();
   }
+}
+
+function isNamedBy(caughtBy: MutantBase['caughtBy'], { kind, name, text }: Failure): boolean {
+  if (typeof caughtBy === 'string') return kind !== 'crash' && name === caughtBy;
+  return kind === 'crash' && caughtBy.crash.test(text);
 }

@@ -1,4 +1,4 @@
-/** Planted bugs of a node's disk: what is written, synced, checked and kept. */
+/** Mutants of a controller's storage: what is written, synced, verified and kept. */
 import { DiskRaftStorage, HardStateFiles, RaftWal, SnapshotFiles } from '@fleetmq/controller/sim';
 import { emptyConfState } from '@fleetmq/raft';
 import type { DiskFile } from '@fleetmq/shared';
@@ -45,38 +45,47 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'vote-not-written',
     about: 'term and vote are answered but never written',
-    plant: () => patch(HardStateFiles.prototype, 'save', () => async () => undefined),
+    caughtBy: 'the term never falls',
+    apply: () => patch(HardStateFiles.prototype, 'save', () => async () => undefined),
   },
   {
     name: 'ballot-not-synced',
     about: 'term and vote are written but not synced',
+    caughtBy: { crash: /the vote file knows term/ },
+    seed: 2,
     twists: liar(/hard-state/),
   },
   {
     name: 'log-not-synced',
     about: 'entries are acknowledged before they are durable',
+    caughtBy: { crash: /batch \d+ was durable/ },
+    seed: 2,
     twists: liar(/\.wal$/),
   },
   {
     name: 'failed-tail-believed',
     about: 'what a failed fsync has left in the page cache is taken for durable after a restart (P21)',
+    caughtBy: 'what was durable survives a crash',
     fixed: {
       operationEveryMs: 100,
       faults: ['failing-disk', 'power-loss', 'power-loss-of-all'],
       faultEveryMs: 300,
       faultLastsMs: 1_000,
     },
-    plant: trustPageCache,
+    apply: trustPageCache,
   },
   {
     name: 'new-segment-not-synced',
     about: 'the folder is not synced when a segment begins',
+    caughtBy: { crash: /no segment of the write-ahead log/ },
+    seed: 2,
     twists: liar(/^raft\/wal$/),
   },
   {
     name: 'checksum-ignored',
     about: 'torn records of the log are taken for whole',
-    seed: 10,
+    caughtBy: { crash: /log has a record of kind \d+/ },
+    seed: 56,
     fixed: {
       operationEveryMs: 100,
       faults: ['slow-disk', 'slow-disk', 'power-loss', 'power-loss-of-all'],
@@ -89,12 +98,14 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'snapshot-not-written',
     about: 'the log is cut for a snapshot that is nowhere',
-    plant: () => patch(SnapshotFiles.prototype, 'save', () => async (snapshot) => snapshot.index),
+    caughtBy: { crash: /no snapshot of the metadata is readable/ },
+    apply: () => patch(SnapshotFiles.prototype, 'save', () => async (snapshot) => snapshot.index),
   },
   {
     name: 'snapshot-without-members',
     about: 'a snapshot lacks the configuration',
-    plant: () =>
+    caughtBy: 'the configuration is that of the log',
+    apply: () =>
       method(SnapshotFiles.prototype, 'save').withArguments(([snapshot]) => [
         { ...snapshot, confState: emptyConfState },
       ]),
@@ -102,14 +113,16 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'old-log-behind-snapshot',
     about: 'the log is not emptied when a snapshot is installed',
-    seed: 39,
-    plant: () => forgetRecords('reset'),
+    caughtBy: { crash: /has entry \d+ where \d+ is next/ },
+    seed: 46,
+    apply: () => forgetRecords('reset'),
   },
   {
     name: 'answered-before-durable',
     about: 'a write is called durable while it is still under way',
-    seed: 141,
-    plant: () =>
+    caughtBy: 'the term never falls',
+    seed: 197,
+    apply: () =>
       patch(
         HardStateFiles.prototype,
         'save',
@@ -122,8 +135,9 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'commit-not-noted',
     about: 'what is committed is not noted on disk: a restart may go by a configuration that is two changes old',
+    caughtBy: 'a leader has at most one configuration left to apply',
     seed: 7,
-    plant: () =>
+    apply: () =>
       together(
         patch(DiskRaftStorage.prototype, 'noteCommit', () => async () => undefined),
         forgetRecords('commit'),
@@ -132,6 +146,7 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'committed-before-noted',
     about: 'a change of the members takes effect before it is noted that it is committed',
+    caughtBy: 'all is well again within a bounded time',
     seed: 477,
     fixed: {
       operators: 'change',
@@ -144,6 +159,6 @@ export const durabilityMutants: readonly Mutant[] = [
       clients: 1,
       operationEveryMs: 2_000,
     },
-    plant: () => patch(DiskRaftStorage.prototype, 'noteCommit', () => async () => undefined),
+    apply: () => patch(DiskRaftStorage.prototype, 'noteCommit', () => async () => undefined),
   },
 ];

@@ -1,4 +1,4 @@
-/** Planted bugs of elections: who may vote, who wins, when one begins. */
+/** Mutants of elections: who may vote, who wins, and when an election starts. */
 import { RaftDriver, RaftIdentity, RaftInbox } from '@fleetmq/controller/sim';
 import { RaftLog, Tracker } from '@fleetmq/raft/sim';
 import type { LogIndex } from '@fleetmq/shared';
@@ -9,7 +9,9 @@ export const electionMutants: readonly Mutant[] = [
   {
     name: 'two-votes',
     about: 'a second candidate of a term gets a vote, too',
-    plant: () =>
+    caughtBy: 'a vote is durable before it is told',
+    seed: 8,
+    apply: () =>
       method(RaftInbox.prototype, 'ask').withAwaited((answer, [message]) => {
         const isRefusal = answer.type === 'MsgVoteResp' && answer.reject && answer.term === message.term;
         return isRefusal ? { ...answer, reject: false } : answer;
@@ -18,7 +20,8 @@ export const electionMutants: readonly Mutant[] = [
   {
     name: 'elected-by-one-less',
     about: 'a candidate wins with one vote less than a majority',
-    plant: () =>
+    caughtBy: 'a leader has the votes of a majority',
+    apply: () =>
       method(Tracker.prototype, 'tallyVotes').withAnswer((tally, { config }) => {
         const needed = Math.floor(config.voters.incoming.size / 2);
         return tally.granted >= Math.max(1, needed) ? { ...tally, result: 'VoteWon' } : tally;
@@ -27,11 +30,13 @@ export const electionMutants: readonly Mutant[] = [
   {
     name: 'no-pre-vote',
     about: 'a node that is cut off raises its term again and again',
+    caughtBy: 'the term rises only after a majority of pre-votes',
     twists: twist(() => ({ raftOptions: { preVote: false } })),
   },
   {
     name: 'timeouts-not-random',
     about: 'all nodes draw the same election timeout',
+    caughtBy: 'all is well again within a bounded time',
     seed: 12,
     fixed: { lockstep: true, clockDrift: 0, network: calmNetwork(2, 0) },
     twists: twist(({ random }) => ({ random: { next: () => 0.5, bytes: (length) => random.bytes(length) } })),
@@ -39,8 +44,10 @@ export const electionMutants: readonly Mutant[] = [
   {
     name: 'stranger-accepted',
     about: 'a wiped disk goes on under the old name',
+    caughtBy: { crash: /tocommit\(\d+\) is out of range/ },
+    seed: 4,
     fixed: { faults: ['wiped-disk', 'isolate', 'isolate-leader', 'kill'] },
-    plant: () =>
+    apply: () =>
       patch(
         RaftIdentity.prototype,
         'check',
@@ -58,20 +65,23 @@ export const electionMutants: readonly Mutant[] = [
   {
     name: 'vote-for-shorter-log',
     about: 'a vote does not ask whether the candidate has all that the voter has',
-    seed: 17,
-    plant: () => patch(RaftLog.prototype, 'isUpToDate', () => () => true),
+    caughtBy: 'a leader has every committed entry',
+    seed: 23,
+    apply: () => patch(RaftLog.prototype, 'isUpToDate', () => () => true),
   },
   {
     name: 'no-check-quorum',
     about: 'a leader that hears no majority goes on',
+    caughtBy: 'a leader that hears no majority steps down',
     seed: 17,
-    plant: () => patch(Tracker.prototype, 'isQuorumActive', () => () => true),
+    apply: () => patch(Tracker.prototype, 'isQuorumActive', () => () => true),
   },
   {
     name: 'no-lease',
     about: 'votes are given while a leader is heard',
+    caughtBy: 'nobody votes while it hears a leader',
     seed: 26,
-    plant: () =>
+    apply: () =>
       method(RaftInbox.prototype, 'ask').withArguments(([message, options]) => {
         const isVote = message.type === 'MsgVote' || message.type === 'MsgPreVote';
         return [isVote ? { ...message, transfer: true } : message, options];
@@ -80,13 +90,14 @@ export const electionMutants: readonly Mutant[] = [
   {
     name: 'handed-to-who-lags',
     about: 'a leadership is handed over before the other one has the whole log',
+    caughtBy: 'a leadership is handed to who has the whole log',
     fixed: { faults: ['transfer', 'slow-disk'] },
-    plant: plantHastyTransfer,
+    apply: applyHastyTransfer,
   },
 ];
 
 /** For as long as the hand-over begins, the log seems to end where that of the other one ends. */
-function plantHastyTransfer(): () => void {
+function applyHastyTransfer(): () => void {
   let end: LogIndex | undefined;
   return together(
     patch(

@@ -1,4 +1,4 @@
-/** Planted bugs of brokers: what is durable, what is committed, who may lead. Each must be caught by an invariant of the fleet. */
+/** The mutants of the fleet scenario. Each disables one rule of a broker, a coordinator or the client. */
 import { acknowledgmentMutants } from './fleet/acknowledgments.ts';
 import { deletionMutants } from './fleet/deletions.ts';
 import { exactlyOnceMutants } from './fleet/exactly-once.ts';

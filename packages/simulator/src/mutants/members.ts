@@ -1,4 +1,4 @@
-/** Planted bugs of the members: who counts, who may come and go, what is remembered of those who went, and in which order. */
+/** Mutants of Raft membership changes: quorums, adding and removing members, and the order of changes. */
 import { ConfProposals, LeadershipState, RaftDriver, SnapshotReceiver } from '@fleetmq/controller/sim';
 import { majorityCommitted, majorityVote, type NodeId } from '@fleetmq/raft';
 import { Tracker } from '@fleetmq/raft/sim';
@@ -76,9 +76,10 @@ export const memberMutants: readonly Mutant[] = [
   {
     name: 'joint-commit-by-one-half',
     about: 'entries of a joint configuration are committed by a majority of its incoming half',
+    caughtBy: 'committed is durable on a majority',
     seed: 9,
     fixed: restless,
-    plant: () =>
+    apply: () =>
       patch(
         Tracker.prototype,
         'committed',
@@ -91,14 +92,18 @@ export const memberMutants: readonly Mutant[] = [
   {
     name: 'joint-election-by-one-half',
     about: 'a leader of a joint configuration is elected by a majority of its incoming half',
+    caughtBy: 'the term rises only after a majority of pre-votes',
+    seed: 5,
     fixed: { ...restless, faults: ['crash-in-change', 'isolate-in-change', 'split', 'isolate'], faultEveryMs: 500 },
-    plant: () => decideElections(({ config }) => config.voters.incoming),
+    apply: () => decideElections(({ config }) => config.voters.incoming),
   },
   {
     name: 'learner-counts',
     about: 'what learners have acknowledged counts',
+    caughtBy: 'committed is durable on a majority',
+    seed: 2,
     fixed: restless,
-    plant: () =>
+    apply: () =>
       patch(
         Tracker.prototype,
         'committed',
@@ -111,16 +116,18 @@ export const memberMutants: readonly Mutant[] = [
   {
     name: 'second-change-at-once',
     about: 'a change of the members is proposed while the one before is not applied',
+    caughtBy: 'one uncommitted configuration',
     fixed: restless,
-    plant: forgetOpenChange,
+    apply: forgetOpenChange,
     twists: twist(() => ({ raftOptions: { disableConfChangeValidation: true } })),
   },
   {
     name: 'change-before-own-term',
     about: 'a leader changes the members before it has committed an entry of its own term',
-    seed: 10,
+    caughtBy: 'a leader commits in its own term before it changes the members',
+    seed: 32,
     fixed: restless,
-    plant: () =>
+    apply: () =>
       together(
         patch(
           LeadershipState.prototype,
@@ -137,9 +144,10 @@ export const memberMutants: readonly Mutant[] = [
   {
     name: 'promoted-at-once',
     about: 'a learner is promoted before it has caught up',
+    caughtBy: 'who is promoted has caught up',
     seed: 12,
     fixed: restless,
-    plant: () =>
+    apply: () =>
       method(RaftDriver.prototype, 'status').withAnswer((known) => {
         // Each status has copies of its own.
         for (const progress of known.progress.values()) if (progress.isLearner) progress.match = known.lastIndex;
@@ -149,8 +157,9 @@ export const memberMutants: readonly Mutant[] = [
   {
     name: 'removed-disks-forgotten',
     about: 'who was removed is not written down: its disk may be added again',
+    caughtBy: 'a removed disk never counts again',
     fixed: restless,
-    plant: () =>
+    apply: () =>
       method(ConfProposals.prototype, 'propose').withArguments(([step, next, options]) => [
         step,
         { ...next, retired: [] },
@@ -160,15 +169,18 @@ export const memberMutants: readonly Mutant[] = [
   {
     name: 'removed-leader-goes-on',
     about: 'a leader that was removed goes on leading',
-    seed: 18,
+    caughtBy: 'a removed leader steps down',
+    seed: 21,
     fixed: restless,
     twists: twist(() => ({ raftOptions: { stepDownOnRemoval: false } })),
   },
   {
     name: 'learners-lost-in-snapshot',
     about: 'a snapshot is installed without the learners of its configuration',
+    caughtBy: 'all is well again within a bounded time',
+    seed: 6,
     fixed: restless,
-    plant: () =>
+    apply: () =>
       method(SnapshotReceiver.prototype, 'receive').withAwaited((received) => {
         const { message } = received;
         if (message?.snapshot === undefined) return received;

@@ -1,4 +1,4 @@
-/** Planted bugs of the state machine, of its answers and of what watchers are told. */
+/** Mutants of the metadata state machine, its responses and its watch feed. */
 import {
   DiskRaftStorage,
   decodeCommand,
@@ -16,7 +16,8 @@ export const metadataMutants: readonly Mutant[] = [
   {
     name: 'isr-epoch-ignored',
     about: 'a change of the ISR is not compared with the epochs of its partition',
-    plant: () =>
+    caughtBy: 'the ISR and the leader change only with matching epochs',
+    apply: () =>
       patchCommands((entry, machine) => {
         const { timestampMs, command } = splitEntryData(entry.data);
         const decoded = decodeCommand(command);
@@ -33,8 +34,9 @@ export const metadataMutants: readonly Mutant[] = [
   {
     name: 'broker-epoch-ignored',
     about: 'commands of an earlier life of a broker are carried out',
+    caughtBy: 'commands of an old broker epoch change nothing',
     seed: 13,
-    plant: () =>
+    apply: () =>
       patchCommands((entry, machine) => {
         const { timestampMs, command } = splitEntryData(entry.data);
         const decoded = decodeCommand(command);
@@ -46,7 +48,8 @@ export const metadataMutants: readonly Mutant[] = [
   {
     name: 'feed-skips-an-event',
     about: 'the metadata feed leaves out the first event of every seventh change',
-    plant: () => {
+    caughtBy: 'a watcher has the metadata of its version',
+    apply: () => {
       let count = 0;
       return method(MetadataFeed.prototype, 'add').withArguments(([events, version]) => {
         return [++count % 7 === 0 ? events.slice(1) : events, version];
@@ -56,7 +59,8 @@ export const metadataMutants: readonly Mutant[] = [
   {
     name: 'snapshot-too-old',
     about: 'a snapshot holds the state of the one before',
-    plant: () => {
+    caughtBy: 'equal state at equal index',
+    apply: () => {
       const before = new WeakMap<StateMachine, Uint8Array>();
       return method(StateMachine.prototype, 'snapshotBytes').withAnswer((now, machine) => {
         const old = before.get(machine) ?? now;
@@ -68,7 +72,8 @@ export const metadataMutants: readonly Mutant[] = [
   {
     name: 'answered-too-early',
     about: 'a proposal is answered when the entry before it is applied',
-    plant: () =>
+    caughtBy: 'an answered write is committed',
+    apply: () =>
       method(Proposals.prototype, 'settle').withArguments(([entry, outcome]) => [
         { ...entry, index: (entry.index + 1) as LogIndex },
         outcome,
@@ -77,7 +82,8 @@ export const metadataMutants: readonly Mutant[] = [
   {
     name: 'applied-twice',
     about: 'a restart applies a command of the snapshot again',
-    plant: () =>
+    caughtBy: 'the configuration is that of the log',
+    apply: () =>
       method(DiskRaftStorage.prototype, 'saveSnapshot').withArguments(([snapshot, kept]) => [
         { ...snapshot, index: (snapshot.index - 1) as LogIndex },
         kept,

@@ -1,25 +1,30 @@
 /**
- * What a planted bug is, and the two ways to plant one from the outside, so that the product has no switch for any of them:
- * patching methods of classes, and twisting the ports of a node. `plant` changes this process until the returned function
- * undoes it: one mutant at a time.
+ * A mutant is a deliberate bug that shows whether the simulator's checks work. The product has no switch for any of them:
+ * a mutant either patches methods of classes or wraps the ports of a node. Patches affect the whole thread until they are
+ * undone, so a thread runs one mutant at a time.
  */
 import { type NodePorts, StateMachine } from '@fleetmq/controller/sim';
 import type { Entry } from '@fleetmq/raft';
 import type { ClusterTwists } from '../controllers/cluster.ts';
 import type { SeedPart } from '../seed.ts';
 
-/** Of any scenario. */
-export interface PlantedBug {
+/** What the mutants of all scenarios have in common. */
+export interface MutantBase {
   readonly name: string;
-  /** What it leaves out, with the promise or the case of another system that it stands for, if there is one. */
+  /** The bug, with the guarantee or the known defect of another system that it stands for, if any. */
   readonly about: string;
-  /** A seed that is known to catch it: the search begins there. Default 1. */
+  /**
+   * The only failure that counts as catching it: the name of a safety or liveness check or, where the product's own
+   * guard stops the node first, a pattern for that error.
+   */
+  readonly caughtBy: string | { readonly crash: RegExp };
+  /** A seed that is known to catch it, where the search starts. The default is 1. */
   readonly seed?: number;
-  /** Patches classes; returns what undoes it. */
-  readonly plant?: () => () => void;
+  /** Patches classes and returns a function that undoes the patches. */
+  readonly apply?: () => () => void;
 }
 
-export interface Mutant extends PlantedBug {
+export interface Mutant extends MutantBase {
   readonly twists?: ClusterTwists;
   /** What brings it out, instead of what the seed draws: for what needs a rare order of rare events. */
   readonly fixed?: SeedPart;

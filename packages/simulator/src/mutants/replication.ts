@@ -1,4 +1,4 @@
-/** Planted bugs of the replicated log and of reads: what is committed, what conflicts, what a read must wait for. */
+/** Mutants of Raft log replication and reads: commitment, conflicts and read confirmation. */
 
 import { noIndex, noTerm } from '@fleetmq/raft';
 import { RaftLog, ReadQueue, Tracker, Unstable } from '@fleetmq/raft/sim';
@@ -9,7 +9,8 @@ export const replicationMutants: readonly Mutant[] = [
   {
     name: 'commit-by-one-less',
     about: 'an entry counts as committed with one acknowledgement less than a majority',
-    plant: () =>
+    caughtBy: 'committed is durable on a majority',
+    apply: () =>
       patch(
         Tracker.prototype,
         'committed',
@@ -24,8 +25,9 @@ export const replicationMutants: readonly Mutant[] = [
   {
     name: 'old-terms-committed',
     about: 'a leader commits entries of earlier terms by counting',
+    caughtBy: 'a leader commits by counting entries of its own term alone',
     seed: 29,
-    plant: () =>
+    apply: () =>
       method(RaftLog.prototype, 'maybeCommit').withArguments(([{ index, term }], log) => [
         { index, term: log.term(index) ?? term },
       ]),
@@ -33,13 +35,15 @@ export const replicationMutants: readonly Mutant[] = [
   {
     name: 'follower-commits-all',
     about: 'a follower applies what it has, committed or not',
-    plant: () => method(RaftLog.prototype, 'commitTo').withArguments((_, log) => [log.lastIndex()]),
+    caughtBy: 'committed is durable on a majority',
+    apply: () => method(RaftLog.prototype, 'commitTo').withArguments((_, log) => [log.lastIndex()]),
   },
   {
     name: 'conflict-kept',
     about: 'entries that conflict with the leader stay in the log',
-    seed: 19,
-    plant: () =>
+    caughtBy: 'the same command at the same index',
+    seed: 24,
+    apply: () =>
       patch(
         Unstable.prototype,
         'truncateAndAppend',
@@ -56,15 +60,17 @@ export const replicationMutants: readonly Mutant[] = [
   {
     name: 'read-without-quorum',
     about: 'reads are answered without a round of heartbeats',
+    caughtBy: 'a read is confirmed by a majority of its term',
     fixed: { faults: ['pause-leader', 'isolate-leader'] },
     twists: twist(() => ({ raftOptions: { readOnlyOption: 'lease-based' } })),
   },
   {
     name: 'read-confirmed-by-one',
     about: 'reads are answered when any one node has confirmed them',
+    caughtBy: 'a read is confirmed by a majority of its term',
     seed: 84,
     fixed: { faults: ['split'] },
-    plant: () =>
+    apply: () =>
       patch(
         ReadQueue.prototype,
         'takeConfirmed',
@@ -82,9 +88,10 @@ export const replicationMutants: readonly Mutant[] = [
   {
     name: 'previous-not-compared',
     about: 'a follower takes entries without looking at the term of the one before',
-    seed: 11,
+    caughtBy: 'the same command at the same index',
+    seed: 25,
     fixed: { operators: 'none', operationEveryMs: 200, faults: ['split'], faultEveryMs: 1_000, faultLastsMs: 3_000 },
-    plant: () =>
+    apply: () =>
       method(RaftLog.prototype, 'maybeAppend').withArguments(([{ previous, entries }, commit], log) => {
         const term = log.term(previous.index) ?? previous.term;
         return [{ previous: { ...previous, term }, entries }, commit];
@@ -93,6 +100,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     name: 'asks-from-the-beginning',
     about: 'a follower asks for entries that it has given up',
-    plant: () => patch(RaftLog.prototype, 'findConflictByTerm', () => () => ({ index: noIndex, term: noTerm })),
+    caughtBy: 'a follower asks for nothing that it has given up',
+    apply: () => patch(RaftLog.prototype, 'findConflictByTerm', () => () => ({ index: noIndex, term: noTerm })),
   },
 ];

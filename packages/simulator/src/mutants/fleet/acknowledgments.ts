@@ -1,4 +1,4 @@
-/** Planted bugs of what counts as durable and committed, and of what clients are told of it. */
+/** Mutants of what counts as durable and committed, and of what is acknowledged to clients. */
 import { Fetcher, IsrState, LeaderState, PartitionState, Replica } from '@fleetmq/broker/sim';
 import { DomainError } from '@fleetmq/shared';
 import type { FleetMutant } from '../fleet-mutant.ts';
@@ -10,25 +10,29 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
   {
     name: 'acknowledged-before-durable',
     about: 'batches are acknowledged when they are written, not when they are durable (J4)',
+    caughtBy: 'no log is found damaged on a disk that is whole',
     seed: 2,
     ...(logsNotSynced === undefined ? {} : { twists: { disk: logsNotSynced } }),
   },
   {
     name: 'acknowledged-at-once',
     about: 'batches are acknowledged when the leader has taken them, whatever was asked for',
-    plant: () => method(LeaderState.prototype, 'ackPoint').withAnswer(() => Number.POSITIVE_INFINITY),
+    caughtBy: 'what is acknowledged is committed',
+    apply: () => method(LeaderState.prototype, 'ackPoint').withAnswer(() => Number.POSITIVE_INFINITY),
   },
   {
     name: 'confirmed-before-durable',
     about: 'a follower confirms what it has appended, durable or not (P1)',
+    caughtBy: 'a watermark is inside of its log',
     seed: 2,
-    plant: () => patch(Replica.prototype, 'whenDurable', () => (_, done) => done(undefined)),
+    apply: () => patch(Replica.prototype, 'whenDurable', () => (_, done) => done(undefined)),
   },
   {
     name: 'watermark-of-the-fastest',
     about: 'the watermark follows the fastest follower, not the slowest (P7)',
+    caughtBy: 'whoever may lead has all that is committed',
     seed: 3,
-    plant: () =>
+    apply: () =>
       patch(
         LeaderState.prototype,
         'durableEndOf',
@@ -42,22 +46,25 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
   {
     name: 'watermark-over-committed',
     about: 'who was proposed for the in-sync replicas is not waited for until the controllers have answered (P7)',
-    seed: 10,
-    plant: () => patchGetter(IsrState.prototype, 'maximal', (_, isr) => isr.committed),
+    caughtBy: 'whoever may lead has all that is committed',
+    seed: 16,
+    apply: () => patchGetter(IsrState.prototype, 'maximal', (_, isr) => isr.committed),
   },
   {
     name: 'watermark-of-a-gone-log',
     about: 'a recorded watermark is taken for that of the empty log that came in the place of the one it was of',
+    caughtBy: 'a watermark is inside of its log',
     seed: 3,
     fixed: { fleetFaults: ['failing-disk', 'kill'], lagTimeMaxMs: 1_000 },
-    plant: () => patch(PartitionState.prototype, 'onLogOpened', () => () => undefined),
+    apply: () => patch(PartitionState.prototype, 'onLogOpened', () => () => undefined),
   },
   {
     name: 'min-insync-ignored',
     about: 'records are committed with fewer in-sync replicas than min.insync.replicas (J1)',
+    caughtBy: 'what is committed is on min.insync.replicas disks',
     seed: 2,
     fixed: { replicationFactor: 3, minInsyncReplicas: 2 },
-    plant: () =>
+    apply: () =>
       together(
         method(PartitionState.prototype, 'applyAssignment').withArguments(([assignment, facts]) => [
           assignment,
@@ -69,6 +76,7 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
   {
     name: 'unknown-told-as-failed',
     about: 'who waits when the in-sync replicas become too few is told that nothing was written (P5)',
+    caughtBy: 'the history of records is in order',
     fixed: {
       replicationFactor: 3,
       minInsyncReplicas: 2,
@@ -76,7 +84,7 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
       lagTimeMaxMs: 1_000,
       sendEveryMs: 150,
     },
-    plant: () =>
+    apply: () =>
       patch(
         LeaderState.prototype,
         'notEnoughReplicasAfterAppend',
@@ -86,7 +94,8 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
   {
     name: 'read-above-the-watermark',
     about: 'readers get what is durable on the leader, committed or not (J18)',
-    plant: () => {
+    caughtBy: 'what is read is committed',
+    apply: () => {
       let isReading = false;
       return together(
         patchGetter(LeaderState.prototype, 'highWatermark', (value, leader) =>
@@ -112,8 +121,9 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
   {
     name: 'served-before-confirmed',
     about: 'a new leader shows readers the watermark that it knows, which may be an old one (P9)',
+    caughtBy: 'a reader keeps its place',
     seed: 4,
     fixed: { fleetFaults: ['power-loss-of-all'], faultEveryMs: 4_000, faultLastsMs: 500, sendEveryMs: 150 },
-    plant: () => patchGetter(LeaderState.prototype, 'servable', () => true),
+    apply: () => patchGetter(LeaderState.prototype, 'servable', () => true),
   },
 ];

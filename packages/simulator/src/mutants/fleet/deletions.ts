@@ -1,4 +1,4 @@
-/** Planted bugs of what goes of a log: retention, DeleteRecords, compaction. */
+/** Mutants of retention, DeleteRecords and compaction. */
 import { LeaderState } from '@fleetmq/broker/sim';
 import { AbortedRanges } from '@fleetmq/log';
 import { KeyMap, Log, TransactionIndex } from '@fleetmq/log/sim';
@@ -12,14 +12,16 @@ export const deletionMutants: readonly FleetMutant[] = [
   {
     name: 'retention-too-early',
     about: 'records go half a minute before retention.ms is over (P23)',
+    caughtBy: 'nothing is deleted that has to stay',
     fixed: { ...busy, cleanup: 'age', fleetFaults: ['transfer'] },
-    plant: () => method(Log.prototype, 'applyRetention').withArguments(([at]) => [{ ...at, nowMs: at.nowMs + 30_000 }]),
+    apply: () => method(Log.prototype, 'applyRetention').withArguments(([at]) => [{ ...at, nowMs: at.nowMs + 30_000 }]),
   },
   {
     name: 'one-segment-too-many',
     about: 'retention by size leaves less than retention.bytes',
+    caughtBy: 'nothing is deleted that has to stay',
     fixed: { ...busy, cleanup: 'bytes', fleetFaults: ['transfer'] },
-    plant: () =>
+    apply: () =>
       patch(
         Log.prototype,
         'applyRetention',
@@ -36,27 +38,31 @@ export const deletionMutants: readonly FleetMutant[] = [
   {
     name: 'deleted-records-come-back',
     about: 'DeleteRecords is answered before all in-sync replicas have deleted them',
+    caughtBy: 'what was deleted does not come back',
     seed: 257,
     fixed: { ...busy, cleanup: 'none', fleetFaults: ['delete-records', 'delete-records', 'kill', 'isolate-leader'] },
-    plant: () => patch(LeaderState.prototype, 'isStartShared', () => () => true),
+    apply: () => patch(LeaderState.prototype, 'isStartShared', () => () => true),
   },
   {
     name: 'newest-of-a-key-removed',
     about: 'compaction removes the newest record of a key, too',
+    caughtBy: 'the history of records is in order',
     seed: 5,
     fixed: { ...busy, cleanup: 'compact', keys: 300, fleetFaults: ['transfer'] },
-    plant: () =>
+    apply: () =>
       method(KeyMap.prototype, 'newest').withAnswer((offset) => (offset === undefined ? offset : offset + 1)),
   },
   {
     name: 'tombstones-go-at-once',
     about: 'compaction removes tombstones together with what they delete',
+    caughtBy: 'the history of records is in order',
     fixed: { ...busy, cleanup: 'compact', keys: 300, tombstonesMs: tombstonesMs.long, fleetFaults: ['transfer'] },
-    plant: () => method(Log.prototype, 'compact').withArguments(([request]) => [{ ...request, deleteRetentionMs: 0 }]),
+    apply: () => method(Log.prototype, 'compact').withArguments(([request]) => [{ ...request, deleteRetentionMs: 0 }]),
   },
   {
     name: 'tombstones-do-not-wait',
     about: 'tombstones go while a replica is away that still has what they delete',
+    caughtBy: 'what was deleted stays so',
     fixed: {
       ...busy,
       cleanup: 'compact',
@@ -66,7 +72,7 @@ export const deletionMutants: readonly FleetMutant[] = [
       faultEveryMs: 8_000,
       faultLastsMs: 25_000,
     },
-    plant: () =>
+    apply: () =>
       method(Log.prototype, 'compact').withArguments(([request]) => [
         { ...request, deleteRetentionMs: Math.min(request.deleteRetentionMs, tombstonesMs.short) },
       ]),
@@ -74,8 +80,9 @@ export const deletionMutants: readonly FleetMutant[] = [
   {
     name: 'aborted-records-replace-others',
     about: 'compaction takes an aborted record for the newest of its key',
+    caughtBy: 'the history of records is in order',
     seed: 2,
     fixed: { ...busy, cleanup: 'compact', keys: 300, transactionalIds: 2, fleetFaults: ['transfer'] },
-    plant: () => patch(TransactionIndex.prototype, 'abortedRanges', () => () => new AbortedRanges([])),
+    apply: () => patch(TransactionIndex.prototype, 'abortedRanges', () => () => new AbortedRanges([])),
   },
 ];

@@ -1,4 +1,4 @@
-/** Planted bugs of offsets that are committed in transactions. */
+/** Mutants of offset commits inside transactions. */
 import { CoordinatorHost } from '@fleetmq/broker/sim';
 import { GroupCoordinator } from '@fleetmq/coordinator';
 import type { FleetSeedPart } from '../../fleet/seed.ts';
@@ -21,8 +21,9 @@ export const exactlyOnceMutants: readonly FleetMutant[] = [
   {
     name: 'aborted-offsets-count',
     about: 'offsets of a transaction count, however it has ended',
+    caughtBy: 'each input is in the output once',
     fixed: busy,
-    plant: () =>
+    apply: () =>
       method(GroupCoordinator.prototype, 'endTransaction').withArguments(([groupId, end]) => {
         return [groupId, { ...end, isCommitted: true }];
       }),
@@ -30,8 +31,9 @@ export const exactlyOnceMutants: readonly FleetMutant[] = [
   {
     name: 'offsets-count-at-once',
     about: 'offsets count before their transaction has ended (J17)',
+    caughtBy: 'each input is in the output once',
     fixed: busy,
-    plant: () =>
+    apply: () =>
       method(GroupCoordinator.prototype, 'commit').withArguments(([{ transaction: _, ...request }, moment]) => {
         return [request, moment];
       }),
@@ -39,9 +41,10 @@ export const exactlyOnceMutants: readonly FleetMutant[] = [
   {
     name: 'late-ends-take-later-offsets',
     about: 'the end of a transaction that comes late drops the offsets of the next one (J20)',
+    caughtBy: 'each input is in the output once',
     seed: 3,
     fixed: busy,
-    plant: () =>
+    apply: () =>
       method(GroupCoordinator.prototype, 'endTransaction').withArguments(([groupId, end]) => {
         return [groupId, { ...end, nextEpoch: Number.MAX_SAFE_INTEGER }];
       }),
@@ -49,8 +52,9 @@ export const exactlyOnceMutants: readonly FleetMutant[] = [
   {
     name: 'staged-offsets-lost-with-their-coordinator',
     about: 'a new coordinator does not know of offsets whose transaction is open (J17)',
+    caughtBy: 'the state of a coordinator is that of its log',
     fixed: busy,
-    plant: () =>
+    apply: () =>
       patch(CoordinatorHost, 'load', (real) => (options) => {
         const decode: typeof options.kind.decode = (stored) => {
           const record = options.kind.decode(stored);

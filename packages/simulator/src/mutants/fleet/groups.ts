@@ -1,4 +1,4 @@
-/** Planted bugs of consumer groups: who has a partition, and how far it was read. */
+/** Mutants of consumer groups: partition ownership and committed offsets. */
 import { CoordinatorHost } from '@fleetmq/broker/sim';
 import { type CallMoment, type Decision, GroupCoordinator, type GroupRecord } from '@fleetmq/coordinator';
 import { GroupChange } from '@fleetmq/coordinator/sim';
@@ -33,8 +33,9 @@ export const groupMutants: readonly FleetMutant[] = [
   {
     name: 'handed-over-at-once',
     about: 'a partition goes to its next owner before the last one has confirmed that it has stopped',
+    caughtBy: 'a partition has one reader of its group',
     fixed: busy,
-    plant: () =>
+    apply: () =>
       method(GroupChange.prototype, 'put').withArguments(([member]) => {
         const held = new Map([...member.held].filter(([key]) => member.target.has(key)));
         return [{ ...member, held }];
@@ -43,8 +44,9 @@ export const groupMutants: readonly FleetMutant[] = [
   {
     name: 'commits-of-old-owners-accepted',
     about: 'a member commits for a partition that another one has got since',
+    caughtBy: 'no committed offset is lost',
     fixed: busy,
-    plant: () =>
+    apply: () =>
       patch(GroupCoordinator.prototype, 'commit', () => (request, moment) => ({
         answer: request.offsets.map(({ topic, partition, offset, metadata }) => {
           return { target: { topic, partition }, offset, metadata };
@@ -55,8 +57,9 @@ export const groupMutants: readonly FleetMutant[] = [
   {
     name: 'late-commits-take-back',
     about: 'a commit that was held back takes the offset back to where its owner was then (J20)',
+    caughtBy: 'no committed offset is lost',
     fixed: busy,
-    plant: () =>
+    apply: () =>
       patch(
         GroupCoordinator.prototype,
         'commit',
@@ -72,8 +75,9 @@ export const groupMutants: readonly FleetMutant[] = [
     name: 'static-members-begin-anew',
     about:
       'who comes back with its instance id is a new member, and its partitions wait for the end of its old session',
+    caughtBy: 'an instance has one member',
     fixed: { ...busy, hasStaticMembers: true },
-    plant: () =>
+    apply: () =>
       method(GroupCoordinator.prototype, 'join').withArguments(([request, moment]) => {
         return [{ ...request, instanceId: '' }, moment];
       }),
@@ -81,8 +85,9 @@ export const groupMutants: readonly FleetMutant[] = [
   {
     name: 'replaced-members-stay',
     about: 'who was replaced by another one with its instance id goes on',
+    caughtBy: 'only who holds a partition commits for it',
     fixed: { ...busy, hasStaticMembers: true },
-    plant: () =>
+    apply: () =>
       method(GroupCoordinator.prototype, 'join').withAnswer(({ answer, records }) => {
         return { answer, records: records.filter((record) => record.kind !== 'member' || record.value !== undefined) };
       }),
@@ -90,17 +95,20 @@ export const groupMutants: readonly FleetMutant[] = [
   {
     name: 'silent-members-stay',
     about: 'a member that is gone keeps its partitions for ever',
+    caughtBy: 'the group comes to the end within a bounded time',
+    seed: 2,
     fixed: busy,
-    plant: () => patch(GroupCoordinator.prototype, 'expire', () => function* expire() {}),
+    apply: () => patch(GroupCoordinator.prototype, 'expire', () => function* expire() {}),
   },
   {
     name: 'old-coordinators-answer',
     about:
       'committed offsets are told without a record behind them: a coordinator that was replaced tells old ones (J16)',
+    caughtBy: 'no committed offset is lost',
     seed: 16,
     // Clients still reach who is cut off from all other nodes.
     fixed: { ...busy, fleetFaults: ['split'], faultEveryMs: 10_000, faultLastsMs: 9_000 },
-    plant: () =>
+    apply: () =>
       patch(
         CoordinatorHost.prototype,
         'read',
@@ -113,15 +121,17 @@ export const groupMutants: readonly FleetMutant[] = [
   {
     name: 'members-of-two-epochs',
     about: 'the epoch of a group is not stored: members get epochs that others have had',
+    caughtBy: 'a member epoch is of one member',
     fixed: busy,
-    plant: () =>
+    apply: () =>
       method(GroupChange.prototype, 'records').withAnswer((records) => records.filter(({ kind }) => kind !== 'group')),
   },
   {
     name: 'answered-before-committed',
     about: 'a coordinator answers as soon as it has decided, not when the records behind it are committed (J16)',
+    caughtBy: 'no committed offset is lost',
     fixed: busy,
-    plant: () =>
+    apply: () =>
       patch(
         CoordinatorHost.prototype,
         'call',

@@ -1,4 +1,4 @@
-/** Planted bugs of leader epochs, truncation and in-sync replicas. */
+/** Mutants of leader epochs, truncation and in-sync replicas. */
 import {
   FollowerAccount,
   IsrState,
@@ -59,8 +59,9 @@ export const leadershipMutants: readonly FleetMutant[] = [
   {
     name: 'never-truncated',
     about: 'a follower keeps what its leader does not have',
+    caughtBy: { crash: /the log ends at \d+, cut at \d+/ },
     seed: 2,
-    plant: () =>
+    apply: () =>
       patch(
         Replica.prototype,
         'attach',
@@ -74,8 +75,9 @@ export const leadershipMutants: readonly FleetMutant[] = [
   {
     name: 'truncated-by-offset',
     about: 'a follower compares offsets with its leader, not epochs (KIP-101)',
+    caughtBy: 'replicas are equal below their watermarks',
     seed: 31,
-    plant: () => {
+    apply: () => {
       let message: Message | undefined;
       return together(
         whileHandling((handled) => {
@@ -99,6 +101,7 @@ export const leadershipMutants: readonly FleetMutant[] = [
   {
     name: 'old-leaders-obeyed',
     about: 'a follower takes messages of a leader whose epoch is over (J26)',
+    caughtBy: 'no log is found damaged on a disk that is whole',
     seed: 3,
     fixed: {
       fleetFaults: ['pause-leader', 'cut-from-controllers'],
@@ -106,7 +109,7 @@ export const leadershipMutants: readonly FleetMutant[] = [
       faultLastsMs: 6_000,
       sendEveryMs: 150,
     },
-    plant: () => {
+    apply: () => {
       let message: Message | undefined;
       return together(
         whileHandling((handled) => {
@@ -120,12 +123,14 @@ export const leadershipMutants: readonly FleetMutant[] = [
   {
     name: 'in-sync-before-caught-up',
     about: 'a follower joins the in-sync replicas as soon as it answers (P10)',
+    caughtBy: 'whoever may lead has all that is committed',
     seed: 2,
-    plant: () => method(FollowerAccount.prototype, 'hasAll').withArguments(([, liveEpoch]) => [0, liveEpoch]),
+    apply: () => method(FollowerAccount.prototype, 'hasAll').withArguments(([, liveEpoch]) => [0, liveEpoch]),
   },
   {
     name: 'lost-answer-taken-for-no',
     about: 'a change of the in-sync replicas whose answer is lost is taken for refused (P7)',
+    caughtBy: 'whoever may lead has all that is committed',
     seed: 2,
     fixed: {
       fleetFaults: ['kill', 'pause'],
@@ -135,7 +140,7 @@ export const leadershipMutants: readonly FleetMutant[] = [
       sendEveryMs: 100,
       network: calmNetwork(5, 20),
     },
-    plant: () =>
+    apply: () =>
       patch(
         IsrState.prototype,
         'markUncertain',
@@ -148,6 +153,7 @@ export const leadershipMutants: readonly FleetMutant[] = [
   {
     name: 'in-sync-replicas-of-its-own',
     about: 'a leader goes by the in-sync replicas that it has asked for, and waits for no answer (P10)',
+    caughtBy: 'whoever may lead has all that is committed',
     seed: 2,
     fixed: {
       fleetFaults: ['cut-from-controllers', 'cut-pair', 'one-way'],
@@ -155,13 +161,14 @@ export const leadershipMutants: readonly FleetMutant[] = [
       faultLastsMs: 6_000,
       lagTimeMaxMs: 1_000,
     },
-    plant: () => patchGetter(IsrState.prototype, 'maximal', (_, isr) => isr.pending?.members ?? isr.committed),
+    apply: () => patchGetter(IsrState.prototype, 'maximal', (_, isr) => isr.pending?.members ?? isr.committed),
   },
   {
     name: 'unclean-election',
     about: 'a partition that nobody in sync can lead is led by any other replica (J1)',
+    caughtBy: 'leaders have all committed records',
     seed: 2,
-    plant: () =>
+    apply: () =>
       method(MetadataImage.prototype, 'apply').withArguments(([version, events], image) => {
         // In place: the pages of the snapshot and the feed are made of the same events.
         for (const event of events) {
@@ -174,9 +181,10 @@ export const leadershipMutants: readonly FleetMutant[] = [
   {
     name: 'failed-logs-count',
     about: 'what a follower had confirmed before its log failed counts still, when it begins an empty one (P14)',
-    seed: 21,
+    caughtBy: 'whoever may lead has all that is committed',
+    seed: 36,
     fixed: { fleetFaults: ['failing-disk'], faultEveryMs: 2_000, faultLastsMs: 2_000, lagTimeMaxMs: 1_000 },
-    plant: () =>
+    apply: () =>
       together(
         patch(LeaderState.prototype, 'onFollowerFailed', () => () => undefined),
         patch(LeaderState.prototype, 'mayRebuild', () => () => true),

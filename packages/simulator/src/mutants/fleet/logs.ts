@@ -1,4 +1,4 @@
-/** Planted bugs of the logs on disk: what is synced, recovered and cut. */
+/** Mutants of the partition log: syncing, recovery and truncation. */
 import { Replica } from '@fleetmq/broker/sim';
 import {
   decodeCommand,
@@ -38,12 +38,14 @@ export const logMutants: readonly FleetMutant[] = [
   {
     name: 'log-segment-not-synced',
     about: 'the folder is not synced when a segment begins: with the power the whole segment goes',
+    caughtBy: 'no log is found damaged on a disk that is whole',
     seed: 2,
     ...(foldersNotSynced === undefined ? {} : { twists: { disk: foldersNotSynced } }),
   },
   {
     name: 'torn-tail-believed',
     about: 'recovery takes torn batches for whole ones',
+    caughtBy: 'each partition takes writes again within a bounded time',
     seed: 57,
     fixed: {
       ...powerLosses,
@@ -55,14 +57,15 @@ export const logMutants: readonly FleetMutant[] = [
     },
     // At any moment some write is under way.
     twists: { disk: (state) => Object.assign(state, { syncMs: 30, syncSpreadMs: 60 }) },
-    plant: () => patch(FrameCursor.prototype, 'hasValidChecksum', () => () => true),
+    apply: () => patch(FrameCursor.prototype, 'hasValidChecksum', () => () => true),
   },
   {
     name: 'failed-sync-believed',
     about: 'a log goes on after a failed fsync, as if what it was to keep were durable (P21)',
+    caughtBy: 'no log is found damaged on a disk that is whole',
     seed: 3,
     fixed: { ...powerLosses, fleetFaults: ['failing-disk', 'power-loss', 'power-loss-of-all'] },
-    plant: () =>
+    apply: () =>
       patch(
         Segment.prototype,
         'sync',
@@ -75,9 +78,10 @@ export const logMutants: readonly FleetMutant[] = [
   {
     name: 'checkpoint-ahead-of-disk',
     about: 'the recovery point covers what still waits for the disk',
-    seed: 38,
+    caughtBy: 'no log is found damaged on a disk that is whole',
+    seed: 43,
     fixed: { ...powerLosses, logSegmentBytes: 4_096 },
-    plant: () => {
+    apply: () => {
       const states = new WeakMap<Bookkeeper, LogState>();
       return together(
         patch(
@@ -100,8 +104,9 @@ export const logMutants: readonly FleetMutant[] = [
   {
     name: 'failed-read-taken-for-the-end',
     about: 'a read that fails is taken for the end of the file (P13)',
+    caughtBy: 'no log is found damaged on a disk that is whole',
     fixed: { fleetFaults: ['unreadable-disk', 'kill'], faultEveryMs: 1_000 },
-    plant: () =>
+    apply: () =>
       method(SimDisk.prototype, 'open').withAwaited((file) => ({
         ...file,
         read: (position, length) => file.read(position, length).catch(() => new Uint8Array(0)),
@@ -110,8 +115,9 @@ export const logMutants: readonly FleetMutant[] = [
   {
     name: 'wiped-disk-not-noticed',
     about: 'a broker that comes back with an empty disk is taken for one that has its logs (P14)',
+    caughtBy: 'whoever may lead has all that is committed',
     fixed: { fleetFaults: ['wiped-disk', 'isolate'], faultEveryMs: 2_000 },
-    plant: () =>
+    apply: () =>
       patchCommands((entry) => {
         const { timestampMs, command } = splitEntryData(entry.data);
         const believed = withoutDisks(decodeCommand(command));
@@ -121,20 +127,22 @@ export const logMutants: readonly FleetMutant[] = [
   {
     name: 'epochs-not-cut',
     about: 'a log that is cut keeps the epochs of what is gone (KIP-101)',
-    seed: 78,
+    caughtBy: 'all replicas are in sync and equal within a bounded time',
+    seed: 80,
     fixed: {
       fleetFaults: ['isolate-leader', 'pause-leader', 'transfer'],
       faultEveryMs: 2_000,
       faultLastsMs: 6_000,
       sendEveryMs: 150,
     },
-    plant: () => patch(EpochCache.prototype, 'truncateTo', () => () => undefined),
+    apply: () => patch(EpochCache.prototype, 'truncateTo', () => () => undefined),
   },
   {
     name: 'offsets-given-out-twice',
     about: 'after a full disk a leader gives offsets again, in the same epoch, that followers may have (P22)',
+    caughtBy: 'replicas are equal below their watermarks',
     fixed: { fleetFaults: ['full-disk', 'slow-disk'], faultEveryMs: 2_000, faultLastsMs: 1_000 },
-    plant: () =>
+    apply: () =>
       together(
         patchGetter(Replica.prototype, 'isSpoilt', () => false),
         patch(LogState.prototype, 'checkLeaderEpoch', () => () => undefined),
@@ -143,14 +151,17 @@ export const logMutants: readonly FleetMutant[] = [
   {
     name: 'rot-served',
     about: 'bytes that have changed on the disk are sent as they are (J6)',
+    caughtBy: 'replicas are equal below their watermarks',
+    seed: 4,
     fixed: { fleetFaults: ['bit-rot'], faultEveryMs: 2_000, logSegmentBytes: 4_096 },
-    plant: () => patch(FrameCursor.prototype, 'hasValidChecksum', () => () => true),
+    apply: () => patch(FrameCursor.prototype, 'hasValidChecksum', () => () => true),
   },
   {
     name: 'rotten-replica-stays',
     about: 'a replica that has found damage in its log stays in sync and is not rebuilt (J6, P20)',
+    caughtBy: 'everything can be read within a bounded time',
     seed: 462,
     fixed: { fleetFaults: ['bit-rot'], faultEveryMs: 2_000, logSegmentBytes: 4_096 },
-    plant: () => patch(Replica.prototype, 'onReadFailure', () => () => undefined),
+    apply: () => patch(Replica.prototype, 'onReadFailure', () => () => undefined),
   },
 ];

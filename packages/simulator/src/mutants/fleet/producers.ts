@@ -1,4 +1,4 @@
-/** Planted bugs of idempotence: what a log remembers of its producers. */
+/** Mutants of idempotence: the producer state that a log keeps. */
 import { Bookkeeper, ProducerTable } from '@fleetmq/log/sim';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { patch } from '../mutant.ts';
@@ -7,14 +7,16 @@ export const producerMutants: readonly FleetMutant[] = [
   {
     name: 'retries-stored-again',
     about: 'a batch that comes again is appended again (J9)',
+    caughtBy: 'the history of records is in order',
     seed: 2,
-    plant: () => patch(ProducerTable.prototype, 'check', () => () => undefined),
+    apply: () => patch(ProducerTable.prototype, 'check', () => () => undefined),
   },
   {
     name: 'producers-lost-in-restart',
     about: 'a log that is opened knows nothing of its producers (J9)',
+    caughtBy: 'replicas are equal below their watermarks',
     seed: 6,
-    plant: () =>
+    apply: () =>
       patch(Bookkeeper.prototype, 'rebuildProducers', () => async (memory) => {
         memory.clear();
       }),
@@ -22,8 +24,9 @@ export const producerMutants: readonly FleetMutant[] = [
   {
     name: 'producers-kept-when-cut',
     about: 'a log that is cut remembers batches that are gone, and answers their retries with their old offsets (P15)',
+    caughtBy: 'replicas are equal below their watermarks',
     seed: 2,
-    plant: () => {
+    apply: () => {
       const opened = new WeakSet<Bookkeeper>();
       return patch(
         Bookkeeper.prototype,

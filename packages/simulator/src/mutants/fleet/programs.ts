@@ -1,4 +1,4 @@
-/** Planted bugs of the client's group consumer. */
+/** Mutants of the client's group consumer. */
 import { PartitionProgress } from '@fleetmq/client/sim';
 import type { FleetSeedPart } from '../../fleet/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
@@ -17,8 +17,9 @@ export const programMutants: readonly FleetMutant[] = [
   {
     name: 'in-hand-is-committed',
     about: 'a consumer commits what it has handed over, and the program has not finished with (J28)',
-    seed: 10,
+    caughtBy: 'members get every record at least once',
+    seed: 21,
     fixed: busy,
-    plant: () => method(PartitionProgress.prototype, 'deliver').withAnswer((_, progress) => progress.settle()),
+    apply: () => method(PartitionProgress.prototype, 'deliver').withAnswer((_, progress) => progress.settle()),
   },
 ];

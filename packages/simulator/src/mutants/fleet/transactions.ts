@@ -1,4 +1,4 @@
-/** Planted bugs of transactions: in the coordinator, in the logs that are written to, and between them. */
+/** Mutants of transactions, in the coordinator, in the partition logs and in the calls between them. */
 import { CoordinatorHost, Enlister } from '@fleetmq/broker/sim';
 import { TransactionCoordinator } from '@fleetmq/coordinator';
 import { Bookkeeper, Log, ProducerTable, TransactionIndex } from '@fleetmq/log/sim';
@@ -21,9 +21,10 @@ export const transactionMutants: readonly FleetMutant[] = [
   {
     name: 'markers-end-later-transactions',
     about: 'a marker that comes late ends what its producer has open by then (J12)',
-    seed: 6,
+    caughtBy: 'no producer is fenced without a successor',
+    seed: 7,
     fixed: busy,
-    plant: () =>
+    apply: () =>
       method(Log.prototype, 'endTransaction').withArguments(([end, at], log) => {
         const { producerEpoch = 0 } = log.producerState(end.producerId) ?? {};
         return [{ ...end, producerEpoch: Math.max(end.producerEpoch, producerEpoch + 1) }, at];
@@ -32,8 +33,9 @@ export const transactionMutants: readonly FleetMutant[] = [
   {
     name: 'sequences-kept-across-epochs',
     about: 'the first batch of a transaction is taken for that of the one before, which had the same sequence (J14)',
+    caughtBy: 'the history of records is in order',
     fixed: busy,
-    plant: () =>
+    apply: () =>
       patch(
         ProducerTable.prototype,
         'record',
@@ -50,9 +52,10 @@ export const transactionMutants: readonly FleetMutant[] = [
   {
     name: 'ends-not-remembered',
     about: 'a commit that is repeated because its answer was lost is refused (J15)',
+    caughtBy: 'no producer is fenced without a successor',
     seed: 3,
     fixed: busy,
-    plant: () =>
+    apply: () =>
       method(TransactionCoordinator.prototype, 'apply').withArguments(([{ transactionalId, value }]) => [
         { transactionalId, value: value && { ...value, ended: undefined } },
       ]),
@@ -60,8 +63,9 @@ export const transactionMutants: readonly FleetMutant[] = [
   {
     name: 'late-commits-end-later-transactions',
     about: 'a commit or an abort that comes late ends what its producer has open by then (J20)',
+    caughtBy: 'the history of records is in order',
     fixed: busy,
-    plant: () =>
+    apply: () =>
       method(TransactionCoordinator.prototype, 'end').withArguments(([request], coordinator) => {
         const { producerEpoch = request.producerEpoch } = coordinator.find(request.transactionalId) ?? {};
         return [{ ...request, producerEpoch }];
@@ -70,15 +74,17 @@ export const transactionMutants: readonly FleetMutant[] = [
   {
     name: 'open-transactions-shown',
     about: 'the last stable offset does not stop at open transactions',
+    caughtBy: 'the history of records is in order',
     seed: 3,
     fixed: busy,
-    plant: () => patch(TransactionIndex.prototype, 'lastStableOffset', () => (highWatermark) => highWatermark),
+    apply: () => patch(TransactionIndex.prototype, 'lastStableOffset', () => (highWatermark) => highWatermark),
   },
   {
     name: 'aborted-ones-forgotten-in-restart',
     about: 'a log that is opened does not know which transactions were aborted',
+    caughtBy: 'the history of records is in order',
     fixed: { ...busy, fleetFaults: ['kill', 'controlled-stop'], faultEveryMs: 1_500 },
-    plant: () =>
+    apply: () =>
       patch(
         TransactionIndex.prototype,
         'read',
@@ -92,9 +98,10 @@ export const transactionMutants: readonly FleetMutant[] = [
   {
     name: 'aborted-ones-forgotten-when-cut',
     about: 'a log that is cut does not know any more which transactions were aborted',
-    seed: 37,
+    caughtBy: 'the history of records is in order',
+    seed: 48,
     fixed: busy,
-    plant: () => {
+    apply: () => {
       const opened = new WeakSet<Bookkeeper>();
       return patch(
         Bookkeeper.prototype,
@@ -112,8 +119,9 @@ export const transactionMutants: readonly FleetMutant[] = [
     name: 'zombies-write-on',
     about:
       'the epoch of a producer is not compared: one that was replaced writes into the transaction of its successor',
+    caughtBy: 'no producer is fenced without a successor',
     fixed: busy,
-    plant: () =>
+    apply: () =>
       together(
         method(ProducerTable.prototype, 'check').withArguments(([batch, now], table) => {
           const { producerEpoch = 0 } = table.get(batch.producerId) ?? {};
@@ -128,22 +136,25 @@ export const transactionMutants: readonly FleetMutant[] = [
   {
     name: 'overdue-transactions-stay',
     about: 'a transaction whose producer is gone is never ended',
-    seed: 3,
+    caughtBy: 'all replicas are in sync and equal within a bounded time',
+    seed: 5,
     fixed: busy,
-    plant: () => patch(TransactionCoordinator.prototype, 'expire', () => function* expire() {}),
+    apply: () => patch(TransactionCoordinator.prototype, 'expire', () => function* expire() {}),
   },
   {
     name: 'partitions-not-enlisted',
     about: 'a partition is written to before the coordinator knows that it takes part',
+    caughtBy: 'all replicas are in sync and equal within a bounded time',
     fixed: busy,
-    plant: () =>
+    apply: () =>
       patch(Enlister.prototype, 'enlistPartition', () => (_caller, _replica, _bytes, tell) => tell(undefined)),
   },
   {
     name: 'one-partition-is-told',
     about: 'a coordinator remembers only the partition that was enlisted last',
+    caughtBy: 'all replicas are in sync and equal within a bounded time',
     fixed: { ...busy, partitions: 3, burstMax: 8 },
-    plant: () =>
+    apply: () =>
       method(TransactionCoordinator.prototype, 'enlist').withAnswer(({ answer, records }) => ({
         answer,
         records: records.map(({ transactionalId, value }) => ({
@@ -155,8 +166,9 @@ export const transactionMutants: readonly FleetMutant[] = [
   {
     name: 'transactions-lost-with-their-coordinator',
     about: 'a new coordinator does not read what the one before has decided (J13)',
+    caughtBy: 'the state of a coordinator is that of its log',
     fixed: busy,
-    plant: () =>
+    apply: () =>
       patch(
         CoordinatorHost,
         'load',
