@@ -56,6 +56,9 @@ importers:
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:packages/shared
+      '@fleetmq/testkit':
+        specifier: workspace:*
+        version: link:packages/testkit
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
