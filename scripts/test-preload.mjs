@@ -3,6 +3,7 @@
  * that awaits much takes up to 17 times the processor time for it. Without the hook such an error still fails the file.
  */
 import asyncHooks from 'node:async_hooks';
+import '../packages/shared/runtime/testing/seed-properties.ts';
 
 const { createHook } = asyncHooks;
 const idle = { enable: () => idle, disable: () => idle };

@@ -1,6 +1,5 @@
-/** FleetMQ through its own client: straight to the leaders, or through the gateway. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, connect, type ProducerRecord } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { valuesOf, type Workload } from '../workload.ts';
 import type { Driver, DriverSpec, Job, Publisher, See } from './driver.ts';
 
@@ -40,17 +39,9 @@ export async function createTopic(
   await mq.admin.createTopic(topic, { partitions, replicationFactor: replication, config });
 }
 
-const knownWithinMs = 10_000;
-
 /** A topic is there when it was created, but brokers hear of it a moment later, and another client than its creator's may notice. */
 export async function untilKnown(touch: () => Promise<void>): Promise<void> {
-  for (const startMs = performance.now(); ; await sleep(20)) {
-    try {
-      return await touch();
-    } catch (error) {
-      if (performance.now() - startMs > knownWithinMs) throw error;
-    }
-  }
+  await waitFor('the topic is known', () => touch().then(() => true), { intervalMs: 20, retryErrors: true });
 }
 
 async function produce(mq: Client, { topic, workload, count, begin }: Job): Promise<void> {

@@ -1,7 +1,4 @@
-/**
- * Publish-to-receive latency at a fixed rate, counted from when a record was due (open-loop.ts).
- */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import type { Workload } from '../workload.ts';
 import type { Driver } from './driver.ts';
 import { pace } from './pace.ts';
@@ -35,9 +32,11 @@ export async function measureLatency(driver: Driver, job: LatencyJob): Promise<n
     publisher.send(value);
   });
   await publisher.close();
-  for (const sentMs = performance.now(); seen < count; await sleep(5)) {
-    if (performance.now() - sentMs > patienceMs) throw new Error(`${seen} of ${count} records have arrived`);
-  }
+  await waitFor(
+    () => `${seen} of ${count} records have arrived`,
+    () => seen >= count,
+    { timeoutMs: patienceMs },
+  );
   void reading;
   return latencies;
 }

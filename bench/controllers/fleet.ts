@@ -6,8 +6,9 @@ import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { ControllerCalls, parseAddress } from '@fleetmq/metadata/link';
 import { createRpcPool, nodeClock, nodeRandom, nodeTimers, type RpcPool } from '@fleetmq/shared/runtime';
 import type { ServiceProcess } from '@fleetmq/shared/runtime/fleet';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
-import { eventually } from '../eventually.ts';
+import { benchWait } from '../waiting.ts';
 import { readMetric } from './process-figures.ts';
 
 export interface ControllerFleetOptions {
@@ -57,36 +58,48 @@ export class ControllerFleet implements AsyncDisposable {
 
   /** Waits until one of the running controllers leads. */
   async leader(): Promise<ServiceProcess> {
-    return await eventually('a leader of the controllers', async () => {
-      for (const controller of this.controllers) {
-        if (!controller.isRunning) continue;
-        if ((await readMetric(controller, 'fleetmq_raft_is_leader').catch(() => 0)) === 1) return controller;
-      }
-      return undefined;
-    });
+    return await waitFor(
+      'a leader of the controllers',
+      async () => {
+        for (const controller of this.controllers) {
+          if (!controller.isRunning) continue;
+          if ((await readMetric(controller, 'fleetmq_raft_is_leader').catch(() => 0)) === 1) return controller;
+        }
+        return undefined;
+      },
+      benchWait,
+    );
   }
 
   /** Waits until every controller has applied what the leader has committed now. */
   async caughtUp(controllers: readonly ServiceProcess[] = this.controllers): Promise<void> {
     const commit = await readMetric(await this.leader(), 'fleetmq_raft_commit_index');
     for (const controller of controllers) {
-      await eventually(`${controller.name} to catch up`, async () => {
-        const applied = await readMetric(controller, 'fleetmq_raft_applied_index').catch(() => 0);
-        return applied >= commit ? applied : undefined;
-      });
+      await waitFor(
+        `${controller.name} to catch up`,
+        async () => {
+          const applied = await readMetric(controller, 'fleetmq_raft_applied_index').catch(() => 0);
+          return applied >= commit;
+        },
+        benchWait,
+      );
     }
   }
 
   /** The real broker goes for good, so that simulated ones alone are there. */
   async dismissBroker(brokerId: number): Promise<void> {
     await this.fleet.processes.kill('broker', brokerId);
-    await eventually(`broker ${brokerId} to be unregistered`, async () => {
-      try {
-        await this.calls.unary(ControllerBrokerService.method.unregisterBroker, { brokerId });
-        return true;
-      } catch {
-        return undefined; // It is not fenced yet.
-      }
-    });
+    await waitFor(
+      `broker ${brokerId} to be unregistered`,
+      async () => {
+        try {
+          await this.calls.unary(ControllerBrokerService.method.unregisterBroker, { brokerId });
+          return true;
+        } catch {
+          return undefined; // It is not fenced yet.
+        }
+      },
+      benchWait,
+    );
   }
 }

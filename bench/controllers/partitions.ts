@@ -6,12 +6,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import type { ServiceProcess } from '@fleetmq/shared/runtime/fleet';
-import { eventually } from '../eventually.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { formatCount, formatNumber } from '../page.ts';
 import type { PartOptions } from '../parts/part.ts';
 import type { PartResult } from '../parts/report.ts';
 import { cpuSeconds } from '../processes.ts';
 import { say } from '../say.ts';
+import { benchWait } from '../waiting.ts';
 import { ControllerFleet } from './fleet.ts';
 import { measureJoiner } from './joiner.ts';
 import { longestStallMs, type Memory, memoryOf } from './process-figures.ts';
@@ -177,11 +178,10 @@ async function startListeners(
 }
 
 async function reach(listeners: readonly MetadataListener[], version: number): Promise<void> {
-  await eventually(
-    `all watchers to have version ${version}`,
-    async () => (listeners.every((each) => each.version >= version) ? true : undefined),
-    2,
-  );
+  await waitFor(`all watchers to have version ${version}`, () => listeners.every((each) => each.version >= version), {
+    ...benchWait,
+    intervalMs: 2,
+  });
 }
 
 function idleTable(total: string, empty: Idle, full: Idle) {

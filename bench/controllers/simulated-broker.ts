@@ -7,7 +7,8 @@ import { ControllerBrokerService, WatchMetadataRequestSchema } from '@fleetmq/ge
 import { supportedFeatures } from '@fleetmq/metadata';
 import { isDomainError, visitFields, WireReader } from '@fleetmq/shared';
 import type { LaneTransport } from '@fleetmq/shared/runtime';
-import { eventually } from '../eventually.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { benchWait } from '../waiting.ts';
 import type { ControllerFleet } from './fleet.ts';
 
 /** The default of `broker.heartbeat-ms`. */
@@ -51,10 +52,14 @@ export class SimulatedBroker implements AsyncDisposable {
     });
     this.#fenced = true;
     this.#brokerEpoch = answer.brokerEpoch;
-    await eventually(`broker ${brokerId} to be in service at version ${this.watch.version}`, async () => {
-      await this.#heartbeat();
-      return this.#fenced ? undefined : true;
-    });
+    await waitFor(
+      `broker ${brokerId} to be in service at version ${this.watch.version}`,
+      async () => {
+        await this.#heartbeat();
+        return !this.#fenced;
+      },
+      benchWait,
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

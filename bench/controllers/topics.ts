@@ -3,11 +3,12 @@
  * have opened all of its 3,000 replicas.
  */
 import { AdminService } from '@fleetmq/gen/controller/admin';
-import { eventually } from '../eventually.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { formatCount, formatSpread } from '../page.ts';
 import type { PartOptions } from '../parts/part.ts';
 import type { PartResult } from '../parts/report.ts';
 import { say } from '../say.ts';
+import { benchWait } from '../waiting.ts';
 import { ControllerFleet } from './fleet.ts';
 import { readMetric } from './process-figures.ts';
 
@@ -61,8 +62,10 @@ export async function measureTopics({ folder, runs, scale }: PartOptions): Promi
 async function openReplicas(bench: ControllerFleet, count: number): Promise<void> {
   for (const { id } of bench.fleet.processes.ports.brokers.map((_, index) => ({ id: index + 1 }))) {
     const broker = bench.fleet.processes.member('broker', id);
-    await eventually(`broker ${id} to have ${count} replicas`, async () =>
-      (await readMetric(broker, 'fleetmq_broker_partitions')) === count ? true : undefined,
+    await waitFor(
+      `broker ${id} to have ${count} replicas`,
+      async () => (await readMetric(broker, 'fleetmq_broker_partitions')) === count,
+      benchWait,
     );
   }
 }

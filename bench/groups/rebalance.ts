@@ -1,6 +1,7 @@
 /** How long partitions stand still when a member joins a group that reads a steady load, and when it leaves. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { eventually } from '../eventually.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { benchWait } from '../waiting.ts';
 import type { GroupClient } from './client.ts';
 
 /** In ms, by partition: the longest time between two of its records, while the group was not at rest. */
@@ -33,13 +34,17 @@ class Watch {
   /** So many members have partitions, each its share, and all partitions are read. */
   async untilAtRest(count: number): Promise<void> {
     let sinceMs = performance.now();
-    await eventually(`${count} members to share the partitions`, async () => {
-      const shares = [...Map.groupBy(this.holders, (holder) => holder).values()];
-      const isShared = shares.length === count && shares.every(({ length }) => length === partitions / count);
-      const isRead = this.#seenMs.every((all) => performance.now() - (all.at(-1) ?? 0) < restMs / 4);
-      if (!isShared || !isRead) sinceMs = performance.now();
-      return performance.now() - sinceMs > restMs || undefined;
-    });
+    await waitFor(
+      `${count} members to share the partitions`,
+      async () => {
+        const shares = [...Map.groupBy(this.holders, (holder) => holder).values()];
+        const isShared = shares.length === count && shares.every(({ length }) => length === partitions / count);
+        const isRead = this.#seenMs.every((all) => performance.now() - (all.at(-1) ?? 0) < restMs / 4);
+        if (!isShared || !isRead) sinceMs = performance.now();
+        return performance.now() - sinceMs > restMs;
+      },
+      benchWait,
+    );
   }
 
   /** While `change` is done and the group comes to rest. */

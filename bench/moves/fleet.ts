@@ -5,11 +5,12 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import type { DriverSpec } from '../client/driver.ts';
 import { ClientProcess } from '../client-process.ts';
-import { eventually } from '../eventually.ts';
 import { forgetChild, rememberChild } from '../processes.ts';
+import { benchWait } from '../waiting.ts';
 import { plainWorkload, type Workload } from '../workload.ts';
 
 const brokers = [1, 2, 3, 4];
@@ -116,13 +117,13 @@ export class MovingFleet implements AsyncDisposable {
       }),
     );
     const { id } = await admin.reassignments.start(wanted, { bytesPerSecondMax });
-    await eventually(
+    await waitFor(
       'the replicas to have moved',
       async () => {
         const { progress } = await admin.reassignments.list();
         return progress.find(({ reassignmentId }) => reassignmentId === id)?.endTime;
       },
-      pollMs,
+      { ...benchWait, intervalMs: pollMs },
     );
     this.#holders = [...staying, arriving];
   }
@@ -146,14 +147,14 @@ export class MovingFleet implements AsyncDisposable {
   }
 
   async #healthy(): Promise<void> {
-    await eventually(
+    await waitFor(
       'all brokers to be in service and all replicas in sync',
       async () => {
         const cluster = await this.#fleet.client.admin.describeCluster();
         const isWhole = cluster.offlinePartitionCount + cluster.underReplicatedPartitionCount === 0;
-        return (isWhole && cluster.brokers.every(({ state }) => state === BrokerState.ACTIVE)) || undefined;
+        return isWhole && cluster.brokers.every(({ state }) => state === BrokerState.ACTIVE);
       },
-      pollMs,
+      { ...benchWait, intervalMs: pollMs },
     );
   }
 }

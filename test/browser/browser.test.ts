@@ -9,10 +9,10 @@ import type { AddressInfo } from 'node:net';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { connect } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { build } from 'esbuild';
 import { type Browser, chromium, type Page } from 'playwright-core';
-import { waitFor } from '../fleet/wait.ts';
 
 const executablePath = [process.env['CHROMIUM'], '/usr/bin/chromium', '/usr/bin/chromium-browser'].find(
   (path) => path !== undefined && existsSync(path),
@@ -126,7 +126,10 @@ describe('a page in Chromium', { skip: executablePath ? false : 'Chromium is not
       assert.equal(await countMembers(), 1);
       await tab.goto('about:blank');
       // Its session would last 45 s.
-      await waitFor('the group has no member', async () => (await countMembers()) === 0, 30_000);
+      await waitFor('the group has no member', async () => (await countMembers()) === 0, {
+        timeoutMs: 30_000,
+        retryErrors: true,
+      });
       await tab.close();
     });
   }

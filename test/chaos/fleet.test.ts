@@ -1,16 +1,16 @@
 /**
  * Faults on whole fleets in network namespaces under load: all brokers are killed, a disk fails, clocks jump. Nothing
  * acknowledged is lost or stored twice, all replicas are the same, and writes go on in time. `npm run chaos -- --scenario fleet` is the long
- * form; see docs/chaos.md. FLEETMQ_CHAOS_SEED repeats the choices of a run.
+ * form; see docs/chaos.md.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { testSeed as seed } from '@fleetmq/shared/testing/seed';
 import { formatFleetSummary, missingFleetRequirement, runFleetChaos } from '@fleetmq/testkit/chaos';
 
-const seed = Number(process.env['FLEETMQ_CHAOS_SEED'] ?? Date.now() % 1_000_000);
 const missing = await missingFleetRequirement();
 
 test(`brokers killed, a failing disk, clocks that jump; seed ${seed}`, {

@@ -1,15 +1,15 @@
 /**
  * Brokers lose their power under load, all at once and one alone: nothing acknowledged is lost, nothing is stored twice, and all
- * replicas are the same. `npm run power` is the long form; see docs/chaos.md. FLEETMQ_POWER_SEED repeats the choices of a run.
+ * replicas are the same. `npm run power` is the long form; see docs/chaos.md.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { testSeed as seed } from '@fleetmq/shared/testing/seed';
 import { formatSummary, missingRequirement, runPower } from '@fleetmq/testkit/power';
 
-const seed = Number(process.env['FLEETMQ_POWER_SEED'] ?? Date.now() % 1_000_000);
 const missing = await missingRequirement();
 
 test(`the power of all brokers, then of one is lost; seed ${seed}`, {

@@ -5,13 +5,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codec, connect } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet } from '@fleetmq/testkit';
-import { waitFor } from './wait.ts';
 
 const topic = 'everything';
 const brokers = [1, 2, 3];
 
-test('kill -9 of all brokers at once, and the last in-sync replica stays away', { timeout: 120_000 }, async (t) => {
+test('kill -9 of all brokers at once, and the last in-sync replica stays away', { timeout: 120_000 }, async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: brokers.length });
   await using client = await connect({ url: fleet.url });
   await client.admin.createTopic(topic, { partitions: 4, replicationFactor: 3 });
@@ -25,19 +25,18 @@ test('kill -9 of all brokers at once, and the last in-sync replica stays away', 
     'all brokers to be fenced',
     async () =>
       (await partitions()).every(({ leaderId, eligibleReplicas }) => leaderId === 0 && eligibleReplicas.length === 1),
-    20_000,
+    { retryErrors: true },
   );
   const lost = new Set((await partitions()).flatMap(({ inSyncReplicas }) => inSyncReplicas));
   assert.equal(lost.size, 1, 'brokers are fenced one after the other');
   const back = brokers.filter((id) => !lost.has(id));
   await Promise.all(back.map((id) => fleet.processes.restart('broker', id)));
-  const waited = await waitFor(
+  await waitFor(
     'leaders for all partitions, and two replicas in sync',
     async () =>
       (await partitions()).every(({ leaderId, inSyncReplicas }) => leaderId !== 0 && inSyncReplicas.length === 2),
-    30_000,
+    { timeoutMs: 30_000, retryErrors: true },
   );
-  t.diagnostic(`led and in sync after ${waited.toFixed(0)} ms`);
   await producer.send(topic, 'afterwards');
   const read = new Set<string>();
   const everything = client.consumer({ topic, from: 'earliest', until: 'end', value: codec.string });

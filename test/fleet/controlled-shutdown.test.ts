@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
-import { waitFor } from './wait.ts';
 
 const topic = 'orders';
 const draining = 3;
@@ -38,7 +38,7 @@ test('one broker after the other is stopped and started: the stopped one is wait
     // The next one is stopped while this one still catches up: it waits until two others are in sync.
     await fleet.processes.restart('broker', id);
   }
-  await waitFor('a whole fleet', isWhole, 30_000);
+  await waitFor('a whole fleet', isWhole, { timeoutMs: 30_000, retryErrors: true });
 });
 
 test('a drained broker is drained after a restart, is in sync, and leads again once that is cancelled', async () => {
@@ -46,7 +46,7 @@ test('a drained broker is drained after a restart, is in sync, and leads again o
   await admin.drainBroker(1);
   await stop(1);
   await fleet.processes.restart('broker', 1);
-  await waitFor('a whole fleet', isWhole, 30_000);
+  await waitFor('a whole fleet', isWhole, { timeoutMs: 30_000, retryErrors: true });
   const stateOf = async () => (await admin.describeCluster()).brokers.find(({ broker }) => broker?.id === '1')?.state;
   assert.equal(await stateOf(), draining);
   assert.ok((await partitions()).every(({ leaderId }) => leaderId !== 1));

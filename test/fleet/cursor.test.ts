@@ -12,8 +12,8 @@ import { AcknowledgmentLevel, type RecordBatch } from '@fleetmq/gen/common/types
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { errorName } from '@fleetmq/shared';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import { waitFor } from './wait.ts';
 
 type Door = 'gateway' | 'broker';
 type Cursor = Uint8Array<ArrayBuffer>;
@@ -66,7 +66,7 @@ describe('the cursor of a reader', () => {
           const { partitions } = await consumer.listOffsets({ partitions: partitionsOf(topic) });
           return partitions.every(({ errorCode }) => errorCode === code);
         },
-        10_000,
+        { retryErrors: true },
       );
     }
   }

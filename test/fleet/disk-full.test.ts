@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { isDomainError } from '@fleetmq/shared';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
-import { waitFor } from './wait.ts';
 
 const topic = 'full';
 const recordBytes = 64 * 1024;
@@ -89,7 +89,7 @@ describe('a full disk', { skip: disk === undefined ? 'a tmpfs cannot be mounted 
     const read = await readAll();
     assert.deepEqual(read, acknowledged, 'exactly what was acknowledged can be read while the disk is full');
     rmSync(ballast);
-    await waitFor('writes after there is room again', () => send().then(() => true), 20_000);
+    await waitFor('writes after there is room again', () => send().then(() => true), { retryErrors: true });
     const after = await readAll();
     assert.deepEqual(after.slice(0, read.length), read);
     assert.equal(after.at(-1), acknowledged.at(-1));

@@ -8,8 +8,8 @@ import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
-import { waitFor } from './wait.ts';
 
 const cli = fileURLToPath(new URL('../../apps/cli/src/main.ts', import.meta.url));
 let fleet: TestFleet;
@@ -57,7 +57,10 @@ test('what somebody else moves away is waited for, and moved after all when that
   const id = await startMove('going', [1, 2], [1, 3]);
   const stateOf = async () => (await admin.describeCluster()).brokers.find(({ broker }) => broker?.id === '2')?.state;
   const callOff = async (): Promise<void> => {
-    await waitFor('the broker to be drained', async () => (await stateOf()) === BrokerState.DRAINING, 60_000);
+    await waitFor('the broker to be drained', async () => (await stateOf()) === BrokerState.DRAINING, {
+      timeoutMs: 60_000,
+      retryErrors: true,
+    });
     await admin.reassignments.cancel(id);
   };
   const [said] = await Promise.all([drain(2, '--move-replicas'), callOff()]);

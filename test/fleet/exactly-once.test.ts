@@ -9,9 +9,9 @@ import { ConsumerService, IsolationLevel } from '@fleetmq/gen/client/consumer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { DomainError, errorName, isDomainError } from '@fleetmq/shared';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { TransactionalProducer } from './transactional-producer.ts';
-import { waitFor } from './wait.ts';
 
 const groupId = 'doubling';
 const inputs = 300;
@@ -107,13 +107,13 @@ test('what is consumed, transformed and produced is there exactly once', { timeo
 
   const first = new Worker(transport);
   const firstDone = first.run();
-  await waitFor('a few transactions', () => first.transactions >= 5, 60_000);
+  await waitFor('a few transactions', () => first.transactions >= 5, { timeoutMs: 60_000 });
   await killLeader(fleet, '__transactions');
   const soFar = first.transactions;
-  await waitFor('more transactions', () => first.transactions >= soFar + 5, 60_000);
+  await waitFor('more transactions', () => first.transactions >= soFar + 5, { timeoutMs: 60_000 });
   const second = new Worker(transport);
   const secondDone = second.run();
-  await waitFor('the next worker', () => second.transactions >= 5, 60_000);
+  await waitFor('the next worker', () => second.transactions >= 5, { timeoutMs: 60_000 });
   await killLeader(fleet, 'out');
   await Promise.all([firstDone, secondDone]);
   t.diagnostic(`${first.transactions} and ${second.transactions} transactions`);

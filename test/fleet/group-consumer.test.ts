@@ -7,10 +7,9 @@ import { connect } from '@fleetmq/client/node';
 import { connect as connectFromPage } from '@fleetmq/client/web';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { partitions, startGroupFleet } from './group-fleet.ts';
-import { waitFor } from './wait.ts';
 
-const limitMs = 20_000;
 const { fleet, make, fill, member } = await startGroupFleet();
 after(() => fleet[Symbol.asyncDispose]());
 
@@ -51,24 +50,20 @@ describe('group consumer', () => {
     const firstRun = first.run({ eachRecord, concurrency: 8 });
     await first.start();
     await fill('moved', 0, partitions);
-    await waitFor(
-      'all is in hand',
-      () => first.assignment.every((p) => first.position(p.topic, p.partition) === 1),
-      limitMs,
-    );
+    await waitFor('all is in hand', () => first.assignment.every((p) => first.position(p.topic, p.partition) === 1));
 
     const second = member('moved');
     const secondRun = second.run({ eachRecord: ({ value }) => seen.push(value as string) });
-    await waitFor('two partitions are to go', () => first.assignment.length === 2, limitMs);
+    await waitFor('two partitions are to go', () => first.assignment.length === 2);
     const staying = first.assignment.map(({ partition }) => partition);
     for (const partition of staying) gates[partition]?.resolve();
     await fill('moved', partitions, 200);
     const those = (isStaying: boolean) => (value: string) => staying.includes(Number(value) % partitions) === isStaying;
-    await waitFor('the others go on', () => seen.filter(those(true)).length === 100, limitMs);
+    await waitFor('the others go on', () => seen.filter(those(true)).length === 100);
     assert.deepEqual([second.assignment, seen.filter(those(false))], [[], []], 'nobody else has what is in hand');
 
     for (const gate of gates) gate.resolve();
-    await waitFor('everything is read', () => seen.length >= 200, limitMs);
+    await waitFor('everything is read', () => seen.length >= 200);
     assert.equal(new Set(seen).size, 200);
     assert.equal(seen.length, 200, 'nothing came twice');
     await Promise.all([first.close(), second.close()]);
@@ -83,7 +78,7 @@ describe('group consumer', () => {
     const inHand = (await records.next()).value as { partition: number; value: string };
     let commits = 0;
     consumer.on('lag', () => void commits++);
-    await waitFor('it has committed what it may', () => commits > 3, limitMs);
+    await waitFor('it has committed what it may', () => commits > 3);
     const other = await connect({ url: fleet.url });
     await consumer.close(); // Not by its reader, who still works on the record.
     const again: string[] = [];
@@ -207,7 +202,7 @@ describe('group consumer', () => {
         // As if its session had ended.
         const { memberId, memberEpoch } = consumer.member as { memberId: string; memberEpoch: number };
         await leaveGroup(fleet.url, 'of-fenced', memberId, memberEpoch);
-        await waitFor('it has heard', () => lost.length > 0, limitMs);
+        await waitFor('it has heard', () => lost.length > 0);
         await assert.rejects(consumer.commit(), { code: 'STALE_EPOCH' });
       }
       if (seen.length === 12) break;
@@ -224,7 +219,7 @@ describe('group consumer', () => {
     const numbersOf = (each: (typeof members)[number], name: string | undefined) =>
       each.assignment.flatMap(({ topic, partition }) => (topic === name ? [partition] : [])).sort();
     const isShared = () => members.every(({ assignment }) => assignment.length === partitions);
-    await waitFor('both have their share', isShared, limitMs);
+    await waitFor('both have their share', isShared, { retryErrors: true });
     for (const each of members) assert.deepEqual(numbersOf(each, topics[0]), numbersOf(each, topics[1]));
     await Promise.all(members.map((each) => each.close()));
   });
@@ -237,7 +232,7 @@ describe('group consumer', () => {
     await other.start();
     const first = member('static', { instanceId: 'one' });
     await first.start();
-    await waitFor('both have two', () => first.assignment.length === 2 && other.assignment.length === 2, limitMs);
+    await waitFor('both have two', () => first.assignment.length === 2 && other.assignment.length === 2);
     const before = first.assignment;
     await first.close();
     const second = member('static', { instanceId: 'one' });

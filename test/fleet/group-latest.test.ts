@@ -12,10 +12,8 @@ import {
   nodeRandom,
   nodeTimers,
 } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
-import { waitFor } from './wait.ts';
-
-const limitMs = 20_000;
 
 /** A client that hears late where partitions end. */
 function slowClient(url: string, transport: LaneTransport): Client {
@@ -55,12 +53,12 @@ test('members that begin together in a new group read what comes from now on', a
   const reading = [read(first, 1)];
   try {
     // The second one comes while the first one asks where both partitions end.
-    await waitFor('the first one is a member', hasMember, limitMs);
+    await waitFor('the first one is a member', hasMember, { retryErrors: true });
     reading.push(read(fleet.client, 2));
-    await waitFor('each has one', () => new Set(owners.values()).size === 2, limitMs);
+    await waitFor('each has one', () => new Set(owners.values()).size === 2);
     await write('new');
     const isRead = (): boolean => seen.filter((value) => value.startsWith('new')).length === 2;
-    await waitFor('all that is new was read', isRead, limitMs);
+    await waitFor('all that is new was read', isRead, { retryErrors: true });
   } finally {
     ending.abort();
     await Promise.allSettled(reading);

@@ -7,10 +7,9 @@ import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { codec } from '@fleetmq/client';
 import { connect } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { partitions, startGroupFleet } from './group-fleet.ts';
-import { waitFor } from './wait.ts';
 
-const limitMs = 20_000;
 const { fleet, make, fill, member } = await startGroupFleet();
 after(() => fleet[Symbol.asyncDispose]());
 const workerFile = fileURLToPath(new URL('./group-worker.ts', import.meta.url));
@@ -118,18 +117,18 @@ describe('group consumer at work', () => {
       const seen = new Set<string>();
       const reading = consumer.run({ eachRecord: ({ topic, value }) => seen.add(`${topic} ${value}`) });
       reading.catch(() => undefined); // What it says comes below.
-      await waitFor('both are read', () => seen.size === 408, limitMs);
+      await waitFor('both are read', () => seen.size === 408);
 
       const { admin } = fleet.client;
       await admin.deleteTopic(passing);
       await make(passing);
       await fill(passing, 1000, 2000);
-      await waitFor('the new one is read', () => seen.size === 1408, limitMs);
+      await waitFor('the new one is read', () => seen.size === 1408);
 
       await admin.deleteTopic(passing);
-      await waitFor('it is not assigned any more', () => consumer.assignment.length === partitions, limitMs);
+      await waitFor('it is not assigned any more', () => consumer.assignment.length === partitions);
       await fill(staying, 8, 16);
-      await waitFor('the other is read on', () => seen.size === 1416, limitMs);
+      await waitFor('the other is read on', () => seen.size === 1416);
       await consumer.close();
       await reading;
     });
@@ -179,15 +178,15 @@ describe('group consumer at work', () => {
       const first = startWorker();
       const second = startWorker();
       await fill('shared', 0, 2000);
-      await waitFor('two work', () => seen.size > 1000, limitMs);
+      await waitFor('two work', () => seen.size > 1000);
       startWorker();
       const filling = fill('shared', 2000, 6000);
-      await waitFor('three work', () => seen.size > 2500, limitMs);
+      await waitFor('three work', () => seen.size > 2500);
       first.kill('SIGKILL');
       second.kill('SIGTERM');
       await filling;
       await fill('shared', 6000, 7000);
-      await waitFor('everything is worked on', () => seen.size === 7000, limitMs);
+      await waitFor('everything is worked on', () => seen.size === 7000);
       if (second.exitCode === null) await new Promise((resolve) => second.once('exit', resolve));
       assert.equal(second.exitCode, 0);
     } finally {

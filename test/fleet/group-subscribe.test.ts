@@ -9,11 +9,10 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { isDomainError } from '@fleetmq/shared';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import { waitFor } from './wait.ts';
 
 const topic = 'orders';
-const limitMs = 20_000;
 
 /** A reader that takes what its streams give, and notes how far it is. When one ends it commits and subscribes again. */
 class GroupReader {
@@ -117,13 +116,13 @@ describe('Subscribe as a member of a group', () => {
   test('members share what comes, and one goes on where the other has committed', async () => {
     await produce();
     const first = new GroupReader(webConsumer, 'streams');
-    await waitFor('it has read all', async () => first.positions.size === 4, limitMs);
+    await waitFor('it has read all', async () => first.positions.size === 4, { retryErrors: true });
     assert.deepEqual(first.partitions, [0, 1, 2, 3]);
 
     const second = new GroupReader(consumer, 'streams');
-    await waitFor('the first gives two up', has(first, 2), limitMs);
+    await waitFor('the first gives two up', has(first, 2), { retryErrors: true });
     assert.deepEqual(new Set(await first.commit()), new Set([ErrorCode.OK]), 'what it gives up can be committed');
-    await waitFor('the second has two', has(second, 2), limitMs);
+    await waitFor('the second has two', has(second, 2), { retryErrors: true });
     assert.deepEqual([...(first.partitions ?? []), ...(second.partitions ?? [])].sort(), [0, 1, 2, 3]);
     assert.equal(second.positions.size, 0, 'nothing is read twice');
 
@@ -131,28 +130,28 @@ describe('Subscribe as a member of a group', () => {
     const isAt = (reader: GroupReader, offset: number) => (partition: number) =>
       reader.positions.get(partition) === offset;
     const isShared = async () => [first, second].every((reader) => reader.partitions?.every(isAt(reader, 2)));
-    await waitFor('both read what is theirs', isShared, limitMs);
+    await waitFor('both read what is theirs', isShared, { retryErrors: true });
     await second.commit();
 
     await second.leave();
-    await waitFor('the first has all again', has(first, 4), 5_000);
+    await waitFor('the first has all again', has(first, 4), { retryErrors: true });
     await first.leave();
     await waitFor(
       'the group is empty',
       async () => (await consumer.describeGroup({ groupId: 'streams' })).group?.state === 'empty',
-      5_000,
+      { retryErrors: true },
     );
   });
 
   test('who subscribes again when its stream has ended keeps its partitions, and nobody else notices', async () => {
     const steady = new GroupReader(consumer, 'returning');
-    await waitFor('one has all', has(steady, 4), limitMs);
+    await waitFor('one has all', has(steady, 4), { retryErrors: true });
     const returning = new GroupReader(webConsumer, 'returning', 200);
     const isShared = async () => [steady, returning].every(({ partitions }) => partitions?.length === 2);
-    await waitFor('they share', isShared, limitMs);
+    await waitFor('they share', isShared, { retryErrors: true });
     const { memberEpoch } = steady;
     const { memberId, streams } = returning;
-    await waitFor('it has come back some times', async () => returning.streams >= streams + 5, limitMs);
+    await waitFor('it has come back some times', async () => returning.streams >= streams + 5, { retryErrors: true });
     assert.deepEqual([steady.memberEpoch, steady.partitions?.length], [memberEpoch, 2]);
     assert.deepEqual([returning.memberId, returning.partitions?.length], [memberId, 2]);
     await Promise.all([steady.leave(), returning.leave()]);
@@ -161,7 +160,7 @@ describe('Subscribe as a member of a group', () => {
   test('a stream ends with STALE_EPOCH when its member has begun anew elsewhere, and does not take it along', async () => {
     const groupId = 'fenced';
     const reader = new GroupReader(consumer, groupId);
-    await waitFor('it reads', has(reader, 4), limitMs);
+    await waitFor('it reads', has(reader, 4), { retryErrors: true });
     const { memberId } = reader;
     const { memberEpoch } = await consumer.joinGroup({ groupId, memberId, topics: [topic] });
     const error = await reader.reading;
@@ -171,16 +170,18 @@ describe('Subscribe as a member of a group', () => {
 
   test('it outlives the death of the coordinator', async () => {
     const reader = new GroupReader(consumer, 'lasting');
-    await waitFor('it reads', has(reader, 4), limitMs);
+    await waitFor('it reads', has(reader, 4), { retryErrors: true });
     const coordinator = await fleet.waitForLeader('__groups', 0);
     await fleet.broker(coordinator).kill();
-    await waitFor('it can commit', async () => (await reader.commit()).every((code) => code === ErrorCode.OK), limitMs);
+    await waitFor('it can commit', async () => (await reader.commit()).every((code) => code === ErrorCode.OK), {
+      retryErrors: true,
+    });
     await fleet.broker(coordinator).start();
     await fleet.waitForActiveBrokers(3);
     const before = new Map(reader.positions);
     await produce();
     const isFurther = async () => [0, 1, 2, 3].every((at) => (reader.positions.get(at) ?? 0) > (before.get(at) ?? 0));
-    await waitFor('it reads on', isFurther, limitMs);
+    await waitFor('it reads on', isFurther, { retryErrors: true });
     await reader.leave();
   });
 

@@ -11,9 +11,9 @@ import { codec } from '@fleetmq/client';
 import { connect } from '@fleetmq/client/node';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { Transformer } from './transformer.ts';
-import { waitFor } from './wait.ts';
 
 const limitMs = 60_000;
 const partitions = 4;
@@ -72,12 +72,12 @@ describe('members of a group in transactions', () => {
     await using first = new Transformer(fleet.client, 'first');
     const firstRun = first.run();
     await fill(0, 600);
-    await waitFor('the first works', () => first.transactions > 2, limitMs);
+    await waitFor('the first works', () => first.transactions > 2, { timeoutMs: limitMs });
 
     await using second = new Transformer(fleet.client, 'second');
     const secondRun = second.run();
     await fill(600, 1200);
-    await waitFor('both work', () => second.transactions > 2, limitMs);
+    await waitFor('both work', () => second.transactions > 2, { timeoutMs: limitMs });
     assert.deepEqual([first.failures, second.failures], [[], []], 'partitions move between transactions');
 
     // Until a heartbeat tells it, it may begin more transactions; after that only the one that it has in hand fails.

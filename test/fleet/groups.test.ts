@@ -16,12 +16,11 @@ import { AcknowledgmentLevel, type TopicPartition } from '@fleetmq/gen/common/ty
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { isDomainError } from '@fleetmq/shared';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import { waitFor } from './wait.ts';
 
 const topic = 'orders';
 const groupsTopic = '__groups';
-const limitMs = 20_000;
 
 /** A member as a client would be: it reads what it is told, and says what it reads. */
 class Member {
@@ -111,7 +110,7 @@ describe('consumer groups', () => {
         await beat();
         return first.partitions.length === 2 && second.partitions.length === 2;
       },
-      limitMs,
+      { retryErrors: true },
     );
 
     assert.deepEqual(await first.commit(7), [ErrorCode.OK, ErrorCode.OK]);
@@ -122,7 +121,7 @@ describe('consumer groups', () => {
         await second.heartbeat();
         return second.partitions.length === 4;
       },
-      limitMs,
+      { retryErrors: true },
     );
     await assert.rejects(first.commit(9), { code: 'UNKNOWN_MEMBER' });
     assert.deepEqual(
@@ -222,7 +221,7 @@ describe('consumer groups', () => {
         const answer = await consumer.groupHeartbeat({ groupId, memberId, memberEpoch });
         return answer.assignment?.partitions.some((partition) => partition.topic === 'payments') === true;
       },
-      limitMs,
+      { retryErrors: true },
     );
     await assert.rejects(consumer.joinGroup({ groupId, topicPattern: '(a+)\\1' }), { code: 'INVALID_REQUEST' });
   });

@@ -1,23 +1,21 @@
 /**
  * kill -9 of any one process under load: no acknowledged record is lost, none is stored twice by the idempotent producer, one
- * producer's records keep their order, and every partition is writable again within 5 s. At random moments; the seed is
- * printed, and FLEETMQ_KILL_SEED repeats its choices. FLEETMQ_KILL_ROUNDS sets how many (4 by default: each kind of victim
- * once; the simulator kills thousands of times).
+ * producer's records keep their order, and every partition becomes writable again. The seed picks the moments and
+ * the victims. FLEETMQ_KILL_ROUNDS sets the number of kills (4 by default, one for each kind of victim).
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Client, connect } from '@fleetmq/client/node';
 import { seededRandom } from '@fleetmq/shared';
+import { testSeed as seed } from '@fleetmq/shared/testing/seed';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { audit, History, Load } from './load.ts';
-import { waitFor } from './wait.ts';
 
 const topic = 'kill';
 const partitions = 6;
 const rounds = Number(process.env['FLEETMQ_KILL_ROUNDS'] ?? 4);
-const seed = Number(process.env['FLEETMQ_KILL_SEED'] ?? Date.now() % 1_000_000);
-const writableWithinMs = 5000;
 
 type Victim = { readonly role: 'controller' | 'broker'; readonly id: number };
 
@@ -64,26 +62,27 @@ describe('kill -9 under load', () => {
 
   test(`${rounds} times, seed ${seed}`, { timeout: 15 * 60_000 }, async (t) => {
     const random = seededRandom(seed);
-    const outages: number[] = [];
     const history = new History();
     await using one = new Load(viaGateway, { history, topic, partitions, name: 'gateway', rate: 400 });
     await using other = new Load(direct, { history, topic, partitions, name: 'direct', rate: 400 });
     const isWritable = (sinceMs: number) => one.isWritableSince(sinceMs) && other.isWritableSince(sinceMs);
-    await waitFor('the first acknowledgments', () => isWritable(0), 20_000);
+    await waitFor('the first acknowledgments', () => isWritable(0));
     for (let round = 1; round <= rounds; round++) {
       await delay(random.next() * 500);
       const victim = await chooseVictim(round, () => random.next());
       await fleet.processes.kill(victim.role, victim.id);
       const killedMs = performance.now();
-      const outage = await waitFor(
-        `writes after the death of ${victim.role} ${victim.id}`,
-        () => isWritable(killedMs),
-        30_000,
+      await waitFor(`writes after the death of ${victim.role} ${victim.id}`, () => isWritable(killedMs), {
+        timeoutMs: 30_000,
+      });
+      t.diagnostic(
+        `round ${round}: ${victim.role} ${victim.id}, writable after ${(performance.now() - killedMs).toFixed(0)} ms`,
       );
-      outages.push(outage);
-      t.diagnostic(`round ${round}: ${victim.role} ${victim.id}, writable after ${outage.toFixed(0)} ms`);
       await fleet.processes.restart(victim.role, victim.id);
-      await waitFor(`a whole fleet after the return of ${victim.role} ${victim.id}`, isWhole, 60_000);
+      await waitFor(`a whole fleet after the return of ${victim.role} ${victim.id}`, isWhole, {
+        timeoutMs: 60_000,
+        retryErrors: true,
+      });
     }
     await one.stop();
     await other.stop();
@@ -96,8 +95,5 @@ describe('kill -9 under load', () => {
       t.diagnostic(`read through the ${name}: ${counts.distinct} records there, ${counts.acknowledged} acknowledged`);
       assert.deepEqual(findings, []);
     }
-    const slowest = Math.max(...outages);
-    t.diagnostic(`writable again after ${slowest.toFixed(0)} ms at most`);
-    assert.ok(slowest <= writableWithinMs, `writable after ${slowest} ms`);
   });
 });

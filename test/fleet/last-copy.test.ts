@@ -4,8 +4,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { codec } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet } from '@fleetmq/testkit';
-import { waitFor } from './wait.ts';
 
 const topic = 'last-copy';
 
@@ -37,14 +37,20 @@ test('P11: a replica that is behind does not lead before an operator gives up wh
   await processes.kill('broker', 1);
   await damage(logOf(1), 'on both');
   await Promise.all([1, 2].map((id) => processes.restart('broker', id)));
-  await waitFor('the damage to be told', async () => (await described()).failedReplicas.length === 1, 30_000);
+  await waitFor('the damage to be told', async () => (await described()).failedReplicas.length === 1, {
+    timeoutMs: 30_000,
+    retryErrors: true,
+  });
   await fleet.waitForActiveBrokers(2);
   assert.deepEqual(await inSync(), [1]);
   assert.notEqual((await described()).topic.partitions[0]?.leaderId, 2);
 
   const [result] = await client.admin.leaders.elect([{ topic, partition: 0, leaderId: 2, unsafeLoseRecords: true }]);
   assert.equal(result?.leaderId, 2, result?.errorMessage);
-  await waitFor('both replicas in sync', async () => (await inSync())?.length === 2, 30_000);
+  await waitFor('both replicas in sync', async () => (await inSync())?.length === 2, {
+    timeoutMs: 30_000,
+    retryErrors: true,
+  });
   await producer.send(topic, 'afterwards');
   const read: string[] = [];
   const everything = client.consumer({ topic, from: 'earliest', until: 'end', value: codec.string });

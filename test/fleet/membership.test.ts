@@ -11,9 +11,9 @@ import { createInterface } from 'node:readline';
 import { after, before, describe, test } from 'node:test';
 import type { ControllerStatus } from '@fleetmq/gen/controller/admin';
 import { isDomainError } from '@fleetmq/shared';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { mainOf, startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { audit, History, Load } from './load.ts';
-import { waitFor } from './wait.ts';
 
 const topic = 'membership';
 const partitions = 2;
@@ -69,23 +69,25 @@ describe('controllers come and go under load', () => {
       .join() === ids.join();
   const leaderOf = (controllers: readonly ControllerStatus[]) => controllers.find(({ leader }) => leader)?.controllerId;
 
-  test('one to three, without the first, and back with a new disk', { timeout: 180_000 }, async (t) => {
+  test('one to three, without the first, and back with a new disk', { timeout: 180_000 }, async () => {
     const { admin } = fleet.client;
     const history = new History();
     await using load = new Load(fleet.client, { history, topic, partitions, name: 'load', rate: 200 });
-    await waitFor('the first acknowledgments', () => load.isWritableSince(0), 20_000);
+    await waitFor('the first acknowledgments', () => load.isWritableSince(0));
     for (const id of [2, 3]) {
       const { internal } = await startJoiner(id, `controller-${id}`);
       assert.equal(await admin.addController(internal), id);
-      await waitFor(`controller ${id} to vote`, () => votersAre(...[1, 2, 3].slice(0, id)), 30_000);
+      await waitFor(`controller ${id} to vote`, () => votersAre(...[1, 2, 3].slice(0, id)), {
+        timeoutMs: 30_000,
+        retryErrors: true,
+      });
     }
     // Everybody that the configuration of gateway and broker names is gone.
-    await waitFor('all to be active', async () => (await list()).every(({ active }) => active), 10_000);
+    await waitFor('all to be active', async () => (await list()).every(({ active }) => active), { retryErrors: true });
     await fleet.processes.kill('controller', 1);
-    const outageMs = await waitFor('another leader', async () => [2, 3].includes(leaderOf(await list()) ?? 0), 20_000);
-    t.diagnostic(`another leader, as the gateway sees it, after ${outageMs.toFixed(0)} ms`);
+    await waitFor('another leader', async () => [2, 3].includes(leaderOf(await list()) ?? 0), { retryErrors: true });
     await admin.createTopic('after-the-first');
-    await waitFor('the dead one to be noticed', async () => (await list())[0]?.active === false, 10_000);
+    await waitFor('the dead one to be noticed', async () => (await list())[0]?.active === false, { retryErrors: true });
 
     await admin.removeController(1);
     assert.ok(await votersAre(2, 3));
@@ -97,7 +99,10 @@ describe('controllers come and go under load', () => {
     const old = await fleet.processes.restart('controller', 1);
     const { ops } = old.listeners;
     const readiness = async () => await (await fetch(`http://${ops?.host}:${ops?.port}/readyz`)).text();
-    await waitFor('the removed one to know', async () => /removed from the quorum/.test(await readiness()), 30_000);
+    await waitFor('the removed one to know', async () => /removed from the quorum/.test(await readiness()), {
+      timeoutMs: 30_000,
+      retryErrors: true,
+    });
     const { internal } = old.listeners;
     await assert.rejects(
       admin.addController({ host: internal?.host ?? '', port: internal?.port ?? 0 }),
@@ -108,10 +113,10 @@ describe('controllers come and go under load', () => {
     // The same id on a new disk is a new member.
     const again = await startJoiner(1, 'controller-1-new');
     assert.equal(await admin.addController(again.internal, { id: 1 }), 1);
-    await waitFor('three voters', () => votersAre(1, 2, 3), 30_000);
+    await waitFor('three voters', () => votersAre(1, 2, 3), { timeoutMs: 30_000, retryErrors: true });
     const leaderId = await admin.transferController(1);
     assert.equal(leaderId, 1);
-    await waitFor('the new leader', async () => leaderOf(await list()) === 1, 10_000);
+    await waitFor('the new leader', async () => leaderOf(await list()) === 1, { retryErrors: true });
     await admin.createTopic('led-by-the-new-disk');
     const names = (await admin.listTopics()).map(({ name }) => name);
     for (const name of ['after-the-first', 'led-by-the-new-disk']) assert.ok(names.includes(name), name);

@@ -8,9 +8,9 @@ import { test } from 'node:test';
 import { createClient } from '@connectrpc/connect';
 import { type MigratePartitionProgress, PartitionManagementService } from '@fleetmq/gen/broker/partition';
 import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { audit, History, Load } from './load.ts';
-import { waitFor } from './wait.ts';
 
 const topic = 'migrate';
 const topicPartition = { topic, partition: 0 };
@@ -37,7 +37,7 @@ test('a partition moves to another broker, and whoever asks again sees it where 
   const [sourceId = 0] = before;
   const targetId = [1, 2, 3].find((id) => !before.includes(id)) ?? 0;
   await using load = new Load(fleet.client, { history, topic, partitions: 1, name: 'load', rate: 200 });
-  await waitFor('the first acknowledgments', () => load.isWritableSince(0), 20_000);
+  await waitFor('the first acknowledgments', () => load.isWritableSince(0));
 
   const wish = { topicPartition, sourceId, targetId, bytesPerSecondMax: BigInt(3 * mebibyte) };
   const startedMs = performance.now();
@@ -51,7 +51,7 @@ test('a partition moves to another broker, and whoever asks again sees it where 
     const { progress } = await admin.reassignments.list();
     return progress.some((each) => each.copiedBytes > 0n && each.bytesPerSecondMax === BigInt(3 * mebibyte));
   };
-  await waitFor('the controllers to know how far it is', isKnown, 5_000);
+  await waitFor('the controllers to know how far it is', isKnown, { retryErrors: true });
   const elsewhere = before[1] ?? 0;
   for await (const report of migrate(fleet, elsewhere, wish)) seen.push(report);
   const phases = seen.map(({ phase }) => phase).filter((phase, i, all) => phase !== all[i - 1]);
@@ -77,7 +77,7 @@ test('a partition moves to another broker, and whoever asks again sees it where 
   }, /nothing can move/);
 
   const movedMs = performance.now();
-  await waitFor('writes after the move', () => load.isWritableSince(movedMs), 10_000);
+  await waitFor('writes after the move', () => load.isWritableSince(movedMs));
   await load.stop();
   assert.deepEqual(load.failures, [], 'no send failed');
   assert.deepEqual((await audit(fleet.client, topic, history)).findings, []);

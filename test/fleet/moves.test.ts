@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type Client, connect } from '@fleetmq/client/node';
 import type { ReassignmentProgress } from '@fleetmq/gen/controller/admin';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { audit, History, Load } from './load.ts';
-import { waitFor } from './wait.ts';
 
 const topic = 'moves';
 const partitions = 3;
@@ -31,7 +31,7 @@ before(async () => {
   const value = Buffer.alloc(256 * 1024, 'x');
   await Promise.all(Array.from({ length: 48 }, () => producer.send('stock', value)));
   load = new Load(direct, { history, topic, partitions, name: 'load', rate: 200 });
-  await waitFor('the first acknowledgments', () => load.isWritableSince(0), 20_000);
+  await waitFor('the first acknowledgments', () => load.isWritableSince(0));
 });
 
 after(async () => {
@@ -92,7 +92,7 @@ test('what is called off in the middle stays on its replicas, and the copies go'
   assert.deepEqual(await replicasOf('stock'), [[3, 4]]);
   const [partition] = (await admin.describeTopic('stock')).topic.partitions;
   assert.deepEqual([...(partition?.inSyncReplicas ?? [])].sort(), [3, 4]);
-  await waitFor('the copies to go', () => foldersOf(1).length + foldersOf(2).length === 0, 20_000);
+  await waitFor('the copies to go', () => foldersOf(1).length + foldersOf(2).length === 0);
   let count = 0;
   for await (const _ of direct.consumer({ topic: 'stock', from: 'earliest', until: 'end' })) count++;
   assert.equal(count, 48);
@@ -107,7 +107,7 @@ test('a topic that is written to gets more replicas, and fewer', async () => {
     const counts = (await replicasOf(topic)).map((replicas) => new Set(replicas).size);
     assert.deepEqual(counts, Array(partitions).fill(replicationFactor));
     const sinceMs = performance.now();
-    await waitFor(`writes to ${replicationFactor} replicas`, () => load.isWritableSince(sinceMs), 10_000);
+    await waitFor(`writes to ${replicationFactor} replicas`, () => load.isWritableSince(sinceMs));
   }
   const tooMany = admin.reassignments.start([{ topic, partition: 0, replicationFactor: 5 }]);
   await assert.rejects(tooMany, { code: 'INVALID_REPLICATION_FACTOR' });
@@ -120,7 +120,7 @@ test('leaderships that were handed over go back to their preferred brokers by th
   const handed = await admin.leaders.elect(others);
   assert.ok(handed.every(({ errorCode }) => errorCode === 0));
   const isHome = async () => (await state()).every(({ leaderId, replicas }) => leaderId === replicas[0]);
-  await waitFor('the preferred leaders', isHome, 20_000);
+  await waitFor('the preferred leaders', isHome, { retryErrors: true });
 });
 
 test('nothing that was acknowledged is lost or doubled, and no send has failed', async () => {

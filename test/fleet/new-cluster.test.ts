@@ -5,8 +5,8 @@ import { type AddressInfo, connect as connectTo, createServer, type Socket } fro
 import { test } from 'node:test';
 import { codec } from '@fleetmq/client';
 import { connect } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
-import { waitFor } from './wait.ts';
 
 /** One address, behind which there is always another gateway. */
 async function openDoor() {
@@ -65,7 +65,7 @@ test('producers and groups go on in a cluster that was made anew, and no record 
     for await (const _ of alone);
   })();
   const ended = assert.rejects(reading, { code: 'TOPIC_NOT_FOUND' });
-  await waitFor('the group has read', () => seen.length === 2, 20_000);
+  await waitFor('the group has read', () => seen.length === 2);
 
   door.leadTo(undefined);
   await old[Symbol.asyncDispose]();
@@ -77,7 +77,7 @@ test('producers and groups go on in a cluster that was made anew, and no record 
   for (let n = 0; n < 4; n++) assert.equal((await producer.send('orders', `new ${n}`)).offset, 4 + n);
   await ended;
   // Those that it read before it heard that it is no member any more come twice.
-  await waitFor('the group goes on', () => new Set(seen).size === 10, 60_000);
+  await waitFor('the group goes on', () => new Set(seen).size === 10, { timeoutMs: 60_000 });
   await member.close();
   await serving;
 });

@@ -5,10 +5,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
-import { isDomainError } from '@fleetmq/shared';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { audit, History, Load } from './load.ts';
-import { waitFor } from './wait.ts';
 
 const topic = 'on-what-is-known';
 const partitions = 3;
@@ -32,19 +31,18 @@ describe('the controllers have no majority', () => {
     await using straight = new Load(direct, { history, topic, partitions, name: 'direct', rate: 100 });
     const loads = [throughGateway, straight];
     const areWritableSince = (sinceMs: number): boolean => loads.every((load) => load.isWritableSince(sinceMs));
-    await waitFor('the first acknowledgments', () => areWritableSince(0), 20_000);
+    await waitFor('the first acknowledgments', () => areWritableSince(0));
     await Promise.all([1, 2].map((id) => fleet.processes.kill('controller', id)));
 
     const ageOf = async (client: typeof direct): Promise<number> => {
       const { metadataAge } = await client.admin.clusterMetadata();
       return Number(metadataAge?.seconds ?? 0n);
     };
-    const oldMs = await waitFor(
+    await waitFor(
       'both to say that they have not heard of the controllers for 6 s',
       async () => (await ageOf(fleet.client)) >= 6 && (await ageOf(direct)) >= 6,
-      60_000,
+      { timeoutMs: 60_000, retryErrors: true },
     );
-    assert.ok(oldMs > 0);
     for (const [role, port] of [
       ['gateway', fleet.processes.ports.gateway.ops],
       ['broker', fleet.processes.ports.brokers[0]?.ops],
@@ -55,16 +53,18 @@ describe('the controllers have no majority', () => {
       const ready = await fetch(`http://127.0.0.1:${port}/readyz`);
       assert.equal(ready.status, 200, `${role} is not ready: ${await ready.text()}`);
     }
-    await assert.rejects(
-      fleet.client.admin.createTopic('later', { timeoutMs: 2_000 }),
-      (error) => isDomainError(error) && error.retriable,
-    );
+    await assert.rejects(fleet.client.admin.createTopic('later', { timeoutMs: 2_000 }), {
+      code: /^(NOT_AVAILABLE|TIMEOUT)$/,
+    });
     const lostMs = performance.now();
-    await waitFor('writes without the controllers', () => areWritableSince(lostMs), 10_000);
+    await waitFor('writes without the controllers', () => areWritableSince(lostMs));
 
     await fleet.processes.restart('controller', 1);
     await fleet.client.admin.createTopic('later', { timeoutMs: 30_000 });
-    await waitFor('fresh metadata', async () => (await ageOf(fleet.client)) <= 2 && (await ageOf(direct)) <= 2, 30_000);
+    await waitFor('fresh metadata', async () => (await ageOf(fleet.client)) <= 2 && (await ageOf(direct)) <= 2, {
+      timeoutMs: 30_000,
+      retryErrors: true,
+    });
     await Promise.all(loads.map((load) => load.stop()));
     assert.deepEqual(
       loads.flatMap(({ failures }) => failures),

@@ -14,9 +14,9 @@ import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { isDomainError } from '@fleetmq/shared';
 import { createRpcPool } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet } from '@fleetmq/testkit';
 import { audit, History, Load } from './load.ts';
-import { waitFor } from './wait.ts';
 
 const topic = 'rolling';
 const bareTopic = 'rolling-bare';
@@ -41,7 +41,7 @@ test('every process is restarted, one after the other, and no client sees more t
   await using one = new Load(client, { history, topic, partitions, name: 'gateway', rate });
   await using other = new Load(direct, { history, topic, partitions, name: 'direct', rate });
   const loads = [one, other];
-  await waitFor('the first acknowledgments', () => loads.every((load) => load.isWritableSince(0)), 20_000);
+  await waitFor('the first acknowledgments', () => loads.every((load) => load.isWritableSince(0)));
   await using readers = follow([client, direct]);
   await using bare = callWithoutRetries(fleet.url);
 
@@ -53,7 +53,7 @@ test('every process is restarted, one after the other, and no client sees more t
     t.diagnostic(`${role} ${id}: ${(performance.now() - startedMs).toFixed(0)} ms`);
   }
   const overMs = performance.now();
-  await waitFor('writes after all', () => loads.every((load) => load.isWritableSince(overMs)), 10_000);
+  await waitFor('writes after all', () => loads.every((load) => load.isWritableSince(overMs)));
   await Promise.all(loads.map((load) => load.stop()));
 
   assert.deepEqual(
@@ -64,7 +64,7 @@ test('every process is restarted, one after the other, and no client sees more t
   const report = await audit(client, topic, history);
   assert.deepEqual(report.findings, []);
   const acknowledged = report.counts.acknowledged;
-  await waitFor('the readers to reach the end', () => readers.counts.every((count) => count === acknowledged), 20_000);
+  await waitFor('the readers to reach the end', () => readers.counts.every((count) => count === acknowledged));
   assert.deepEqual(readers.failures, [], 'no consumer failed');
   await bare.stop();
   t.diagnostic(

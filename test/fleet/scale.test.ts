@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import http2 from 'node:http2';
 import { after, before, describe, test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { connect } from '@fleetmq/client/node';
 import { OffsetBoundary, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 
 /** The bounds of docs/operations.md. */
@@ -95,26 +95,19 @@ describe('scale', { skip: process.platform === 'linux' ? false : 'reads /proc' }
           });
         }
       }
-      await untilTrue(() => answered === sessions * subscriptionsPerSession, what);
+      await waitFor(what, () => answered === sessions * subscriptionsPerSession, { timeoutMs: 60_000 });
       const usedMb = residentMb(fleet.processes.member('gateway').pid);
       t.diagnostic(`gateway: ${usedMb.toFixed(0)} MB`);
       assert.ok(usedMb < bounds.gatewayMb, `${usedMb.toFixed(0)} MB`);
       await using producer = fleet.client.producer();
       await producer.send([{ topic: 't1', value: 'news', partition: 42 }]);
-      await untilTrue(
-        () => received === 1,
+      await waitFor(
         () => `${received} received`,
+        () => received === 1,
+        { timeoutMs: 60_000 },
       );
     } finally {
       for (const session of open) session.destroy();
     }
   });
 });
-
-async function untilTrue(condition: () => boolean, what: () => string): Promise<void> {
-  const endsAtMs = performance.now() + 60_000;
-  while (!condition()) {
-    if (performance.now() > endsAtMs) throw new Error(`gave up: ${what()}`);
-    await delay(20);
-  }
-}

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { codec, type RetryReport } from '@fleetmq/client';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import { waitFor } from './wait.ts';
 
 describe('a topic changes:', () => {
   let fleet: Fleet;
@@ -58,7 +58,7 @@ describe('a topic changes:', () => {
       await send(1000);
       return refusals.length === 0;
     };
-    await waitFor('it makes shorter ones', hasHeard, 10_000);
+    await waitFor('it makes shorter ones', hasHeard, { retryErrors: true });
     assert.deepEqual(await valuesIn('shorter'), written);
   });
 

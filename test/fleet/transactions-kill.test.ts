@@ -1,20 +1,20 @@
 /**
  * Transactions while brokers are killed in turn: whatever died, each is there as a whole or not at all, as its producer was told. The
- * random choices come from the seed that is printed; FLEETMQ_KILL_SEED repeats them.
+ * random choices come from the test seed.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Client, codec, connect, isDomainError } from '@fleetmq/client/node';
 import { type Random, seededRandom } from '@fleetmq/shared';
+import { testSeed as seed } from '@fleetmq/shared/testing/seed';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import { waitFor } from './wait.ts';
 
 const topic = 'transfers';
 const partitions = 4;
 const producers = 4;
 const kills = Number(process.env['FLEETMQ_KILL_ROUNDS'] ?? 6);
-const seed = Number(process.env['FLEETMQ_KILL_SEED'] ?? Date.now() % 1_000_000);
 
 type Outcome = 'committed' | 'aborted' | 'unknown';
 
@@ -61,7 +61,7 @@ async function readAll(client: Client): Promise<Map<number, string[]>> {
 async function killInTurn(fleet: Fleet, random: Random, committed: () => number): Promise<void> {
   const progress = async (): Promise<void> => {
     const before = committed();
-    await waitFor('transactions that are committed', () => committed() >= before + producers, 60_000);
+    await waitFor('transactions that are committed', () => committed() >= before + producers, { timeoutMs: 60_000 });
   };
   for (let round = 0; round < kills; round++) {
     await progress();

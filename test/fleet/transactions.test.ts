@@ -8,9 +8,9 @@ import { ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel, type RecordBatch } from '@fleetmq/gen/common/types';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { TransactionalProducer } from './transactional-producer.ts';
-import { waitFor } from './wait.ts';
 
 const transactionsTopic = '__transactions';
 const { READ_COMMITTED, READ_UNCOMMITTED } = IsolationLevel;
@@ -139,7 +139,7 @@ describe('transactions', () => {
     await one.commitOffset('eos', topic, 0, 7);
     await one.send(topic, 1, 'result');
     assert.deepEqual(await committed(), []);
-    await assert.rejects(committed(true), 'who wants stable offsets waits');
+    await assert.rejects(committed(true), { code: /^(NOT_AVAILABLE|TIMEOUT)$/ }, 'who wants stable offsets waits');
     await one.commit();
     assert.deepEqual([await committed(true), await read(topic, 1)], [[7n], ['result']]);
     await one.commitOffset('eos', topic, 0, 9);
@@ -182,7 +182,7 @@ describe('transactions', () => {
     const slow = await begin('slow', 500);
     await slow.send(topic, 0, 'slow');
     await produce(topic, 'plain');
-    await waitFor('the abort', async () => (await read(topic, 0)).length === 1, 15_000);
+    await waitFor('the abort', async () => (await read(topic, 0)).length === 1, { retryErrors: true });
     await assert.rejects(slow.commit(), { code: 'TRANSACTION_ABORTED' });
     await slow.abort();
     await slow.send(topic, 0, 'again');
@@ -309,12 +309,10 @@ test('a producer that has rested for longer than the cluster remembers it goes o
   await write('first');
   // Its rest begins when the coordinator has first seen it idle.
   const { transactions } = fleet.client.admin;
-  await waitFor(
-    'it is idle',
-    async () => (await transactions.describe('weekly')).transaction?.state === 'idle',
-    20_000,
-  );
+  await waitFor('it is idle', async () => (await transactions.describe('weekly')).transaction?.state === 'idle', {
+    retryErrors: true,
+  });
   fleet.clock.advance(8 * 86_400_000);
-  await waitFor('it is forgotten', async () => (await transactions.list()).length === 0, 20_000);
+  await waitFor('it is forgotten', async () => (await transactions.list()).length === 0, { retryErrors: true });
   await write('a week later');
 });

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codec } from '@fleetmq/client/node';
 import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { TransactionalProducer } from './transactional-producer.ts';
-import { waitFor } from './wait.ts';
 
 const topic = 'unclean';
 const place = { topic, partition: 0 };
@@ -40,14 +40,17 @@ async function lose(fleet: Fleet, write: () => Promise<unknown>): Promise<{ ahea
       ]);
       return result?.leaderId === behind;
     },
-    30_000,
+    { timeoutMs: 30_000, retryErrors: true },
   );
   return { ahead, behind };
 }
 
 async function bringBack(fleet: Fleet, id: number): Promise<void> {
   await fleet.broker(id).start();
-  await waitFor('both in sync', async () => (await partitionOf(fleet)).inSyncReplicas.length === 2, 30_000);
+  await waitFor('both in sync', async () => (await partitionOf(fleet)).inSyncReplicas.length === 2, {
+    timeoutMs: 30_000,
+    retryErrors: true,
+  });
 }
 
 async function read({ client }: Fleet): Promise<string[]> {

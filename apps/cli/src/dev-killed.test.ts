@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { after, test } from 'node:test';
-import { setTimeout } from 'node:timers/promises';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startDevFleet } from './testing/dev-fleet.ts';
 
 const { dev, folder, ready, stop } = await startDevFleet();
@@ -22,7 +22,7 @@ test('when dev is killed, its services stop in order', { timeout: 60_000 }, asyn
   dev.kill('SIGKILL');
   await once(dev, 'exit');
   // They are nobody's children now: nothing tells of their end.
-  while (pids.some(isAlive)) await setTimeout(20);
+  await waitFor('all nodes have exited', () => !pids.some(isAlive), { timeoutMs: 60_000 });
   for (const name of ['gateway-1', 'broker-1', 'broker-2', 'controller-1']) {
     const log = fs.readFileSync(path.join(folder, 'logs', `${name}.log`), 'utf8');
     assert.match(log, /"message":"stopped"}\n$/, name);

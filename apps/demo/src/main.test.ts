@@ -5,8 +5,8 @@ import { globSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 
 test('a demo that is broken off leaves neither processes nor data', { timeout: 60_000 }, async (t) => {
   const place = mkdtempSync(join(tmpdir(), 'fleetmq-place-'));
@@ -15,16 +15,19 @@ test('a demo that is broken off leaves neither processes nor data', { timeout: 6
   const demo = spawn(process.execPath, [main], { env: { ...process.env, TMPDIR: place }, stdio: 'ignore' });
   const ended = once(demo, 'exit');
   // Each node with a data folder names its process there.
-  let owners: string[] = [];
-  while (owners.length < 6) {
-    assert.equal(demo.exitCode, null);
-    await delay(20);
-    owners = globSync('*/*/lock-owner.json', { cwd: place });
-  }
+  const owners = await waitFor(
+    'all nodes have started',
+    () => {
+      assert.equal(demo.exitCode, null);
+      const found = globSync('*/*/lock-owner.json', { cwd: place });
+      return found.length >= 6 && found;
+    },
+    { timeoutMs: 60_000 },
+  );
   const pids = owners.map((path) => JSON.parse(readFileSync(join(place, path), 'utf8')).pid as number);
   demo.kill('SIGINT');
   assert.deepEqual(await ended, [130, null]);
-  for (const pid of pids) while (isRunning(pid)) await delay(20);
+  await waitFor('all nodes have exited', () => !pids.some(isRunning));
   assert.deepEqual(readdirSync(place), []);
 });
 

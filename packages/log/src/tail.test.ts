@@ -47,7 +47,7 @@ test('of the first sector only what lies behind the good frames can be lost', ()
   assert.equal(torn(bytes(junk(10), inFirst + sectorBytes - 10, junk(1), follows)), true);
 });
 
-test('a tail that was made to be slow is not cut', () => {
+test('a tail that was made to be slow is not cut', (t) => {
   // Thousands of heads that all claim the same trailer: each would be a checksum over the whole tail.
   const trailer = frame(11, 'y').subarray(-43);
   const heads: number[] = [];
@@ -56,7 +56,8 @@ test('a tail that was made to be slow is not cut', () => {
     const length = total - at - 4 + trailer.length;
     heads.push(0x32, (length & 0x7f) | 0x80, ((length >> 7) & 0x7f) | 0x80, length >> 14);
   }
-  const started = process.cpuUsage().user;
+  const crc32 = t.mock.method(tableChecksum, 'crc32');
   assert.equal(torn(bytes(Uint8Array.from(heads), trailer)), false);
-  assert.ok(process.cpuUsage().user - started < 5e6);
+  const checksums = crc32.mock.callCount();
+  assert.ok(checksums > 0 && checksums <= 1_000, `${checksums} checksums for ${total / 4} heads`);
 });

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { ControllerCalls, LatestMetadata, type LatestMetadataOptions, MetadataWatch } from './index.ts';
 import { FakeController } from './testing/fake-controller.ts';
-import { eventually, ports, soon } from './testing/ports.ts';
+import { ports, soon } from './testing/ports.ts';
 
 async function follow(options: Partial<LatestMetadataOptions> = {}) {
   const controller = new FakeController();
@@ -34,7 +35,7 @@ describe('the newest metadata', () => {
     const held = Promise.withResolvers<void>();
     here.controller.beforeVersion = held.promise;
     const early = Array.from({ length: 100 }, () => here.latest.reach());
-    await eventually(() => here.controller.versionCalls === 1, 'the question is there');
+    await waitFor('the question is there', () => here.controller.versionCalls === 1);
     const late = Array.from({ length: 100 }, () => here.latest.reach());
     held.resolve();
     await Promise.all([...early, ...late]);

@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { emptyCluster, type MetadataEvent, MetadataImage } from '@fleetmq/metadata';
 import { DomainError, type MetadataVersion, type TopicId } from '@fleetmq/shared';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { someBroker, somePartition } from '../src/testing/histories.ts';
 import { MetadataWatch, type MetadataWatchOptions } from './index.ts';
 import { FakeController } from './testing/fake-controller.ts';
-import { eventually, ports, soon } from './testing/ports.ts';
+import { ports, soon } from './testing/ports.ts';
 
 const cluster = (clusterId: string): MetadataEvent => ({
   kind: 'cluster-changed',
@@ -140,7 +141,8 @@ describe('metadata watch', () => {
     await using watch = watching([ahead, behind]);
     await watch.waitForVersion(8, soon());
     ahead.goDown();
-    await eventually(() => behind.requests.length > 0, 'the other controller is asked');
+    // Less than `silenceMaxMs`, after which the watch would move on anyway.
+    await waitFor('the other controller is asked', () => behind.requests.length > 0, { timeoutMs: 5_000 });
     behind.append(8, broker(1, 8));
     behind.append(9, broker(2));
     await watch.waitForVersion(9, soon());
@@ -179,7 +181,7 @@ describe('metadata watch', () => {
     await using watch = watching([ours, foreign]);
     await watch.waitForVersion(3, soon());
     ours.goDown();
-    await eventually(() => foreign.requests.length > 1, 'the foreign controller is asked twice');
+    await waitFor('the foreign controller is asked twice', () => foreign.requests.length > 1);
     assert.equal(watch.image.cluster.clusterId, 'ours');
     assert.equal(watch.version, 3);
   });
@@ -193,12 +195,12 @@ describe('metadata watch', () => {
     const [first, second] = controllers as [FakeController, FakeController];
     second.append(4, cluster('new'));
     first.goDown();
-    await eventually(() => second.requests.length > 1, 'the other one is asked twice');
+    await waitFor('the other one is asked twice', () => second.requests.length > 1);
     let isTold = false;
     void told.promise.then(() => {
       isTold = true;
     });
-    await eventually(() => first.requests.length > 2, 'the first one is asked again');
+    await waitFor('the first one is asked again', () => first.requests.length > 2);
     assert.equal(isTold, false);
     first.isDown = false;
     first.append(4, cluster('new'));

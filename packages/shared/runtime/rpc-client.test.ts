@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDomainError } from '@fleetmq/shared';
-import { bytesOf, startLane, textOf, unaryMethod, until } from './lane/testing/lane.ts';
+import { bytesOf, startLane, textOf, unaryMethod } from './lane/testing/lane.ts';
 import { createRpcPool } from './rpc-client.ts';
+import { waitFor } from './testing/wait.ts';
 
 test('one transport per address, opened anew after it was idle', async () => {
   await using first = await startLane({ unary: async () => bytesOf('first') });
@@ -14,7 +15,7 @@ test('one transport per address, opened anew after it was idle', async () => {
     ['first', 'second', 'first'],
   );
   assert.equal(pool.get(first.url), pool.get(first.url));
-  await until(() => pool.size === 0, 'idle transports are closed');
+  await waitFor('idle transports are closed', () => pool.size === 0);
   assert.equal(await call(first.url), 'first');
 });
 
@@ -43,8 +44,8 @@ test('addresses are bounded: the idle one makes room, busy ones stay', async () 
 test('a closed pool gives nothing and ends what is open', async () => {
   await using server = await startLane({ unary: () => new Promise(() => undefined) });
   const pool = createRpcPool();
-  const open = assert.rejects(pool.get(server.url).rawUnary(unaryMethod, bytesOf('x')), isDomainError);
+  const open = assert.rejects(pool.get(server.url).rawUnary(unaryMethod, bytesOf('x')), { code: 'CANCELLED' });
   await pool.close();
   await open;
-  assert.throws(() => pool.get(server.url), isDomainError);
+  assert.throws(() => pool.get(server.url), { code: 'CANCELLED' });
 });

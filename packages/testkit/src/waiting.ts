@@ -1,22 +1,7 @@
 /** Waiting for a state of a fleet, never for a time. */
 import type { Client } from '@fleetmq/client/node';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
-import { DomainError } from '@fleetmq/shared';
-
-/** Resolves with the first answer of `find` that is not undefined. TIMEOUT, with `what` it has waited for. */
-export async function waitFor<Found>(
-  what: () => string,
-  find: () => Found | undefined | Promise<Found | undefined>,
-  timeoutMs: number,
-): Promise<Found> {
-  const deadlineMs = performance.now() + timeoutMs;
-  for (;;) {
-    const found = await find();
-    if (found !== undefined) return found;
-    if (performance.now() >= deadlineMs) throw new DomainError('TIMEOUT', `${what()} after ${timeoutMs} ms`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-}
+import { waitFor } from '@fleetmq/shared/testing/wait';
 
 /** Resolves when so many brokers are in service, as whoever answers the client knows. */
 export async function waitForActiveBrokers(client: Client, count: number, timeoutMs: number): Promise<void> {
@@ -26,8 +11,8 @@ export async function waitForActiveBrokers(client: Client, count: number, timeou
     async () => {
       const brokers = await client.admin.brokers({ timeoutMs });
       active = brokers.filter(({ state }) => state === BrokerState.ACTIVE).length;
-      return active === count ? true : undefined;
+      return active === count;
     },
-    timeoutMs,
+    { timeoutMs, intervalMs: 10 },
   );
 }

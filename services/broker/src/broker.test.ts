@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
+import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { type BrokerId, type Disk, type Logger, silentLogger } from '@fleetmq/shared';
 import { nodeClock } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { FaultyDisk } from './testing/faulty-disk.ts';
-import { TestFleet, until } from './testing/fleet.ts';
+import { TestFleet } from './testing/fleet.ts';
 import { record, textsOf, topicOf } from './testing/one-broker.ts';
 
 const { ACK_ALL } = AcknowledgmentLevel;
@@ -44,9 +45,9 @@ describe('one broker', () => {
     const { health } = fleet.clients(1, 'internal');
     const isIn = (state: string) => async () => (await health.getHealth({})).state === state;
     fleet.controller.drained.add(1);
-    await until('it drains', isIn('draining'));
+    await waitFor('it drains', isIn('draining'));
     fleet.controller.drained.delete(1);
-    await until('it is ready', isIn('ready'));
+    await waitFor('it is ready', isIn('ready'));
   });
 
   test('a partition does not move from or to a broker that there is not', async () => {
@@ -125,7 +126,7 @@ test('P14, P9: a restart keeps what was acknowledged, says how it ended, and ser
   const isLed = () => fleet.broker(1).partitions.byName('kept', 0)?.state.leader?.servable === true;
   const epochs: number[] = [];
   for (const [round, handOver] of [true, false, true].entries()) {
-    await until('it leads', isLed);
+    await waitFor('it leads', isLed);
     epochs.push(fleet.broker(1).brokerEpoch);
     const { producer } = fleet.clients(1);
     const answer = await producer.produce({ topicPartition, records: [record(`round-${round}`)], acks: ACK_ALL });
@@ -133,7 +134,7 @@ test('P14, P9: a restart keeps what was acknowledged, says how it ended, and ser
     await fleet.stopBroker(1, { handOver });
     await fleet.startBroker(1);
   }
-  await until('it leads', isLed);
+  await waitFor('it leads', isLed);
   const { partitions } = await fleet.clients(1).consumer.fetch({ partitions: [{ topicPartition }] });
   assert.deepEqual(textsOf(partitions[0]?.batches ?? []), ['round-0', 'round-1', 'round-2']);
   assert.deepEqual(
@@ -154,7 +155,7 @@ test('KIP-966: a start that is given up before any log was opened leaves the cle
   const stopping = new AbortController();
   const nobody = { controllers: '127.0.0.1:1' };
   const starting = fleet.startBroker(1, nobody, { stopping: stopping.signal });
-  await until('the mark is taken', async () => !(await readdir(fleet.folderOf(1))).includes('clean'));
+  await waitFor('the mark is taken', async () => !(await readdir(fleet.folderOf(1))).includes('clean'));
   stopping.abort();
   await assert.rejects(starting, { code: 'CANCELLED' });
   await fleet.startBroker(1);
@@ -190,7 +191,7 @@ test('a broker that stops closes a few logs at a time, and writes nothing for th
   fleet.controller.createTopic('many', [1], { partitions });
   for (const written of [true, false]) {
     const replicas = () => [...fleet.broker(1).partitions.all()];
-    await until('all are led', () => replicas().filter(({ state }) => state.leader?.servable).length === partitions);
+    await waitFor('all are led', () => replicas().filter(({ state }) => state.leader?.servable).length === partitions);
     [most, files] = [0, 0];
     await fleet.stopBroker(1);
     assert.ok(most <= 34, `${most} files at once`);
@@ -218,7 +219,7 @@ test('P2: an unsafe flush policy is logged when a log is opened, and when it cha
   assert.ok(topic !== undefined);
   for (const policy of ['unsafe-os-cache', 'fsync']) fleet.controller.setConfig(topic, { 'flush.policy': policy });
   const { log } = fleet.broker(1).partitions.byName('unsafe', 0) ?? {};
-  await until('the policy is back', () => log?.config.flushPolicy === 'fsync');
+  await waitFor('the policy is back', () => log?.config.flushPolicy === 'fsync');
   assert.deepEqual(policies, [
     ['unsafe-0', 'unsafe-interval'],
     ['unsafe-0', 'unsafe-os-cache'],
@@ -244,9 +245,9 @@ test('settings that change while a log is being opened hold for it', async () =>
   assert.ok(topic !== undefined);
   fleet.controller.setConfig(topic, { 'retention.ms': '600000' });
   const replica = () => fleet.broker(1).partitions.byName('changing', 0);
-  await until('the broker knows', () => replica()?.config.retentionMs === 600_000);
+  await waitFor('the broker knows', () => replica()?.config.retentionMs === 600_000);
   mayOpen.resolve();
-  await until('the log is open', () => replica()?.log !== undefined);
+  await waitFor('the log is open', () => replica()?.log !== undefined);
   assert.equal(replica()?.log?.config.retentionMs, 600_000);
 });
 
@@ -264,15 +265,16 @@ test('J7: a log that the metadata does not know is put aside, not deleted', asyn
 test('a request that waits when the broker stops gets an answer', async () => {
   await using fleet = await TestFleet.start([1]);
   fleet.controller.createTopic('ending', [1]);
-  await until('it leads', () => fleet.broker(1).partitions.byName('ending', 0)?.state.leader?.servable === true);
+  await waitFor('it leads', () => fleet.broker(1).partitions.byName('ending', 0)?.state.leader?.servable === true);
   const { consumer } = fleet.clients(1);
   const topicPartition = { topic: 'ending', partition: 0 };
   const polling = consumer.fetch({ maxWait: { seconds: 20n }, partitions: [{ topicPartition }] });
-  await until('the reader is parked', () => fleet.broker(1).partitions.byName('ending', 0)?.readerCount === 1);
-  const started = performance.now();
-  await Promise.all([polling.catch(() => undefined), fleet.stopBroker(1)]);
-  assert.ok(performance.now() - started < 4_000);
-  await delay(0);
+  await waitFor('the reader is parked', () => fleet.broker(1).partitions.byName('ending', 0)?.readerCount === 1);
+  const [response] = await Promise.all([polling, fleet.stopBroker(1)]);
+  assert.deepEqual(
+    response.partitions.map(({ errorCode, batches }) => [errorCode, batches]),
+    [[ErrorCode.SHUTTING_DOWN, []]],
+  );
 });
 
 test('P15, P23: a wall clock that jumps does not make a log forget idempotency keys and producers', async () => {

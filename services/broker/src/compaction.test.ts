@@ -6,7 +6,8 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { batchOfFrame, decodeRecords, openBatch, splitFrames } from '@fleetmq/record';
 import { type Offset, tableChecksum } from '@fleetmq/shared';
-import { TestFleet, until } from './testing/fleet.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { TestFleet } from './testing/fleet.ts';
 
 const text = new TextEncoder();
 const decoder = new TextDecoder();
@@ -70,13 +71,13 @@ describe('a compacted topic', () => {
 
   test('leader and follower each keep the newest record of each key; a consumer finds every key, at its offset', async () => {
     fleet.controller.createTopic('accounts', [1, 2], { config: compacted });
-    await until('it is led', () => fleet.broker(1).partitions.byName('accounts', 0)?.state.leader?.servable === true);
+    await waitFor('it is led', () => fleet.broker(1).partitions.byName('accounts', 0)?.state.leader?.servable === true);
     await write('accounts', 200, 7, ['k3']);
     const before = await stored(1, 'accounts');
     const expected = stateOf(before);
     assert.equal(expected.size, 6);
     for (const id of [1, 2]) {
-      await until(`broker ${id} has compacted`, async () => (await stored(id, 'accounts')).length < 60);
+      await waitFor(`broker ${id} has compacted`, async () => (await stored(id, 'accounts')).length < 60);
       assert.deepEqual(stateOf(await stored(id, 'accounts')), expected);
       assert.ok((await stored(id, 'accounts')).every((record) => before.includes(record)));
       assert.equal(logOf(id, 'accounts')?.endOffset, 201);
@@ -105,29 +106,32 @@ describe('a compacted topic', () => {
 
   test('a replica that was away while the leader compacted what it lacks goes on in the middle of a gap', async () => {
     fleet.controller.createTopic('late', [1, 2], { config: { ...compacted, 'min.insync.replicas': '1' } });
-    await until('it is led', () => fleet.broker(1).partitions.byName('late', 0)?.state.leader?.servable === true);
+    await waitFor('it is led', () => fleet.broker(1).partitions.byName('late', 0)?.state.leader?.servable === true);
     await write('late', 95, 5);
     const end = logOf(2, 'late')!.endOffset;
     await fleet.stopBroker(2);
     await write('late', 400, 5, ['k1']);
-    await until('the leader has compacted', async () => (await stored(1, 'late')).length < 60);
+    await waitFor('the leader has compacted', async () => (await stored(1, 'late')).length < 60);
     assert.ok(
       (await stored(1, 'late')).every((record) => parseInt(record, 10) > end),
       'nothing of what the replica has is left',
     );
     const expected = stateOf(await stored(1, 'late'));
     await fleet.startBroker(2, settings);
-    await until('the replica has caught up', () => logOf(2, 'late')?.durableEndOffset === logOf(1, 'late')?.endOffset);
+    await waitFor(
+      'the replica has caught up',
+      () => logOf(2, 'late')?.durableEndOffset === logOf(1, 'late')?.endOffset,
+    );
     assert.ok(end < logOf(2, 'late')!.endOffset);
     assert.deepEqual(stateOf(await stored(2, 'late')), expected);
   });
 
   test('what was deleted while a replica was away is deleted there, too; only then the tombstone goes', async () => {
     fleet.controller.createTopic('away', [1, 2], { config: { ...compacted, 'min.insync.replicas': '1' } });
-    await until('it is led', () => fleet.broker(1).partitions.byName('away', 0)?.state.leader?.servable === true);
+    await waitFor('it is led', () => fleet.broker(1).partitions.byName('away', 0)?.state.leader?.servable === true);
     await write('away', 95, 5);
     await fleet.stopBroker(2);
-    await until(
+    await waitFor(
       'one is in sync',
       () => fleet.broker(1).partitions.byName('away', 0)?.state.leader?.isr.committed.length === 1,
     );
@@ -135,15 +139,18 @@ describe('a compacted topic', () => {
     // Twice: what deletes it could go with the second pass.
     for (let pass = 0; pass < 2; pass++) {
       await write('away', 200, 4);
-      await until('the leader has compacted', async () => (await stored(1, 'away')).length < 60);
+      await waitFor('the leader has compacted', async () => (await stored(1, 'away')).length < 60);
     }
     const isTombstone = (record: string): boolean => record.endsWith(':k4=');
     assert.ok((await stored(1, 'away')).some(isTombstone), 'the tombstone waits for the replica');
     await fleet.startBroker(2, settings);
-    await until('the replica has caught up', () => logOf(2, 'away')?.durableEndOffset === logOf(1, 'away')?.endOffset);
+    await waitFor(
+      'the replica has caught up',
+      () => logOf(2, 'away')?.durableEndOffset === logOf(1, 'away')?.endOffset,
+    );
     assert.deepEqual([...stateOf(await stored(2, 'away')).keys()], ['k0', 'k1', 'k2', 'k3']);
     for (const id of [1, 2]) {
-      await until(`it is gone at broker ${id}`, async () => !(await stored(id, 'away')).some(isTombstone));
+      await waitFor(`it is gone at broker ${id}`, async () => !(await stored(id, 'away')).some(isTombstone));
       assert.deepEqual([...stateOf(await stored(id, 'away')).keys()], ['k0', 'k1', 'k2', 'k3']);
     }
   });

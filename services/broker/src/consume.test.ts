@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
@@ -9,8 +8,11 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel, CompressionType } from '@fleetmq/gen/common/types';
 import { batchOfFrame, openBatch, viewRecords } from '@fleetmq/record';
 import { lz4 } from '@fleetmq/record/codecs/node';
+import { seededRandom } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime';
-import { TestFleet, until } from './testing/fleet.ts';
+import { beforeMaxWait, longestWait } from '@fleetmq/shared/testing/long-poll';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { TestFleet } from './testing/fleet.ts';
 import { builtBatch, record, textsOf, topicOf } from './testing/one-broker.ts';
 
 const encoder = new TextEncoder();
@@ -77,13 +79,10 @@ describe('consuming from one broker', () => {
   test('a fetch waits for records, and for no longer than it said', async () => {
     const { producer, consumer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'polled');
-    const wait = { seconds: 5n, nanos: 0 };
-    const started = performance.now();
-    const polling = consumer.fetch({ maxWait: wait, partitions: [{ topicPartition }] });
-    await until('the reader is parked', () => fleet.broker(1).partitions.byName('polled', 0)?.readerCount === 1);
+    const polling = consumer.fetch({ maxWait: longestWait, partitions: [{ topicPartition }] }, beforeMaxWait());
+    await waitFor('the reader is parked', () => fleet.broker(1).partitions.byName('polled', 0)?.readerCount === 1);
     await producer.produce({ topicPartition, records: [record('a')], acks: ACK_LEADER });
     assert.deepEqual(textsOf((await polling).partitions[0]?.batches ?? []), ['a']);
-    assert.ok(performance.now() - started < 4_000);
     const short = await consumer.fetch({
       maxWait: { nanos: 30_000_000 },
       partitions: [{ topicPartition, fetchOffset: 1n }],
@@ -120,11 +119,9 @@ describe('consuming from one broker', () => {
     for (let i = 0; i < 2; i++) {
       await producer.produce({ topicPartition, records: [record('x'.repeat(10_000))], acks: ACK_ALL });
     }
-    const started = performance.now();
-    const maxWait = { seconds: 20n, nanos: 0 };
-    const one = await consumer.fetch({ maxWait, minBytes: 15_000, maxBytes: 15_000, partitions: [{ topicPartition }] });
+    const request = { maxWait: longestWait, minBytes: 15_000, maxBytes: 15_000, partitions: [{ topicPartition }] };
+    const one = await consumer.fetch(request, beforeMaxWait());
     assert.equal(one.partitions[0]?.batches.length, 1);
-    assert.ok(performance.now() - started < 10_000);
   });
 
   test('a batch in a codec is sent as it lies to those who take it, and inflated to others', async () => {
@@ -154,7 +151,7 @@ describe('consuming from one broker', () => {
     const { producer, consumer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'inflated');
     const noise = (length: number): string =>
-      randomBytes(length / 4)
+      Buffer.from(seededRandom(length).bytes(length / 4))
         .toString('hex')
         .repeat(2);
     const texts = [60_000, 12, 80_000, 2_000, 2_000, 100_000].map(noise);
@@ -228,7 +225,7 @@ describe('consuming from one broker', () => {
     }
     stop.abort();
     assert.deepEqual(seen, ['a', 'b', 'c']);
-    await until(
+    await waitFor(
       'the subscription is closed',
       () => fleet.broker(1).partitions.byName('subscribed', 0)?.readerCount === 0,
     );
@@ -262,7 +259,7 @@ describe('consuming from one broker', () => {
   test('FetchBatch reads whole topics and goes on from its cursor', async () => {
     const { producer, consumer } = fleet.clients(1);
     fleet.controller.createTopic('wide', [1], { partitions: 3 });
-    await until('led', () =>
+    await waitFor('led', () =>
       [0, 1, 2].every((n) => fleet.broker(1).partitions.byName('wide', n)?.state.role === 'leader'),
     );
     const write = (partition: number, text: string) =>

@@ -5,10 +5,11 @@ import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { groupsTopic } from '@fleetmq/metadata';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { unconfirmed } from './domain/high-watermark.ts';
 import { FaultyDisk } from './testing/faulty-disk.ts';
 import { fleetWithFaults, followByHand, frameOf, produce, topicPartition } from './testing/faulty-fleet.ts';
-import { TestFleet, until } from './testing/fleet.ts';
+import { TestFleet } from './testing/fleet.ts';
 import { record } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER } = AcknowledgmentLevel;
@@ -25,9 +26,12 @@ test('P21: after a failed sync nothing is acknowledged, the controllers are told
   disk.failSyncOf = undefined;
   const after = await produce(fleet, 'c', ACK_LEADER);
   assert.equal(after.errorCode, ErrorCode.STORAGE_FAILED, after.errorMessage);
-  await until('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
+  await waitFor('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
   fleet.controller.elect(topicId, 2, [2, 3]);
-  await until('broker 2 leads', () => fleet.broker(2).partitions.byName('faulty', 0)?.state.leader?.servable === true);
+  await waitFor(
+    'broker 2 leads',
+    () => fleet.broker(2).partitions.byName('faulty', 0)?.state.leader?.servable === true,
+  );
   const { consumer } = fleet.clients(2);
   const { partitions } = await consumer.fetch({ partitions: [{ topicPartition }] });
   const values = partitions[0]?.batches.flatMap(({ records }) =>
@@ -47,16 +51,16 @@ test('a leader whose disk hangs is reported, so that another one leads, and goes
   end.defer(hanging.resolve);
   disk.hanging = hanging.promise;
   const waiting = produce(fleet, 'a');
-  await until('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1, 20_000);
+  await waitFor('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
   fleet.controller.elect(topicId, 2, [2, 3]);
   assert.equal((await waiting).errorCode, ErrorCode.TIMEOUT);
-  await until('nothing is reported', () => fleet.controller.heartbeats.get(1)?.failed.length === 0);
+  await waitFor('nothing is reported', () => fleet.controller.heartbeats.get(1)?.failed.length === 0);
   const { producer } = fleet.clients(2);
   const sent = () => producer.produce({ topicPartition, records: [record('b')], acks: ACK_ALL });
-  await until('writes are taken', async () => (await sent()).errorCode === ErrorCode.OK);
+  await waitFor('writes are taken', async () => (await sent()).errorCode === ErrorCode.OK);
   hanging.resolve();
   const ends = () => [1, 2].map((id) => fleet.broker(id).partitions.byName('faulty', 0)?.log?.durableEndOffset);
-  await until('it has caught up', () => ends()[0] === ends()[1]);
+  await waitFor('it has caught up', () => ends()[0] === ends()[1]);
 });
 
 test('P21: a follower whose log fails leaves the ISR and is filled anew by its leader', async () => {
@@ -65,7 +69,7 @@ test('P21: a follower whose log fails leaves the ISR and is filled anew by its l
   await fleet.startBroker(1, {}, { wrapDisk: disk.wrap });
   const { topicId } = fleet.controller.createTopic('faulty', [2, 3, 1]);
   const isServable = () => fleet.broker(2).partitions.byName('faulty', 0)?.state.leader?.servable === true;
-  await until('broker 2 leads', isServable);
+  await waitFor('broker 2 leads', isServable);
   const { producer } = fleet.clients(2);
   const send = (text: string) => producer.produce({ topicPartition, records: [record(text)], acks: ACK_ALL });
   assert.equal((await send('a')).errorCode, ErrorCode.OK);
@@ -73,7 +77,7 @@ test('P21: a follower whose log fails leaves the ISR and is filled anew by its l
   assert.equal((await send('b')).errorCode, ErrorCode.OK);
   assert.deepEqual([...fleet.controller.partition(topicId).inSyncReplicas].sort(), [2, 3]);
   disk.failSyncOf = undefined;
-  await until('it is back in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3, 12_000);
+  await waitFor('it is back in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3);
   assert.equal(fleet.broker(1).partitions.byName('faulty', 0)?.log?.durableEndOffset, 2);
 });
 
@@ -92,7 +96,7 @@ async function followWithScrubber(fleet: TestFleet, disk = new FaultyDisk()) {
   await fleet.startBroker(1, settings, { wrapDisk: disk.wrap });
   const { topicId } = fleet.controller.createTopic('faulty', [2, 3, 1]);
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('faulty', 0);
-  await until('broker 2 leads', () => replicaOf(2)?.state.leader?.servable === true);
+  await waitFor('broker 2 leads', () => replicaOf(2)?.state.leader?.servable === true);
   return { topicId, replicaOf };
 }
 
@@ -104,10 +108,10 @@ test('P20: damage in a log that nobody reads is found, and the replica is filled
   assert.equal((await send('precious')).errorCode, ErrorCode.OK);
 
   await fleet.damage(1, 'precious');
-  await until('the damage was found', () => replicaOf(1)?.failure?.code === 'CORRUPT_LOG');
+  await waitFor('the damage was found', () => replicaOf(1)?.failure?.code === 'CORRUPT_LOG');
   // Nobody writes: the leader is told.
-  await until('it has left the ISR', () => fleet.controller.partition(topicId).inSyncReplicas.length === 2);
-  await until('it is back in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3, 12_000);
+  await waitFor('it has left the ISR', () => fleet.controller.partition(topicId).inSyncReplicas.length === 2);
+  await waitFor('it is back in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3);
   assert.equal(replicaOf(1)?.log?.durableEndOffset, 1);
   assert.ok((await readFile(await fleet.segmentOf(1))).includes('precious'));
 });
@@ -124,7 +128,7 @@ test('P20, P22: a damaged log for which there is no place aside is not taken for
   await fleet.damage(1, 'precious');
   await tried.promise;
   disk.fullFor = undefined;
-  await until('it is back in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3, 12_000);
+  await waitFor('it is back in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3);
   assert.equal(replicaOf(1)?.log?.durableEndOffset, 1);
   assert.ok((await readFile(await fleet.segmentOf(1))).includes('precious'));
 });
@@ -133,13 +137,13 @@ test('P20: damage that a search by time meets is reported, and another replica t
   await using fleet = await TestFleet.start([2]);
   await fleet.startBroker(1, { broker: { 'drain-ms': 2_000, 'scrub-bytes-per-second': 0 } });
   fleet.controller.createTopic('faulty', [1, 2]);
-  await until('it leads', () => fleet.broker(1).partitions.byName('faulty', 0)?.state.leader?.servable === true);
+  await waitFor('it leads', () => fleet.broker(1).partitions.byName('faulty', 0)?.state.leader?.servable === true);
   assert.equal((await produce(fleet, 'precious')).errorCode, ErrorCode.OK);
   await fleet.damage(1, 'precious');
   const position = { position: { case: 'timestamp' as const, value: { seconds: 1n, nanos: 0 } } };
   const { partitions } = await fleet.clients(1).consumer.listOffsets({ partitions: [{ topicPartition, position }] });
   assert.equal(partitions[0]?.errorCode, ErrorCode.CORRUPT_LOG);
-  await until('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
+  await waitFor('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
 });
 
 test('P20: damage that a new coordinator of groups meets is reported, and another replica takes over', async () => {
@@ -148,7 +152,7 @@ test('P20: damage that a new coordinator of groups meets is reported, and anothe
   fleet.controller.createTopic('faulty', [2]);
   const { topicId } = fleet.controller.createTopic(groupsTopic, [2, 1], { config: { 'cleanup.policy': 'compact' } });
   const untilLed = (id: number) =>
-    until(
+    waitFor(
       `broker ${id} leads`,
       () => fleet.broker(id).partitions.byName(groupsTopic, 0)?.state.leader?.servable === true,
     );
@@ -159,7 +163,7 @@ test('P20: damage that a new coordinator of groups meets is reported, and anothe
   fleet.controller.elect(topicId, 1);
   await untilLed(1);
   await assert.rejects(fleet.clients(1).consumer.fetchOffsets({ groupId: 'g' }), { code: 'CORRUPT_LOG' });
-  await until('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
+  await waitFor('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
 });
 
 test('P14: a damaged log is not rebuilt while an earlier proposal may still bring it into the ISR', async () => {
@@ -174,16 +178,16 @@ test('P14: a damaged log is not rebuilt while an earlier proposal may still brin
     throw new Error('the answer is lost');
   };
   fleet.controller.change(topicId, { inSyncReplicas: fleet.controller.partition(topicId).replicas.slice(0, 2) });
-  await until('the leader asks for broker 1', () => replicaOf(2)?.state.leader?.isr.maximal.length === 3);
+  await waitFor('the leader asks for broker 1', () => replicaOf(2)?.state.leader?.isr.maximal.length === 3);
   await fleet.damage(1, 'precious');
-  await until('the leader knows of the damage', () => replicaOf(2)?.state.leader?.durableEndOf(1) === unconfirmed);
+  await waitFor('the leader knows of the damage', () => replicaOf(2)?.state.leader?.durableEndOf(1) === unconfirmed);
   const damaged = replicaOf(1);
   attempts = 0;
-  await until('much was asked in vain', () => attempts >= 8);
+  await waitFor('much was asked in vain', () => attempts >= 8);
   assert.equal(replicaOf(1), damaged);
   fleet.controller.onUpdateIsr = undefined;
-  await until('it is rebuilt', () => replicaOf(1) !== damaged && replicaOf(1)?.log?.durableEndOffset === 1, 12_000);
-  await until('it is back in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3);
+  await waitFor('it is rebuilt', () => replicaOf(1) !== damaged && replicaOf(1)?.log?.durableEndOffset === 1);
+  await waitFor('it is back in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3);
 });
 
 test('P20: a last copy that is damaged is reported and serves on, until another replica can take over', async () => {
@@ -191,21 +195,21 @@ test('P20: a last copy that is damaged is reported and serves on, until another 
   await fleet.startBroker(1, { broker: { 'drain-ms': 2_000, 'scrub-round-ms': 1_000 } });
   const { topicId } = fleet.controller.createTopic('faulty', [1, 2], { config: { 'min.insync.replicas': '1' } });
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('faulty', 0);
-  await until('broker 1 leads', () => replicaOf(1)?.state.leader?.servable === true);
+  await waitFor('broker 1 leads', () => replicaOf(1)?.state.leader?.servable === true);
   // Reads that begin behind the second record do not meet the first one on their way from the index.
   for (const text of ['precious', 'x'.repeat(64 * 1024)]) {
     assert.equal((await produce(fleet, text)).errorCode, ErrorCode.OK);
   }
   await fleet.stopBroker(2, { handOver: false });
-  await until('broker 1 is alone', () => fleet.controller.partition(topicId).inSyncReplicas.length === 1);
+  await waitFor('broker 1 is alone', () => fleet.controller.partition(topicId).inSyncReplicas.length === 1);
   await fleet.damage(1, 'precious');
-  await until('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
+  await waitFor('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
   assert.equal((await produce(fleet, 'more')).errorCode, ErrorCode.OK);
 
   await fleet.startBroker(2);
-  await until('broker 1 gives up', () => replicaOf(1)?.failure?.code === 'CORRUPT_LOG');
+  await waitFor('broker 1 gives up', () => replicaOf(1)?.failure?.code === 'CORRUPT_LOG');
   fleet.controller.elect(topicId, 2);
-  await until('it has left the ISR', () => fleet.controller.partition(topicId).inSyncReplicas.length === 1);
-  await until('it is rebuilt', () => fleet.controller.partition(topicId).inSyncReplicas.length === 2, 12_000);
+  await waitFor('it has left the ISR', () => fleet.controller.partition(topicId).inSyncReplicas.length === 1);
+  await waitFor('it is rebuilt', () => fleet.controller.partition(topicId).inSyncReplicas.length === 2);
   assert.ok((await readFile(await fleet.segmentOf(1))).includes('precious'));
 });

@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { FaultyDisk } from './testing/faulty-disk.ts';
 import { fleetWithFaults, followByHand, frameOf, produce, topicPartition } from './testing/faulty-fleet.ts';
-import { TestFleet, until } from './testing/fleet.ts';
+import { TestFleet } from './testing/fleet.ts';
 import { record, textsOf } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER } = AcknowledgmentLevel;
@@ -22,7 +23,7 @@ test('P22: a full disk refuses and undoes, reads go on, and writes go on when th
   const { consumer } = fleet.clients(1);
   assert.equal((await consumer.fetch({ partitions: [{ topicPartition }] })).partitions[0]?.batches.length, 1);
   disk.fullFor = undefined;
-  await until('writes are taken', async () => (await produce(fleet, 'c')).errorCode === ErrorCode.OK);
+  await waitFor('writes are taken', async () => (await produce(fleet, 'c')).errorCode === ErrorCode.OK);
   assert.equal(fleet.broker(1).partitions.byName('faulty', 0)?.log?.endOffset, 2);
 });
 
@@ -35,9 +36,9 @@ for (const code of ['DISK_FULL', 'LIMIT_EXCEEDED'] as const) {
     await fleet.startBroker(1, {}, { wrapDisk: disk.wrap });
     fleet.controller.createTopic('faulty', [1]);
     const replica = () => fleet.broker(1).partitions.byName('faulty', 0);
-    await until('its log has failed', () => replica()?.failure !== undefined);
+    await waitFor('its log has failed', () => replica()?.failure !== undefined);
     disk.fullFor = undefined;
-    await until('writes are taken', async () => (await produce(fleet, 'a')).errorCode === ErrorCode.OK);
+    await waitFor('writes are taken', async () => (await produce(fleet, 'a')).errorCode === ErrorCode.OK);
   });
 }
 
@@ -59,7 +60,7 @@ test('P5, P22: what a full disk undoes after followers were sent it has an unkno
   assert.equal((await send(1, 'a', 0)).errorCode, ErrorCode.OK);
   disk.fullFor = /\.log$/;
   disk.beforeFull = () =>
-    until('both followers have it', () => [2, 3].every((id) => replicaOf(id)?.log?.endOffset === 2));
+    waitFor('both followers have it', () => [2, 3].every((id) => replicaOf(id)?.log?.endOffset === 2));
   const undone = await send(1, 'b', 1);
   assert.equal(undone.errorCode, ErrorCode.TIMEOUT, undone.errorMessage);
   assert.equal(replicaOf(1)?.log?.endOffset, 1);
@@ -69,7 +70,7 @@ test('P5, P22: what a full disk undoes after followers were sent it has an unkno
   assert.equal(refused.errorCode, ErrorCode.DISK_FULL, refused.errorMessage);
 
   fleet.controller.elect(topicId, 2, [2, 3]);
-  await until('broker 2 leads', () => replicaOf(2)?.state.leader?.servable === true);
+  await waitFor('broker 2 leads', () => replicaOf(2)?.state.leader?.servable === true);
   // A producer that took the first answer for "not written" would use the sequence again, and lose this one.
   const reused = await send(2, 'another', 1);
   assert.equal(reused.offset, 1n);
@@ -95,14 +96,14 @@ test('P22: a follower whose disk is full while it cuts its log refuses the messa
   await writing.promise;
   // Epoch 2 has something else at offset 2; by the time of the cut the log ends at 1.
   const cut = send(2, 2, [frameOf(2, 2)], 1);
-  await until('the cut waits', () => replica()?.isBusy === true);
+  await waitFor('the cut waits', () => replica()?.isBusy === true);
   full.resolve();
   assert.notEqual((await undone).errorCode, ErrorCode.OK);
   assert.equal((await cut).errorCode, ErrorCode.NOT_AVAILABLE);
   disk.fullFor = undefined;
   // A leader sends again what was refused, here until the log has its producers back.
   const isTaken = async () => (await send(2, 1, [frameOf(1, 1), frameOf(2, 2)], 1)).durableEndOffset === 3n;
-  await until('the message is taken', isTaken);
+  await waitFor('the message is taken', isTaken);
 });
 
 test('P22, P25: a leader that undid what followers had, and is then alone, goes on in a new epoch', async () => {
@@ -114,16 +115,16 @@ test('P22, P25: a leader that undid what followers had, and is then alone, goes 
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('faulty', 0);
   assert.equal((await produce(fleet, 'a')).errorCode, ErrorCode.OK);
   disk.fullFor = /\.log$/;
-  disk.beforeFull = () => until('the follower has it', () => replicaOf(2)?.log?.endOffset === 2);
+  disk.beforeFull = () => waitFor('the follower has it', () => replicaOf(2)?.log?.endOffset === 2);
   assert.equal((await produce(fleet, 'undone')).errorCode, ErrorCode.TIMEOUT);
   disk.fullFor = undefined;
   const refused = await produce(fleet, 'b');
   assert.equal(refused.errorCode, ErrorCode.DISK_FULL, refused.errorMessage);
 
   await fleet.stopBroker(2, { handOver: false });
-  await until('writes are taken', async () => (await produce(fleet, 'c')).errorCode === ErrorCode.OK);
+  await waitFor('writes are taken', async () => (await produce(fleet, 'c')).errorCode === ErrorCode.OK);
   await fleet.startBroker(2);
-  await until('both are in sync', () => fleet.controller.partition(topic.topicId).inSyncReplicas.length === 2);
+  await waitFor('both are in sync', () => fleet.controller.partition(topic.topicId).inSyncReplicas.length === 2);
   const { log } = replicaOf(2) ?? {};
   assert.deepEqual([log?.endOffset, log?.epochs.map(({ startOffset }) => startOffset)], [2, [0, 1]]);
 });
@@ -138,13 +139,13 @@ test('P22, P25: a leader that undid what somebody had read ahead of its disk goe
   disk.beforeFull = () => full.promise;
   disk.fullFor = /\.log$/;
   const undone = produce(fleet, 'undone');
-  await until('it is in the log', () => log.endOffset === 2);
+  await waitFor('it is in the log', () => log.endOffset === 2);
   // As a coordinator reads its partition.
   await log.read({ from: log.startOffset, upTo: log.endOffset, maxBytes: 10_000 });
   full.resolve();
   assert.equal((await undone).errorCode, ErrorCode.DISK_FULL);
   disk.fullFor = undefined;
-  await until('writes are taken', async () => (await produce(fleet, 'b')).errorCode === ErrorCode.OK);
+  await waitFor('writes are taken', async () => (await produce(fleet, 'b')).errorCode === ErrorCode.OK);
 });
 
 /** Broker 1 leads, and what the leader before it, broker 2, had written last it has in memory alone: its disk is full, and slow to say so. */
@@ -154,7 +155,7 @@ async function ledOnFullDisk(others: readonly number[]) {
   await fleet.startBroker(1, {}, { wrapDisk: disk.wrap });
   const { topicId } = fleet.controller.createTopic('faulty', [2, 1, ...others.filter((id) => id !== 2)]);
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('faulty', 0);
-  await until('broker 2 leads', () => replicaOf(2)?.state.leader?.servable === true);
+  await waitFor('broker 2 leads', () => replicaOf(2)?.state.leader?.servable === true);
   const send = (id: number, text: string, acks: AcknowledgmentLevel = ACK_ALL) =>
     fleet.clients(id).producer.produce({ topicPartition, records: [record(text)], acks });
   assert.equal((await send(2, 'a')).errorCode, ErrorCode.OK);
@@ -162,13 +163,13 @@ async function ledOnFullDisk(others: readonly number[]) {
   disk.beforeFull = () => full.promise;
   disk.fullFor = /\.log$/;
   assert.equal((await send(2, 'b', ACK_LEADER)).errorCode, ErrorCode.OK);
-  await until('all have it', () => [1, ...others].every((id) => replicaOf(id)?.log?.endOffset === 2));
+  await waitFor('all have it', () => [1, ...others].every((id) => replicaOf(id)?.log?.endOffset === 2));
   await fleet.stopBroker(2, { handOver: false });
   fleet.controller.elect(topicId, 1, [1, ...others.filter((id) => id !== 2)]);
-  await until('broker 1 leads', () => replicaOf(1)?.state.leader !== undefined);
+  await waitFor('broker 1 leads', () => replicaOf(1)?.state.leader !== undefined);
   const undo = async (): Promise<void> => {
     full.resolve();
-    await until('it is undone', () => replicaOf(1)?.log?.endOffset === 1);
+    await waitFor('it is undone', () => replicaOf(1)?.log?.endOffset === 1);
     disk.fullFor = undefined;
   };
   return { fleet, topicId, replicaOf, send, undo };
@@ -177,14 +178,14 @@ async function ledOnFullDisk(others: readonly number[]) {
 test('P1, P6, P22: what comes in the place of records that a new leader undid does not count as confirmed by those who have them', async () => {
   const { fleet, topicId, replicaOf, send, undo } = await ledOnFullDisk([2, 3]);
   await using _ = fleet;
-  await until('broker 3 has confirmed it', () => replicaOf(1)?.state.leader?.durableEndOf(3) === 2);
+  await waitFor('broker 3 has confirmed it', () => replicaOf(1)?.state.leader?.durableEndOf(3) === 2);
   await undo();
   const { errorCode, errorMessage } = await send(1, 'in its place');
   assert.equal(errorCode, ErrorCode.DISK_FULL, errorMessage);
   // The controllers hear of it, and choose another leader.
-  await until('they know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
+  await waitFor('they know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
   fleet.controller.elect(topicId, 3, [3, 1]);
-  await until('broker 3 leads', () => replicaOf(3)?.state.leader?.servable === true);
+  await waitFor('broker 3 leads', () => replicaOf(3)?.state.leader?.servable === true);
   assert.equal((await send(3, 'c')).errorCode, ErrorCode.OK);
   const { partitions } = await fleet.clients(3).consumer.fetch({ partitions: [{ topicPartition }] });
   assert.deepEqual(textsOf(partitions[0]?.batches ?? []), ['a', 'b', 'c']);
@@ -195,7 +196,7 @@ test('P22, P25: a new leader that undid what it had not on disk when it was elec
   await using _ = fleet;
   await undo();
   await fleet.startBroker(2);
-  await until('both are in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 2);
+  await waitFor('both are in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 2);
   assert.equal((await send(1, 'c')).errorCode, ErrorCode.OK);
   assert.equal(replicaOf(2)?.log?.endOffset, 2);
 });

@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { groupsTopic, transactionsTopic } from '@fleetmq/metadata';
 import type { BrokerId, TopicId } from '@fleetmq/shared';
-import { TestFleet, until } from './testing/fleet.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { TestFleet } from './testing/fleet.ts';
 
 const groupId = 'g';
 const topicPartition = { topic: 'orders', partition: 0 };
@@ -23,7 +24,7 @@ class Case {
 
   async untilLed(id: number, topic: string = groupsTopic): Promise<void> {
     const { partitions } = this.fleet.broker(id);
-    await until(`broker ${id} leads`, () => partitions.byName(topic, 0)?.state.leader?.servable === true);
+    await waitFor(`broker ${id} leads`, () => partitions.byName(topic, 0)?.state.leader?.servable === true);
   }
 
   /** Its coordinators move from broker 1 to broker 2, and it has no replica of them any more; it hears of neither. */
@@ -61,8 +62,8 @@ test('J16: a coordinator that has not heard of its successor neither takes a com
   await one.electUnnoticed();
   assert.equal(await one.committed(2), 5);
   await one.commit(2, 6);
-  await assert.rejects(one.committed(1));
-  await assert.rejects(one.commit(1, 7));
+  await assert.rejects(one.committed(1), { code: 'NOT_AVAILABLE' });
+  await assert.rejects(one.commit(1, 7), { code: 'NOT_AVAILABLE' });
   assert.equal(await one.committed(2), 6);
 });
 
@@ -86,11 +87,11 @@ test('J18: without enough replicas in sync nothing is committed, and no offset i
   await one.untilLed(1);
   await one.commit(1, 5);
   for (const id of [2, 3]) await fleet.stopBroker(id, { handOver: false });
-  await until('it is alone', () => fleet.controller.partition(one.topicId).inSyncReplicas.length === 1);
+  await waitFor('it is alone', () => fleet.controller.partition(one.topicId).inSyncReplicas.length === 1);
   await assert.rejects(one.commit(1, 6), { code: 'NOT_ENOUGH_REPLICAS' });
   await assert.rejects(one.committed(1), { code: 'NOT_ENOUGH_REPLICAS' });
   await fleet.startBroker(2);
-  await until('they are two', () => fleet.controller.partition(one.topicId).inSyncReplicas.length === 2);
+  await waitFor('they are two', () => fleet.controller.partition(one.topicId).inSyncReplicas.length === 2);
   assert.equal(await one.committed(1), 5);
 });
 
@@ -127,7 +128,7 @@ test('a coordinator that has not heard of a new partition lets no transaction wr
   const { topicId } = fleet.controller.createTopic('orders', [1]);
   fleet.controller.createTopic(transactionsTopic, [1], { config: { 'cleanup.policy': 'compact' } });
   const { partitions } = fleet.broker(1);
-  await until('it leads', () => partitions.byName(transactionsTopic, 0)?.state.leader?.servable === true);
+  await waitFor('it leads', () => partitions.byName(transactionsTopic, 0)?.state.leader?.servable === true);
   const transactionalId = 't';
   const { producerId, producerEpoch } = await fleet.clients(1).producer.initTransaction({ transactionalId });
   const enlist = (partition: number) => {
@@ -170,7 +171,7 @@ async function startWithSmallBatches(): Promise<TestFleet> {
   const { partitions } = fleet.broker(1);
   const isLed = (topic: string, partition: number): boolean =>
     partitions.byName(topic, partition)?.state.leader?.servable === true;
-  await until('it leads', () => isLed(groupsTopic, 0) && isLed('wide', 99));
+  await waitFor('it leads', () => isLed(groupsTopic, 0) && isLed('wide', 99));
   stack.move();
   return fleet;
 }

@@ -4,14 +4,15 @@ import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { TestFleet, until } from './testing/fleet.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { TestFleet } from './testing/fleet.ts';
 import { record } from './testing/one-broker.ts';
 
 test('P14: a log that is gone is not taken for a new one, and comes back from another replica', async () => {
   await using fleet = await TestFleet.start([1, 2]);
   const { topicId } = fleet.controller.createTopic('lost', [1, 2]);
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('lost', 0);
-  await until('broker 1 leads', () => replicaOf(1)?.state.leader?.servable === true);
+  await waitFor('broker 1 leads', () => replicaOf(1)?.state.leader?.servable === true);
   const topicPartition = { topic: 'lost', partition: 0 };
   const send = { topicPartition, records: [record('precious')], acks: AcknowledgmentLevel.ACK_ALL };
   assert.equal((await fleet.clients(1).producer.produce(send)).errorMessage, '');
@@ -22,11 +23,11 @@ test('P14: a log that is gone is not taken for a new one, and comes back from an
   await rm(dirname(segment), { recursive: true });
 
   await fleet.startBroker(1);
-  await until('it is missed', () => replicaOf(1)?.failure?.code === 'CORRUPT_LOG');
-  await until('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
+  await waitFor('it is missed', () => replicaOf(1)?.failure?.code === 'CORRUPT_LOG');
+  await waitFor('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
   await fleet.startBroker(2);
   fleet.controller.elect(topicId, 2, [2]);
-  await until('it is back', () => fleet.controller.partition(topicId).inSyncReplicas.length === 2, 12_000);
+  await waitFor('it is back', () => fleet.controller.partition(topicId).inSyncReplicas.length === 2);
   assert.deepEqual(
     [1, 2].map((id) => replicaOf(id)?.log?.endOffset),
     [1, 1],

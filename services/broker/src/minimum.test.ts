@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import type { BrokerId } from '@fleetmq/shared';
-import { TestFleet, until } from './testing/fleet.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { TestFleet } from './testing/fleet.ts';
 import { record } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER, ACK_MAJORITY } = AcknowledgmentLevel;
@@ -14,7 +15,7 @@ async function start() {
   const fleet = await TestFleet.start([1, 2]);
   const topic = fleet.controller.createTopic('m', [1, 2]);
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('m', 0);
-  await until('broker 1 leads', () => replicaOf(1)?.state.leader?.servable === true);
+  await waitFor('broker 1 leads', () => replicaOf(1)?.state.leader?.servable === true);
   const send = (id: number, text: string, acks: AcknowledgmentLevel) =>
     fleet.clients(id).producer.produce({ topicPartition, records: [record(text)], acks });
   /** Broker 2 is gone, and broker 1 cannot get it out of the in-sync replicas. */
@@ -24,7 +25,7 @@ async function start() {
     };
     await fleet.stopBroker(2, { handOver: false });
     const answer = send(1, 'a', ACK_ALL);
-    await until('it waits for broker 2', () => replicaOf(1)?.log?.durableEndOffset === 1);
+    await waitFor('it waits for broker 2', () => replicaOf(1)?.log?.durableEndOffset === 1);
     return { answer };
   };
   return { fleet, topic, replicaOf, send, leaveWriteWaiting };
@@ -36,7 +37,7 @@ test('P4: fewer in-sync replicas and a larger minimum, heard of together, commit
   const { topicId } = topic;
   const move = { reassignmentId: 'r', sourceReplicas: [1, 2] as BrokerId[], targetReplicas: [3] as BrokerId[] };
   fleet.controller.change(topicId, { move });
-  await until('one is enough', () => replicaOf(1)?.state.leader?.minInsyncReplicas === 1);
+  await waitFor('one is enough', () => replicaOf(1)?.state.leader?.minInsyncReplicas === 1);
   const { answer } = await leaveWriteWaiting();
   // Both changes come at once, in the snapshot that broker 1 gets when it asks anew; no answer to its own proposals tells it earlier.
   fleet.controller.deaf.add(1);
@@ -51,18 +52,18 @@ test('P13: who leads no more and hears of a smaller minimum at the same time doe
   await using _ = fleet;
   assert.equal((await send(1, 'a', ACK_ALL)).errorCode, ErrorCode.OK);
   await fleet.stopBroker(2, { handOver: false });
-  await until('broker 1 is alone', () => replicaOf(1)?.state.leader?.isr.maximal.length === 1);
+  await waitFor('broker 1 is alone', () => replicaOf(1)?.state.leader?.isr.maximal.length === 1);
   assert.equal((await send(1, 'not committed', ACK_LEADER)).errorCode, ErrorCode.OK);
   fleet.controller.deaf.add(1);
   fleet.controller.elect(topic.topicId, 2, [2]);
   fleet.controller.setConfig(topic, { 'min.insync.replicas': '1' });
-  await until('broker 1 follows', () => replicaOf(1)?.state.leaderId === 2, 15_000);
+  await waitFor('broker 1 follows', () => replicaOf(1)?.state.leaderId === 2);
   assert.equal(replicaOf(1)?.state.highWatermark, 1);
   fleet.controller.deaf.delete(1);
   await fleet.startBroker(2);
-  await until('broker 2 leads', () => replicaOf(2)?.state.leader?.servable === true);
+  await waitFor('broker 2 leads', () => replicaOf(2)?.state.leader?.servable === true);
   assert.equal((await send(2, 'b', ACK_ALL)).errorCode, ErrorCode.OK);
-  await until('broker 1 has it', () => replicaOf(1)?.log?.lastEpoch === 2);
+  await waitFor('broker 1 has it', () => replicaOf(1)?.log?.lastEpoch === 2);
   assert.equal(replicaOf(1)?.failure, undefined);
 });
 
@@ -84,12 +85,12 @@ test('P4: a partition that gets more replicas takes writes while these are copie
   await using fleet = await TestFleet.start([1]);
   const { topicId } = fleet.controller.createTopic('m', [1]);
   const leader = () => fleet.broker(1).partitions.byName('m', 0)?.state.leader;
-  await until('broker 1 leads', () => leader()?.servable === true);
+  await waitFor('broker 1 leads', () => leader()?.servable === true);
   // Brokers 2 and 3 never have anything.
   const replicas = [1, 2, 3] as BrokerId[];
   const move = { reassignmentId: 'r', sourceReplicas: [1] as BrokerId[], targetReplicas: replicas };
   fleet.controller.change(topicId, { replicas, move });
-  await until('it moves', () => leader()?.replicas.length === 3);
+  await waitFor('it moves', () => leader()?.replicas.length === 3);
   const { producer } = fleet.clients(1);
   for (const acks of [ACK_ALL, ACK_MAJORITY]) {
     const answer = await producer.produce({ topicPartition, records: [record('a')], acks }, { timeoutMs: 5_000 });

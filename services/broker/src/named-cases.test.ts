@@ -7,8 +7,9 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import type { TopicId } from '@fleetmq/shared';
 import { nodeClock } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { FaultyDisk } from './testing/faulty-disk.ts';
-import { TestFleet, until } from './testing/fleet.ts';
+import { TestFleet } from './testing/fleet.ts';
 import { record, textsOf } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER, ACK_MAJORITY } = AcknowledgmentLevel;
@@ -31,7 +32,7 @@ class Case {
   }
 
   async untilLed(id: number): Promise<void> {
-    await until(`broker ${id} leads`, () => this.replicaOf(id)?.state.leader?.servable === true);
+    await waitFor(`broker ${id} leads`, () => this.replicaOf(id)?.state.leader?.servable === true);
   }
 
   isrOf(): number[] {
@@ -57,7 +58,7 @@ test('J1: a leader whose followers are gone acknowledges nothing below min.insyn
   assert.equal((await one.produce(1, 'a')).errorCode, ErrorCode.OK);
   await fleet.stopBroker(2, { handOver: false });
   await fleet.stopBroker(3, { handOver: false });
-  await until('it is alone', () => one.isrOf().length === 1);
+  await waitFor('it is alone', () => one.isrOf().length === 1);
   for (const acks of [ACK_ALL, ACK_MAJORITY]) {
     assert.equal((await one.produce(1, 'b', acks)).errorCode, ErrorCode.NOT_ENOUGH_REPLICAS);
   }
@@ -65,11 +66,11 @@ test('J1: a leader whose followers are gone acknowledges nothing below min.insyn
   // Another replica is up again: it is outside of the ISR, so nothing leads, and nothing is taken or read.
   fleet.controller.elect(one.topicId, 0);
   await fleet.startBroker(2);
-  await until('broker 2 holds it', () => one.replicaOf(2)?.log !== undefined);
+  await waitFor('broker 2 holds it', () => one.replicaOf(2)?.log !== undefined);
   assert.equal((await one.produce(2, 'c')).errorCode, ErrorCode.NOT_AVAILABLE);
   await fleet.startBroker(1);
   fleet.controller.elect(one.topicId, 1);
-  await until('they are in sync', () => one.isrOf().length === 2);
+  await waitFor('they are in sync', () => one.isrOf().length === 2);
   assert.equal((await one.produce(1, 'd')).errorCode, ErrorCode.OK);
   assert.deepEqual(await one.read(1), ['a', 'd']);
 });
@@ -85,12 +86,12 @@ test('J6: one flipped bit in one of five logs loses nothing and leaves no hole',
   // The leader is read where the bit is.
   const { partitions } = await fleet.clients(1).consumer.fetch({ partitions: [{ topicPartition, fetchOffset: 7n }] });
   assert.equal(partitions[0]?.errorCode, ErrorCode.CORRUPT_LOG, partitions[0]?.errorMessage);
-  await until('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
+  await waitFor('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
   fleet.controller.elect(one.topicId, 2);
   await one.untilLed(2);
   assert.deepEqual(await one.read(2), texts);
-  await until('the damaged one has left', () => one.isrOf().length === 4);
-  await until('it is back', () => one.isrOf().length === 5, 12_000);
+  await waitFor('the damaged one has left', () => one.isrOf().length === 4);
+  await waitFor('it is back', () => one.isrOf().length === 5);
   const whole = await segmentBytes(fleet, 2);
   for (const id of [1, 3, 4, 5]) assert.deepEqual(await segmentBytes(fleet, id), whole, `broker ${id}`);
 });
@@ -143,7 +144,7 @@ test('J18: a record above the high watermark reaches no reader in any way, and i
   assert.equal((await one.produce(1, 'a')).errorCode, ErrorCode.OK);
   await fleet.stopBroker(2);
   await fleet.stopBroker(3);
-  await until('it is alone', () => one.isrOf().length === 1);
+  await waitFor('it is alone', () => one.isrOf().length === 1);
   const { consumer } = fleet.clients(1);
   const waiting = consumer.fetch({
     partitions: [{ topicPartition, fetchOffset: 1n }],
@@ -151,7 +152,7 @@ test('J18: a record above the high watermark reaches no reader in any way, and i
     maxWait: { nanos: 500_000_000 },
   });
   const subscribed = subscribeAll(consumer.subscribe({ partitions: [{ topicPartition }] }));
-  await until('the subscriber has the first', () => subscribed.texts.length === 1);
+  await waitFor('the subscriber has the first', () => subscribed.texts.length === 1);
   assert.equal((await one.produce(1, 'x', ACK_LEADER)).errorCode, ErrorCode.OK);
   assert.deepEqual(textsOf((await waiting).partitions[0]?.batches ?? []), []);
   assert.deepEqual(await one.read(1), ['a']);
@@ -170,7 +171,7 @@ test('J18: a record above the high watermark reaches no reader in any way, and i
   await one.untilLed(2);
   assert.equal((await one.produce(2, 'b')).offset, 1n);
   await fleet.startBroker(1);
-  await until('all are in sync', () => one.isrOf().length === 3);
+  await waitFor('all are in sync', () => one.isrOf().length === 3);
   assert.deepEqual(await one.read(2), ['a', 'b']);
 });
 
@@ -182,14 +183,14 @@ test('J26: a leader that has not heard of its successor commits nothing more', a
   fleet.controller.deaf.add(1);
   fleet.controller.elect(one.topicId, 2);
   await one.untilLed(2);
-  await until('broker 3 follows it', () => one.replicaOf(3)?.state.leaderEpoch === 2);
+  await waitFor('broker 3 follows it', () => one.replicaOf(3)?.state.leaderEpoch === 2);
   for (const acks of [ACK_ALL, ACK_MAJORITY]) {
     const answer = await one.produce(1, 'old', acks, { timeout: { nanos: 300_000_000 } });
     assert.notEqual(answer.errorCode, ErrorCode.OK);
   }
   assert.equal((await one.produce(2, 'new')).offset, 1n);
   assert.deepEqual(await one.read(2), ['a', 'new']);
-  await until('the old leader follows', () => one.replicaOf(1)?.log?.durableEndOffset === 2);
+  await waitFor('the old leader follows', () => one.replicaOf(1)?.log?.durableEndOffset === 2);
   assert.equal(one.replicaOf(1)?.state.role, 'follower');
 });
 
@@ -204,13 +205,13 @@ test('J27: what cannot be read is an error and no missing record, and nothing is
   const { partitions } = await fleet.clients(1).consumer.fetch({ partitions: [{ topicPartition, fetchOffset: 1n }] });
   assert.equal(partitions[0]?.errorCode, ErrorCode.STORAGE_FAILED, partitions[0]?.errorMessage);
   for (const id of [2, 3]) assert.equal(one.replicaOf(id)?.log?.durableEndOffset, 3);
-  await until('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
+  await waitFor('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
   fleet.controller.elect(one.topicId, 2);
   await one.untilLed(2);
   assert.deepEqual(await one.read(2), ['a', 'b', 'c']);
   disk.failReadOf = undefined;
-  await until('it has left', () => one.isrOf().length === 2);
-  await until('it is filled anew', () => one.isrOf().length === 3, 12_000);
+  await waitFor('it has left', () => one.isrOf().length === 2);
+  await waitFor('it is filled anew', () => one.isrOf().length === 3);
   assert.equal(one.replicaOf(1)?.log?.durableEndOffset, 3);
 });
 

@@ -4,7 +4,8 @@ import { create } from '@bufbuild/protobuf';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel, type RecordBatch, RecordBatchSchema } from '@fleetmq/gen/common/types';
-import { TestFleet, until } from './testing/fleet.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { TestFleet } from './testing/fleet.ts';
 import { builtBatch, endOf, record, textsOf, topicOf } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER, ACK_NONE } = AcknowledgmentLevel;
@@ -166,7 +167,7 @@ describe('producing to one broker', () => {
     const topic = fleet.controller.image.topicByName('tuned');
     assert.ok(topic);
     fleet.controller.setConfig(topic, { 'max.message.bytes': '1024' });
-    await until(
+    await waitFor(
       'the setting is known',
       () => fleet.broker(1).partitions.byName('tuned', 0)?.config.maxMessageBytes === 1024,
     );
@@ -179,10 +180,10 @@ describe('producing to one broker', () => {
     const topicPartition = await topicOf(fleet, 'fenced');
     fleet.controller.keptFenced.add(1);
     const send = () => producer.produce({ topicPartition, records: [record('x')], acks: ACK_ALL });
-    await until('it is refused', async () => (await send()).errorCode === ErrorCode.NOT_AVAILABLE);
+    await waitFor('it is refused', async () => (await send()).errorCode === ErrorCode.NOT_AVAILABLE);
     const end = endOf(fleet, 'fenced');
     fleet.controller.keptFenced.delete(1);
-    await until('it is taken', async () => (await send()).errorCode === ErrorCode.OK);
+    await waitFor('it is taken', async () => (await send()).errorCode === ErrorCode.OK);
     assert.equal(endOf(fleet, 'fenced'), end + 1);
   });
 });

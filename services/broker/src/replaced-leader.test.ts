@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { TestFleet, until } from './testing/fleet.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { TestFleet } from './testing/fleet.ts';
 import { record } from './testing/one-broker.ts';
 
 const topicPartition = { topic: 'm', partition: 0 };
@@ -13,7 +14,7 @@ const atTwo = { position: { case: 'offset', value: 2n } } as const;
 async function start() {
   const fleet = await TestFleet.start([1]);
   const { topicId } = fleet.controller.createTopic('m', [1]);
-  await until('broker 1 leads', () => fleet.broker(1).partitions.byName('m', 0)?.state.leader?.servable === true);
+  await waitFor('broker 1 leads', () => fleet.broker(1).partitions.byName('m', 0)?.state.leader?.servable === true);
   const { producer, consumer } = fleet.clients(1);
   await producer.produce({ topicPartition, records: [record('a')], acks: AcknowledgmentLevel.ACK_ALL });
   /** What each way to read says of offset 2. */

@@ -4,8 +4,9 @@ import { after, before, describe, test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { type Logger, silentLogger, type TopicId } from '@fleetmq/shared';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { unconfirmed } from './domain/high-watermark.ts';
-import { TestFleet, until } from './testing/fleet.ts';
+import { TestFleet } from './testing/fleet.ts';
 
 const record = (text: string) => ({ value: new TextEncoder().encode(text) });
 const { ACK_ALL, ACK_LEADER, ACK_CUSTOM, ACK_MAJORITY } = AcknowledgmentLevel;
@@ -33,7 +34,7 @@ async function readAll(fleet: TestFleet, id: number, topic: string): Promise<str
 const replicaOf = (fleet: TestFleet, id: number, topic: string) => fleet.broker(id).partitions.byName(topic, 0);
 
 async function untilLed(fleet: TestFleet, id: number, topic: string): Promise<void> {
-  await until(`${topic} is led by ${id}`, () => replicaOf(fleet, id, topic)?.state.leader?.servable === true);
+  await waitFor(`${topic} is led by ${id}`, () => replicaOf(fleet, id, topic)?.state.leader?.servable === true);
 }
 
 describe('three brokers', () => {
@@ -49,7 +50,7 @@ describe('three brokers', () => {
     const answer = await produce(fleet, 1, 'all', ['a', 'b']);
     assert.equal(answer.errorCode, ErrorCode.OK, answer.errorMessage);
     for (const id of [2, 3]) assert.equal(replicaOf(fleet, id, 'all')?.log?.durableEndOffset, 2);
-    await until('followers know the watermark', () =>
+    await waitFor('followers know the watermark', () =>
       [2, 3].every((id) => replicaOf(fleet, id, 'all')?.state.highWatermark === 2),
     );
     assert.deepEqual(await readAll(fleet, 1, 'all'), ['a', 'b']);
@@ -79,9 +80,9 @@ describe('three brokers', () => {
     assert.deepEqual(await readAll(fleet, 2, 'moving'), ['a', 'b', 'c']);
     const answer = await produce(fleet, 2, 'moving', ['d']);
     assert.equal(answer.offset, 3n);
-    await until('the old leader knows', () => replicaOf(fleet, 1, 'moving')?.state.role === 'follower');
+    await waitFor('the old leader knows', () => replicaOf(fleet, 1, 'moving')?.state.role === 'follower');
     assert.equal((await produce(fleet, 1, 'moving', ['e'])).errorCode, ErrorCode.NOT_LEADER);
-    await until('the old leader follows', () => replicaOf(fleet, 1, 'moving')?.log?.durableEndOffset === 4);
+    await waitFor('the old leader follows', () => replicaOf(fleet, 1, 'moving')?.log?.durableEndOffset === 4);
   });
 
   test('P4, P10: a follower that is gone leaves the ISR; below min.insync.replicas writes are refused', async () => {
@@ -109,8 +110,8 @@ describe('three brokers', () => {
     assert.deepEqual(await readAll(fleet, 1, 'shrinking'), ['a', 'b']);
     await fleet.startBroker(2);
     await fleet.startBroker(3);
-    await until('all are back in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3);
-    await until('the tail is committed', () => replicaOf(fleet, 1, 'shrinking')?.state.highWatermark === 4);
+    await waitFor('all are back in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3);
+    await waitFor('the tail is committed', () => replicaOf(fleet, 1, 'shrinking')?.state.highWatermark === 4);
     assert.deepEqual(await readAll(fleet, 1, 'shrinking'), ['a', 'b', 'c', 'e']);
   });
 
@@ -129,7 +130,7 @@ describe('three brokers', () => {
     await untilLed(fleet, 2, 'diverging');
     await produce(fleet, 2, 'diverging', ['c']);
     await fleet.startBroker(1);
-    await until('all are in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3);
+    await waitFor('all are in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3);
     for (const id of [1, 2, 3])
       assert.equal(replicaOf(fleet, id, 'diverging')?.log?.durableEndOffset, 3, `broker ${id}`);
     fleet.controller.elect(topicId, 1);
@@ -152,7 +153,7 @@ describe('three brokers', () => {
         throw new Error('the answer is lost');
       }
     };
-    await until(
+    await waitFor(
       'the change is known',
       () => replicaOf(fleet, 1, 'uncertain')?.state.leader?.isr.committed.length === 3,
     );
@@ -184,7 +185,7 @@ describe('three brokers', () => {
     await untilLed(fleet, 1, 'short-lived');
     await produce(fleet, 1, 'short-lived', ['a']);
     fleet.controller.deleteTopic(topicId as TopicId);
-    await until('the folders are gone', async () => {
+    await waitFor('the folders are gone', async () => {
       const names = await Promise.all([1, 2].map((id) => readdir(`${fleet.folderOf(id)}/partitions`)));
       return names.flat().every((name) => !name.startsWith(topicId));
     });
@@ -200,7 +201,7 @@ describe('three brokers', () => {
     const topicPartition = { topic: 'trimmed', partition: 0 };
     const answer = await consumer.deleteRecords({ partitions: [{ topicPartition, beforeOffset: 2n }] });
     assert.equal(answer.partitions[0]?.logStartOffset, 2n, answer.partitions[0]?.errorMessage);
-    await until('followers follow', () =>
+    await waitFor('followers follow', () =>
       [2, 3].every((id) => replicaOf(fleet, id, 'trimmed')?.log?.startOffset === 2),
     );
     const tooHigh = await consumer.deleteRecords({ partitions: [{ topicPartition, beforeOffset: 4n }] });
@@ -266,6 +267,8 @@ test('a new topic of many partitions is no reason to warn', async () => {
     const leader = fleet.broker(1).partitions.byName('wide', partition)?.state.leader;
     return leader !== undefined && leader.durableEndOf(2) !== unconfirmed;
   };
-  await until('all are replicated', () => Array.from({ length: partitions }, (_, n) => n).every(isFollowed), 30_000);
+  await waitFor('all are replicated', () => Array.from({ length: partitions }, (_, n) => n).every(isFollowed), {
+    timeoutMs: 30_000,
+  });
   assert.ok(!warnings.includes('a follower refuses replication'));
 });

@@ -6,8 +6,9 @@ import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { defaultBatchLimits } from '@fleetmq/record';
 import type { BrokerId } from '@fleetmq/shared';
 import { internalLimits } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { defaultPartitionLimits } from './shell/partitions/partition-limits.ts';
-import { TestFleet, until } from './testing/fleet.ts';
+import { TestFleet } from './testing/fleet.ts';
 import { record } from './testing/one-broker.ts';
 
 const topicPartition = { topic: 'trimmed', partition: 0 };
@@ -17,7 +18,7 @@ test('P15: after a reset and a change of leader a batch that is sent again is st
   await using fleet = await TestFleet.start([1, 2, 3]);
   const { topicId } = fleet.controller.createTopic('trimmed', [1, 2]);
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('trimmed', 0);
-  const untilLed = (id: number) => until(`broker ${id} leads`, () => replicaOf(id)?.state.leader?.servable === true);
+  const untilLed = (id: number) => waitFor(`broker ${id} leads`, () => replicaOf(id)?.state.leader?.servable === true);
   const send = async (id: number, fields: Record<string, unknown>) => {
     const answer = await fleet.clients(id).producer.produce({ topicPartition, acks, ...fields });
     assert.equal(answer.errorCode, ErrorCode.OK, answer.errorMessage);
@@ -36,7 +37,7 @@ test('P15: after a reset and a change of leader a batch that is sent again is st
   assert.equal(deleted.partitions[0]?.errorCode, ErrorCode.OK, deleted.partitions[0]?.errorMessage);
 
   fleet.controller.change(topicId, { replicas: [1, 2, 3] as BrokerId[] });
-  await until('broker 3 is in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3);
+  await waitFor('broker 3 is in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3);
   assert.deepEqual([replicaOf(3)?.log?.startOffset, replicaOf(3)?.log?.endOffset], [4, 5]);
   fleet.controller.elect(topicId, 3);
   await untilLed(3);

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { TestFleet, until } from './testing/fleet.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { TestFleet } from './testing/fleet.ts';
 import { MuteCable } from './testing/mute-cable.ts';
 import { record } from './testing/one-broker.ts';
 
@@ -21,21 +22,21 @@ test('P25: a follower that is cut off without a word leaves the ISR of an idle p
   const { topicId } = fleet.controller.createTopic('idle', [1, 2, 3]);
   const isrOf = () => [...fleet.controller.partition(topicId).inSyncReplicas];
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('idle', 0);
-  await until('it is led', () => replicaOf(1)?.state.leader?.servable === true);
+  await waitFor('it is led', () => replicaOf(1)?.state.leader?.servable === true);
   const { producer } = fleet.clients(1);
   const send = () => producer.produce({ topicPartition, records: [record('x')], acks: ACK_ALL });
   assert.equal((await send()).errorCode, ErrorCode.OK);
   // Idle for longer than a follower may lag: whoever answers heartbeats stays.
   const idleSinceMs = performance.now();
-  await until('it has been idle', () => performance.now() - idleSinceMs > 1_500);
+  await waitFor('it has been idle', () => performance.now() - idleSinceMs > 1_500);
   assert.deepEqual(isrOf(), [1, 2, 3]);
 
   cable.mute();
-  await until('the silent one has left', () => isrOf().length === 2, 4_000);
+  await waitFor('the silent one has left', () => isrOf().length === 2);
   assert.deepEqual(isrOf(), [1, 3]);
   assert.equal((await send()).errorCode, ErrorCode.OK);
   cable.unmute();
-  await until('it is back', () => isrOf().length === 3, 10_000);
+  await waitFor('it is back', () => isrOf().length === 3);
   assert.equal(replicaOf(2)?.log?.durableEndOffset, 2);
 });
 
@@ -47,11 +48,11 @@ test('P25: a follower behind a slow line gets a batch that takes longer than it 
   await fleet.startBroker(1, settings);
   fleet.controller.createTopic('idle', [1, 2], { config: { 'max.message.bytes': String(3 * 1024 * 1024) } });
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('idle', 0);
-  await until('it is led', () => replicaOf(1)?.state.leader?.servable === true);
+  await waitFor('it is led', () => replicaOf(1)?.state.leader?.servable === true);
   const { producer } = fleet.clients(1);
   cable.slowDown(1024 * 1024);
   const records = [record('x'.repeat(2900 * 1024))];
   const answer = await producer.produce({ topicPartition, records, acks: AcknowledgmentLevel.ACK_LEADER });
   assert.equal(answer.errorCode, ErrorCode.OK, answer.errorMessage);
-  await until('it has the batch', () => replicaOf(2)?.log?.durableEndOffset === 1, 20_000);
+  await waitFor('it has the batch', () => replicaOf(2)?.log?.durableEndOffset === 1);
 });

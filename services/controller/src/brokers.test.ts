@@ -5,7 +5,8 @@ import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { Health } from '@fleetmq/gen/grpc/health/v1/health';
-import { eventually, registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
 
 describe('brokers at the controllers', { timeout: 120_000 }, () => {
   test('one controller serves brokers from registration to removal', async () => {
@@ -21,11 +22,11 @@ describe('brokers at the controllers', { timeout: 120_000 }, () => {
     const topicId = topic?.topicId ?? '';
     assert.equal(topic?.partitions[0]?.leaderId, 2);
     // Broker 2 is silent: it is fenced and broker 1 leads.
-    await eventually('broker 2 to be fenced', () => view.broker(2 as never)?.state === 'fenced');
+    await waitFor('broker 2 to be fenced', () => view.broker(2 as never)?.state === 'fenced');
     const [fenced] = view.partitions(topicId as never);
     assert.deepEqual([fenced?.leaderId, fenced?.inSyncReplicas], [1, [1]]);
     // It comes back with its next heartbeat, and into the ISR when the leader says so.
-    await eventually('broker 2 to be unfenced', async () => !(await two.heartbeat()).fenced);
+    await waitFor('broker 2 to be unfenced', async () => !(await two.heartbeat()).fenced, { retryErrors: true });
     const request = {
       brokerId: 1,
       brokerEpoch: one.brokerEpoch,
@@ -101,7 +102,7 @@ describe('brokers at the controllers', { timeout: 120_000 }, () => {
     await registerBroker(cluster, 1);
     await cluster.client(AdminService, 1).createTopic({ name: 'orders', partitionCount: 3 });
     const health = cluster.client(Health, 1);
-    await eventually('serving', async () => (await health.check({})).status === 1);
+    await waitFor('serving', async () => (await health.check({})).status === 1, { retryErrors: true });
     const { host, port } = leader.listeners.ops;
     const ready = await fetch(`http://${host}:${port}/readyz`);
     assert.equal(ready.status, 200);
@@ -109,9 +110,13 @@ describe('brokers at the controllers', { timeout: 120_000 }, () => {
     const metrics = await (await fetch(`http://${host}:${port}/metrics`)).text();
     assert.match(metrics, /^fleetmq_raft_is_leader 1$/m);
     assert.match(metrics, /^fleetmq_raft_term \d+$/m);
-    await eventually('the broker that says nothing is fenced, and its partitions have no leader', async () => {
-      const later = await (await fetch(`http://${host}:${port}/metrics`)).text();
-      return /^fleetmq_cluster_offline_partitions 3$/m.test(later) && /\{state="fenced"\} 1$/m.test(later);
-    });
+    await waitFor(
+      'the broker that says nothing is fenced, and its partitions have no leader',
+      async () => {
+        const later = await (await fetch(`http://${host}:${port}/metrics`)).text();
+        return /^fleetmq_cluster_offline_partitions 3$/m.test(later) && /\{state="fenced"\} 1$/m.test(later);
+      },
+      { retryErrors: true },
+    );
   });
 });

@@ -6,7 +6,8 @@ import { MetadataWatch } from '@fleetmq/metadata/link';
 import { createMessage } from '@fleetmq/raft';
 import { type DomainError, seededRandom, type Term } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
-import { eventually, registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
 import { adminOf, callsTo, stateOf, TopicLoad, votersOf, votersToBe } from './testing/membership.ts';
 
 describe('members of the quorum', { timeout: 120_000 }, () => {
@@ -42,7 +43,9 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
       await admin.remove(victim);
       left = left.filter((id) => id !== victim);
       await votersToBe(cluster, left);
-      await eventually(`controller ${victim} to notice`, async () => (await stateOf(cluster, victim)) === 'removed');
+      await waitFor(`controller ${victim} to notice`, async () => (await stateOf(cluster, victim)) === 'removed', {
+        retryErrors: true,
+      });
       assert.equal(cluster.one(victim).isReady, false);
       assert.equal(cluster.one(victim).node.leadership.leaderId, 0);
       await cluster.stopOne(victim, 'stop');
@@ -71,7 +74,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     await admin.add(2, true);
     await admin.create('orders');
     const learner = cluster.one(2);
-    await eventually('the learner to follow', () => learner.node.stateMachine.view.topics().length === 1);
+    await waitFor('the learner to follow', () => learner.node.stateMachine.view.topics().length === 1);
     assert.deepEqual(
       (await admin.list()).map(({ voter, promoting }) => [voter, promoting]),
       [
@@ -84,7 +87,9 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     await admin.add(2, true);
     assert.equal(cluster.one(1).node.quorum.report().appliedIndex, before);
     await admin.remove(2);
-    await eventually('the learner to notice', async () => (await stateOf(cluster, 2)) === 'removed');
+    await waitFor('the learner to notice', async () => (await stateOf(cluster, 2)) === 'removed', {
+      retryErrors: true,
+    });
     const { host, port } = learner.listeners.ops;
     const ready = await fetch(`http://${host}:${port}/readyz`);
     assert.equal(ready.status, 503);
@@ -99,9 +104,9 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     const gone = cluster.ids.find((id) => id !== leader.node.controllerId) as number;
     await admin.remove(gone);
     const { node } = cluster.one(gone);
-    await eventually('the removed one to know', () => node.memberStatus.state === 'removed');
+    await waitFor('the removed one to know', () => node.memberStatus.state === 'removed');
     // Again and again: on a busy machine its election timeout may be over before anybody looks.
-    await eventually('the heartbeat to be taken', () => {
+    await waitFor('the heartbeat to be taken', () => {
       const term = (node.driver.leadership.term + 1) as Term;
       node.driver.step(createMessage('MsgHeartbeat', { from: leader.node.controllerId, to: gone, term }));
       return node.driver.leadership.leaderId !== 0;
@@ -124,15 +129,15 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     });
     assert.deepEqual(configuration?.learners, [4]);
     const others = cluster.ids.filter((id) => id !== first.node.controllerId);
-    await eventually('the others to have it', () =>
+    await waitFor('the others to have it', () =>
       others.every((id) => cluster.one(id).node.stateMachine.membership.promoting.includes(4)),
     );
     await cluster.stopOne(first.node.controllerId, 'kill');
     const second = await cluster.leader();
     assert.notEqual(second.node.controllerId, first.node.controllerId);
     await cluster.startOne(4);
-    await eventually('the promotion', () => votersOf(cluster.one(4)).join() === '1,2,3,4');
-    await eventually('the leader to note it', () => second.node.stateMachine.membership.promoting.length === 0);
+    await waitFor('the promotion', () => votersOf(cluster.one(4)).join() === '1,2,3,4');
+    await waitFor('the leader to note it', () => second.node.stateMachine.membership.promoting.length === 0);
     await admin.create('after');
   });
 
@@ -142,7 +147,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     const admin = adminOf(cluster, [1, 2, 3]);
     const leader = await cluster.leader();
     const wiped = cluster.ids.find((id) => id !== leader.node.controllerId) as number;
-    await eventually('everybody to be known', () => cluster.ids.every((id) => leader.node.identity.diskOf(id)));
+    await waitFor('everybody to be known', () => cluster.ids.every((id) => leader.node.identity.diskOf(id)));
     const oldDisk = leader.node.identity.diskOf(wiped);
     await cluster.stopOne(wiped, 'kill');
     await cluster.wipe(wiped);
@@ -177,7 +182,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     await rejectsWith(admin.remove(9), 'INVALID_REQUEST', /no member/);
     await rejectsWith(admin.add(4), 'INVALID_REQUEST', /no controller answers at/);
     await cluster.stopOne(dead, 'kill');
-    await eventually('the dead one to be noticed', () => !leader.node.quorum.isActive(dead));
+    await waitFor('the dead one to be noticed', () => !leader.node.quorum.isActive(dead));
     await rejectsWith(admin.remove(alive), 'NOT_ENOUGH_REPLICAS', /1 are active and 2 are needed/);
     await rejectsWith(admin.remove(leaderId), 'NOT_ENOUGH_REPLICAS');
     await cluster.startJoiner(4);
@@ -191,7 +196,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     const failed = both.flatMap((each) => (each.status === 'rejected' ? [each.reason as DomainError] : []));
     for (const error of failed) assert.deepEqual([error.code, error.retriable], ['NOT_AVAILABLE', true]);
     await admin.remove(dead);
-    await eventually('two voters', () => votersOf(leader).join() === [leaderId, alive].sort().join());
+    await waitFor('two voters', () => votersOf(leader).join() === [leaderId, alive].sort().join());
     await admin.create('two-of-two');
   });
 
@@ -212,10 +217,10 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     await cluster.startJoiner(2);
     await admin.add(2);
     await votersToBe(cluster, [1, 2]);
-    await eventually('the watch to know both', () => watch.controllers.some(({ controllerId }) => controllerId === 2));
+    await waitFor('the watch to know both', () => watch.controllers.some(({ controllerId }) => controllerId === 2));
     await admin.remove(1);
     await cluster.stopOne(1, 'stop');
-    await eventually('one controller', () => votersOf(cluster.one(2)).join() === '2');
+    await waitFor('one controller', () => votersOf(cluster.one(2)).join() === '2');
     const { metadataVersion } = await admin.create('after');
     await watch.waitForVersion(Number(metadataVersion), AbortSignal.timeout(20_000));
     assert.equal(watch.image.topicByName('after')?.name, 'after');
@@ -241,7 +246,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     await admin.create('while-one-is-elsewhere');
     await admin.addAt(port);
     const topics = () => cluster.one(3).node.stateMachine.view.topics().length;
-    await eventually('the moved one to be found', () => topics() === 1);
+    await waitFor('the moved one to be found', () => topics() === 1);
     assert.deepEqual(
       (await admin.list()).map((each) => each.port),
       [cluster.addressOf(1).port, cluster.addressOf(2).port, port],

@@ -8,7 +8,8 @@ import { ControllerBrokerService, type ReassignPartitionsProgress } from '@fleet
 import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { supportedFeatures } from '@fleetmq/metadata';
 import { DomainError, type TopicId } from '@fleetmq/shared';
-import { eventually, registerBroker, rejectsWith, type TestBroker, TestCluster } from './testing/cluster.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { registerBroker, rejectsWith, type TestBroker, TestCluster } from './testing/cluster.ts';
 
 class Fleet implements AsyncDisposable {
   readonly cluster: TestCluster;
@@ -335,7 +336,9 @@ describe('levels of features', { timeout: 120_000 }, () => {
     const leaderId = (await fleet.cluster.leader()).node.controllerId;
     const away = fleet.cluster.ids.find((id) => id !== leaderId) as number;
     await fleet.cluster.stopOne(away, 'kill');
-    await eventually('the silence to be noticed', async () => (await named())?.supportedLevel === 0);
+    await waitFor('the silence to be noticed', async () => (await named())?.supportedLevel === 0, {
+      retryErrors: true,
+    });
     assert.deepEqual((await named())?.limitedBy, [`controller ${away} (does not answer)`]);
     await rejectsWith(admin.updateFeatures({}), 'NOT_AVAILABLE', new RegExp(`controller ${away} `));
   });
@@ -344,7 +347,9 @@ describe('levels of features', { timeout: 120_000 }, () => {
     await using fleet = await Fleet.start(1, 0);
     const brokers = await fleet.brokerService();
     const admin = await fleet.admin();
-    await eventually('the cluster to have its name', async () => (await admin.describeCluster({})).clusterId !== '');
+    await waitFor('the cluster to have its name', async () => (await admin.describeCluster({})).clusterId !== '', {
+      retryErrors: true,
+    });
     const old = {
       brokerId: 9,
       incarnationId: 'i',

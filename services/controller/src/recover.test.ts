@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@fleetmq/shared';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { recoverQuorum } from './recover.ts';
-import { eventually, registerBroker, TestCluster } from './testing/cluster.ts';
+import { registerBroker, TestCluster } from './testing/cluster.ts';
 import { adminOf, votersToBe } from './testing/membership.ts';
 
 test('P24: the last of three controllers goes on alone with the metadata, and takes new ones in', {
@@ -16,7 +17,7 @@ test('P24: the last of three controllers goes on alone with the metadata, and ta
   const { view } = (await cluster.leader()).node.stateMachine;
   const topicId = view.topicByName('before')?.topicId as never;
   const before = view.partition(topicId, 0);
-  await eventually('all to have it', () =>
+  await waitFor('all to have it', () =>
     cluster.running.every(({ node }) => node.stateMachine.view.version === view.version),
   );
   for (const id of [1, 2, 3]) await cluster.stopOne(id, 'kill');
@@ -25,7 +26,7 @@ test('P24: the last of three controllers goes on alone with the metadata, and ta
   const config = cluster.config(1);
   await recoverQuorum(config, silentLogger);
   const { node } = await cluster.startOne(1);
-  await eventually('it to lead', () => node.leadership.isReady);
+  await waitFor('it to lead', () => node.leadership.isReady);
   const after = node.stateMachine.view.partition(topicId, 0);
   // What the lost ones may have given out since does not come again.
   assert.ok((after?.leaderEpoch ?? 0) > (before?.leaderEpoch ?? 0) + 100);
@@ -37,7 +38,7 @@ test('P24: the last of three controllers goes on alone with the metadata, and ta
 
   // One that comes back after all is told that it does not belong any more.
   const old = await cluster.startOne(3);
-  await eventually('the old one to be quiet', () => old.node.memberStatus.state === 'removed');
+  await waitFor('the old one to be quiet', () => old.node.memberStatus.state === 'removed');
   await cluster.stopOne(3, 'kill');
   await cluster.wipe(3);
   for (const id of [2, 3]) {

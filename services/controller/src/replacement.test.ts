@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import type { DomainError } from '@fleetmq/shared';
-import { eventually, registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
 import { adminOf, stateOf, TopicLoad, votersOf, votersToBe } from './testing/membership.ts';
 
 describe('replacement of controllers', { timeout: 120_000 }, () => {
@@ -26,12 +27,14 @@ describe('replacement of controllers', { timeout: 120_000 }, () => {
         await admin
           .replace(replacedId, id)
           .catch((error: DomainError) => assert.match(error.message, /does not vote|votes already/));
-        await eventually(`${id} in the place of ${replacedId}`, () => {
+        await waitFor(`${id} in the place of ${replacedId}`, () => {
           const { voters, votersOutgoing } = joiner.node.driver.confState;
           if (voters.length > 0) sizes.add(voters.length);
           return voters.includes(id) && votersOutgoing.length === 0;
         });
-        await eventually('the old one to notice', async () => (await stateOf(cluster, replacedId)) === 'removed');
+        await waitFor('the old one to notice', async () => (await stateOf(cluster, replacedId)) === 'removed', {
+          retryErrors: true,
+        });
         await cluster.stopOne(replacedId, 'stop');
       }
     }
@@ -65,7 +68,7 @@ describe('replacement of controllers', { timeout: 120_000 }, () => {
     const joiner = cluster.client(AdminService, 2);
     await rejectsWith(joiner.replaceController({ ...cluster.addressOf(2), replacedId: 1 }), 'NOT_LEADER');
     await admin.replace(1, 2);
-    await eventually('the new one to lead', () => cluster.one(2).node.leadership.isReady);
+    await waitFor('the new one to lead', () => cluster.one(2).node.leadership.isReady);
     assert.deepEqual(votersOf(cluster.one(2)), [2]);
     await cluster.stopOne(1, 'stop');
     await admin.create('after');
@@ -82,13 +85,13 @@ describe('replacement of controllers', { timeout: 120_000 }, () => {
     await cluster.startJoiner(4);
     await admin.replace(replacedId, 4);
     const others = cluster.ids.filter((id) => id !== firstId);
-    await eventually('the others to have it', () =>
+    await waitFor('the others to have it', () =>
       others.every((id) =>
         cluster.one(id).node.stateMachine.membership.members.some((each) => each.controllerId === 4),
       ),
     );
     await cluster.stopOne(firstId, 'kill');
-    await eventually('the replacement', () => {
+    await waitFor('the replacement', () => {
       const { voters, votersOutgoing } = cluster.one(4).node.driver.confState;
       return voters.includes(4) && !voters.includes(replacedId) && votersOutgoing.length === 0;
     });

@@ -2,7 +2,8 @@
 import { test } from 'node:test';
 import type { TopicId } from '@fleetmq/shared';
 import { slowLine } from '@fleetmq/shared/runtime/testing/slow-line';
-import { eventually, TestCluster } from './testing/cluster.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { TestCluster } from './testing/cluster.ts';
 import { encodeCommand } from './wire/commands.ts';
 import { joinEntryData } from './wire/entry-data.ts';
 
@@ -23,12 +24,12 @@ test('a controller behind a slow line catches up', { timeout: 90_000 }, async ()
   for (let count = 0; count < 20; count++) node.driver.propose(entryOf(50 * kibibyte));
   node.driver.propose(entryOf(400 * kibibyte));
   const { lastIndex } = node.driver.status();
-  await eventually('the entries to be applied', () => node.stateMachine.appliedIndex >= lastIndex);
+  await waitFor('the entries to be applied', () => node.stateMachine.appliedIndex >= lastIndex);
 
   const { port } = cluster.addressOf(3);
   const elsewhere = cluster.addressOf(4).port;
   await using _ = await slowLine({ port, target: elsewhere, up: 1024 * kibibyte });
   const late = await cluster.startOne(3, { port: elsewhere });
   const isThere = (): boolean => late.node.stateMachine.appliedIndex >= node.stateMachine.appliedIndex;
-  await eventually('it to catch up', isThere, { patienceMs: 50_000 });
+  await waitFor('it to catch up', isThere, { timeoutMs: 50_000, retryErrors: true });
 });

@@ -1,6 +1,7 @@
 /** A disk that neither works nor fails, as one behind a network that is cut. */
 import { test } from 'node:test';
-import { eventually, TestCluster } from './testing/cluster.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { TestCluster } from './testing/cluster.ts';
 
 test('a leader whose disk hangs lets another one lead', { timeout: 90_000 }, async () => {
   await using cluster = await TestCluster.start({ count: 3 });
@@ -14,5 +15,5 @@ test('a leader whose disk hangs lets another one lead', { timeout: 90_000 }, asy
   storage.persist = (writes) => hanging.promise.then(() => persist(writes));
   const others = cluster.ids.filter((id) => id !== node.controllerId);
   node.driver.propose(new Uint8Array(0));
-  await eventually('another leader', () => others.some((id) => cluster.one(id).node.leadership.isReady));
+  await waitFor('another leader', () => others.some((id) => cluster.one(id).node.leadership.isReady));
 });

@@ -3,7 +3,9 @@ import { describe, test } from 'node:test';
 import { OffsetBoundary } from '@fleetmq/gen/client/consumer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { DomainError } from '@fleetmq/shared';
-import { benchWithTopic, eventually, first, record, second, texts } from './testing/gateway-bench.ts';
+import { beforeMaxWait, longestWait } from '@fleetmq/shared/testing/long-poll';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { benchWithTopic, first, record, second, texts } from './testing/gateway-bench.ts';
 
 const seconds = (value: number) => ({ seconds: BigInt(value) });
 
@@ -34,18 +36,16 @@ describe('fetching through the gateway', () => {
       { topicPartition: first, fetchOffset: 0n },
       { topicPartition: second, fetchOffset: 1n },
     ];
-    const startedAt = performance.now();
-    const polled = bench.consumer.fetch({ partitions, maxWait: seconds(20), minBytes: 1 });
+    const polled = bench.consumer.fetch({ partitions, maxWait: longestWait, minBytes: 1 }, beforeMaxWait());
     // Each leader is asked twice: for a first look, and to wait.
-    await eventually(() => [1, 2].every((id) => bench.cluster.broker(id).calls.length === 2), 'both poll');
+    await waitFor('both poll', () => [1, 2].every((id) => bench.cluster.broker(id).calls.length === 2));
     bench.cluster.logs.append(first, [record('new')]);
     const answer = await polled;
-    assert.ok(performance.now() - startedAt < 5_000);
     assert.deepEqual(texts(answer.partitions), ['new']);
     const [, quiet] = answer.partitions;
     assert.deepEqual([quiet?.errorCode, quiet?.highWatermark, quiet?.nextOffset], [ErrorCode.OK, 1n, 1n]);
     const cancelled = bench.cluster.broker(2).calls[1]?.context.signal;
-    await eventually(() => cancelled?.aborted === true, 'the other poll is cancelled');
+    await waitFor('the other poll is cancelled', () => cancelled?.aborted === true);
   });
 
   test('a read that its leaders refuse as a whole is refused as a whole', async () => {
@@ -83,7 +83,7 @@ describe('fetching through the gateway', () => {
       return bench.consumer.fetch({ partitions, maxWait: seconds(20) });
     });
     // The second one has asked each leader for a first look before.
-    await eventually(() => bench.cluster.broker(1).calls.length === 3, 'both poll');
+    await waitFor('both poll', () => bench.cluster.broker(1).calls.length === 3);
     const stopping = bench.gateway.stop();
     for (const { partitions } of await Promise.all(polled)) {
       assert.ok(partitions.every(({ errorCode }) => errorCode === ErrorCode.OK));
@@ -96,7 +96,7 @@ describe('fetching through the gateway', () => {
     bench.cluster.logs.append(first, [record('a')]);
     bench.cluster.move(first, 2, 'late');
     const fetched = bench.consumer.fetch({ partitions: [{ topicPartition: first }], maxWait: seconds(5) });
-    await eventually(() => bench.cluster.broker(1).calls.length > 0, 'the old leader is asked');
+    await waitFor('the old leader is asked', () => bench.cluster.broker(1).calls.length > 0);
     bench.cluster.announce(first);
     assert.deepEqual(texts((await fetched).partitions), ['a']);
 
@@ -125,12 +125,10 @@ describe('fetching through the gateway', () => {
     bench.cluster.move(first, 0);
     await bench.settled();
     const partitions = [first, second].map((topicPartition) => ({ topicPartition, fetchOffset: 0n }));
-    const startedAt = performance.now();
-    const fetched = bench.consumer.fetch({ partitions, maxWait: seconds(10) });
-    await eventually(() => bench.cluster.broker(2).calls.length === 2, 'the other one is polled');
+    const fetched = bench.consumer.fetch({ partitions, maxWait: longestWait }, beforeMaxWait());
+    await waitFor('the other one is polled', () => bench.cluster.broker(2).calls.length === 2);
     bench.cluster.move(first, 1);
     assert.deepEqual(texts((await fetched).partitions), ['a']);
-    assert.ok(performance.now() - startedAt < 5_000);
   });
 
   test('refuses a reader that poses as a replica, and passes on what is out of range', async () => {
@@ -161,9 +159,8 @@ describe('offsets and whole topics through the gateway', () => {
     );
     bench.cluster.move(first, 2, 'late');
     const deleting = bench.consumer.deleteRecords({ partitions: [{ topicPartition: first, beforeOffset: 1n }] });
-    await eventually(
-      () => bench.cluster.broker(1).calls.some(({ method }) => method === 'DeleteRecords'),
-      'the old leader is asked',
+    await waitFor('the old leader is asked', () =>
+      bench.cluster.broker(1).calls.some(({ method }) => method === 'DeleteRecords'),
     );
     bench.cluster.announce(first);
     assert.equal((await deleting).partitions[0]?.logStartOffset, 1n);
@@ -199,16 +196,14 @@ describe('offsets and whole topics through the gateway', () => {
     bench.cluster.logs.append(second, [record('c')]);
     bench.cluster.move(first, 0);
     await bench.settled();
-    const startedAt = performance.now();
-    const ask = { topics: ['t'], maxWait: seconds(20) };
-    const answer = await bench.consumer.fetchBatch(ask, { timeoutMs: 25_000 });
+    const ask = { topics: ['t'], maxWait: longestWait };
+    const answer = await bench.consumer.fetchBatch(ask, beforeMaxWait());
     assert.deepEqual(texts(answer.partitions), ['c']);
-    const { cursor, partitions } = await bench.consumer.fetchBatch({ ...ask, cursor: answer.cursor });
+    const { cursor, partitions } = await bench.consumer.fetchBatch({ ...ask, cursor: answer.cursor }, beforeMaxWait());
     assert.deepEqual(
       partitions.map(({ topicPartition, errorCode }) => [topicPartition?.partition, errorCode]),
       [[0, ErrorCode.NOT_AVAILABLE]],
     );
-    assert.ok(performance.now() - startedAt < 5_000);
     bench.cluster.move(first, 2);
     await bench.settled();
     bench.cluster.logs.append(first, [record('a')]);

@@ -10,9 +10,10 @@ import { Health } from '@fleetmq/gen/grpc/health/v1/health';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { silentLogger } from '@fleetmq/shared';
 import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { gatewaySchema } from './config.ts';
 import { createGateway, nodePorts } from './gateway.ts';
-import { eventually, first, record, startBench } from './testing/gateway-bench.ts';
+import { first, record, startBench } from './testing/gateway-bench.ts';
 
 describe('a gateway for everyone', () => {
   test('tells what there is, with addresses for clients alone', async () => {
@@ -141,7 +142,7 @@ describe('a gateway for pages and curl', () => {
     assert.match(new TextDecoder().decode(chunk.value), /aGVsbG8=/);
     leaving.abort();
     const broker = bench.cluster.broker(1);
-    await eventually(() => broker.calls[0]?.context.signal.aborted === true, 'the broker is left');
+    await waitFor('the broker is left', () => broker.calls[0]?.context.signal.aborted === true);
   });
 
   test('lets pages of this machine in, and no others', async () => {
@@ -250,6 +251,6 @@ describe('a gateway that cannot start', () => {
       records: [record('a')],
     });
     assert.deepEqual([answer.errorCode, answer.retriable], [ErrorCode.NOT_AVAILABLE, true]);
-    await assert.rejects(gateway.whenReady(AbortSignal.timeout(20)));
+    await assert.rejects(gateway.whenReady(AbortSignal.timeout(20)), { name: 'TimeoutError' });
   });
 });

@@ -5,7 +5,8 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { JoinGroupRequestSchema, JoinGroupResponseSchema } from '@fleetmq/gen/client/consumer';
 import { groupsTopic, partitionOfId } from '@fleetmq/metadata';
 import { DomainError, type ErrorName } from '@fleetmq/shared';
-import { type Bench, eventually, startBench } from './testing/gateway-bench.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { type Bench, startBench } from './testing/gateway-bench.ts';
 
 const groupId = 'g';
 const place = { topic: groupsTopic, partition: partitionOfId(groupId, 2) };
@@ -69,7 +70,7 @@ describe('calls of groups', () => {
     const { length } = one.calls;
     one.before = () => hung.promise;
     const deleted = bench.consumer.deleteGroup({ groupId });
-    await eventually(() => one.calls.length > length, 'the coordinator hangs');
+    await waitFor('the coordinator hangs', () => one.calls.length > length);
     cluster.move(place, 2);
     await deleted;
     assert.equal(one.calls.at(-1)?.context.signal.aborted, true);

@@ -17,7 +17,8 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { groupsTopic } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 import { createLaneTransport } from '@fleetmq/shared/runtime';
-import { type Bench, eventually, record, startBench } from './testing/gateway-bench.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { type Bench, record, startBench } from './testing/gateway-bench.ts';
 
 const heartbeatInterval = { nanos: 100_000_000 };
 const member = { groupId: 'g', memberId: 'm', memberEpoch: 1 };
@@ -94,7 +95,7 @@ describe('the membership of a subscription', () => {
     );
     assert.equal(offsets.length, 2);
     assert.ok(answers.every(({ cursor }) => cursor.length === 0));
-    await eventually(() => calls.includes('LeaveGroup'), 'it leaves');
+    await waitFor('it leaves', () => calls.includes('LeaveGroup'));
     assert.deepEqual(beats[0]?.owned, [], 'it begins anew');
   });
 
@@ -149,7 +150,7 @@ describe('the membership of a subscription', () => {
     test(how, async () => {
       await read(request, () => !('maxAge' in request));
       await read({}, () => true);
-      await eventually(() => calls.includes('LeaveGroup'), 'the second stream leaves');
+      await waitFor('the second stream leaves', () => calls.includes('LeaveGroup'));
       await bench.gateway.stop();
       assert.equal(calls.filter((method) => method === 'LeaveGroup').length, 1);
     });
@@ -182,11 +183,11 @@ describe('the membership of a subscription', () => {
     const stream = transport.rawServerStream(subscribe, toBinary(SubscribeRequestSchema, request));
     await stream.next();
     let [seen, still] = [0, 0];
-    await eventually(() => {
+    await waitFor('no heartbeat in 100 looks, where one is due each 10 ms', () => {
       still = beats.length === seen ? still + 1 : 0;
       seen = beats.length;
       return seen > 0 && still === 100;
-    }, 'no heartbeat in 100 looks, where one is due each 10 ms');
+    });
     await stream.return?.();
   });
 

@@ -3,15 +3,8 @@ import { describe, test } from 'node:test';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { ProduceRequestSchema, ProduceResponseSchema, ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
-import {
-  benchWithTopic,
-  collect,
-  eventually,
-  first,
-  type ProduceInit,
-  record,
-  second,
-} from './testing/gateway-bench.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { benchWithTopic, collect, first, type ProduceInit, record, second } from './testing/gateway-bench.ts';
 
 describe('a produce stream through the gateway', () => {
   const encode = (init: ProduceInit): Uint8Array => toBinary(ProduceRequestSchema, create(ProduceRequestSchema, init));
@@ -53,7 +46,7 @@ describe('a produce stream through the gateway', () => {
       call.send(encode({ topicPartition: first, records: [record(`${i}`)], correlationId: BigInt(i) }));
       if (i % 20 === 10) {
         const end = bench.cluster.logs.end(first);
-        await eventually(() => bench.cluster.logs.end(first) > end, 'something was written');
+        await waitFor('something was written', () => bench.cluster.logs.end(first) > end);
         bench.cluster.move(first, i === 30 ? 1 : 2, 'late');
         bench.cluster.announce(first);
       }
@@ -79,7 +72,7 @@ describe('a produce stream through the gateway', () => {
       call.send(encode({ topicPartition: { topic: 'wide', partition }, records: [record('a')] }));
     }
     call.end();
-    await eventually(() => asked() >= 4, 'the window is full');
+    await waitFor('the window is full', () => asked() >= 4);
     await new Promise((resolve) => setImmediate(resolve));
     assert.equal(asked(), 4);
     hung.resolve();
@@ -94,7 +87,7 @@ describe('a produce stream through the gateway', () => {
     const call = bench.transport.rawBidi(ProducerService.method.produceStream);
     for (let i = 0; i < 50; i++) call.send(encode({ topicPartition: first, records: [record(`${i}`)] }));
     call.end();
-    await eventually(() => bench.cluster.broker(1).streamed === 50, 'all are under way');
+    await waitFor('all are under way', () => bench.cluster.broker(1).streamed === 50);
     hung.resolve();
     assert.equal((await collect(call.responses)).length, 50);
   });
@@ -147,19 +140,19 @@ describe('a produce stream through the gateway', () => {
     const [hung, hungToo] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     one.before = () => hung.promise;
     send(1n, { baseSequence: 0 });
-    await eventually(() => one.streamed === 1, 'the first leader has it');
+    await waitFor('the first leader has it', () => one.streamed === 1);
     bench.cluster.move(first, 2);
     assert.deepEqual(await next(), [1n, ErrorCode.OK]);
 
     two.before = () => hungToo.promise;
     send(2n, { baseSequence: 1 });
-    await eventually(() => two.streamed === 2, 'the second leader has the next one');
+    await waitFor('the second leader has the next one', () => two.streamed === 2);
     hung.resolve();
     send(3n, { topicPartition: { topic: 'other', partition: 0 } });
     assert.deepEqual(await next(), [3n, ErrorCode.OK], 'behind the late answer of the first leader');
     bench.cluster.move(first, 1, 'late');
     hungToo.resolve();
-    await eventually(() => two.streamed > 2, 'it is tried again');
+    await waitFor('it is tried again', () => two.streamed > 2);
     bench.cluster.announce(first);
     assert.deepEqual(await next(), [2n, ErrorCode.OK]);
     call.end();

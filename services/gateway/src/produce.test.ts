@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import { benchWithTopic, eventually, first, type ProduceInit, record, second } from './testing/gateway-bench.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { benchWithTopic, first, type ProduceInit, record, second } from './testing/gateway-bench.ts';
 
 describe('producing through the gateway', () => {
   test('reaches the leader of each partition, and results keep the order of the request', async () => {
@@ -33,7 +34,7 @@ describe('producing through the gateway', () => {
     await using bench = await benchWithTopic();
     bench.cluster.move(first, 2, 'late');
     const produced = bench.producer.produce({ topicPartition: first, records: [record('a')] });
-    await eventually(() => bench.cluster.broker(1).calls.length > 0, 'the old leader is asked');
+    await waitFor('the old leader is asked', () => bench.cluster.broker(1).calls.length > 0);
     bench.cluster.announce(first);
     const answer = await produced;
     assert.deepEqual([answer.errorCode, answer.leaderId], [ErrorCode.OK, '2']);
@@ -47,7 +48,7 @@ describe('producing through the gateway', () => {
     cluster.createTopic('new', [1]);
     const topicPartition = { topic: 'new', partition: 0 };
     const produced = bench.producer.produce({ topicPartition, records: [record('a')] });
-    await eventually(() => cluster.versionCalls === 1, 'the controllers are asked');
+    await waitFor('the controllers are asked', () => cluster.versionCalls === 1);
     cluster.isNewsHeld = false;
     cluster.publish();
     assert.equal((await produced).errorCode, ErrorCode.OK);
@@ -142,7 +143,7 @@ describe('producing through the gateway', () => {
     const hung = Promise.withResolvers<void>();
     bench.cluster.broker(1).before = () => hung.promise;
     const produced = bench.producer.produce({ topicPartition: first, records: [record('a')], producerId: 7n });
-    await eventually(() => bench.cluster.broker(1).calls.length > 0, 'the leader hangs');
+    await waitFor('the leader hangs', () => bench.cluster.broker(1).calls.length > 0);
     bench.cluster.move(first, 2);
     const answer = await produced;
     assert.deepEqual([answer.errorCode, answer.leaderId], [ErrorCode.OK, '2']);
@@ -166,16 +167,16 @@ describe('producing through the gateway', () => {
     broker.before = () => hung.promise;
     const leaving = new AbortController();
     const headers = { traceparent: '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01', 'x-user': 'root' };
-    const options = { signal: leaving.signal, timeoutMs: 2_000, headers };
+    const options = { signal: leaving.signal, timeoutMs: 20_000, headers };
     const rejected = assert.rejects(bench.producer.produce({ topicPartition: first }, options), { code: 'CANCELLED' });
-    await eventually(() => broker.calls.length > 0, 'the broker is asked');
+    await waitFor('the broker is asked', () => broker.calls.length > 0);
     const { context, deadlineMs } = broker.calls[0] as (typeof broker.calls)[number];
-    assert.ok(deadlineMs !== undefined && deadlineMs <= 2_000 && deadlineMs > 500, `${deadlineMs}`);
+    assert.ok(deadlineMs !== undefined && deadlineMs <= 20_000 && deadlineMs > 5_000, `${deadlineMs}`);
     assert.equal(context.header('traceparent'), headers.traceparent);
     assert.equal(context.header('x-user'), undefined);
     leaving.abort();
     await rejected;
-    await eventually(() => context.signal.aborted, 'the broker hears of it');
+    await waitFor('the broker hears of it', () => context.signal.aborted);
     hung.resolve();
   });
 

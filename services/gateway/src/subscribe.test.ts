@@ -4,7 +4,8 @@ import { create, toBinary } from '@bufbuild/protobuf';
 import { ConsumerService, OffsetBoundary, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { DomainError } from '@fleetmq/shared';
-import { type Bench, benchWithTopic, eventually, first, record, second, texts } from './testing/gateway-bench.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { type Bench, benchWithTopic, first, record, second, texts } from './testing/gateway-bench.ts';
 
 describe('subscribing through the gateway', () => {
   const heartbeatInterval = { nanos: 100_000_000 };
@@ -29,7 +30,7 @@ describe('subscribing through the gateway', () => {
     for (let i = 0; i < 30; i++) {
       for (const place of [first, second]) bench.cluster.logs.append(place, [record(`${i}`)]);
       if (i % 10 === 5) {
-        await eventually(() => (seen[0]?.length ?? 0) >= i, 'the reader keeps up');
+        await waitFor('the reader keeps up', () => (seen[0]?.length ?? 0) >= i);
         bench.cluster.move(first, i === 15 ? 1 : 2, i === 25 ? 'late' : 'at once');
         bench.cluster.announce(first);
       }
@@ -140,7 +141,7 @@ describe('subscribing through the gateway', () => {
 
     const reads = (): number => bench.cluster.broker(1).calls.filter(({ method }) => method === 'Subscribe').length;
     bench.cluster.move(first, 1);
-    await eventually(() => reads() === 1, 'its leader is asked');
+    await waitFor('its leader is asked', () => reads() === 1);
     for (let i = 0; i < 3; i++) await iterator.next();
     // The place is known from now on: what is written between two leaders is read, too.
     bench.cluster.broker(1).cable.cut();
@@ -180,14 +181,14 @@ describe('subscribing through the gateway', () => {
     let pushed = -1;
     let still = 0;
     // It stands still once every buffer on the way is full, long before the 100 messages of the log.
-    await eventually(() => {
+    await waitFor('the broker stands still', () => {
       still = pushed === broker.pushed ? still + 1 : 0;
       pushed = broker.pushed;
       return still === 50;
-    }, 'the broker stands still');
+    });
     assert.ok(pushed < 90, `${pushed} of 100 messages were taken`);
     await stream.return?.();
-    await eventually(() => broker.calls[0]?.context.signal.aborted === true, 'the broker is left');
+    await waitFor('the broker is left', () => broker.calls[0]?.context.signal.aborted === true);
   });
 
   test('tells once what cannot be read, and ends when nothing is left', async () => {

@@ -9,9 +9,9 @@ import * as https from 'node:https';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import * as tls from 'node:tls';
 import { makeTestCertificate } from '@fleetmq/shared/runtime/testing';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Bench, startBench } from './testing/gateway-bench.ts';
 
 describe('a gateway with a certificate', () => {
@@ -78,7 +78,7 @@ describe('a gateway with a certificate', () => {
 
   test('refuses TLS below 1.2', async () => {
     const old = { minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'ALL:@SECLEVEL=0' } as const;
-    await assert.rejects(handshake(old));
+    await assert.rejects(handshake(old), { code: 'ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION' });
   });
 
   test('refuses plaintext', async () => {
@@ -86,6 +86,7 @@ describe('a gateway with a certificate', () => {
       new Promise((resolve, reject) => {
         http.get(`http://127.0.0.1:${port()}/healthz`, resolve).on('error', reject);
       }),
+      { code: 'ECONNRESET' },
     );
   });
 
@@ -93,14 +94,12 @@ describe('a gateway with a certificate', () => {
     const renewed = makeTestCertificate({ commonName: 'renewed' });
     fs.writeFileSync(path.join(folder, 'cert.pem'), renewed.cert);
     fs.writeFileSync(path.join(folder, 'key.pem'), renewed.key);
-    const deadline = performance.now() + 40_000;
-    let name: unknown;
-    while (name !== 'renewed' && performance.now() < deadline) {
+    const isRenewed = async () => {
       const socket = await handshake({ ca: [cert, renewed.cert] });
-      name = socket.getPeerCertificate().subject.CN;
+      const { subject } = socket.getPeerCertificate();
       socket.destroy();
-      await sleep(100);
-    }
-    assert.equal(name, 'renewed');
+      return subject.CN === 'renewed';
+    };
+    await waitFor('the new certificate is served', isRenewed, { timeoutMs: 40_000, intervalMs: 100 });
   });
 });

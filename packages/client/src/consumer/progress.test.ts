@@ -37,7 +37,7 @@ test('what is settled follows what was handed over, and never a place that was l
   progress.settle(12);
   progress.settle(11);
   assert.equal(progress.settled, 12);
-  assert.throws(() => progress.settle(16));
+  assert.throws(() => progress.settle(16), /offset 16 is settled before it is delivered/);
   progress.moveTo(3);
   progress.settle();
   assert.deepEqual([progress.settled, progress.jumps], [3, 1]);
@@ -55,7 +55,10 @@ test('what is settled follows what was handed over, and never a place that was l
 
 test('until is checked with its value', () => {
   for (const good of [undefined, 'end', 0, 5, new Date(), { count: 0 }] as const) checkUntil(good);
-  for (const bad of [-1, 1.5, new Date('x'), { count: -1 }, { count: 0.5 }]) assert.throws(() => checkUntil(bad));
+  for (const bad of [-1, 1.5]) assert.throws(() => checkUntil(bad), { code: 'OFFSET_OUT_OF_RANGE' });
+  for (const bad of [new Date('x'), { count: -1 }, { count: 0.5 }]) {
+    assert.throws(() => checkUntil(bad), { code: 'INVALID_REQUEST' });
+  }
 });
 
 test('the buffer gives batches in order, drops what is out of date, and holds the wire back when it is full', async () => {

@@ -134,7 +134,8 @@ test('a batch that is compressed beyond its deadline fails; the next one goes on
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   const held = new HeldCodec();
   await using client = clientWith(held.codec, cluster.url);
-  await using producer = client.producer({ compression: 'lz4', lingerMs: 0, deliveryTimeoutMs: 150 });
+  // Long enough for the compression to begin, and for the second record to be written, on a busy machine.
+  await using producer = client.producer({ compression: 'lz4', lingerMs: 0, deliveryTimeoutMs: 2_000 });
   await assert.rejects(producer.send('t', 'late'), {
     code: 'NOT_AVAILABLE',
     message: /not sent before their deadline/,

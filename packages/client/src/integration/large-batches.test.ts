@@ -1,13 +1,14 @@
 /** A topic takes only shorter batches than before (`max.message.bytes`): those that are on their way go on in parts (KIP-126). */
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
+import { seededRandom } from '@fleetmq/shared';
 import { connect, type DeliveryReport } from '../node.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 import { valuesOf } from '../testing/values.ts';
 
+const random = seededRandom(1);
 /** Text that no codec makes much shorter. */
-const noise = (length: number): string => randomBytes(length / 2).toString('hex');
+const noise = (length: number): string => Buffer.from(random.bytes(length / 2)).toString('hex');
 
 /** Small batches go by a stream; long and compressed ones by calls. */
 const ways = [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { connect } from '../node.ts';
-import { turn } from '../testing/background.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 import { valuesOf } from '../testing/values.ts';
 
@@ -31,8 +31,7 @@ test('a producer that is done resets no stream: many of them on one connection a
   const producer = client.producer();
   await producer.send('t', 'v');
   await producer.close();
-  const endMs = performance.now() + 5_000;
-  while (cluster.endedStreams < 4 && performance.now() < endMs) await turn();
+  await waitFor('all streams have ended', () => cluster.endedStreams >= 4);
   assert.deepEqual([cluster.streams, cluster.endedStreams], [4, 4]);
 });
 

@@ -179,7 +179,11 @@ test('records wait for the metadata of their topic as long as a delivery may tak
   const { version } = cluster;
   cluster.version = 0n; // Answers that are older than what the client has seen do not count.
   const sent = producer.send('slow', 'x');
-  await assert.rejects(client.admin.listOffsets('slow', 'latest'), 'the look at the metadata is over');
+  await assert.rejects(
+    client.admin.listOffsets('slow', 'latest'),
+    { code: 'NOT_AVAILABLE' },
+    'the look at the metadata is over',
+  );
   await using hasty = client.producer({ deliveryTimeoutMs: 50 });
   await assert.rejects(hasty.send('slow', 'y'), { code: 'NOT_AVAILABLE', outcomeUnknown: false });
   cluster.version = version;

@@ -73,7 +73,7 @@ test('a producer that the cluster has forgotten begins anew', async () => {
   await send();
   cluster.onProduce = () => ({ refuse: 'UNKNOWN_PRODUCER' });
   cluster.onAbort = () => 'UNKNOWN_PRODUCER';
-  await assert.rejects(send());
+  await assert.rejects(send(), { code: 'NOT_AVAILABLE', message: /its transaction is aborted/ });
   cluster.onProduce = () => undefined;
   await send();
   const [first, last] = [cluster.seen.at(0), cluster.seen.at(-1)];

@@ -6,6 +6,7 @@ import { createConnectTransport } from '@connectrpc/connect-web';
 import { type BackgroundCodec, type Codec, codecsOf } from '@fleetmq/record';
 import { lz4 } from '@fleetmq/record/codecs/node';
 import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { Client } from '../client.ts';
 import { createChannelPool } from '../rpc/channel.ts';
 import { createConnectChannel } from '../rpc/connect-channel.ts';
@@ -35,7 +36,7 @@ export class HeldCodec {
 
   /** Resolves when so many jobs have been begun. */
   async begun(count: number): Promise<void> {
-    while (this.jobs.length < count) await turn();
+    await waitFor(`${count} codec jobs have begun`, () => this.jobs.length >= count);
   }
 
   #hold(bytes: Uint8Array, onJob: (job: Job) => void, work: () => Uint8Array): Promise<Uint8Array> {

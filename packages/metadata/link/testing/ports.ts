@@ -17,12 +17,3 @@ const timers: Timers = {
 export const ports = { clock, timers, random: seededRandom(1) };
 
 export const soon = (): AbortSignal => AbortSignal.timeout(5_000);
-
-/** Polls until the condition holds; fails after 5 s. */
-export async function eventually(condition: () => boolean, what: string): Promise<void> {
-  const deadline = performance.now() + 5_000;
-  while (!condition()) {
-    if (performance.now() > deadline) throw new Error(`not within 5 s: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 2));
-  }
-}

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { constants, zstdCompressSync } from 'node:zlib';
+import { seededRandom } from '@fleetmq/shared';
 import fc from 'fast-check';
 import { type Codec, defaultInflationLimits, inflateRecords, inflateRecordsInBackground } from '../index.ts';
 import * as node from './node.ts';
@@ -58,7 +58,7 @@ test('in the background codecs make what others read, and read what others made'
 test('zstd by node:zlib makes one frame of declared size, also where its output would just fill a chunk', async () => {
   // 16,374 bytes that cannot be compressed become a frame of 16 KiB, the length of a chunk by default.
   for (const length of [0, 1, 16_374, 32_758, 100_000]) {
-    const noise = randomBytes(length);
+    const noise = seededRandom(length).bytes(length);
     const here = node.zstdByZlib.compress(noise);
     const there = (await node.zstdByZlib.background?.compress(noise)) as Uint8Array;
     for (const carried of [here, there]) assert.equal(readZstdFrame(carried, mebibyte).contentBytes, length);

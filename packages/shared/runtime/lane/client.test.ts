@@ -6,17 +6,9 @@ import { test } from 'node:test';
 import { createClient } from '@connectrpc/connect';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { BufferPool, DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
+import { waitFor } from '../testing/wait.ts';
 import { createLaneTransport } from './client.ts';
-import {
-  bidiMethod,
-  bytesOf,
-  failsWith,
-  serverStreamMethod,
-  startLane,
-  textOf,
-  unaryMethod,
-  until,
-} from './testing/lane.ts';
+import { bidiMethod, bytesOf, failsWith, serverStreamMethod, startLane, textOf, unaryMethod } from './testing/lane.ts';
 import { answerOk, startHttp2, startPeer } from './testing/peer.ts';
 
 test('a peer that speaks no HTTP/2 costs the call and not the process', async () => {
@@ -184,7 +176,7 @@ test('the next call opens a new connection after the old one died', async () => 
   for (let i = 0; i < 3; i++) {
     assert.equal(textOf(await client.rawUnary(unaryMethod, bytesOf('x'))), 'ok');
     for (const session of server.sessions) session.destroy();
-    await until(() => server.sessions.size === 0, 'the session is gone');
+    await waitFor('the session is gone', () => server.sessions.size === 0);
   }
 });
 
@@ -199,9 +191,9 @@ test('after GOAWAY open calls go on and new ones take a new connection, also if 
     });
     await using client = createLaneTransport({ baseUrl: server.url });
     const first = client.rawUnary(unaryMethod, bytesOf('x'));
-    await until(() => held.length === 1, 'the first call has arrived');
+    await waitFor('the first call has arrived', () => held.length === 1);
     for (const session of server.sessions) session.goaway(http2.constants.NGHTTP2_NO_ERROR, lastStreamId);
-    await until(() => held[0]?.session?.closed === true, 'the client says GOAWAY, too');
+    await waitFor('the client says GOAWAY, too', () => held[0]?.session?.closed === true);
     assert.equal(textOf(await client.rawUnary(unaryMethod, bytesOf('x'))), 'second');
     assert.equal(seen.size, 2);
     answerOk(held[0] as http2.ServerHttp2Stream, 'first');

@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { createContextKey } from '@connectrpc/connect';
-import { connect, startLane, unaryMethod, until } from './testing/lane.ts';
+import { waitFor } from '../testing/wait.ts';
+import { connect, startLane, unaryMethod } from './testing/lane.ts';
 
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as (options: { readonly type: 'minor' | 'major' }) => void;
@@ -21,7 +22,7 @@ test('what belonged to a call is gone with the next collections of the young gen
   await client.rawUnary(unaryMethod, Buffer.alloc(100));
   collect({ type: 'major' });
   for (let i = 0; i < calls; i++) await client.rawUnary(unaryMethod, Buffer.alloc(100));
-  await until(() => server.lane.openCalls === 0, 'the server has closed its calls');
+  await waitFor('the server has closed its calls', () => server.lane.openCalls === 0);
   // What has survived one may be moved by the second.
   for (let i = 0; i < 3; i++) collect({ type: 'minor' });
   const before = process.memoryUsage().heapUsed;

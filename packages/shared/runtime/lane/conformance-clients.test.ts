@@ -4,6 +4,7 @@ import { constants } from 'node:http2';
 import { after, before, describe, test } from 'node:test';
 import type { ErrorName } from '@fleetmq/shared';
 import * as grpc from '@grpc/grpc-js';
+import { waitFor } from '../testing/wait.ts';
 import { createLaneTransport, type RawBidiCall } from './client.ts';
 import { codeOfStatus } from './testing/conformance/call-cases.ts';
 import {
@@ -23,7 +24,6 @@ import {
   type Script,
   startConformanceServer,
 } from './testing/conformance/service.ts';
-import { until } from './testing/lane.ts';
 import { startHttp2 } from './testing/peer.ts';
 
 interface OutcomeCase extends CallRequest {
@@ -163,7 +163,7 @@ async function run(each: OutcomeCase, client: ConformanceClient, server: Conform
   });
   compare(result, each);
   if (each.cancelsAfter === undefined) return;
-  await until(() => server.events.aborted > abortedBefore, 'the handler is told', 20_000);
+  await waitFor('the handler is told', () => server.events.aborted > abortedBefore);
 }
 
 function compare(result: CallResult, { messages, fails }: OutcomeCase): void {
@@ -192,9 +192,9 @@ describe('the client of the lane', () => {
       const timeoutMs = how === 'by its deadline' ? 500 : 60_000;
       const call = client.rawBidi(methodOf.clientStream, { signal: abort.signal, timeoutMs });
       call.send(encodeRequest('a'));
-      await until(() => server.events.started > started, `${how}: the handler runs`, 20_000);
+      await waitFor(`${how}: the handler runs`, () => server.events.started > started);
       end(call, abort);
-      await until(() => server.openCalls() === 0, `${how}: the call is over`, 20_000);
+      await waitFor(`${how}: the call is over`, () => server.openCalls() === 0);
       assert.equal(server.events.aborted, aborted + 1, how);
       assert.equal(server.events.completed, completed, how);
     }
@@ -210,7 +210,7 @@ describe('the client of the lane', () => {
     const call = client.rawBidi(methodOf.bidi);
     call.send(encodeRequest('a'));
     assert.equal((await call.responses.next()).done, true);
-    await until(() => resets.length === 1, 'the stream is closed', 20_000);
+    await waitFor('the stream is closed', () => resets.length === 1);
     assert.deepEqual(resets, [`${constants.NGHTTP2_NO_ERROR} true`]);
   });
 });

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import * as http2 from 'node:http2';
 import { addAbortSignal } from 'node:stream';
 import { after, before, describe, test } from 'node:test';
+import { waitFor } from '../testing/wait.ts';
 import { methodPath } from './raw.ts';
 import { callCases } from './testing/conformance/call-cases.ts';
 import { asking, type Expectation } from './testing/conformance/cases.ts';
@@ -15,7 +16,6 @@ import { framingCases } from './testing/conformance/framing-cases.ts';
 import { requestCases } from './testing/conformance/request-cases.ts';
 import { type ConformanceServer, kinds, methodOf, startConformanceServer } from './testing/conformance/service.ts';
 import { exchange, type Outcome, type Target } from './testing/conformance/wire.ts';
-import { until } from './testing/lane.ts';
 
 const cases = [...callCases, ...deadlineCases, ...encodingCases, ...framingCases, ...requestCases];
 
@@ -47,7 +47,7 @@ for (const on of ['lane', 'connect'] as const) {
         const expected = on === 'connect' ? (each.connect?.expect ?? each.expect) : each.expect;
         compare(outcome, expected);
         if (each.abortsHandler === true) {
-          await until(() => target.events.aborted > abortedBefore, 'the handler is told', 20_000);
+          await waitFor('the handler is told', () => target.events.aborted > abortedBefore);
         }
       });
     }
@@ -65,10 +65,10 @@ for (const on of ['lane', 'connect'] as const) {
           };
           const stream = session.request({ ...headers, te: 'trailers' }).on('error', () => undefined);
           stream.write(asking('a'));
-          await until(() => server.openCalls() === 1, 'the call is there', 20_000);
-          if (isStreamed) await until(() => server.events.started > started, 'the handler runs', 20_000);
+          await waitFor('the call is there', () => server.openCalls() === 1);
+          if (isStreamed) await waitFor('the handler runs', () => server.events.started > started);
           breakOff(stream, session);
-          await until(() => server.openCalls() === 0, 'the call is over', 20_000);
+          await waitFor('the call is over', () => server.openCalls() === 0);
           assert.equal(server.events.completed, completed);
           if (!isStreamed) assert.equal(server.events.started, started);
           session.destroy();

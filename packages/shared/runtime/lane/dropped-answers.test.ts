@@ -7,9 +7,10 @@ import { test } from 'node:test';
 import { BufferPool, DomainError, type Lease } from '@fleetmq/shared';
 import { internalLimits } from '../server/rpc-server.ts';
 import type { ListenerLimits } from '../server/rpc-server-limits.ts';
+import { waitFor } from '../testing/wait.ts';
 import type { OwnedMessage } from './frames.ts';
 import { methodPath, type RawContext } from './raw.ts';
-import { connect, frame, startLane, unaryMethod, until } from './testing/lane.ts';
+import { connect, frame, startLane, unaryMethod } from './testing/lane.ts';
 
 const mebibyte = 1024 * 1024;
 const reason = new DomainError('LIMIT_EXCEEDED', 'others need the memory');
@@ -66,7 +67,7 @@ for (const [what, end] of Object.entries(endings)) {
       await once(stream, initialWindowSize === 0 ? 'response' : 'readable');
       assert.equal(releases(), 0);
       end(contexts[0] as RawContext, stream);
-      await until(() => releases() === 1, 'the memory has come back');
+      await waitFor('the memory has come back', () => releases() === 1);
       session.destroy();
     });
   }
@@ -116,7 +117,7 @@ test('what still waits in a socket when its HTTP/2 session is ended is what it w
   await once(session, 'connect');
   session.setLocalWindowSize(2 ** 30);
   call(session);
-  await until(() => contexts.length === 1 && lane.lane.openCalls === 0, 'the call has ended with its session', 20_000);
+  await waitFor('the call has ended with its session', () => contexts.length === 1 && lane.lane.openCalls === 0);
   await new Promise((resolve) => setImmediate(resolve));
   const bytes = await way.flow();
   assert.ok(bytes.includes(Buffer.alloc(100, content)), 'nothing was left to send');

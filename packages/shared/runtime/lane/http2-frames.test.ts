@@ -3,8 +3,9 @@ import * as net from 'node:net';
 import { test } from 'node:test';
 import { isDomainError } from '@fleetmq/shared';
 import fc from 'fast-check';
+import { waitFor } from '../testing/wait.ts';
 import { createLaneTransport } from './client.ts';
-import { bidiMethod, bytesOf, type FixtureHandlers, startLane, textOf, unaryMethod, until } from './testing/lane.ts';
+import { bidiMethod, bytesOf, type FixtureHandlers, startLane, textOf, unaryMethod } from './testing/lane.ts';
 
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 
@@ -116,7 +117,7 @@ test('no sequence of HTTP/2 frames harms the process or leaves a call behind', a
     ),
     { numRuns: runs },
   );
-  await until(() => server.lane.openCalls === 0, 'no call is left');
+  await waitFor('no call is left', () => server.lane.openCalls === 0);
   await using client = createLaneTransport({ baseUrl: server.url });
   assert.equal(textOf(await client.rawUnary(unaryMethod, bytesOf('still here'))), 'still here');
 });

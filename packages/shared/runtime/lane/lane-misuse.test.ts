@@ -3,7 +3,8 @@ import * as http2 from 'node:http2';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DomainError } from '@fleetmq/shared';
-import { bytesOf, connect, counted, failsWith, startLane, textOf, unaryMethod, until } from './testing/lane.ts';
+import { waitFor } from '../testing/wait.ts';
+import { bytesOf, connect, counted, failsWith, startLane, textOf, unaryMethod } from './testing/lane.ts';
 
 test('message limits hold in both directions on both sides', async () => {
   await using server = await startLane(
@@ -167,5 +168,5 @@ test('a caller that takes nothing loses its stream, and its unary answer with th
     assert.equal(stream.rstCode, http2.constants[`NGHTTP2_${code}`], method);
   }
   session.destroy();
-  await until(() => server.lane.openCalls === 0, 'nothing is left');
+  await waitFor('nothing is left', () => server.lane.openCalls === 0);
 });

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DomainError } from '@fleetmq/shared';
 import { internalLimits } from '../server/rpc-server.ts';
+import { waitFor } from '../testing/wait.ts';
 import {
   bidiMethod,
   bytesOf,
@@ -14,7 +15,6 @@ import {
   startLane,
   textOf,
   unaryMethod,
-  until,
 } from './testing/lane.ts';
 
 test('a server stream arrives whole and in order', async () => {
@@ -160,7 +160,7 @@ test('a bidi call answers message by message and can be ended from either side',
   await third.responses.next();
   third.close();
   await assert.rejects(third.responses.next(), failsWith('CANCELLED'));
-  await until(() => server.lane.openCalls === 0, 'the server has closed its calls');
+  await waitFor('the server has closed its calls', () => server.lane.openCalls === 0);
 });
 
 test('a call that waits for its connection keeps its order and its end', async () => {
@@ -197,10 +197,10 @@ test('a node that gives up thousands of calls at once keeps its connection for t
     client.rawServerStream(serverStreamMethod, bytesOf('x'), { signal: leaving.signal }).next(),
   );
   const other = client.rawServerStream(serverStreamMethod, bytesOf('x')).next();
-  await until(() => started === calls.length + 1, 'all calls have begun');
+  await waitFor('all calls have begun', () => started === calls.length + 1);
   leaving.abort();
   await Promise.allSettled(calls);
-  await until(() => server.lane.openCalls <= 1, 'the server has heard of it');
+  await waitFor('the server has heard of it', () => server.lane.openCalls <= 1);
   assert.equal(textOf(await client.rawUnary(unaryMethod, bytesOf('hello'))), 'hello');
   assert.equal(await Promise.race([other.then(String, String), 'it goes on']), 'it goes on');
 });

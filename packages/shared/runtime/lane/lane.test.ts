@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import fc from 'fast-check';
+import { waitFor } from '../testing/wait.ts';
 import type { CallObservation } from './limits.ts';
 import type { RawContext } from './raw.ts';
 import {
@@ -14,7 +15,6 @@ import {
   startLane,
   textOf,
   unaryMethod,
-  until,
 } from './testing/lane.ts';
 
 test('unary calls of any size echo, many at a time on one connection', async () => {
@@ -32,7 +32,7 @@ test('unary calls of any size echo, many at a time on one connection', async () 
     { numRuns: 20 },
   );
   assert.equal(client.openCalls, 0);
-  await until(() => server.lane.openCalls === 0, 'the server has closed its calls');
+  await waitFor('the server has closed its calls', () => server.lane.openCalls === 0);
 });
 
 test('the handler sees headers, peer, deadline and a live signal', async () => {
@@ -143,7 +143,7 @@ test('a cancelled call aborts the handler and ends its iterator', async () => {
   await using client = connect(server.url);
   const abort = new AbortController();
   const unary = client.rawUnary(unaryMethod, bytesOf('x'), { signal: abort.signal });
-  await until(() => server.lane.openCalls === 1, 'the call has arrived');
+  await waitFor('the call has arrived', () => server.lane.openCalls === 1);
   abort.abort();
   await assert.rejects(unary, failsWith('CANCELLED'));
   let received = 0;
@@ -151,7 +151,7 @@ test('a cancelled call aborts the handler and ends its iterator', async () => {
     assert.equal(message.length, 10_000);
     if (++received === 10) break;
   }
-  await until(() => events.length === 3, 'all handlers have ended');
+  await waitFor('all handlers have ended', () => events.length === 3);
   assert.deepEqual(events.toSorted(), ['iterator returned', 'stream aborted', 'unary aborted']);
   await assert.rejects(client.rawUnary(unaryMethod, bytesOf('x'), { signal: abort.signal }), failsWith('CANCELLED'));
 });
@@ -170,7 +170,7 @@ test('each call is observed once with its code', async () => {
   );
   await using client = connect(server.url);
   await client.rawUnary(unaryMethod, bytesOf('x'));
-  await assert.rejects(client.rawUnary(unaryMethod, bytesOf('')));
+  await assert.rejects(client.rawUnary(unaryMethod, bytesOf('')), { code: 'TOPIC_NOT_FOUND' });
   for await (const _ of client.rawServerStream(serverStreamMethod, bytesOf('x')));
   assert.deepEqual(
     observed.map(({ method, code }) => `${method.name} ${code}`),

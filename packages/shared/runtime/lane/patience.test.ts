@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import * as http2 from 'node:http2';
 import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
+import { waitFor } from '../testing/wait.ts';
 import { methodPath, type RawContext } from './raw.ts';
-import { serverStreamMethod, startLane, unaryMethod, until } from './testing/lane.ts';
+import { serverStreamMethod, startLane, unaryMethod } from './testing/lane.ts';
 
 const megabyte = new Uint8Array(1024 * 1024);
 const emptyFrame = Buffer.alloc(5);
@@ -40,7 +41,7 @@ test('a unary request that does not come ends with its own bound, however far th
   await using lane = await startLane({ unary: async (request) => request }, { limits: { requestTimeoutMs: 50 } });
   using caller = call(lane.url, methodPath(unaryMethod), 65_535, { 'grpc-timeout': '10M' });
   caller.stream.write(emptyFrame.subarray(0, 3));
-  await until(() => caller.status() !== undefined, 'the call has a status');
+  await waitFor('the call has a status', () => caller.status() !== undefined);
   assert.equal(caller.status(), '4');
 });
 
@@ -59,7 +60,7 @@ test('the bound on the request is none on the handler: its deadline stays where 
   const startedMs = performance.now();
   using caller = call(lane.url, methodPath(unaryMethod), 65_535);
   caller.stream.end(emptyFrame);
-  await until(() => caller.status() !== undefined, 'the deadline has passed');
+  await waitFor('the deadline has passed', () => caller.status() !== undefined);
   assert.equal(caller.status(), '4');
   assert.ok(performance.now() - startedMs >= 290);
   assert.match(String(signal?.reason), /deadline of 300 ms/);
@@ -78,8 +79,8 @@ test('a unary answer that is not taken is dropped by the bound on the flush, and
   );
   using caller = call(lane.url, methodPath(unaryMethod), 0, { 'grpc-timeout': '10M' });
   caller.stream.end(emptyFrame);
-  await until(() => closed === 1, 'the stream is closed');
-  await until(() => caller.stream.rstCode === http2.constants.NGHTTP2_CANCEL, 'the caller hears of it');
+  await waitFor('the stream is closed', () => closed === 1);
+  await waitFor('the caller hears of it', () => caller.stream.rstCode === http2.constants.NGHTTP2_CANCEL);
   assert.equal(lane.lane.openCalls, 0);
 });
 
@@ -95,8 +96,8 @@ test('onClose calls back once the answer has left, and at once when the stream i
   });
   using caller = call(lane.url, methodPath(unaryMethod), 65_535);
   caller.stream.end(emptyFrame);
-  await until(() => closed === 1, 'the answer has left');
-  await until(() => caller.status() === '0', 'the answer has come');
+  await waitFor('the answer has left', () => closed === 1);
+  await waitFor('the answer has come', () => caller.status() === '0');
   contexts[0]?.onClose?.(() => closed++);
   assert.equal(closed, 2);
 });
@@ -121,11 +122,11 @@ test('a caller is given up with ENHANCE_YOUR_CALM, before and after the status i
   for (const method of [unaryMethod, serverStreamMethod]) {
     using caller = call(lane.url, methodPath(method), 1_000);
     caller.stream.end(emptyFrame);
-    await until(() => contexts.length > 0, 'the handler runs');
+    await waitFor('the handler runs', () => contexts.length > 0);
     await new Promise((resolve) => caller.stream.once('data', resolve));
     contexts.pop()?.giveUp?.(new DomainError('LIMIT_EXCEEDED', 'others need the memory'));
-    await until(() => caller.stream.rstCode === http2.constants.NGHTTP2_ENHANCE_YOUR_CALM, 'the caller hears of it');
-    await until(() => lane.lane.openCalls === 0, 'nothing is left of the call');
+    await waitFor('the caller hears of it', () => caller.stream.rstCode === http2.constants.NGHTTP2_ENHANCE_YOUR_CALM);
+    await waitFor('nothing is left of the call', () => lane.lane.openCalls === 0);
   }
-  await until(() => ended.length === 1, 'the handler of the stream has ended');
+  await waitFor('the handler of the stream has ended', () => ended.length === 1);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DomainError, type ErrorName, errorCatalogue, isDomainError } from '@fleetmq/shared';
+import { DomainError, type ErrorName, errorCatalogue } from '@fleetmq/shared';
 import fc from 'fast-check';
 import {
   decodeStatusMessage,
@@ -73,7 +73,7 @@ test('timeouts: every unit is read, and what is written is never shorter', () =>
   ];
   for (const [header, ms] of table) assert.equal(parseTimeout(header), ms, header);
   for (const header of ['', '1', 'm', '-1m', '1.5S', '123456789m', '1mm', ' 1m']) {
-    assert.throws(() => parseTimeout(header), isDomainError, header);
+    assert.throws(() => parseTimeout(header), { code: 'INVALID_REQUEST' }, header);
   }
   fc.assert(
     fc.property(fc.double({ min: -10, max: 2 ** 31 - 1, noNaN: true }), (ms) => {

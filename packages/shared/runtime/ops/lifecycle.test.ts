@@ -150,7 +150,7 @@ describe('what goes wrong at the start', () => {
     const ended = await run(['--behaviour.start=throw']);
     assert.deepEqual([ended.code, ended.stdout], [1, 'closed\n']);
     assert.match(ended.stderr, /^fleetmq fixture: cannot start: broken start\n/);
-    assert.match(ended.stderr, /lifecycle-fixture\.ts/);
+    assert.match(ended.stderr, /lifecycle-service\.ts/);
   });
 });
 

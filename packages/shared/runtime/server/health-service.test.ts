@@ -32,7 +32,7 @@ test('Check and List say what was set; an unknown service is NOT_FOUND', async (
   assert.equal((await client.check({ service: 'a.Service' })).status, Status.NOT_SERVING);
   const { statuses } = await client.list({});
   assert.deepEqual(Object.keys(statuses), ['', 'a.Service']);
-  await assert.rejects(client.check({ service: 'no.Service' }), (error) => isDomainError(error) && !error.retriable);
+  await assert.rejects(client.check({ service: 'no.Service' }), { code: 'INVALID_REQUEST' });
 });
 
 test('Watch gives the state at once and then each change', async () => {
@@ -40,27 +40,28 @@ test('Watch gives the state at once and then each change', async () => {
   const { client, health } = fixture;
   const abort = new AbortController();
   const seen: Status[] = [];
-  await assert.rejects(async () => {
-    for await (const { status } of client.watch({ service: 'a.Service' }, { signal: abort.signal })) {
-      seen.push(status);
-      if (seen.length === 1) health.set('a.Service', 'serving');
-      if (seen.length === 2) health.setAll('not_serving');
-      if (seen.length === 3) abort.abort();
-    }
-  });
+  await assert.rejects(
+    async () => {
+      for await (const { status } of client.watch({ service: 'a.Service' }, { signal: abort.signal })) {
+        seen.push(status);
+        if (seen.length === 1) health.set('a.Service', 'serving');
+        if (seen.length === 2) health.setAll('not_serving');
+        if (seen.length === 3) abort.abort();
+      }
+    },
+    { code: 'CANCELLED' },
+  );
   assert.deepEqual(seen, [Status.SERVICE_UNKNOWN, Status.SERVING, Status.NOT_SERVING]);
 });
 
-test('watches end when the server begins to close', async () => {
+test('watches end when the server begins to close, not after the drain', { timeout: 30_000 }, async () => {
   await using fixture = await start();
   const { client, server } = fixture;
-  const startedAt = performance.now();
   await assert.rejects(
     async () => {
-      for await (const _ of client.watch({})) void server.close({ drainMs: 60_000 });
+      for await (const _ of client.watch({})) void server.close({ drainMs: 3_600_000 });
     },
     (error) => isDomainError(error) && error.code === 'SHUTTING_DOWN',
   );
   await server.close();
-  assert.ok(performance.now() - startedAt < 5_000);
 });

@@ -5,7 +5,7 @@ import * as http2 from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import * as net from 'node:net';
 import { describe, test } from 'node:test';
-import { until } from '../lane/testing/lane.ts';
+import { waitFor } from '../testing/wait.ts';
 import type { ListenerLimits, NodeHandler } from './rpc-server-limits.ts';
 import { createSniffingServer } from './rpc-server-listener.ts';
 import { TokenBucket } from './token-bucket.ts';
@@ -44,13 +44,13 @@ describe('floods of frames', () => {
       const few = what === 'PING' ? 50 : 2;
       for (let i = 0; i < few; i++) {
         send();
-        await until(() => answers === i + 1, 'it is answered');
+        await waitFor('it is answered', () => answers === i + 1);
       }
       assert.deepEqual(codes, []);
-      await until(() => {
+      await waitFor('the connection is closed', () => {
         if (!session.destroyed && !session.closed) send();
         return session.destroyed;
-      }, 'the connection is closed');
+      });
       assert.equal(codes[0] ?? http2.constants.NGHTTP2_ENHANCE_YOUR_CALM, http2.constants.NGHTTP2_ENHANCE_YOUR_CALM);
       assert.ok(answers < 100, `${answers} were answered`);
     });
@@ -84,7 +84,7 @@ test('of streams that are opened and reset in a row the first few are served, an
   await once(socket, 'data');
   const flood = Array.from({ length: 50 }, (_, index) => streamFrames(1 + 2 * index, true));
   socket.write(Buffer.concat([...flood, streamFrames(101, false)]));
-  await until(() => hasAnswered && server.activeCalls === 0, 'the stream that stays is answered');
+  await waitFor('the stream that stays is answered', () => hasAnswered && server.activeCalls === 0);
   assert.equal(served, 10);
 });
 

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connectNodeAdapter } from '@connectrpc/connect-node';
 import fc from 'fast-check';
-import { until } from '../lane/testing/lane.ts';
+import { waitFor } from '../testing/wait.ts';
 import type { ListenerLimits, NodeHandler } from './rpc-server-limits.ts';
 import { createSniffingServer, type SniffingServer } from './rpc-server-listener.ts';
 
@@ -161,17 +161,17 @@ test('headers are bounded in both versions', async () => {
 
 test('connections are bounded in all and per address', async () => {
   for (const limits of [{ connectionsMax: 3 }, { connectionsPerAddressMax: 3 }]) {
-    await using fixture = await start(limits);
+    await using fixture = await start({ ...limits, firstBytesMs: 600_000 });
     const sockets = Array.from({ length: 6 }, () => net.connect(fixture.port, '127.0.0.1'));
     let closed = 0;
     for (const socket of sockets) {
       socket.on('error', () => undefined);
       socket.on('close', () => closed++);
     }
-    await until(() => closed === 3, 'what is above the bound is closed');
+    await waitFor('what is above the bound is closed', () => closed === 3);
     for (const socket of sockets) socket.destroy();
-    await until(() => closed === 6, 'all are closed');
-    await until(() => fixture.server.listening, 'it still listens');
+    await waitFor('all are closed', () => closed === 6);
+    await waitFor('it still listens', () => fixture.server.listening);
     await assertServes(fixture);
   }
 });
@@ -254,11 +254,11 @@ test('a client that vanishes under an open stream is found by PING; a silent one
   session.on('error', () => undefined);
   const stream = session.request({ ':path': '/' });
   stream.on('error', () => undefined);
-  await until(() => fixture.server.activeCalls === 1, 'the call is open');
+  await waitFor('the call is open', () => fixture.server.activeCalls === 1);
   await sleep(200);
   assert.equal(fixture.server.activeCalls, 1);
   muted = true;
-  await until(() => fixture.server.activeCalls === 0, 'the call is gone');
+  await waitFor('the call is gone', () => fixture.server.activeCalls === 0);
   session.destroy();
 });
 
@@ -303,9 +303,9 @@ test('an answer that nobody takes is given up; one that has nothing to say is ke
   const [quiet, stuck] = [open('/quiet'), open('/endless')];
   const socket = net.connect(fixture.port, '127.0.0.1').on('error', () => undefined);
   socket.write('GET /endless HTTP/1.1\r\nhost: x\r\n\r\n');
-  await until(() => opened === 3 && fixture.server.activeCalls === 1, 'the two that take nothing are gone');
+  await waitFor('the two that take nothing are gone', () => opened === 3 && fixture.server.activeCalls === 1);
   stuck.resume();
-  await until(() => stuck.closed, 'the caller hears of it');
+  await waitFor('the caller hears of it', () => stuck.closed);
   assert.equal(stuck.rstCode, http2.constants.NGHTTP2_ENHANCE_YOUR_CALM);
   assert.equal(quiet.closed, false);
   socket.destroy();
@@ -332,11 +332,11 @@ test('a request that has arrived when the drain begins is answered', async () =>
   });
   const request = 'GET / HTTP/1.1\r\nhost: x\r\n\r\n';
   socket.write(request);
-  await until(() => text.endsWith('GET 1.1') && fixture.server.activeCalls === 0, 'the first one is answered');
+  await waitFor('the first one is answered', () => text.endsWith('GET 1.1') && fixture.server.activeCalls === 0);
   text = '';
   socket.write(request);
   await fixture.server.drain(5_000);
-  await until(() => socket.destroyed, 'the connection is closed');
+  await waitFor('the connection is closed', () => socket.destroyed);
   assert.match(text, /connection: close[\s\S]*GET 1\.1/i);
 });
 

@@ -5,7 +5,6 @@ import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { DomainError, isDomainError, type Logger, silentLogger } from '@fleetmq/shared';
 import type { CallObservation } from '../lane/limits.ts';
 import { methodPath, type RawContext, rawUnary, serviceRoutes } from '../lane/raw.ts';
-import { until } from '../lane/testing/lane.ts';
 import {
   type Caller,
   callers,
@@ -16,6 +15,7 @@ import {
   startServer,
   streamingRoutes,
 } from '../testing/rpc-server.ts';
+import { waitFor } from '../testing/wait.ts';
 
 test('every protocol over every HTTP version calls raw and typed methods of every kind', async () => {
   await using server = await startServer();
@@ -43,7 +43,7 @@ test('every protocol over every HTTP version calls raw and typed methods of ever
       name,
     );
   }
-  await until(() => server.activeCalls === 0, 'all calls are closed');
+  await waitFor('all calls are closed', () => server.activeCalls === 0);
 });
 
 test('every protocol carries the whole error', async () => {
@@ -176,7 +176,7 @@ test('a caller that leaves ends the handler on every path', async () => {
         }
       })(),
     );
-    await until(() => ended.length === 1, `${caller.name}: the handler has ended`);
+    await waitFor(`${caller.name}: the handler has ended`, () => ended.length === 1);
   }
 });
 
@@ -253,12 +253,15 @@ test('close lets open calls finish, ends streams that outlast it, and refuses ne
     ],
   });
   await server.close();
-  await assert.rejects(fetch(server.address.url));
+  await assert.rejects(
+    fetch(server.address.url),
+    (error: Error) => (error.cause as NodeJS.ErrnoException).code === 'ECONNREFUSED',
+  );
 
   const all = callers(slow.address.url);
   const streams = all.map(({ client }) => errorOf(collect(client.openQuery({ clientId: 'forever' }))));
   const calls = all.map(({ client }) => errorOf(client.updateQuery({ queryId: 'hang' })));
-  await until(() => slow.activeCalls === 2 * all.length, 'all calls are open');
+  await waitFor('all calls are open', () => slow.activeCalls === 2 * all.length);
   const closing = slow.close({ drainMs: 50 });
   await release.promise;
   for (const [index, error] of (await Promise.all([...streams, ...calls])).entries()) {
@@ -273,13 +276,16 @@ test('a cut leaves calls without an answer, and nothing open', async () => {
   const server = await startServer();
   const all = callers(server.address.url);
   const calls = all.map(({ client }) => errorOf(client.updateQuery({ queryId: 'hang' })));
-  await until(() => server.activeCalls === all.length, 'all calls are open');
+  await waitFor('all calls are open', () => server.activeCalls === all.length);
   await server.cut();
   for (const [index, error] of (await Promise.all(calls)).entries()) {
     assert.notEqual(error.code, 'SHUTTING_DOWN', `${all[index]?.name}: ${error.message}`);
   }
   assert.equal(server.activeCalls, 0);
-  await assert.rejects(fetch(server.address.url));
+  await assert.rejects(
+    fetch(server.address.url),
+    (error: Error) => (error.cause as NodeJS.ErrnoException).code === 'ECONNREFUSED',
+  );
   for (const caller of all) await caller[Symbol.asyncDispose]();
 });
 
@@ -292,7 +298,7 @@ test('close waits for a call that ends in time', async () => {
   const server = await startServer({ services: [{ ...routes, raw }] });
   const all = callers(server.address.url);
   const calls = all.map(({ client }) => client.updateQuery({}));
-  await until(() => server.activeCalls === all.length, 'all calls are open');
+  await waitFor('all calls are open', () => server.activeCalls === all.length);
   const closing = server.close({ drainMs: 10_000 });
   await sleep(20);
   release.resolve();

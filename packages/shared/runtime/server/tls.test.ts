@@ -14,8 +14,9 @@ import { isDomainError, silentLogger } from '@fleetmq/shared';
 import { createLaneTransport } from '../lane/client.ts';
 import { type RawContext, rawUnary } from '../lane/raw.ts';
 import { createLane } from '../lane/server.ts';
-import { bytesOf, textOf, unaryMethod, until } from '../lane/testing/lane.ts';
+import { bytesOf, textOf, unaryMethod } from '../lane/testing/lane.ts';
 import { makeTestCertificate } from '../testing/certificates.ts';
+import { waitFor } from '../testing/wait.ts';
 import { createHealthState } from './health-service.ts';
 import { startRpcServer } from './rpc-server.ts';
 import { createSniffingServer } from './rpc-server-listener.ts';
@@ -158,7 +159,8 @@ test('files are read, checked and watched', async () => {
     using _ = watchTlsFiles(files, ({ cert }) => seen.push(cert), { pollMs: 20, logger: silentLogger });
     await new Promise((resolve) => setTimeout(resolve, 50));
     await write(caller);
-    await until(() => seen.at(-1) === caller.cert, 'the new certificate is seen');
+    // Less than the default `pollMs`, which would find the file too.
+    await waitFor('the new certificate is seen', () => seen.at(-1) === caller.cert, { timeoutMs: 9_000 });
   }
   await rm(folder, { recursive: true });
 });
@@ -175,5 +177,8 @@ test('a listener that asks for certificates without a CA does not start', () => 
 test('a typed client over TLS', async () => {
   await using server = await startTls();
   await using transport = createLaneTransport({ baseUrl: server.url, tls: { ca: ca.cert } });
-  await assert.rejects(createClient(StreamingService, transport).closeQuery({}), isDomainError);
+  await assert.rejects(createClient(StreamingService, transport).closeQuery({}), {
+    code: 'NOT_AVAILABLE',
+    message: /content type "", not gRPC/,
+  });
 });

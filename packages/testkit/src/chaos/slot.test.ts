@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { createInterface } from 'node:readline';
 import { describe, test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { run } from './command.ts';
 import { clients, cutBetween } from './links.ts';
 import { PrivateNetwork } from './network.ts';
@@ -57,11 +57,7 @@ describe('slots', { skip: missing ?? false, timeout: 60_000 }, () => {
     assert.ok((await leftoversOf({ prefix })).length >= 6);
     assert.ok(fs.existsSync(`/proc/${pid}`));
     child.kill('SIGKILL');
-    const deadlineMs = performance.now() + 20_000;
-    while ((await leftoversOf({ prefix })).length > 0) {
-      assert.ok(performance.now() < deadlineMs, `still there: ${await leftoversOf({ prefix })}`);
-      await delay(50);
-    }
+    await waitFor('nothing is left', async () => (await leftoversOf({ prefix })).length === 0, { intervalMs: 50 });
     assert.equal(fs.existsSync(`/proc/${pid}/exe`), false);
   });
 });

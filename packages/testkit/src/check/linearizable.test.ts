@@ -19,7 +19,8 @@ import { topicModel } from './topics.ts';
 
 const limits: SearchLimits = { stepsMax: 10_000_000, hasTime: () => true };
 const key = 'x';
-const nowMs = () => performance.now();
+/** The clock stands still, so only the step limit ends a search. */
+const nowMs = () => 0;
 
 type Times = readonly [number, number?];
 const read = (times: Times, output: number | null) =>
@@ -203,14 +204,11 @@ describe('what an atomic object answers', () => {
     }
   });
 
-  test('10,000 operations of 8 processes on 10 keys take a few seconds', (t) => {
+  test('10,000 operations of 8 processes on 10 keys take a bounded number of steps', () => {
     const options = { seed: 7, operations: 10_000, processes: 8, keys: 10, unknownRate: 0.01 };
     const operations = atomicTopicHistory(options);
-    const startedMs = performance.now();
     const report = checkHistory(topicModel(operations), operations, { nowMs });
-    const tookMs = performance.now() - startedMs;
-    t.diagnostic(`${report.steps} steps in ${tookMs.toFixed(0)} ms`);
     assert.deepEqual([report.violations, report.gaveUp, report.keys], [[], [], 10]);
-    assert.ok(tookMs < 10_000, `${tookMs} ms`);
+    assert.ok(report.steps < 500_000, `${report.steps} steps`);
   });
 });

@@ -4,7 +4,7 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { describe, test } from 'node:test';
 import { codec } from '@fleetmq/client/node';
-import { waitFor } from '../waiting.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from './fleet.ts';
 
 async function valuesOf(fleet: Fleet, topic: string): Promise<string[]> {
@@ -71,7 +71,10 @@ describe('a fleet in this process', () => {
   test('needs no gateway', async () => {
     await using fleet = await startFleet({ controllers: 1, brokers: 1, gateway: false });
     assert.equal((await fleet.client.ping()).clusterId.length, 32);
-    await assert.rejects(fetch(fleet.url));
+    await assert.rejects(
+      fetch(fleet.url),
+      (error: Error) => (error.cause as NodeJS.ErrnoException).code === 'ECONNREFUSED',
+    );
   });
 
   test('takes settings by name, and says which one it does not take', async () => {
@@ -104,11 +107,7 @@ describe('a fleet in this process', () => {
     };
     await assert.rejects(fill(), { code: 'DISK_FULL' });
     await fleet.client.admin.deleteTopic('full');
-    await waitFor(
-      () => 'no room',
-      () => producer.send('other', value).catch(() => undefined),
-      10_000,
-    );
+    await waitFor('writes resume', () => producer.send('other', value), { retryErrors: true });
   });
 
   test('lets days pass, which records do not outlive and brokers do', async () => {
@@ -117,11 +116,7 @@ describe('a fleet in this process', () => {
     await send(fleet, 'old', 10);
     fleet.clock.advance(8 * 86_400_000);
     const startOf = async (topic: string) => (await fleet.client.admin.listOffsets(topic, 'earliest'))[0]?.offset;
-    await waitFor(
-      () => 'old records are there',
-      async () => (await startOf('old')) === 10 || undefined,
-      10_000,
-    );
+    await waitFor('old records are deleted', async () => (await startOf('old')) === 10);
     await send(fleet, 'old', 5);
     await fleet.waitForActiveBrokers(3);
     assert.deepEqual(await valuesOf(fleet, 'kept'), sent);
@@ -153,8 +148,7 @@ describe('a fleet in this process', () => {
     const open = (): readonly string[] => process.getActiveResourcesInfo().filter((kind) => kind.startsWith('TCP'));
     await waitFor(
       () => `${open().join(', ')} are open`,
-      () => open().length === 0 || undefined,
-      5_000,
+      () => open().length === 0,
     );
   });
 });

@@ -8,7 +8,8 @@ import type { Controller } from '@fleetmq/controller';
 import type { Gateway } from '@fleetmq/gateway';
 import { type Disk, DomainError, type Logger, silentLogger } from '@fleetmq/shared';
 import { checkDataFolder, FleetPlan, type FleetRole, fleetSize, freePorts } from '@fleetmq/shared/runtime/fleet';
-import { waitFor, waitForActiveBrokers } from '../waiting.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { waitForActiveBrokers } from '../waiting.ts';
 import { type FleetClock, ShiftedClock } from './clock.ts';
 import { type MembersOptions, seatBroker, seatController, seatGateway } from './members.ts';
 import { RamDisk, RamSpace } from './ram-disk.ts';
@@ -150,9 +151,9 @@ class FleetInProcess implements Fleet {
 
   waitForLeader(topic: string, partition: number, timeoutMs = 30_000): Promise<number> {
     return waitFor(
-      () => `no running broker leads partition ${partition} of ${topic}`,
+      `no running broker leads partition ${partition} of ${topic}`,
       () => this.#leaderOf(topic, partition),
-      timeoutMs,
+      { timeoutMs },
     );
   }
 

@@ -42,7 +42,7 @@ test('a committed record waits for the counted replicas too', () => {
 test('P3: the number can only delay an ack, and no rule beyond LEADER passes the watermark', () => {
   const end = fc.integer({ min: -1, max: 50 });
   fc.assert(
-    fc.property(fc.array(end, { minLength: 1, maxLength: 7 }), fc.nat(50), fc.nat(6), (ends, watermark, extra) => {
+    fc.property(fc.array(end, { minLength: 1, maxLength: 7 }), fc.nat(50), (ends, watermark) => {
       const state = { highWatermark: watermark, leaderDurableEnd: ends[0] as number, durableEnds: ends };
       const replicas = ends.length;
       let before = Number.POSITIVE_INFINITY;
@@ -55,7 +55,11 @@ test('P3: the number can only delay an ack, and no rule beyond LEADER passes the
         assert.equal(point, count === 1 ? watermark : oracle);
         before = point;
       }
-      assert.ok(extra >= 0);
+      // CUSTOM with every replica is the strictest rule.
+      for (const level of [ackLevel.majority, ackLevel.all]) {
+        const point = ackPoint(ackRule(level, 0, replicas), state);
+        assert.ok(before <= point && point <= watermark, `level ${level}: ${point}`);
+      }
     }),
   );
 });

@@ -2,8 +2,9 @@
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { BatchBuilder, joinFrame, sealFrame } from '@fleetmq/record';
 import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { FaultyDisk } from './faulty-disk.ts';
-import { TestFleet, until } from './fleet.ts';
+import { TestFleet } from './fleet.ts';
 import { record } from './one-broker.ts';
 
 export const topicPartition = { topic: 'faulty', partition: 0 };
@@ -14,7 +15,7 @@ export async function fleetWithFaults(ids: readonly number[]): Promise<{ fleet: 
   await fleet.startBroker(1, {}, { wrapDisk: disk.wrap });
   fleet.controller.createTopic('faulty', ids);
   const replica = () => fleet.broker(1).partitions.byName('faulty', 0);
-  await until('it leads', () => replica()?.state.leader?.servable === true);
+  await waitFor('it leads', () => replica()?.state.leader?.servable === true);
   return { fleet, disk };
 }
 
@@ -34,7 +35,7 @@ export async function followByHand(fleet: TestFleet, disk = new FaultyDisk()) {
   await fleet.startBroker(1, {}, { wrapDisk: disk.wrap });
   const { topicId } = fleet.controller.createTopic('faulty', [2, 1]);
   const replica = () => fleet.broker(1).partitions.byName('faulty', 0);
-  await until('it follows', () => replica()?.log !== undefined && replica()?.state.leaderId === 2);
+  await waitFor('it follows', () => replica()?.log !== undefined && replica()?.state.leaderId === 2);
   const { replication } = fleet.clients(1, 'internal');
   const { clusterId } = fleet.controller.image.cluster;
   const send = (leaderEpoch: number, baseOffset: number, frames: readonly Uint8Array[], previousEpoch = 0) => {

@@ -2,7 +2,6 @@
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { createClient } from '@connectrpc/connect';
 import { HealthService } from '@fleetmq/gen/broker/health';
 import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
@@ -16,19 +15,6 @@ import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime
 import { type Broker, type BrokerPorts, createBroker } from '../broker.ts';
 import { brokerSchema } from '../config.ts';
 import { TestController } from './controller.ts';
-
-/** Polls until the condition holds; fails with `what` after the deadline. */
-export async function until(
-  what: string,
-  condition: () => boolean | Promise<boolean>,
-  deadlineMs = 8_000,
-): Promise<void> {
-  const start = performance.now();
-  while (!(await condition())) {
-    if (performance.now() - start > deadlineMs) throw new Error(`not within ${deadlineMs} ms: ${what}`);
-    await delay(5);
-  }
-}
 
 export class TestFleet implements AsyncDisposable {
   readonly controller: TestController;

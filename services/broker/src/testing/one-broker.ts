@@ -3,7 +3,8 @@ import { fromBinary } from '@bufbuild/protobuf';
 import { type RecordBatch, RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { BatchBuilder } from '@fleetmq/record';
 import { nodeChecksum } from '@fleetmq/shared/runtime';
-import { type TestFleet, until } from './fleet.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import type { TestFleet } from './fleet.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -21,7 +22,7 @@ export const textsOf = (batches: readonly RecordBatch[]): string[] =>
 /** A topic of one partition on broker 1. */
 export async function topicOf(fleet: TestFleet, name: string, config: Record<string, string> = {}) {
   fleet.controller.createTopic(name, [1], { config });
-  await until(`${name} is led`, () => fleet.broker(1).partitions.byName(name, 0)?.state.leader?.servable === true);
+  await waitFor(`${name} is led`, () => fleet.broker(1).partitions.byName(name, 0)?.state.leader?.servable === true);
   return { topic: name, partition: 0 };
 }
 

@@ -14,6 +14,7 @@ import { supportedFeatures } from '@fleetmq/metadata';
 import { DomainError, type ErrorName } from '@fleetmq/shared';
 import { createRpcPool, type RpcPool } from '@fleetmq/shared/runtime';
 import { freePorts } from '@fleetmq/shared/runtime/fleet';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type ControllerConfig, controllerSchema } from '../config.ts';
 import { type Controller, type ControllerPorts, createController } from '../controller.ts';
 
@@ -129,9 +130,8 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /** Waits until one controller leads and is ready. */
-  async leader(wait: Wait = {}): Promise<Controller> {
-    await eventually('a leader', () => this.running.some((each) => each.node.leadership.isReady), wait);
-    return this.running.find((each) => each.node.leadership.isReady) as Controller;
+  leader(): Promise<Controller> {
+    return waitFor('a leader', () => this.running.find((each) => each.node.leadership.isReady));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -139,32 +139,6 @@ export class TestCluster implements AsyncDisposable {
     await this.pool.close();
     await rm(this.#root, { recursive: true, force: true });
   }
-}
-
-export interface Wait {
-  /** Default 20 s. */
-  readonly patienceMs?: number;
-  /** There is no point in waiting any more. */
-  readonly isOver?: () => boolean;
-}
-
-/** Waits for a condition. A condition that throws does not hold. */
-export async function eventually(
-  what: string,
-  condition: () => unknown | Promise<unknown>,
-  { patienceMs = 20_000, isOver = () => false }: Wait = {},
-): Promise<void> {
-  const deadline = performance.now() + patienceMs;
-  let last: unknown;
-  while (performance.now() < deadline && !isOver()) {
-    try {
-      if (await condition()) return;
-    } catch (error) {
-      last = error;
-    }
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-  throw new Error(`waited in vain for ${what}`, { cause: last });
 }
 
 export interface TestBroker {
@@ -175,11 +149,18 @@ export interface TestBroker {
   heartbeats(): Disposable;
 }
 
-/** Registers a broker with whoever leads, and brings it into service. */
-export async function registerBroker(cluster: TestCluster, brokerId: number, wait: Wait = {}): Promise<TestBroker> {
+/** Registers a broker with the leader and brings it into service. It stops waiting once `hasCrashed` returns true. */
+export async function registerBroker(
+  cluster: TestCluster,
+  brokerId: number,
+  hasCrashed = () => false,
+): Promise<TestBroker> {
   const call = async <Result>(use: (client: Client<typeof ControllerBrokerService>) => Promise<Result>) => {
-    const { node } = await cluster.leader(wait);
-    return use(cluster.client(ControllerBrokerService, node.controllerId));
+    const leader = await waitFor('a leader', () => {
+      assert.ok(!hasCrashed(), 'the controller has crashed');
+      return cluster.running.find(({ node }) => node.leadership.isReady);
+    });
+    return use(cluster.client(ControllerBrokerService, leader.node.controllerId));
   };
   const registration = {
     brokerId,
@@ -188,18 +169,14 @@ export async function registerBroker(cluster: TestCluster, brokerId: number, wai
     endpoints: [{ listener: 'client', host: '127.0.0.1', port: 7_000 + brokerId }],
     features: Object.fromEntries(supportedFeatures),
   };
-  let brokerEpoch = 0n;
-  await eventually(
-    `broker ${brokerId} to register`,
-    async () => {
-      ({ brokerEpoch } = await call((client) => client.registerBroker(registration)));
-      return true;
-    },
-    wait,
-  );
+  const retry = { retryErrors: true };
+  const register = async () => hasCrashed() || (await call((client) => client.registerBroker(registration)));
+  const registered = await waitFor(`broker ${brokerId} to register`, register, retry);
+  assert.ok(registered !== true, 'the controller has crashed');
+  const { brokerEpoch } = registered;
   const heartbeat: TestBroker['heartbeat'] = (fields = {}) =>
     call((client) => client.heartbeatBroker({ brokerId, brokerEpoch, metadataVersion: brokerEpoch, ...fields }));
-  await eventually(`broker ${brokerId} to be in service`, async () => !(await heartbeat()).fenced, wait);
+  await waitFor(`broker ${brokerId} to be in service`, async () => hasCrashed() || !(await heartbeat()).fenced, retry);
   return {
     brokerEpoch,
     life: { brokerId, brokerEpoch },

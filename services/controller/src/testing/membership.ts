@@ -3,8 +3,9 @@ import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { ControllerCalls } from '@fleetmq/metadata/link';
 import { DomainError, seededRandom } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import type { Controller } from '../controller.ts';
-import { eventually, type TestCluster } from './cluster.ts';
+import type { TestCluster } from './cluster.ts';
 
 /** Calls to whoever leads, as a gateway makes them. */
 export function callsTo(cluster: TestCluster, ids: readonly number[]): ControllerCalls {
@@ -38,9 +39,7 @@ export const votersOf = (controller: Controller): readonly number[] =>
   [...controller.node.driver.confState.voters].sort((left, right) => left - right);
 
 export async function votersToBe(cluster: TestCluster, ids: readonly number[]): Promise<void> {
-  await eventually(`voters ${ids.join(', ')}`, () =>
-    ids.every((id) => votersOf(cluster.one(id)).join() === ids.join()),
-  );
+  await waitFor(`voters ${ids.join(', ')}`, () => ids.every((id) => votersOf(cluster.one(id)).join() === ids.join()));
 }
 
 export async function stateOf(cluster: TestCluster, id: number): Promise<string> {

@@ -159,13 +159,11 @@ describe('Raft on the wire', () => {
   });
 
   test('what is no entry is refused', () => {
-    const bad = [
-      create(LogEntrySchema, { type: 7 as never }),
-      create(LogEntrySchema, { type: 0, data: Uint8Array.of(1) }),
-      create(LogEntrySchema, { type: 1, data: Uint8Array.of(1) }),
-      create(LogEntrySchema, { index: 2n ** 60n }),
-    ];
-    for (const message of bad) assert.throws(() => entryFromProto(message));
+    const decode = (fields) => () => entryFromProto(create(LogEntrySchema, fields));
+    assert.throws(decode({ type: 7 }), { code: 'INVALID_REQUEST', message: /has type 7/ });
+    assert.throws(decode({ type: 0, data: Uint8Array.of(1) }), { code: 'INVALID_REQUEST', message: /no timestamp/ });
+    assert.throws(decode({ type: 1, data: Uint8Array.of(1) }), /illegal tag/);
+    assert.throws(decode({ index: 2n ** 60n }), { code: 'INVALID_REQUEST', message: /log index \d+ is outside/ });
     assert.throws(() => splitEntryData(new Uint8Array(3)), { code: 'CORRUPT_LOG' });
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type ConsumedRecord, codec, connect } from '../../node.ts';
-import { turn } from '../../testing/background.ts';
 import { FakeCluster } from '../../testing/fake-cluster.ts';
 import { appendMarker } from '../../testing/fake-partition.ts';
 
@@ -11,14 +11,6 @@ async function clusterOf(values: readonly string[]) {
   await using producer = client.producer();
   await producer.send(values.map((value) => ({ topic: 't', value })));
   return { cluster, client };
-}
-
-async function waitFor(isSo: () => boolean): Promise<void> {
-  const endMs = performance.now() + 5_000;
-  while (!isSo()) {
-    assert.ok(performance.now() < endMs, `not so within 5 s: ${isSo}`);
-    await turn();
-  }
 }
 
 test('a listener of `lag` that never comes back holds up no commit', async () => {
@@ -36,7 +28,7 @@ test('a listener of `lag` that never comes back holds up no commit', async () =>
   await records.next();
   await called.promise;
   await records.next();
-  await waitFor(() => cluster.group.offsets.get('t-0') === 1);
+  await waitFor('the first record is committed', () => cluster.group.offsets.get('t-0') === 1);
 });
 
 test('`lag` counts what has come since the servers were held back, by a slow program or by a pause', async () => {
@@ -55,7 +47,10 @@ test('`lag` counts what has come since the servers were held back, by a slow pro
     consumer.on('lag', ({ total }) => {
       lag = total;
     });
-    await waitFor(() => lag > 0 && lag === cluster.partition('t').end - Number(consumer.position('t', 0)));
+    await waitFor(
+      'the lag is reported',
+      () => lag > 0 && lag === cluster.partition('t').end - Number(consumer.position('t', 0)),
+    );
   }
 });
 
@@ -89,7 +84,7 @@ test('where a new group begins is committed in the end, also if the program comm
     await producer.send([{ topic: 't', value: 'c' }]);
     await consumer[Symbol.asyncIterator]().next();
     if (commitIntervalMs === 10) {
-      await waitFor(() => group.commits === 2);
+      await waitFor('both commits have arrived', () => group.commits === 2);
       // By then the consumer has heard of it.
       await new Promise<void>((resolve) => consumer.on('lag', () => resolve()));
     }
@@ -106,9 +101,9 @@ test('a partition that is to go does not wait for the open transaction that has 
   group.offsets.set('t-0', 0).set('t-1', 0);
   await using consumer = client.consumer({ group: 'g', topic: 't' });
   consumer.start().catch(() => undefined); // It ends with the test.
-  await waitFor(() => group.owned.length === 2);
+  await waitFor('it owns both partitions', () => group.owned.length === 2);
   group.assigned = [{ topic: 't', partition: 1 }];
-  await waitFor(() => group.owned.length === 1);
+  await waitFor('one partition is revoked', () => group.owned.length === 1);
 });
 
 test('a member begins behind what an open transaction of the last one has taken, whatever records it reads', async () => {
@@ -121,7 +116,7 @@ test('a member begins behind what an open transaction of the last one has taken,
     group.offsets.set('t-0', 0);
     await using consumer = client.consumer({ group: 'g', topic: 't', isolation, value: codec.string });
     const first = consumer[Symbol.asyncIterator]().next();
-    await waitFor(() => group.owned.length === 1);
+    await waitFor('it owns one partition', () => group.owned.length === 1);
     group.offsets.set('t-0', 1);
     group.isUnstable = false;
     assert.equal((await first).value?.value, 'b', isolation);
@@ -180,10 +175,10 @@ test('who stood still until the group and retention had gone on reads on, if it 
   await records.next();
   await records.next();
   const third = records.next();
-  await waitFor(() => cluster.group.offsets.get('t-0') === 0);
+  await waitFor('the start offset is committed', () => cluster.group.offsets.get('t-0') === 0);
   await client.admin.deleteRecords([{ topic: 't', partition: 0, beforeOffset: 2 }]);
   cluster.group.hasExpired = true;
-  await waitFor(() => cluster.group.offsets.get('t-0') === 2);
+  await waitFor('both records are committed', () => cluster.group.offsets.get('t-0') === 2);
   await using producer = client.producer();
   await producer.send([{ topic: 't', value: 'c' }]);
   assert.equal((await third).value?.value, 'c');

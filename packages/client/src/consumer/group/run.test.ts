@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { codec, connect } from '../../node.ts';
 import { clientWith, HeldCodec, turn } from '../../testing/background.ts';
 import { FakeCluster } from '../../testing/fake-cluster.ts';
@@ -107,8 +108,7 @@ test('a record that fails again and again does not keep a partition that is to g
     const running = consumer.run({ eachRecord, retry });
     await failed.promise;
     cluster.group.assigned = [];
-    const endMs = performance.now() + 5_000;
-    while (cluster.group.owned.length > 0 && performance.now() < endMs) await turn();
+    await waitFor('the partition is revoked', () => cluster.group.owned.length === 0);
     assert.deepEqual([cluster.group.owned, cluster.group.offsets.get('t-0')], [[], 0]);
     await consumer.close();
     await running;

@@ -4,7 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import type { AddressInfo } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { type ErrorName, isDomainError } from '@fleetmq/shared';
 import type { ListenerLimits } from '../../server/rpc-server-limits.ts';
@@ -66,15 +65,6 @@ export function bytesOf(text: string): Uint8Array {
 
 export function textOf(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes);
-}
-
-/** Waits until the condition holds; fails after `withinMs`. */
-export async function until(condition: () => boolean, what: string, withinMs = 5_000): Promise<void> {
-  const endsAt = performance.now() + withinMs;
-  while (!condition()) {
-    if (performance.now() > endsAt) throw new Error(`gave up waiting until ${what}`);
-    await sleep(5);
-  }
 }
 
 /** A check for `assert.rejects` and `assert.throws`. */

@@ -1,7 +1,7 @@
 /** What the group, its input and its output look like from outside. */
 import { type Client, codec } from '@fleetmq/client';
 import { isDomainError } from '@fleetmq/shared';
-import { waitFor } from '../../waiting.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import type { Findings } from '../findings.ts';
 import { machineMs } from './diary.ts';
 import { group, outputTopic } from './names.ts';
@@ -67,17 +67,17 @@ export class GroupObserver {
   /** `whatIsMissing` until it says nothing; a finding when that takes too long. */
   async #until(withinMs: number, whatIsMissing: () => Promise<string | undefined>): Promise<void> {
     let missing: string | undefined;
-    const look = async (): Promise<true | undefined> => {
+    const look = async (): Promise<boolean> => {
       try {
         missing = await whatIsMissing();
       } catch (error) {
         if (!isDomainError(error)) throw error;
         missing = error.message;
       }
-      return missing === undefined ? true : undefined;
+      return missing === undefined;
     };
     try {
-      await waitFor(() => missing ?? '', look, withinMs);
+      await waitFor(() => missing ?? '', look, { timeoutMs: withinMs, intervalMs: 10 });
     } catch (error) {
       if (!isDomainError(error)) throw error;
       this.#findings.add(error.message);

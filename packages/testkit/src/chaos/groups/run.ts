@@ -5,9 +5,9 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { Random } from '@fleetmq/shared';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '../../processes.ts';
 import { streamsOf } from '../../random.ts';
-import { waitFor } from '../../waiting.ts';
 import { Findings } from '../findings.ts';
 import { machineMs } from './diary.ts';
 import { type MemberFaultContext, type MemberFaultKind, memberFaultKinds, strikeMembers } from './faults.ts';
@@ -94,9 +94,8 @@ export async function runGroupChaos(options: GroupChaosOptions): Promise<GroupSu
   await observer.untilAtRest(() => members.names, startWithinMs);
   announce(`${count} members share ${partitions} partitions`);
   load.start();
-  const isSteady = (): true | undefined =>
-    load.acknowledgedMs.every(({ length }) => length >= leadRecords) || undefined;
-  await waitFor(() => 'not every partition has taken records', isSteady, restWithinMs);
+  const isSteady = (): boolean => load.acknowledgedMs.every(({ length }) => length >= leadRecords);
+  await waitFor('every partition has records', isSteady, { timeoutMs: restWithinMs });
   const fromMs = machineMs();
   const rounds = await runRounds(context);
   await load.stop();

@@ -43,7 +43,7 @@ describe('inflater', () => {
     await using inflater = start();
     const damaged = frameOf(0, 5);
     damaged[20] = (damaged[20] as number) ^ 0xff;
-    await assert.rejects(inflater.inflate(damaged, noCodecs, noMax), (error) => isDomainError(error));
+    await assert.rejects(inflater.inflate(damaged, noCodecs, noMax), { code: 'CORRUPT_BATCH' });
     assert.equal((await inflater.inflate(frameOf(0, 5), noCodecs, noMax)).frames, 1);
   });
 

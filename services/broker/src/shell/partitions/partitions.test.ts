@@ -36,20 +36,28 @@ function holding(count: number): { readonly held: Partitions; readonly image: Me
   return { held, image };
 }
 
-/** Processor time for the deletion of a topic with so many partitions, in ms. */
-function removalMs(count: number): number {
+/** Counts how often the deletion of a topic reads the identity of one of its replicas. */
+function readsForRemoval(count: number): number {
   const { held } = holding(count);
-  const before = process.cpuUsage();
+  let reads = 0;
+  for (let partition = 0; partition < count; partition++) {
+    const replica = held.find(topicId, partition);
+    for (const [name, value] of Object.entries({ topicId, partition })) {
+      const get = () => {
+        reads++;
+        return value;
+      };
+      Object.defineProperty(replica, name, { get });
+    }
+  }
   held.apply([{ kind: 'topic-removed', topicId }]);
-  const { user } = process.cpuUsage(before);
   assert.equal(held.size, 0);
-  return user / 1_000;
+  return reads;
 }
 
-test('a topic of ten times as many partitions takes about ten times as long to let go', () => {
-  removalMs(1_000);
-  const [few, many] = [removalMs(1_000), removalMs(10_000)];
-  assert.ok(many < 40 * Math.max(few, 5), `${few} ms for 1,000 partitions, ${many} ms for 10,000`);
+test('the work of deleting a topic is linear in its partitions', () => {
+  const [few, many] = [readsForRemoval(100), readsForRemoval(1_000)];
+  assert.ok(few >= 100 && many <= 11 * few, `${few} reads for 100 partitions, ${many} for 1,000`);
 });
 
 test('producer ids that are given out change no log, settings of the cluster do', () => {

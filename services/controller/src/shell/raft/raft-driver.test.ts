@@ -4,8 +4,8 @@ import { MetadataImage } from '@fleetmq/metadata';
 import { createMessage, emptyConfState, type Message, silentRaftLogger } from '@fleetmq/raft';
 import { type LogIndex, silentLogger, type Term, tableChecksum } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { noMembership } from '../../domain/membership.ts';
-import { eventually } from '../../testing/cluster.ts';
 import { durableFilesAfter, MemoryDisk } from '../../testing/memory-disk.ts';
 import { encodeMembership } from '../../wire/membership.ts';
 import { encodeImage } from '../../wire/snapshot.ts';
@@ -76,10 +76,10 @@ describe('the Raft driver', () => {
       },
     });
     driver.start();
-    await eventually('a leader', () => driver.leadership.role === 'StateLeader' && stateMachine.appliedIndex > 1);
+    await waitFor('a leader', () => driver.leadership.role === 'StateLeader' && stateMachine.appliedIndex > 1);
     const context = encodeMembership(noMembership);
     driver.proposeConfChange({ kind: 'one-step', type: 'ConfChangeAddLearnerNode', nodeId: 2, context });
-    await eventually('the change', () => durable !== undefined);
+    await waitFor('the change', () => durable !== undefined);
 
     const recovered = await openStorage(new MemoryDisk(durable), [1]);
     assert.ok(changedAt > 1);
@@ -95,7 +95,7 @@ describe('the Raft driver', () => {
     driver.quiet();
     driver.step(createMessage('MsgHeartbeat', { from: 2, to: 1, term }));
     const question = { from: 2, to: 1, term: 6 as Term, index: 1 as LogIndex, logTerm: 1 as Term };
-    await eventually('a vote', () => {
+    await waitFor('a vote', () => {
       driver.step(createMessage('MsgPreVote', question));
       return sent.some(({ type, reject }) => type === 'MsgPreVoteResp' && !reject);
     });
@@ -108,9 +108,9 @@ describe('the Raft driver', () => {
     driver.start();
     driver.quiet();
     driver.step(createMessage('MsgTimeoutNow', { from: 2, to: 1, term: 5 as Term }));
-    await eventually('a request for a vote', () => sent.some(({ type }) => type === 'MsgVote'));
+    await waitFor('a request for a vote', () => sent.some(({ type }) => type === 'MsgVote'));
     driver.step(createMessage('MsgVoteResp', { from: 2, to: 1, term: 6 as Term }));
-    await eventually('a heartbeat', () => sent.some(({ type }) => type === 'MsgHeartbeat'));
+    await waitFor('a heartbeat', () => sent.some(({ type }) => type === 'MsgHeartbeat'));
   });
 
   test('a new term is not told before it is durable', async () => {
@@ -122,13 +122,13 @@ describe('the Raft driver', () => {
     const term = 6 as Term;
     driver.start();
     driver.step(createMessage('MsgHeartbeat', { from: 2, to: 1, term }));
-    await eventually('the term', () => driver.leadership.term === term);
+    await waitFor('the term', () => driver.leadership.term === term);
     assert.equal(driver.status().term, term);
     assert.equal(driver.durableTerm, 1);
     assert.deepEqual(sent, []);
 
     disk.resolve();
-    await eventually('an answer', () => sent.length > 0);
+    await waitFor('an answer', () => sent.length > 0);
     assert.equal(driver.durableTerm, term);
   });
 });

@@ -6,9 +6,9 @@ import assert from 'node:assert/strict';
 import * as http2 from 'node:http2';
 import { addAbortSignal } from 'node:stream';
 import type { ErrorName } from '@fleetmq/shared';
+import { waitFor } from '../../../testing/wait.ts';
 import { methodPath } from '../../raw.ts';
 import { errorOfTrailers } from '../../status.ts';
-import { until } from '../lane.ts';
 import { decodeAnswer, type HandlerEvents, type Kind, methodOf } from './service.ts';
 
 /** What the client does next. */
@@ -65,7 +65,8 @@ export async function exchange({ session, events }: Target, request: Request): P
   const stream = session.request(headers as http2.OutgoingHttpHeaders, { endStream: request.headersOnly === true });
   const answer = new Answer(stream, request.kind);
   for (const step of request.steps) {
-    if ('started' in step) await until(() => events.started > startedBefore, 'the handler runs', withinMs);
+    if ('started' in step)
+      await waitFor('the handler runs', () => events.started > startedBefore, { timeoutMs: withinMs });
     else await take(stream, step, answer);
   }
   await answer.closed(session);
@@ -91,7 +92,9 @@ async function take(
   if ('end' in step) stream.end();
   else if ('reset' in step) answer.close(step.reset);
   else if ('waitFor' in step) {
-    await until(() => answer.count >= step.waitFor || answer.isOver, `${step.waitFor} messages came`, withinMs);
+    await waitFor(`${step.waitFor} messages came`, () => answer.count >= step.waitFor || answer.isOver, {
+      timeoutMs: withinMs,
+    });
   } else {
     // Waiting for each write keeps Node from joining the next one to it: one step is one DATA frame.
     await new Promise<void>((resolve) => {
@@ -144,12 +147,12 @@ class Answer {
 
   /** Waits for the end. A stream of which only the request is open is closed by us, once the server had its chance to. */
   async closed(session: http2.ClientHttp2Session): Promise<void> {
-    await until(() => this.isOver, 'the answer has ended', withinMs);
+    await waitFor('the answer has ended', () => this.isOver, { timeoutMs: withinMs });
     if (!this.#isClosed && !this.#stream.writableEnded) {
       await new Promise((resolve) => session.ping(resolve));
       this.close(http2.constants.NGHTTP2_NO_ERROR);
     }
-    await until(() => this.#isClosed, 'the stream is closed', withinMs);
+    await waitFor('the stream is closed', () => this.#isClosed, { timeoutMs: withinMs });
   }
 
   close(code: number): void {
