@@ -1,4 +1,4 @@
-/** Runs a suite of cases stage by stage, and reports: page to stdout, page and JSON to files, pictures beside them. */
+/** Runs a suite of cases stage by stage, prints its tables, and saves its results and charts. */
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -47,9 +47,8 @@ export async function runSuite(suite: CaseSuite, options: SuiteOptions): Promise
     results.push(...(await runStage({ ...stage, cases }, { folder: own, runs, scale, calibrates })));
   }
   const report = reportOf(suite, options, results, { load, disk });
-  const page = formatReport(report, suite.tablesOf?.(report.cases) ?? []);
-  process.stdout.write(page);
-  await saveReport(out, report, page);
+  process.stdout.write(formatReport(report, suite.tablesOf?.(report.cases) ?? []));
+  await saveReport(out, report);
   await drawCharts(suite, report, options.plots);
   say(`took ${((performance.now() - startMs) / 60_000).toFixed(1)} min; results are in ${out}`);
   if (results.some(({ problem }) => problem?.kind === 'failed')) process.exitCode = 1;

@@ -1,7 +1,7 @@
 /**
  * The suite `data`: what one Node client gets out of FleetMQ, on this machine, now. Not the full cross product of sizes,
  * partitions, replicas, acknowledgments, codecs and ways in, but a case for each step along each of these axes, from one that
- * they share: 1 KiB, one partition, one replica, ACK_ALL after fdatasync, uncompressed, straight to the broker.
+ * they share: 1 KiB, one partition, one replica, ACK_ALL after fdatasync, uncompressed, direct to the broker.
  * Beside them stands the same work done by a bare HTTP/2 + fdatasync loop, because only ratios travel between machines.
  */
 import type { BenchCase } from './bench-case.ts';
@@ -49,10 +49,10 @@ function throughput(section: string, name: string, title: string, step: Step = {
   };
 }
 
-/** The bare loop has one file, whatever the stage; it runs in both, so that ratios are of the same minutes. */
+/** The baseline always writes one file. It runs in both stages, so that each ratio compares runs from the same round. */
 function bareThroughput(replicas: Replicas): BenchCase[] {
   return sizes.map(({ name, title, size }) => ({
-    ...throughput('The bare loop', `bare-${name}-r${replicas}`, `${title}, beside replication ${replicas}`, {
+    ...throughput('Baseline', `bare-${name}-r${replicas}`, `${title}, baseline for replication ${replicas}`, {
       cold: replicas === 1,
       workload: { size },
     }),
@@ -65,7 +65,7 @@ function latencies(section: string, replicas: Replicas, target: string, prefix: 
   return rates.map((perSecond) => ({
     name: `${prefix}-${perSecond}-r${replicas}`,
     section,
-    title: `${perSecond}/s, ${target === 'bare' ? `the bare loop, beside replication ${replicas}` : `replication ${replicas}`}`,
+    title: `${perSecond}/s, ${target === 'bare' ? `baseline for replication ${replicas}` : `replication ${replicas}`}`,
     target,
     entrance: 'direct',
     workload: { ...plainWorkload, size: latencySize, replication: target === 'bare' ? 1 : replicas },
@@ -108,12 +108,12 @@ const one: readonly BenchCase[] = [
   ...sizes.map(({ name, title, size }) =>
     throughput('Through the gateway', `${name}-gateway`, title, { entrance: 'gateway', workload: { size } }),
   ),
-  unary('unary-grpc-go', 'grpc-go, straight to the broker', 'grpc-go'),
+  unary('unary-grpc-go', 'grpc-go, direct to the broker', 'grpc-go'),
   unary('unary-grpc-go-gateway', 'grpc-go, through the gateway', 'grpc-go-gateway'),
-  unary('unary-grpc-js', '@grpc/grpc-js, straight to the broker', 'grpc-js'),
+  unary('unary-grpc-js', '@grpc/grpc-js, direct to the broker', 'grpc-js'),
   unary('unary-grpc-js-gateway', '@grpc/grpc-js, through the gateway', 'grpc-js-gateway'),
-  unary('unary-lane', 'our gRPC client, straight to the broker', 'lane'),
-  unary('unary-lane-gateway', 'our gRPC client, through the gateway', 'lane-gateway'),
+  unary('unary-lane', "FleetMQ's gRPC client, direct to the broker", 'lane'),
+  unary('unary-lane-gateway', "FleetMQ's gRPC client, through the gateway", 'lane-gateway'),
   ...latencies(latencySection, 1, 'bare', 'bare-latency'),
   ...latencies(latencySection, 1, 'fleet-1', 'latency'),
 ];

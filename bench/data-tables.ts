@@ -1,4 +1,5 @@
-/** Tables of the suite `data` beside those of its sections. */
+/** Summary tables of the `data` suite. */
+import type { Measure } from './bench-case.ts';
 import { formatCount, formatNumber, type Table } from './page.ts';
 import { formatProblem } from './report.ts';
 import { median } from './statistics.ts';
@@ -20,20 +21,43 @@ export function memoryPeaks(cases: readonly CaseSummary[]): Table {
   };
 }
 
-/** All cases of throughput, without what they cost. */
-export function throughputInShort(cases: readonly CaseSummary[]): Table {
-  const own = cases.filter(({ measure }) => measure.kind === 'throughput');
-  const rows = own.map(({ section, title, phases, peakMb, problem }) => {
-    if (problem !== undefined) return [section, title, formatProblem(problem)];
-    const rates = [phases.produce, phases.consume, phases.cold].map(rateCell);
-    return [section, title, ...rates, peakMb === undefined ? '-' : formatCount(peakMb)];
-  });
-  return {
-    title: 'Throughput',
-    columns: ['', 'work', 'produce /s', 'consume /s', 'consume from disk /s', 'memory MB'],
-    rows,
-    note: 'Medians; in parentheses the ratio to the bare loop, the median of the rounds. Memory: the most of the largest broker (VmHWM).',
-  };
+/** The tables of docs/benchmarks.md: FleetMQ's cases only, without their CPU costs. */
+export function summaryTables(cases: readonly CaseSummary[]): Table[] {
+  const rowsOf = (kind: Measure['kind'], cellsOf: (summary: CaseSummary) => string[]): string[][] =>
+    cases
+      .filter(({ measure, target }) => measure.kind === kind && target !== 'bare')
+      .map((each) => [labelOf(each), ...(each.problem === undefined ? cellsOf(each) : [formatProblem(each.problem)])]);
+  return [
+    {
+      title: 'Throughput',
+      columns: ['Case', 'Produce, records/s', 'Consume, records/s', 'Cold read, records/s'],
+      rows: rowsOf('throughput', ({ phases }) => [phases.produce, phases.consume, phases.cold].map(rateCell)),
+      note: 'Ratios to the baseline are in parentheses.',
+    },
+    {
+      title: 'Unary Produce calls',
+      columns: ['Client', 'Calls/s'],
+      rows: rowsOf('calls', ({ phases }) => [rateCell(phases.calls)]),
+      note: 'Each call carries one 100 B record, with 64 concurrent callers.',
+    },
+    {
+      title: 'End-to-end latency',
+      columns: ['Rate', 'p50, ms', 'p99, ms', 'p99.9, ms'],
+      rows: rowsOf('latency', ({ latency }) =>
+        latency === undefined ? [] : [latency.p50, latency.p99, latency.p999].map(formatNumber),
+      ),
+      note: 'Records are 100 B.',
+    },
+  ];
+}
+
+function labelOf({ section, title, phases }: CaseSummary): string {
+  const route = section === 'Through the gateway' ? ', through the gateway' : '';
+  return `${title}${route}${disturbanceMark(Object.values(phases))}`;
+}
+
+function disturbanceMark(phases: readonly PhaseSummary[]): string {
+  return phases.some(({ isDisturbed }) => isDisturbed) ? ' *' : '';
 }
 
 function rateCell(phase: PhaseSummary | undefined): string {

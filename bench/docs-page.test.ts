@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { formatFigures, replaceFigures } from './docs-page.ts';
+import { loadReport } from './parts/report.ts';
 import type { SuiteReport } from './report.ts';
 
 const page = readFileSync(new URL('../docs/benchmarks.md', import.meta.url), 'utf8');
@@ -21,9 +23,37 @@ test('the figures of the page are those of bench/results: after a run, npm run b
   assert.equal(replaceFigures(page, figures), page);
 });
 
+for (const suite of ['groups', 'moves', 'controllers', 'hostile']) {
+  test(`the figures quoted for the ${suite} suite are in its results`, async () => {
+    const section = page.split('\n## ').find((text) => text.includes(`--suite ${suite}\``));
+    const parts = Object.values(await loadReport(fileURLToPath(new URL('./results', import.meta.url)), suite));
+    assertQuotes(section, parts.flatMap(({ tables }) => tables.flatMap(({ rows }) => rows.flat())).join(' '));
+  });
+}
+
+test('the figures in the README are on the page', () => {
+  const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8');
+  assertQuotes(
+    readme.split('\n## ').find((text) => text.startsWith('Performance')),
+    page,
+  );
+});
+
 test('a page without a place for them is refused', () => {
   assert.throws(() => replaceFigures('# Benchmarks', 'one'), /has no "<!-- figures/);
 });
+
+/** Every number in the section's table, apart from its row labels, appears in `source`. */
+function assertQuotes(section: string, source: string): void {
+  const numbersIn = (text: string) => text.match(/\b\d+([.,]\d+)*/g) ?? [];
+  const quoted = [...section.matchAll(/^\| [^|]+\|(.*)/gm)].flatMap(([, cells]) => numbersIn(cells));
+  const known = new Set(numbersIn(source));
+  assert.notDeepEqual(quoted, []);
+  assert.deepEqual(
+    quoted.filter((number) => !known.has(number)),
+    [],
+  );
+}
 
 function resultsOf(suite: string): SuiteReport | undefined {
   const file = new URL(`./results/${suite}.json`, import.meta.url);

@@ -1,4 +1,4 @@
-/** Results of a suite of cases: a page of tables for people, JSON for programs, both of the same figures. */
+/** Results of a suite of cases: tables to print, and the same figures as JSON to keep. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Measure, PhaseName } from './bench-case.ts';
@@ -32,37 +32,39 @@ function digits(_: string, value: unknown): unknown {
   return typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(6)) : value;
 }
 
-export async function saveReport(folder: string, report: SuiteReport, page: string): Promise<void> {
+export async function saveReport(folder: string, report: SuiteReport): Promise<void> {
   await mkdir(folder, { recursive: true });
   await writeFile(join(folder, `${report.suite}.json`), `${JSON.stringify(report, digits, 2)}\n`);
-  await writeFile(join(folder, `${report.suite}.md`), page);
 }
 
 /** `more`: tables after those of the sections. */
 export function formatReport(report: SuiteReport, more: readonly Table[]): string {
   const head = [
     `# ${report.title}`,
-    `Made by \`npm run bench -- --suite ${report.suite}\`.`,
-    ...describeRun(report),
-    'Rates are medians of the runs, in parentheses how far these lie apart. Ratios are medians of the ratios of single rounds. µs: processor time per record of all servers and of the client. MB: the most memory of a broker (VmHWM). *: other processes or other machines used more than a tenth of the processors during one of the runs.',
+    describeRun(report),
+    'Rates are medians of the rounds, with their spread in parentheses. Ratios are medians of the per-round ratios. µs: CPU time per record. MB: peak memory of a broker (VmHWM). *: other processes used more than 10% of the CPU during a round.',
   ];
   const tables = kinds.flatMap((kind) => tablesOf(kind, report.cases));
   return `${[...head, ...[...tables, ...more].map(formatTable)].join('\n\n')}\n`;
 }
 
-/** When, where, of what, and how quiet it was. */
-export function describeRun({ at, machine, kernel, node, runs, scale, load, versions, disk }: SuiteReport): string[] {
-  const size = scale === 1 ? '' : `, scale ${scale}`;
-  const [before, after] = disk.map(({ p50, p99 }) => `${formatNumber(p50)} ms (p99 ${formatNumber(p99)} ms)`);
-  const named = Object.entries(versions).map(([name, version]) => `${name} ${version}`);
+/** The date, hardware and load of a run, and the versions measured. */
+export function describeRun({ at, machine, kernel, node, runs, scale, load, versions, disk }: SuiteReport): string {
+  const size = scale === 1 ? '' : ` at scale ${scale}`;
+  const [syncBefore, syncAfter] = disk.map(({ p50 }) => formatNumber(p50));
+  const [loadBefore, loadAfter] = load.map((average) => average.toFixed(1));
+  const systems = Object.entries(versions).filter(([target]) => target !== 'bare');
+  // Targets are named after their system and a variant, such as `kafka-3`.
+  const named = new Set(systems.map(([target, version]) => `${target.split('-')[0]} ${version}`));
   return [
-    `${at}: ${machine}, ${kernel}, Node ${node}, ${runs} runs${size}. Load ${load[0].toFixed(1)} before and ${load[1].toFixed(1)} after; a write of 1 KiB with fdatasync took ${before} before and ${after} after.`,
-    `Versions: ${named.join(', ')}.`,
-  ];
+    `Measured on ${at.slice(0, 10)} in ${runs} rounds${size}: ${machine}, ${kernel}, Node ${node}.`,
+    `Before and after the run, the load average was ${loadBefore} and ${loadAfter}, and a synced 1 KiB write took ${syncBefore} and ${syncAfter} ms.`,
+    `Versions: ${[...named].join(', ')}.`,
+  ].join('\n');
 }
 
 /** A table per section that has cases of this kind. */
-export function tablesOf(kind: Measure['kind'], cases: readonly CaseSummary[]): Table[] {
+function tablesOf(kind: Measure['kind'], cases: readonly CaseSummary[]): Table[] {
   const own = cases.filter(({ measure }) => measure.kind === kind);
   return [...new Set(own.map(({ section }) => section))].map((section) => tableOf(kind, section, own));
 }
@@ -95,7 +97,7 @@ function throughputTable(cases: readonly CaseSummary[]): Shape {
   >;
   return {
     columns: [
-      ...phases.flatMap((name) => [`${heads[name]} /s`, 'MB/s', 'of bare loop']),
+      ...phases.flatMap((name) => [`${heads[name]} /s`, 'MB/s', 'of baseline']),
       'server µs in, out',
       'client µs in, out',
       'MB',
@@ -136,7 +138,7 @@ function memoryCell({ peakMb }: CaseSummary): string {
 }
 
 const latencyTable: Shape = {
-  columns: ['p50 ms', 'p99 ms', 'p99.9 ms', 'max ms', 'p50, p99 of bare loop', 'records', 'MB'],
+  columns: ['p50 ms', 'p99 ms', 'p99.9 ms', 'max ms', 'p50, p99 of baseline', 'records', 'MB'],
   cellsOf: (summary) => {
     const { latency, phases } = summary;
     if (latency === undefined) return [];

@@ -8,7 +8,6 @@ import { measureTopics } from './topics.ts';
 
 export const controllersSuite: PartSuite = {
   name: 'controllers',
-  title: 'Controllers',
   parts: {
     elections: measureElections,
     operations: measureOperations,

@@ -23,7 +23,6 @@ const memoryTimeoutMs = 300_000;
 
 export const groupsSuite: PartSuite = {
   name: 'groups',
-  title: 'Consumer groups and transactions',
   parts: {
     transactions: measureTransactions,
     produce: measureProduce,

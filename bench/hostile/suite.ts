@@ -25,7 +25,7 @@ export async function measureHostile({ folder, runs, calibrates, only, out }: Su
     return { figures, tables: [besetTable(figures.filter(({ beset }) => beset.length > 0))] };
   });
   process.stdout.write(`${formatPart('kinds', part)}\n\n`);
-  await saveReport(out, { name: 'hostile', title: 'A well-behaved caller beside hostile ones' }, { kinds: part });
+  await saveReport(out, 'hostile', { kinds: part });
 }
 
 async function measureKinds(

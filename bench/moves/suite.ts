@@ -19,7 +19,6 @@ const quietMs = 4_000;
 
 export const movesSuite: PartSuite = {
   name: 'moves',
-  title: 'Throughput and latency while a fleet is on the move',
   parts: {
     'catch-up': (options) =>
       measure(options, {

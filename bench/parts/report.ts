@@ -1,4 +1,4 @@
-/** Results of a suite of parts: what each part gives back, and the pages that are made of it. */
+/** Results of a suite of parts: what each part gives back, and how it is saved and printed. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatTable, type Table } from '../page.ts';
@@ -19,12 +19,6 @@ export interface PartReport extends PartResult {
   readonly load: readonly [number, number];
 }
 
-export interface SuiteName {
-  /** Of its files, and on the command line. */
-  readonly name: string;
-  readonly title: string;
-}
-
 export type SuiteReport = Readonly<Record<string, PartReport>>;
 
 /** What is there from earlier runs: a run of some parts leaves the others as they are. */
@@ -36,12 +30,9 @@ export async function loadReport(folder: string, suite: string): Promise<SuiteRe
   }
 }
 
-export async function saveReport(folder: string, { name, title }: SuiteName, report: SuiteReport): Promise<void> {
+export async function saveReport(folder: string, suite: string, report: SuiteReport): Promise<void> {
   await mkdir(folder, { recursive: true });
-  await writeFile(join(folder, `${name}.json`), `${JSON.stringify(report, undefined, 2)}\n`);
-  const parts = Object.entries(report).map(([part, result]) => formatPart(part, result));
-  const page = [`# ${title}`, `Made by \`npm run bench -- --suite ${name}\`.`, ...parts];
-  await writeFile(join(folder, `${name}.md`), `${page.join('\n\n')}\n`);
+  await writeFile(join(folder, `${suite}.json`), `${JSON.stringify(report, undefined, 2)}\n`);
 }
 
 export function formatPart(name: string, part: PartReport): string {

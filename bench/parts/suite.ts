@@ -4,9 +4,11 @@ import { describeMachine, loadNow } from '../machine.ts';
 import { say } from '../say.ts';
 import type { SuiteOptions } from '../suite.ts';
 import type { PartOptions } from './part.ts';
-import { formatPart, loadReport, type PartReport, type PartResult, type SuiteName, saveReport } from './report.ts';
+import { formatPart, loadReport, type PartReport, type PartResult, saveReport } from './report.ts';
 
-export interface PartSuite extends SuiteName {
+export interface PartSuite {
+  /** Names the results file, and the suite on the command line. */
+  readonly name: string;
   readonly parts: Readonly<Record<string, (options: PartOptions) => Promise<PartResult>>>;
 }
 
@@ -20,7 +22,7 @@ export async function runParts(suite: PartSuite, { folder, runs, scale, out, onl
     process.stdout.write(`${formatPart(name, part)}\n\n`);
     const report = { ...(await loadReport(out, suite.name)), [name]: part };
     const sorted = Object.keys(parts).flatMap((each) => (report[each] === undefined ? [] : [[each, report[each]]]));
-    await saveReport(out, suite, Object.fromEntries(sorted));
+    await saveReport(out, suite.name, Object.fromEntries(sorted));
   }
 }
 

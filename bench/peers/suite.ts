@@ -1,6 +1,6 @@
 /**
  * The suite `peers`: the same work done by other systems, each through the fastest of its Node clients, on the same disk, in
- * turn with FleetMQ and the bare loop. What an acknowledgment is worth differs, and with it the price: each row says it, and
+ * turn with FleetMQ and the baseline. What an acknowledgment is worth differs, and with it the price: each row says it, and
  * ratios are those of systems that promise the same. One partition (stream, subject), uncompressed; one node, and three.
  */
 import type { BenchCase } from '../bench-case.ts';
@@ -18,7 +18,7 @@ import { works } from './works.ts';
 
 function casesOf(systems: readonly System[], replication: 1 | 3): BenchCase[] {
   const nodes = replication === 1 ? 'one node' : 'three nodes';
-  const bare: System = { name: `bare-r${replication}`, title: 'bare loop', target: 'bare', entrance: 'direct' };
+  const bare: System = { name: `bare-r${replication}`, title: 'Baseline', target: 'bare', entrance: 'direct' };
   return works.flatMap((work) =>
     [bare, ...systems].map(({ name, title, target, entrance }) => ({
       name: `${name}-${work.name}`,

@@ -1,4 +1,4 @@
-/** The tables of the suite `peers` beside those of its sections: FleetMQ beside everybody, FleetMQ to its equals, promises. */
+/** Summary tables of the `peers` suite: FleetMQ against every system, ratios at equal durability, and each system's durability. */
 import type { PhaseName } from '../bench-case.ts';
 import { formatCount, formatNumber, type Table } from '../page.ts';
 import { formatProblem } from '../report.ts';
@@ -10,16 +10,25 @@ import { works } from './works.ts';
 type Summaries = ReadonlyMap<string, CaseSummary>;
 
 export function peerTables(cases: readonly CaseSummary[]): readonly Table[] {
-  const byName = new Map(cases.map((each) => [each.name, each]));
-  return [beside('one node', oneNode, 'bare-r1', byName), beside('three nodes', threeNodes, 'bare-r3', byName)]
-    .filter(({ rows }) => rows.length > 0)
-    .concat(equals(byName), promises(cases));
+  return [...comparisonTables(cases), equals(indexByName(cases)), promises(cases)];
 }
 
-/** What FleetMQ does with its strictest promise, and everybody else with whatever promise: theirs is at most as strict. */
-function beside(where: string, systems: readonly System[], bare: string, byName: Summaries): Table {
+export function comparisonTables(cases: readonly CaseSummary[]): readonly Table[] {
+  const byName = indexByName(cases);
+  return [
+    compare('One node', oneNode, 'bare-r1', byName),
+    compare('Three nodes, three replicas', threeNodes, 'bare-r3', byName),
+  ].filter(({ rows }) => rows.length > 0);
+}
+
+function indexByName(cases: readonly CaseSummary[]): Summaries {
+  return new Map(cases.map((each) => [each.name, each]));
+}
+
+/** FleetMQ at its strictest durability against every other system, none of which is stricter. */
+function compare(heading: string, systems: readonly System[], bare: string, byName: Summaries): Table {
   const [ours, ...others] = systems as readonly [System, ...System[]];
-  const columns = [{ name: bare, title: 'bare loop' }, ...others.filter(({ target }) => target !== ours.target)];
+  const columns = [{ name: bare, title: 'Baseline' }, ...others.filter(({ target }) => target !== ours.target)];
   const rows = works.flatMap(({ name, title, measure }) => {
     const own = byName.get(`${ours.name}-${name}`);
     if (own === undefined || own.problem !== undefined) return [];
@@ -30,23 +39,23 @@ function beside(where: string, systems: readonly System[], bare: string, byName:
     ];
     if (measure.kind === 'latency') {
       return (['p50', 'p99', 'p999'] as const).map((quantile) =>
-        rowOf(`${heads[quantile]} of ${title}, ms`, (theirs) => latencyCell(own, theirs, quantile)),
+        rowOf(`Latency ${heads[quantile]} (${title}), ms`, (theirs) => latencyCell(own, theirs, quantile)),
       );
     }
     const rates = (['produce', 'consume'] as const).map((phase) =>
-      rowOf(`${phase} ${title}, /s`, (theirs) => rateCell(own, theirs, phase)),
+      rowOf(`${heads[phase]} ${title}, records/s`, (theirs) => rateCell(own, theirs, phase)),
     );
-    return [...rates, rowOf(`memory at ${title}, MB`, (theirs) => memoryCell(theirs))];
+    return [...rates, rowOf(`Memory at ${title}, MB`, (theirs) => memoryCell(theirs))];
   });
   return {
-    title: `FleetMQ, flushed before each ack, beside the others: ${where}`,
-    columns: ['work', ours.title, ...columns.map(({ title }) => title)],
+    title: heading,
+    columns: ['', ours.title, ...columns.map(({ title }) => title)],
     rows,
-    note: 'Rates are medians; in parentheses ours divided by theirs, the median of the rounds: more than 1 is faster. Latency from publish to receive over all records; in parentheses theirs divided by ours: more than 1 is quicker. Memory: the most of the largest broker (VmHWM) while it was written to and read from as fast as that went.',
+    note: 'Ratios are in parentheses, and a ratio above 1 favors FleetMQ.',
   };
 }
 
-const heads = { p50: 'p50', p99: 'p99', p999: 'p99.9' } as const;
+const heads = { p50: 'p50', p99: 'p99', p999: 'p99.9', produce: 'Produce', consume: 'Consume' } as const;
 
 function rateCell(ours: CaseSummary, theirs: CaseSummary | undefined, phase: PhaseName): string {
   const rates = theirs?.phases[phase]?.perSecond ?? [];
@@ -65,7 +74,7 @@ function memoryCell(summary: CaseSummary | undefined): string {
   return summary?.peakMb === undefined ? '-' : formatCount(summary.peakMb);
 }
 
-/** FleetMQ to each peer that promises the same. */
+/** FleetMQ against each system with the same durability. */
 function equals(byName: Summaries): Table {
   const rows = [...oneNode, ...threeNodes].flatMap(({ name, title, peerOf }) => {
     if (peerOf === undefined || !works.some((work) => byName.has(`${name}-${work.name}`))) return [];
@@ -81,10 +90,10 @@ function equals(byName: Summaries): Table {
     measure.kind === 'latency' ? [`p99 at ${title}`] : [`produce ${title}`, `consume ${title}`],
   );
   return {
-    title: 'FleetMQ to those that promise the same',
+    title: 'Ratios at equal durability',
     columns: ['ours', 'theirs', '', ...columns],
     rows,
-    note: 'Rates: ours divided by theirs, median and the least and the most of the rounds; more than 1 is faster. p99: theirs divided by ours; more than 1 is quicker.',
+    note: 'Median and range across rounds. A ratio above 1 favors FleetMQ.',
   };
 }
 
@@ -111,8 +120,8 @@ function promises(cases: readonly CaseSummary[]): Table {
     return [[`\`${name}\``, title, first.version ?? '-', known ?? '-', clients === '' ? '-' : clients]];
   });
   return {
-    title: 'What an acknowledgment is worth',
-    columns: ['system', '', 'version', 'when it is given', 'client'],
+    title: 'Durability of an acknowledgment',
+    columns: ['system', '', 'version', 'durability', 'client'],
     rows,
     note: 'Redis keeps all records in memory and reads them from there. Where a system has several clients, the one that was faster in the warm-up counts.',
   };

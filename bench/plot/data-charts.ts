@@ -17,15 +17,14 @@ export function dataCharts(cases: readonly CaseSummary[]): Readonly<Record<strin
   return {
     'bench-data': {
       title: 'FleetMQ: one Node client, one partition, uncompressed',
-      subtitle:
-        'ACK_ALL, fdatasync on each replica before the ack; the bare loop is HTTP/2 and fdatasync with nothing in between',
+      subtitle: 'ACK_ALL, synced on every replica before the acknowledgment; the baseline is only HTTP/2 and fdatasync',
       columns: throughputColumns,
       groups: filled(
         sizes.map(([name, title]) => ({
           title: `Records of ${title}`,
           rows: [
-            ...row('bare loop', 'ceiling', `bare-${name}-r1`),
-            ...row('straight to the broker', 'ours', name),
+            ...row('baseline', 'ceiling', `bare-${name}-r1`),
+            ...row('direct to the broker', 'ours', name),
             ...row('through the gateway', 'ours', `${name}-gateway`),
             ...row('replication 3', 'ours', `${name}-r3`),
           ],
@@ -33,14 +32,14 @@ export function dataCharts(cases: readonly CaseSummary[]): Readonly<Record<strin
       ),
     },
     'bench-latency': {
-      title: 'FleetMQ: from publish to receive',
-      subtitle: 'Records of 100 B at a fixed rate, open loop, counted from when each was due; ACK_ALL after fdatasync',
+      title: 'FleetMQ: end-to-end latency',
+      subtitle: 'Records of 100 B at a fixed rate, timed from when each was due; ACK_ALL, synced to disk',
       columns: latencyColumns,
       groups: filled(
         rates.map((rate) => ({
           title: `${rate} records/s`,
           rows: [
-            ...row('bare loop', 'ceiling', `bare-latency-${rate}-r1`),
+            ...row('baseline', 'ceiling', `bare-latency-${rate}-r1`),
             ...row('replication 1', 'ours', `latency-${rate}-r1`),
             ...row('replication 3', 'ours', `latency-${rate}-r3`),
           ],

@@ -16,9 +16,9 @@ export function peerCharts(cases: readonly CaseSummary[]): Readonly<Record<strin
       systems
         .filter(({ peerOf }) => peerOf === undefined)
         .map((ours, index) => ({
-          title: `${title}${where}, ${index === 0 ? 'flushed to the disk before the ack' : 'in the page cache at the ack'}`,
+          title: `${title}${where}, ${index === 0 ? 'synced to disk before acknowledging' : 'acknowledged from the page cache'}`,
           rows: [
-            ...(index === 0 && bare !== undefined ? rowOf('bare loop', 'ceiling', byName.get(`${bare}-${work}`)) : []),
+            ...(index === 0 && bare !== undefined ? rowOf('Baseline', 'ceiling', byName.get(`${bare}-${work}`)) : []),
             ...[ours, ...peersOf(systems, ours)].flatMap((system) =>
               rowOf(system.title, system === ours ? 'ours' : 'other', byName.get(`${system.name}-${work}`)),
             ),
@@ -29,14 +29,13 @@ export function peerCharts(cases: readonly CaseSummary[]): Readonly<Record<strin
   return {
     'bench-peers': {
       title: 'FleetMQ and its peers: one Node client, one partition',
-      subtitle:
-        'Each through the fastest of its Node clients, same disk, in turn; see bench/results/peers.md for versions and promises',
+      subtitle: 'Each system with its fastest Node client, on the same disk, in the same rounds',
       columns: throughputColumns,
       groups: [...groupsOf('1k', '1 KiB, '), ...groupsOf('100b', '100 B, ')],
     },
     'bench-peers-latency': {
-      title: 'FleetMQ and its peers: from publish to receive',
-      subtitle: 'Records of 100 B, 500 per second, open loop, counted from when each was due',
+      title: 'FleetMQ and its peers: end-to-end latency',
+      subtitle: 'Records of 100 B, 500 per second, timed from when each was due',
       columns: latencyColumns,
       groups: groupsOf('latency', '').map((group) => ({ ...group, title: capital(group.title) })),
     },
