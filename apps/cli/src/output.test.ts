@@ -58,7 +58,7 @@ test('failures print code, leader and advice, and decide the exit code', () => {
   const failure = describeFailure(new DomainError('NOT_LEADER', 'broker 1 does not lead t-0', { leaderHint: '2@h:1' }));
   assert.match(
     formatFailure(failure, false),
-    /^error NOT_LEADER: broker 1 .*\n {2}leader: 2@h:1\n {2}try: send it to the leader/,
+    /^error NOT_LEADER: broker 1 .*\n {2}leader: 2@h:1\n {2}try: retry at the leader/,
   );
   assert.equal(JSON.parse(formatFailure(failure, true)).error.leaderHint, '2@h:1');
   const codes = [

@@ -81,56 +81,56 @@ export const ErrorCode = {
   OK: 0,
 
   /**
-   * Status internal, not retriable. Report it with the error id; the server log has the detail.
+   * Status internal, not retriable. Find the error ID in the server log and report it as a bug.
    *
    * @generated from enum value: UNKNOWN_ERROR = 1;
    */
   UNKNOWN_ERROR: 1,
 
   /**
-   * Status invalid_argument, not retriable. Correct the request as the message says.
+   * Status invalid_argument, not retriable. Correct the request as the message describes.
    *
    * @generated from enum value: INVALID_REQUEST = 2;
    */
   INVALID_REQUEST: 2,
 
   /**
-   * Status unavailable, retriable. Send it to the leader named in leader_hint, or refresh the metadata.
+   * Status unavailable, retriable. Retry at the leader named in leader_hint, or refresh the metadata.
    *
    * @generated from enum value: NOT_LEADER = 3;
    */
   NOT_LEADER: 3,
 
   /**
-   * Status unavailable, retriable. Try again after retry_after; a leader is being chosen or a node restarts.
+   * Status unavailable, retriable. Retry after retry_after; a node is unreachable or a leader election is in progress.
    *
    * @generated from enum value: NOT_AVAILABLE = 4;
    */
   NOT_AVAILABLE: 4,
 
   /**
-   * Status deadline_exceeded, retriable. The outcome is unknown: repeat with the same producer id and sequence.
+   * Status deadline_exceeded, retriable. Retry with the same producer ID and sequence number, because the request may have succeeded.
    *
    * @generated from enum value: TIMEOUT = 5;
    */
   TIMEOUT: 5,
 
   /**
-   * Status already_exists, not retriable. It is taken: use another id, or a new idempotency key for new content.
+   * Status already_exists, not retriable. Use another ID, or a new idempotency key for new content; this one is already in use.
    *
    * @generated from enum value: DUPLICATE_REQUEST = 6;
    */
   DUPLICATE_REQUEST: 6,
 
   /**
-   * Status failed_precondition, retriable. Refresh the metadata; a newer epoch exists.
+   * Status failed_precondition, retriable. Refresh the metadata or rejoin the group; a newer epoch exists.
    *
    * @generated from enum value: STALE_EPOCH = 7;
    */
   STALE_EPOCH: 7,
 
   /**
-   * Status permission_denied, not retriable. Ask for the missing permission.
+   * Status permission_denied, not retriable. Ask an administrator for the missing permission.
    *
    * @generated from enum value: UNAUTHORIZED = 8;
    */
@@ -144,35 +144,35 @@ export const ErrorCode = {
   TOPIC_NOT_FOUND: 9,
 
   /**
-   * Status not_found, not retriable. Ask for a partition that the topic has.
+   * Status not_found, not retriable. Check the partition number against the topic's partition count.
    *
    * @generated from enum value: PARTITION_NOT_FOUND = 10;
    */
   PARTITION_NOT_FOUND: 10,
 
   /**
-   * Status out_of_range, not retriable. Start again from the earliest or latest offset.
+   * Status out_of_range, not retriable. Restart from the earliest or latest offset; this one was deleted or is past the end of the log.
    *
    * @generated from enum value: OFFSET_OUT_OF_RANGE = 11;
    */
   OFFSET_OUT_OF_RANGE: 11,
 
   /**
-   * Status already_exists, not retriable. Use the existing topic, or another name.
+   * Status already_exists, not retriable. Use the existing topic, or choose another name.
    *
    * @generated from enum value: TOPIC_ALREADY_EXISTS = 12;
    */
   TOPIC_ALREADY_EXISTS: 12,
 
   /**
-   * Status invalid_argument, not retriable. Build the batch again: its checksum or layout does not match its bytes.
+   * Status invalid_argument, not retriable. Rebuild the batch; its checksum or layout is invalid.
    *
    * @generated from enum value: CORRUPT_BATCH = 13;
    */
   CORRUPT_BATCH: 13,
 
   /**
-   * Status invalid_argument, not retriable. Send smaller batches, or raise max.message.bytes of the topic.
+   * Status invalid_argument, not retriable. Send smaller records or batches, or raise the topic's max.message.bytes.
    *
    * @generated from enum value: RECORD_TOO_LARGE = 14;
    */
@@ -186,210 +186,210 @@ export const ErrorCode = {
   UNSUPPORTED_CODEC: 15,
 
   /**
-   * Status failed_precondition, not retriable. Speak one of the versions named in the message.
+   * Status failed_precondition, not retriable. Use or upgrade to the version named in the message.
    *
    * @generated from enum value: UNSUPPORTED_VERSION = 16;
    */
   UNSUPPORTED_VERSION: 16,
 
   /**
-   * Status invalid_argument, not retriable. Use ACK_NONE to ACK_ALL, or ACK_CUSTOM with 1 to the replication factor.
+   * Status invalid_argument, not retriable. Use a defined acknowledgment level; ACK_CUSTOM needs a count from 1 to the replication factor.
    *
    * @generated from enum value: INVALID_ACKS = 17;
    */
   INVALID_ACKS: 17,
 
   /**
-   * Status unavailable, retriable. Nothing was written: try again when more replicas are in sync.
+   * Status unavailable, retriable. Retry when more replicas are in sync; nothing was written.
    *
    * @generated from enum value: NOT_ENOUGH_REPLICAS = 18;
    */
   NOT_ENOUGH_REPLICAS: 18,
 
   /**
-   * Status unavailable, retriable. The record may survive: repeat with the same producer id and sequence.
+   * Status unavailable, retriable. Retry with the same producer ID and sequence number, because the batch may survive.
    *
    * @generated from enum value: NOT_ENOUGH_REPLICAS_AFTER_APPEND = 19;
    */
   NOT_ENOUGH_REPLICAS_AFTER_APPEND: 19,
 
   /**
-   * Status failed_precondition, not retriable. A batch before this one is missing: get a new producer id.
+   * Status failed_precondition, not retriable. Resend the missing earlier batch, then this one; if you cannot, abort the transaction or get a new producer ID.
    *
    * @generated from enum value: OUT_OF_ORDER_SEQUENCE = 20;
    */
   OUT_OF_ORDER_SEQUENCE: 20,
 
   /**
-   * Status failed_precondition, not retriable. A newer producer with this id exists: stop this one.
+   * Status failed_precondition, not retriable. Stop this producer; a newer one has the same ID.
    *
    * @generated from enum value: PRODUCER_FENCED = 21;
    */
   PRODUCER_FENCED: 21,
 
   /**
-   * Status failed_precondition, not retriable. Get a new producer id: the broker no longer knows this one.
+   * Status failed_precondition, not retriable. Get a new producer ID; the broker does not know this one.
    *
    * @generated from enum value: UNKNOWN_PRODUCER = 22;
    */
   UNKNOWN_PRODUCER: 22,
 
   /**
-   * Status resource_exhausted, retriable. Free space on the broker; nothing of this request was written.
+   * Status resource_exhausted, retriable. Free disk space on the node, then retry; nothing was written.
    *
    * @generated from enum value: DISK_FULL = 23;
    */
   DISK_FULL: 23,
 
   /**
-   * Status unavailable, retriable. The log of this replica is closed after an I/O error: another replica takes over.
+   * Status unavailable, retriable. Retry after another replica takes over; this one closed its log after an I/O error.
    *
    * @generated from enum value: STORAGE_FAILED = 24;
    */
   STORAGE_FAILED: 24,
 
   /**
-   * Status data_loss, retriable. Stored bytes fail their checksum: read from another replica.
+   * Status data_loss, retriable. Retry at another replica and check the disk; stored data is corrupt or missing.
    *
    * @generated from enum value: CORRUPT_LOG = 25;
    */
   CORRUPT_LOG: 25,
 
   /**
-   * Status resource_exhausted, retriable. A bounded queue or table is full: slow down and try after retry_after.
+   * Status resource_exhausted, retriable. Slow down and retry after retry_after, or raise the limit.
    *
    * @generated from enum value: LIMIT_EXCEEDED = 26;
    */
   LIMIT_EXCEEDED: 26,
 
   /**
-   * Status resource_exhausted, not retriable. Split the request: it is over the size limit.
+   * Status resource_exhausted, not retriable. Split the request; it exceeds the size limit.
    *
    * @generated from enum value: REQUEST_TOO_LARGE = 27;
    */
   REQUEST_TOO_LARGE: 27,
 
   /**
-   * Status not_found, not retriable. Check the broker id against the broker list.
+   * Status not_found, not retriable. Check the broker ID against the list of brokers.
    *
    * @generated from enum value: BROKER_NOT_FOUND = 28;
    */
   BROKER_NOT_FOUND: 28,
 
   /**
-   * Status failed_precondition, not retriable. Register again: a newer life of this broker exists.
+   * Status failed_precondition, not retriable. Register again; a newer incarnation of this broker exists.
    *
    * @generated from enum value: STALE_BROKER_EPOCH = 29;
    */
   STALE_BROKER_EPOCH: 29,
 
   /**
-   * Status failed_precondition, not retriable. Connect to the right cluster, or use an empty data folder.
+   * Status failed_precondition, not retriable. Connect to the right cluster, or use an empty data directory.
    *
    * @generated from enum value: WRONG_CLUSTER = 30;
    */
   WRONG_CLUSTER: 30,
 
   /**
-   * Status failed_precondition, not retriable. The message was meant for another node: check the addresses.
+   * Status failed_precondition, not retriable. Check the configured addresses; the message was meant for another node.
    *
    * @generated from enum value: WRONG_TARGET = 31;
    */
   WRONG_TARGET: 31,
 
   /**
-   * Status unimplemented, not retriable. Docs/rpcs.md lists what works.
+   * Status unimplemented, not retriable. See docs/reference/rpcs.md for the calls that each listener serves.
    *
    * @generated from enum value: UNIMPLEMENTED = 32;
    */
   UNIMPLEMENTED: 32,
 
   /**
-   * Status canceled, not retriable. The caller gave up.
+   * Status canceled, not retriable. Call again if you still need the result; the caller canceled the call or closed its client.
    *
    * @generated from enum value: CANCELLED = 33;
    */
   CANCELLED: 33,
 
   /**
-   * Status invalid_argument, not retriable. Correct the setting as the message says.
+   * Status invalid_argument, not retriable. Correct the setting as the message describes.
    *
    * @generated from enum value: INVALID_CONFIG = 34;
    */
   INVALID_CONFIG: 34,
 
   /**
-   * Status invalid_argument, not retriable. Make the replicas fit the brokers in service and min.insync.replicas, as the message says.
+   * Status invalid_argument, not retriable. Choose a replica count that fits the active brokers and min.insync.replicas.
    *
    * @generated from enum value: INVALID_REPLICATION_FACTOR = 35;
    */
   INVALID_REPLICATION_FACTOR: 35,
 
   /**
-   * Status unavailable, retriable. Another node takes over: try again.
+   * Status unavailable, retriable. Retry at another node.
    *
    * @generated from enum value: SHUTTING_DOWN = 36;
    */
   SHUTTING_DOWN: 36,
 
   /**
-   * Status unauthenticated, not retriable. Log in first.
+   * Status unauthenticated, not retriable. Authenticate first.
    *
    * @generated from enum value: UNAUTHENTICATED = 37;
    */
   UNAUTHENTICATED: 37,
 
   /**
-   * Status aborted, retriable. The controllers had no leader to accept it: try again.
+   * Status aborted, retriable. Retry; the controllers had no leader that could accept the change.
    *
    * @generated from enum value: PROPOSAL_DROPPED = 38;
    */
   PROPOSAL_DROPPED: 38,
 
   /**
-   * Status not_found, not retriable. Look at the running reassignments and those that ended lately.
+   * Status not_found, not retriable. Check the ID against the list of running and recent reassignments.
    *
    * @generated from enum value: REASSIGNMENT_NOT_FOUND = 39;
    */
   REASSIGNMENT_NOT_FOUND: 39,
 
   /**
-   * Status failed_precondition, not retriable. Wait until the replicas have moved, or cancel that reassignment.
+   * Status failed_precondition, not retriable. Wait for the running reassignment to finish, or cancel it.
    *
    * @generated from enum value: REASSIGNMENT_IN_PROGRESS = 40;
    */
   REASSIGNMENT_IN_PROGRESS: 40,
 
   /**
-   * Status not_found, not retriable. Check the group id: the group has neither members nor offsets.
+   * Status not_found, not retriable. Check the group ID; the group has no members and no offsets.
    *
    * @generated from enum value: GROUP_NOT_FOUND = 41;
    */
   GROUP_NOT_FOUND: 41,
 
   /**
-   * Status failed_precondition, not retriable. Join the group again: it does not have this member any more.
+   * Status failed_precondition, not retriable. Rejoin the group; this member was removed.
    *
    * @generated from enum value: UNKNOWN_MEMBER = 42;
    */
   UNKNOWN_MEMBER: 42,
 
   /**
-   * Status failed_precondition, not retriable. Stop the members of the group first.
+   * Status failed_precondition, not retriable. Stop the group's members first.
    *
    * @generated from enum value: GROUP_NOT_EMPTY = 43;
    */
   GROUP_NOT_EMPTY: 43,
 
   /**
-   * Status aborted, not retriable. Call AbortTransaction, which gives the next epoch, and do the work of the transaction again.
+   * Status aborted, not retriable. Call AbortTransaction to get the next epoch, then redo the transaction.
    *
    * @generated from enum value: TRANSACTION_ABORTED = 44;
    */
   TRANSACTION_ABORTED: 44,
 
   /**
-   * Status failed_precondition, not retriable. Repeat CommitTransaction, which gives the next epoch: nothing can be aborted any more.
+   * Status failed_precondition, not retriable. Retry CommitTransaction to get the next epoch; the transaction can no longer be aborted.
    *
    * @generated from enum value: TRANSACTION_COMMITTED = 45;
    */

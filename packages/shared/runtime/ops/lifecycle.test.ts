@@ -142,7 +142,7 @@ describe('what goes wrong at the start', () => {
     assert.equal(
       ended.stderr,
       'fleetmq fixture: cannot start: the folder is of cluster c1 ' +
-        '(WRONG_CLUSTER; to go on, connect to the right cluster, or use an empty data folder)\n',
+        '(WRONG_CLUSTER; to go on, connect to the right cluster, or use an empty data directory)\n',
     );
   });
 
