@@ -29,7 +29,7 @@ RUN node /source/scripts/image-sources.ts /source /app
 
 FROM node:24-bookworm-slim
 ENV NODE_ENV=production
-# docs/operations.md, "Memory of a broker"
+# docs/operating/deployment.md, "Process settings"
 ENV NODE_OPTIONS=--max-semi-space-size=16 UV_THREADPOOL_SIZE=16
 WORKDIR /app
 COPY --from=build /app /app

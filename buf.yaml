@@ -1,4 +1,4 @@
-# The contract: lint, breaking changes, modules. docs/contract.md says why each exception exists.
+# The contract: lint, breaking changes, modules. docs/internals/contract.md says why each exception exists.
 version: v2
 modules:
   - path: proto

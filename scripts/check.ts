@@ -51,10 +51,14 @@ async function requireBaseline(): Promise<ToolResult> {
   return { code: missing === '' ? 0 : 1, output: missing, tookMs: 0 };
 }
 
-/** docs/errors.md is what the catalogue says. */
+/** docs/reference/errors.md is what the catalogue says. */
 async function compareErrorsPage(): Promise<ToolResult> {
   const equal = existsSync(errorsPagePath) && readFileSync(errorsPagePath, 'utf8') === errorsPage();
-  return { code: equal ? 0 : 1, output: equal ? '' : 'run `npm run generate` and commit docs/errors.md', tookMs: 0 };
+  return {
+    code: equal ? 0 : 1,
+    output: equal ? '' : 'run `npm run generate` and commit docs/reference/errors.md',
+    tookMs: 0,
+  };
 }
 
 /** Generates into a scratch folder and compares with gen/es, file by file. */

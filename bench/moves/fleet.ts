@@ -128,7 +128,7 @@ export class MovingFleet implements AsyncDisposable {
     this.#holders = [...staying, arriving];
   }
 
-  /** One after the other, as docs/operations.md has it. */
+  /** One after the other, as docs/operating/upgrades.md has it. */
   async restartBrokers(): Promise<void> {
     for (const id of brokers) {
       await this.#fleet.processes.kill('broker', id, 'SIGTERM');

@@ -1,7 +1,7 @@
 /**
  * Faults on real controllers in network namespaces, while clients change topics and settings: what they were told is
  * linearizable, nothing that was acknowledged is lost, and changes resume. `npm run chaos` is the long form; see
- * docs/chaos.md.
+ * docs/internals/fault-testing.md.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';

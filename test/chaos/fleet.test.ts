@@ -1,7 +1,7 @@
 /**
  * Faults on whole fleets in network namespaces under load: all brokers are killed, a disk fails, clocks jump. Nothing
  * acknowledged is lost or stored twice, all replicas are the same, and writes go on in time. `npm run chaos -- --scenario fleet` is the long
- * form; see docs/chaos.md.
+ * form; see docs/internals/fault-testing.md.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
  * Members of a group leave, are killed, are paused and join under a steady load: every record is read and committed.
- * `npm run chaos -- --scenario groups` is the long form; see docs/chaos.md.
+ * `npm run chaos -- --scenario groups` is the long form; see docs/internals/fault-testing.md.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';

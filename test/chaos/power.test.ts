@@ -1,6 +1,6 @@
 /**
  * Brokers lose their power under load, all at once and one alone: nothing acknowledged is lost, nothing is stored twice, and all
- * replicas are the same. `npm run power` is the long form; see docs/chaos.md.
+ * replicas are the same. `npm run power` is the long form; see docs/internals/fault-testing.md.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -83,3 +83,12 @@ test('the README links to every page of the manual', () => {
     [],
   );
 });
+
+test('pages cited in source comments and messages exist', () => {
+  const sources = files.filter((file) => /\.(ts|mjs|proto)$/.test(file));
+  const missing = [...sources, 'Dockerfile', 'buf.yaml'].flatMap((file) => {
+    const cited = readPage(file).match(/(?<![\w/])docs\/[\w/-]+\.md/g) ?? [];
+    return cited.filter((path) => !exists(path)).map((path) => `${file}: ${path}`);
+  });
+  assert.deepEqual(missing, []);
+});

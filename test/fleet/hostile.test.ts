@@ -1,7 +1,7 @@
 /**
  * Hostile callers of nine kinds against a running fleet, beside a well-behaved one: each hostile call gets a clear status or
  * loses its stream or connection, broker and gateway stay below their stated memory, and the good caller is served and
- * loses nothing (docs/operations.md, "Hostile callers"). All hostile callers live in one process of their
+ * loses nothing (docs/internals/data-path.md, "Abusive clients"). All hostile callers live in one process of their
  * own; their rates are large for an attacker and leave the machine time, since a machine without any would measure itself.
  *
  * FLEETMQ_HOSTILE_KINDS=a,b runs only kinds whose names contain one of these words.
@@ -22,7 +22,7 @@ import {
   topics,
 } from '@fleetmq/testkit/hostile';
 
-/** Of a fleet that has met all kinds one after the other; see docs/operations.md for what it is made of. */
+/** Of a fleet that has met all kinds one after the other; see docs/operating/deployment.md for what it is made of. */
 const memoryBoundMb = { broker: 800, gateway: 700 };
 const [quietSeconds, hostileSeconds] = [5, 5];
 

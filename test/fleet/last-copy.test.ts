@@ -1,4 +1,4 @@
-/** What docs/operations.md tells an operator to do when the last in-sync copy of a partition is damaged, step by step. */
+/** What docs/operating/runbooks.md tells an operator to do when the last in-sync copy of a partition is damaged, step by step. */
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * Memory: a broker under an endless producer and consumers that never read stays under its stated bound (docs/operations.md).
+ * Memory: a broker under an endless producer and consumers that never read stays under its stated bound (docs/operating/deployment.md).
  * FLEETMQ_MEMORY_SECONDS sets how long (20 by default).
  */
 import assert from 'node:assert/strict';

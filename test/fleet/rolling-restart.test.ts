@@ -1,5 +1,5 @@
 /**
- * A rolling restart as docs/operations.md has it: every process of the fleet is stopped with SIGTERM and started again, one after the
+ * A rolling restart as docs/operating/upgrades.md has it: every process of the fleet is stopped with SIGTERM and started again, one after the
  * other, each once `fleetmq cluster health --exit-when-healthy` has ended. Clients of the library see no error at all; a caller without
  * retries of its own sees none that a repetition does not mend.
  */

@@ -10,7 +10,7 @@ import { OffsetBoundary, SubscribeRequestSchema } from '@fleetmq/gen/client/cons
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 
-/** The bounds of docs/operations.md. */
+/** The bounds of docs/operating/deployment.md. */
 const bounds = { brokerMb: 500, gatewayMb: 800 };
 const topics = 10;
 const partitionsPerTopic = 1_000;

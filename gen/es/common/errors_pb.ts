@@ -3,7 +3,7 @@
 /* eslint-disable */
 
 // The catalogue of errors. The call did not run: a gRPC or Connect status with ErrorResponse as its detail. The call ran
-// and one partition or record failed: an error_code in the body, with status OK. docs/errors.md has status, retry and
+// and one partition or record failed: an error_code in the body, with status OK. docs/reference/errors.md has status, retry and
 // advice for each code.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";

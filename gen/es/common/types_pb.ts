@@ -202,7 +202,7 @@ export const HeaderSchema: GenMessage<Header> = /*@__PURE__*/
 /**
  * A batch of records: the unit that is sent, checked, stored, replicated and served. The bytes that a broker stores are
  * the bytes of this message as its producer sent them, followed by the fields that only a leader sets (3, 4, 10, 16, 17
- * and 18, at constant width; protobuf takes the last value of a field). See docs/storage-format.md.
+ * and 18, at constant width; protobuf takes the last value of a field). See docs/internals/storage-format.md.
  *
  * @generated from message rustmq.common.RecordBatch
  */
@@ -345,7 +345,7 @@ export const RecordBatchSchema: GenMessage<RecordBatch> = /*@__PURE__*/
   messageDesc(file_common_types, 5);
 
 /**
- * When a produce call is answered. docs/guarantees.md says what each level may lose.
+ * When a produce call is answered. docs/using/guarantees.md says what each level may lose.
  *
  * @generated from enum rustmq.common.AcknowledgmentLevel
  */
@@ -387,7 +387,7 @@ export const AcknowledgmentLevel = {
 } as const;
 
 /**
- * When a produce call is answered. docs/guarantees.md says what each level may lose.
+ * When a produce call is answered. docs/using/guarantees.md says what each level may lose.
  *
  * @generated from enum rustmq.common.AcknowledgmentLevel
  */

@@ -1,5 +1,5 @@
 /**
- * Names of a log's files, and the envelope of the small ones (format.md): magic, version, payload, CRC-32. What does not
+ * Names of a log's files, and the envelope of the small ones (docs/internals/storage-format.md): magic, version, payload, CRC-32. What does not
  * match to the last byte is not read at all: `openEnvelope` answers undefined, and the caller computes the file anew or
  * reports corruption. Nothing here decides which of the two it is.
  */

@@ -1,6 +1,6 @@
 /**
  * What changes a log other than by appending: checkpoints, truncation, reset, deletion from the front. Each change is a
- * sequence of durable steps (format.md, "Changing the log"): a crash between two of them leaves the log as it was before or
+ * sequence of durable steps (docs/internals/storage-format.md, "Changing the log"): a crash between two of them leaves the log as it was before or
  * as it is after. upkeep.ts runs one change at a time, and stops the writer where it matters.
  */
 import { assert, isDomainError, type Offset, toOffset } from '@fleetmq/shared';

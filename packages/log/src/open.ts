@@ -1,6 +1,6 @@
 /**
  * Opens the log of a partition, or makes it: checkpoint, segments, epochs, producers, in this order, each trusted only after
- * its check (format.md). When it resolves, everything that the log says is durable; when it rejects with CORRUPT_LOG, nothing
+ * its check (docs/internals/storage-format.md). When it resolves, everything that the log says is durable; when it rejects with CORRUPT_LOG, nothing
  * was cut, and the replica has to be filled from another one.
  */
 import { type LeaderEpoch, type Offset, toOffset } from '@fleetmq/shared';

@@ -1,5 +1,5 @@
 /**
- * Turns the files of a folder back into segments (format.md, "Recovery"). Decides what is a torn tail and is cut, what is a
+ * Turns the files of a folder back into segments (docs/internals/storage-format.md, "Recovery"). Decides what is a torn tail and is cut, what is a
  * leftover and is removed, and what is corruption: then nothing is changed, and CORRUPT_LOG names file and byte.
  *
  * Never cuts below the recovery point, never because a read failed, and never in a segment that is not the last.

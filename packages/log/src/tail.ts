@@ -1,5 +1,5 @@
 /**
- * Tells a torn tail from corruption: a pure function of the bytes behind the last good frame (format.md, "Recovery").
+ * Tells a torn tail from corruption: a pure function of the bytes behind the last good frame (docs/internals/storage-format.md, "Recovery").
  *
  * At most one write is ever unsynced, so what a crash leaves is a piece of one write, in which later parts may have arrived
  * and earlier ones not. Whoever cuts a tail throws bytes away: every doubt is decided against cutting.

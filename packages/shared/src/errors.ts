@@ -1,6 +1,6 @@
 /**
  * The one catalogue of errors. Each code says how a status carries it (gRPC code), whether to try again, and what to do
- * next. `proto/common/errors.proto` has the same names and numbers (a test compares the two); `docs/errors.md` is
+ * next. `proto/common/errors.proto` has the same names and numbers (a test compares the two); `docs/reference/errors.md` is
  * generated from here. Below `rpc/`, code throws or returns `DomainError` and knows no transport.
  */
 

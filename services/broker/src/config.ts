@@ -3,7 +3,7 @@
  *
  * Memory. Beside Node's own (about 90 MB) a broker holds at most: records that wait for its disk (`pending-bytes`), answers
  * that readers have not taken (`answer-bytes`), what is read or inflated at the moment (up to 33 answers), what followers have
- * sent (one link window per leader), and what HTTP/2 buffers per connection. docs/operations.md says what that comes to.
+ * sent (one link window per leader), and what HTTP/2 buffers per connection. docs/operating/deployment.md says what that comes to.
  */
 import { listenerSettings, logLevels, securitySettings } from '@fleetmq/shared/runtime';
 import { z } from 'zod';

@@ -10,7 +10,7 @@ export interface WantedLeader extends PartitionRef {
   readonly leaderId?: number;
   /**
    * An unclean election, if no in-sync or eligible replica is in service with a working log: `leaderId` leads although it is not in sync,
-   * and acknowledged records that it lacks are lost (docs/operations.md). Default false.
+   * and acknowledged records that it lacks are lost (docs/operating/runbooks.md). Default false.
    */
   readonly unsafeLoseRecords?: boolean;
 }

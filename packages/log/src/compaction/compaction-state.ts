@@ -1,5 +1,5 @@
 /**
- * How far a log is compacted, across restarts (format.md, "compaction"). `cleanedTo`: below it every key has one record at most, the
+ * How far a log is compacted, across restarts (docs/internals/storage-format.md, "compaction"). `cleanedTo`: below it every key has one record at most, the
  * newest there. A mark says since when that is so below its offset: a tombstone goes once the records that it deletes have been
  * gone for the grace period, so that whoever has read one of them still finds it.
  *

@@ -1,6 +1,6 @@
 /**
  * Puts a file that compaction has written in the place of the segments that it was made of, so that a crash at any moment leaves
- * either them or it (format.md, "Changing the log"). The new file takes the name of the first of them by one rename. When it
+ * either them or it (docs/internals/storage-format.md, "Changing the log"). The new file takes the name of the first of them by one rename. When it
  * stands for several, a note made before says what the rename means for the others: recovery removes them, or the new file.
  */
 import { readTrailer, trailerBytes } from '@fleetmq/record';

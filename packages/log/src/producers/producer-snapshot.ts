@@ -2,7 +2,7 @@
  * What the log knows of producers, as one value: the table and the idempotency window, with the file that holds them at one
  * offset. `note` is the only way in, for leader, follower and recovery alike, so that all three end with the same state.
  *
- * File (format.md for the envelope): offset; count, then per producer id, epoch, last append time, number of batches and per
+ * File (docs/internals/storage-format.md for the envelope): offset; count, then per producer id, epoch, last append time, number of batches and per
  * batch base sequence, record count, base offset, append time; count, then per key the key, crc, record count, base offset,
  * append time; where there are any, the transactions (transactions.ts).
  */

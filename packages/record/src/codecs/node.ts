@@ -26,7 +26,7 @@ import { readZstdFrame } from './zstd-frame.ts';
 
 /**
  * From where on another thread is worth it. Handing over costs this one 10 to 60 microseconds, and the result is there up to 100
- * later; to compress 8 KiB costs 40 to 70, 32 KiB 180, and to inflate 16 KiB of compressed bytes 45 to 100 (docs/data-path.md).
+ * later; to compress 8 KiB costs 40 to 70, 32 KiB 180, and to inflate 16 KiB of compressed bytes 45 to 100 (docs/internals/data-path.md).
  */
 const compressFrom = 32 * 1024;
 const decompressFrom = 16 * 1024;

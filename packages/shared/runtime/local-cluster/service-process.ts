@@ -41,7 +41,7 @@ const diskThreads = { UV_THREADPOOL_SIZE: '16' };
 
 /**
  * The young generation takes three times so many MiB at most. By itself it grows four times as large, and memory of the system that
- * it has had is not given back; broker, gateway and controllers are no slower for it (docs/operations.md, "Memory of a broker").
+ * it has had is not given back; broker, gateway and controllers are no slower for it (docs/operating/deployment.md, "Process settings").
  */
 const nodeFlags = ['--disable-warning=ExperimentalWarning', '--max-semi-space-size=16'];
 

@@ -1,6 +1,6 @@
 /**
  * What must hold at every moment of a run of controllers, whatever fails: the properties of Raft (dissertation, figure 3.2),
- * what a disk owes after a crash, and what clients and watchers are promised (docs/simulation.md has the list).
+ * what a disk owes after a crash, and what clients and watchers are promised (docs/internals/simulation.md has the list).
  *
  * Fed from three sides: by the messages that leave a node, by what a node writes and applies, and by a look at all nodes
  * after each event. This file brings what was seen to the parts that judge it. Nothing in here changes what is observed.

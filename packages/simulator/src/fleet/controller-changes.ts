@@ -45,7 +45,7 @@ export class ControllerChanges {
     this.#operator.rest();
   }
 
-  /** Who was away while all controllers were replaced has nobody to ask: an operator starts it again with today's (docs/operations.md). */
+  /** Who was away while all controllers were replaced has nobody to ask: an operator starts it again with today's (docs/operating/runbooks.md). */
   restartStranded(): void {
     const { brokers, gateway } = this.#parts;
     const { counts } = this.#world;

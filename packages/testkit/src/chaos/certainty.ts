@@ -1,6 +1,6 @@
 /**
  * What an error says about a change that was asked for: that it certainly was not made, or nothing. Never more than
- * docs/errors.md and the errors' own fields promise; a code that promises nothing is unknown.
+ * docs/reference/errors.md and the errors' own fields promise; a code that promises nothing is unknown.
  */
 import type { DomainError, ErrorName } from '@fleetmq/shared';
 

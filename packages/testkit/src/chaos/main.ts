@@ -1,6 +1,6 @@
 /**
  * `npm run chaos -- [--scenario controllers|fleet|groups] [--minutes N] [--seed S] [--controllers 3|5] [--transactions] [--out FOLDER]
- * [--faults kind,...]`: real processes, faults, and the verdict on what clients saw; docs/chaos.md. All but groups need network namespaces: root on
+ * [--faults kind,...]`: real processes, faults, and the verdict on what clients saw; docs/internals/fault-testing.md. All but groups need network namespaces: root on
  * Linux.
  * `npm run chaos -- --check FILE` judges a history of controllers that was kept. Exit code 0: all is well; 1: something was found; 2: it
  * cannot run here, or a flag is wrong.

@@ -27,7 +27,7 @@ export interface FleetOptions {
   readonly storage?: 'memory' | { readonly folder: string };
   /** What the brokers together may keep in memory; beyond it writes fail with DISK_FULL. Default 512 MiB. */
   readonly memoryBytesMax?: number;
-  /** More settings per role, by their names in docs/operations.md: `{ broker: { 'limits.partitions': 100 } }`. */
+  /** More settings per role, by their names in docs/operating/configuration.md: `{ broker: { 'limits.partitions': 100 } }`. */
   readonly settings?: Partial<Readonly<Record<FleetRole, Settings>>>;
   /** Made before the fleet is handed out; it needs the gateway. What a folder has already stays as it is. */
   readonly topics?: Readonly<Record<string, CreateTopicOptions>>;

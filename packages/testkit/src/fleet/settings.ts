@@ -6,7 +6,7 @@ import { DomainError } from '@fleetmq/shared';
 import { type ConfigSchema, loadConfig } from '@fleetmq/shared/runtime';
 import type { FleetRole } from '@fleetmq/shared/runtime/fleet';
 
-/** By their names in docs/operations.md: `{ 'limits.partitions': 100 }`. */
+/** By their names in docs/operating/configuration.md: `{ 'limits.partitions': 100 }`. */
 export type Settings = Readonly<Record<string, string | number | boolean>>;
 
 /** Members share one event loop, so they are late together: elections and sessions need little patience. */

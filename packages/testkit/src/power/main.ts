@@ -1,6 +1,6 @@
 /**
  * `npm run power -- [--rounds N] [--seed S] [--out FOLDER] [--cuts one,two,all] [--unsafe] [-o json]`: brokers on disks that lose their
- * power under load, and the verdict on what was promised; docs/chaos.md. Needs root on Linux. With `-o json` the summary alone goes to
+ * power under load, and the verdict on what was promised; docs/internals/fault-testing.md. Needs root on Linux. With `-o json` the summary alone goes to
  * stdout, progress to stderr. Exit code 0: all is well; 1: something was found; 2: it cannot run here, or a flag is wrong.
  */
 import * as os from 'node:os';

@@ -1,5 +1,5 @@
 /**
- * A replica's log as it lies on its disk: the frames of its segments in order (docs/storage-format.md), each verified. Segments may
+ * A replica's log as it lies on its disk: the frames of its segments in order (docs/internals/storage-format.md), each verified. Segments may
  * be closed at other places on other replicas; their frames, put end to end, must be the same bytes.
  */
 import * as fs from 'node:fs';

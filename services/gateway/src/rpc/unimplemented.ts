@@ -6,7 +6,8 @@ import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 
 /** A handler for any unary method. */
 function unimplemented(what: string): () => Promise<never> {
-  return () => Promise.reject(new DomainError('UNIMPLEMENTED', `${what} not built yet; docs/rpcs.md lists what works`));
+  return () =>
+    Promise.reject(new DomainError('UNIMPLEMENTED', `${what} not built yet; docs/reference/rpcs.md lists what works`));
 }
 
 /** A handler for any method with a response stream. */

@@ -1,4 +1,4 @@
-/** Defects that other systems had (docs/named-cases.md): what controllers answer while their leaders change. */
+/** Defects that other systems had (docs/internals/named-cases.md): what controllers answer while their leaders change. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDomainError } from '@fleetmq/shared';

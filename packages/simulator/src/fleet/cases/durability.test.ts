@@ -1,4 +1,4 @@
-/** Defects that other systems had (docs/named-cases.md): nodes that die, in turn or all at once, while clients write. */
+/** Defects that other systems had (docs/internals/named-cases.md): nodes that die, in turn or all at once, while clients write. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seat } from '../../controllers/seat.ts';

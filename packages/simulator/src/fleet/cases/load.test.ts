@@ -1,4 +1,4 @@
-/** Defects that other systems had (docs/named-cases.md): what clients see over time, with faults of a few kinds or none. */
+/** Defects that other systems had (docs/internals/named-cases.md): what clients see over time, with faults of a few kinds or none. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { play } from '../../testing/play.ts';

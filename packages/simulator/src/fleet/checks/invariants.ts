@@ -1,5 +1,5 @@
 /**
- * What must hold at every moment of a run of a fleet, whatever fails (docs/simulation.md has the list). Fed by a look at all
+ * What must hold at every moment of a run of a fleet, whatever fails (docs/internals/simulation.md has the list). Fed by a look at all
  * brokers after events, by what clients are told, and by the disks themselves. Nothing in here changes what is observed.
  */
 import type { BrokerNode, Replica } from '@fleetmq/broker/sim';

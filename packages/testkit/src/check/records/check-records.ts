@@ -1,5 +1,5 @@
 /**
- * Judges a history of records by the names of Jepsen's kafka workload: docs/simulation.md has what each means, and what is exempt. A
+ * Judges a history of records by the names of Jepsen's kafka workload: docs/internals/simulation.md has what each means, and what is exempt. A
  * pure function, n log n in the number of records, some 500 bytes of memory for each. It believes no answer further than the answer
  * promises: a send of unknown outcome may lie anywhere or nowhere.
  *

@@ -1,6 +1,6 @@
 /**
  * `npm run check:history -- FILE [-o json] [--findings N] [--lag-max-ms N]`: judges a history of records that was kept
- * (docs/simulation.md). `--findings` is how many of each name are shown, `--lag-max-ms` how late a poll may be after healing. Exit code 0:
+ * (docs/internals/simulation.md). `--findings` is how many of each name are shown, `--lag-max-ms` how late a poll may be after healing. Exit code 0:
  * all is well; 1: something was found; 2: a flag is wrong, or the file is no history of records.
  */
 import { parseArgs } from 'node:util';
