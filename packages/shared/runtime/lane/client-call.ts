@@ -73,6 +73,7 @@ export class ClientCall {
     this.#responded.promise.catch(() => undefined); // Only some callers ask for the headers.
     const { timeoutMs, signal } = options;
     if (timeoutMs !== undefined) {
+      // Node fires a timer after 1 ms if its delay exceeds 2^31-1, so a very long deadline would expire at once.
       this.#timer = setTimeout(() => this.#late(timeoutMs), Math.min(timeoutMs, timerMsMax));
     }
     signal?.addEventListener('abort', this.#onAbort, { once: true });

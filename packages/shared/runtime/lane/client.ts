@@ -260,6 +260,7 @@ class LaneClient implements LaneTransport {
     const timeoutMs = options.timeoutMs ?? this.#limits.defaultTimeoutMs;
     const startedAt = performance.now();
     for (let attempt = 1; ; attempt++) {
+      // Node prints a warning for a negative timer delay, which an expired deadline would produce.
       const leftMs = Math.max(0, timeoutMs - (performance.now() - startedAt));
       const receiver = new UnaryReceiver(this.#limits.readMaxBytes, this.#buffers);
       const call = this.#open(method, receiver, { ...options, timeoutMs: leftMs });

@@ -119,6 +119,8 @@ export class Http2Half {
   }
 
   #onStream(stream: http2.ServerHttp2Stream, headers: http2.IncomingHttpHeaders, rawHeaders: string[]): void {
+    // This must come first. A stream that was reset within a connection's first bytes emits `error` even if no handler
+    // ever sees it, and an `error` event without a listener ends the process.
     stream.on('error', ignoreError);
     const session = stream.session as http2.ServerHttp2Session | undefined;
     const record = session && this.#records.get(session);
