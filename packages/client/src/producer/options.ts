@@ -1,9 +1,12 @@
 /** The options of a producer, with their defaults and bounds; checked once, when the producer is made. */
 import { type BuildOptions, type Codecs, codecId, requireCodec } from '@fleetmq/record';
 import { DomainError, type Random } from '@fleetmq/shared';
+import { checkValue, is, timerMsMax } from '../check-options.ts';
 import type { Serde } from '../serde.ts';
 import type { Partitioner } from './partitioner.ts';
 import { type Acks, checkAcks } from './wire.ts';
+
+export { timerMsMax };
 
 export type CompressionName = keyof typeof codecId;
 
@@ -89,8 +92,6 @@ export interface CheckedOptions {
 
 const kib = 1024;
 const mib = 1024 * kib;
-/** What timers take. */
-export const timerMsMax: number = 2 ** 31 - 1;
 
 /** INVALID_CONFIG, with the value, for what is out of range; UNSUPPORTED_CODEC for a codec that cannot compress here. */
 export function checkProducerOptions(options: ProducerOptions<never, never>, codecs: Codecs): CheckedOptions {
@@ -114,14 +115,14 @@ export function checkProducerOptions(options: ProducerOptions<never, never>, cod
 }
 
 export function inRange(name: string, value: number, min: number, max: number): number {
-  if (Number.isFinite(value) && value >= min && value <= max) return value;
-  throw new DomainError('INVALID_CONFIG', `${name} is ${value}, expected ${min} to ${max}`);
+  checkValue(name, value, is.number(min, max));
+  return value;
 }
 
 /** For what is counted: times may have fractions. */
 function wholeInRange(name: string, value: number, min: number, max: number): number {
-  if (Number.isInteger(value)) return inRange(name, value, min, max);
-  throw new DomainError('INVALID_CONFIG', `${name} is ${value}, expected a whole number from ${min} to ${max}`);
+  checkValue(name, value, is.integer(min, max));
+  return value;
 }
 
 function buildOptions(compression: CompressionName, codecs: Codecs): BuildOptions {
