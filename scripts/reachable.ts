@@ -15,12 +15,14 @@ export const relativeSource = /(["'])(\.{1,2}\/[^"'\n]+)\.ts\1/g;
 
 /** Returns the paths relative to the package's directory, sorted. */
 export function reachableFiles(directory: string, { exports, bin }: EntryPoints): string[] {
-  const entries = Object.values({ ...exports, ...bin }).flatMap((path) => globSync(path, { cwd: directory }));
+  const entries = Object.values({ ...exports, ...bin }).flatMap((path) =>
+    globSync(path.replace('*', '**/*'), { cwd: directory }),
+  );
   const found = new Set(entries.map((path) => normalize(path)));
   // Iterating over a Set also visits the elements that are added meanwhile.
   for (const file of found) {
     for (const [, , path] of readFileSync(join(directory, file), 'utf8').matchAll(relativeSource)) {
-      found.add(join(dirname(file), `${path}.ts`));
+      if (!path?.endsWith('.d')) found.add(join(dirname(file), `${path}.ts`));
     }
   }
   return [...found].sort();
