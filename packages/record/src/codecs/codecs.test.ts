@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { runInNewContext } from 'node:vm';
 import { constants, zstdCompressSync } from 'node:zlib';
 import { seededRandom } from '@fleetmq/shared';
 import fc from 'fast-check';
@@ -153,4 +154,24 @@ async function outcomeOf(inflate: () => Promise<Uint8Array>): Promise<Uint8Array
 
 test('browsers cannot write zstd, and say so', () => {
   assert.throws(() => web.zstd.compress(new Uint8Array(3)), { code: 'UNSUPPORTED_CODEC' });
+});
+
+test('browsers write LZ4 frames with independent blocks, the only kind that lz4-java reads', () => {
+  for (const length of [100, 2 ** 16, 2 ** 18, 2 ** 20, 2 ** 22 + 1_000]) {
+    const bytes = Buffer.alloc(length, 'a pattern that crosses block borders');
+    const frame = web.lz4.compress(bytes);
+    assert.equal(frame[4] & 0x20, 0x20);
+    assert.ok(bytes.equals(node.lz4.decompress(frame, length)), `${length} bytes`);
+  }
+});
+
+test('every codec takes bytes from another realm', () => {
+  const ForeignBytes = runInNewContext('Uint8Array');
+  const bytes = Buffer.alloc(1_000, 'abc');
+  for (const writer of writers) {
+    const frame = ForeignBytes.from(writer.compress(ForeignBytes.from(bytes)));
+    for (const reader of readers.filter(({ id }) => id === writer.id)) {
+      assert.ok(bytes.equals(reader.decompress(frame, bytes.length)), reader.name);
+    }
+  }
 });

@@ -1,7 +1,7 @@
 declare module 'lz4js' {
-  /** One LZ4 frame of all of `bytes`; an array where typed arrays cannot be sliced. */
-  export function compress(bytes: Uint8Array): ArrayLike<number>;
-  /** Inflates one block into `target` at `targetIndex` and returns the index behind it. */
+  /** Returns one LZ4 frame with a 7-byte header and no checksums. */
+  export function compress(bytes: Uint8Array): Uint8Array;
+  /** Decompresses one block into `target` at `targetIndex` and returns the index after it. */
   export function decompressBlock(
     source: Uint8Array,
     target: Uint8Array,

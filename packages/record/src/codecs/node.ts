@@ -1,13 +1,16 @@
 /**
- * Codecs for Node: lz4-napi (frame API: the block API of the package prepends a length of its own), snappy (raw blocks), and
- * zstd by zstd-napi where that addon was built, else by node:zlib; both read each other's frames. Where the addon of lz4 or snappy is missing
- * (a platform without one, an install without optional packages), the JavaScript of `codecs/web.ts` does its work, on the calling thread.
+ * Codecs for Node: lz4-napi (its frame API; the block API prepends a length of its own), snappy (raw blocks), and zstd-napi.
+ * An addon is missing on some platforms, after an install without optional packages, and in a bundle. LZ4 and snappy then
+ * fall back to the JavaScript codecs of `web.ts`, on the calling thread, and zstd falls back to node:zlib.
  *
- * None of the libraries caps its output, so every declared or counted size is checked before one of them is called.
+ * None of the libraries limits its output, so every declared or counted size is checked before a library is called.
  *
- * In the background they work on libuv's pool of four threads, which files and host names use too: callers bound how many
- * calls they have there. zstd goes there by node:zlib always, since zstd-napi has only synchronous calls.
+ * Background calls run on libuv's pool of four threads, which file I/O and DNS also use, so callers limit how many they
+ * start. Background zstd always uses node:zlib, because zstd-napi has only synchronous calls.
+ *
+ * This module must not use top-level await, which would break `require()` of the client and CommonJS bundles.
  */
+import { createRequire } from 'node:module';
 import { promisify } from 'node:util';
 import {
   constants,
@@ -22,6 +25,7 @@ import { codecId } from '../layout.ts';
 import { corruptBatch } from '../limits.ts';
 import { readLz4Frame } from './lz4-frame.ts';
 import { readSnappyLength } from './snappy-block.ts';
+import * as web from './web.ts';
 import { readZstdFrame } from './zstd-frame.ts';
 
 /**
@@ -153,16 +157,23 @@ function asZstdError(error: unknown, maxOutputBytes: number): unknown {
   return isTooMuch ? overInflationCap('zstd', maxOutputBytes) : error;
 }
 
-/** Undefined where the addon is not there for this platform: that must not stop a start. */
-const [lz4Addon, snappyAddon, zstdAddon] = await Promise.all([
-  import('lz4-napi').catch(() => undefined),
-  import('snappy').catch(() => undefined),
-  import('zstd-napi').catch(() => undefined),
-]);
+/** Returns undefined if the addon cannot be loaded. Bundlers do not follow this `require`, so they never meet a `.node` file. */
+function loadAddon<Addon>(name: string): Addon | undefined {
+  try {
+    // `import.meta` is empty in a CommonJS bundle.
+    return createRequire(import.meta.url ?? __filename)(name);
+  } catch {
+    return undefined;
+  }
+}
 
-export const lz4: Codec = lz4Addon === undefined ? (await import('./web.ts')).lz4 : lz4By(lz4Addon);
+const lz4Addon = loadAddon<typeof import('lz4-napi')>('lz4-napi');
+const snappyAddon = loadAddon<typeof import('snappy')>('snappy');
+const zstdAddon = loadAddon<typeof import('zstd-napi')>('zstd-napi');
 
-export const snappy: Codec = snappyAddon === undefined ? (await import('./web.ts')).snappy : snappyBy(snappyAddon);
+export const lz4: Codec = lz4Addon === undefined ? web.lz4 : lz4By(lz4Addon);
+
+export const snappy: Codec = snappyAddon === undefined ? web.snappy : snappyBy(snappyAddon);
 
 /** `zstd-napi` or `node:zlib`, for the log line at start. */
 export const zstdImplementation: 'zstd-napi' | 'node:zlib' = zstdAddon === undefined ? 'node:zlib' : 'zstd-napi';

@@ -19,7 +19,7 @@ import { readZstdFrame } from './zstd-frame.ts';
 export const lz4: Codec = {
   id: codecId.lz4,
   name: 'lz4',
-  compress: (bytes) => Uint8Array.from(lz4js.compress(bytes)),
+  compress: compressLz4,
   decompress(bytes, maxOutputBytes) {
     // Block by block: the frame function of lz4js looks for block checksums in the wrong place.
     const { blocks, inflatedBytes } = readLz4Frame(bytes, maxOutputBytes);
@@ -33,13 +33,45 @@ export const lz4: Codec = {
   },
 };
 
+/** Frame headers for independent blocks, by maximum block size: the magic number, FLG, BD and the header checksum. */
+const lz4Headers = [
+  { blockBytesMax: 2 ** 16, header: [0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82] },
+  { blockBytesMax: 2 ** 18, header: [0x04, 0x22, 0x4d, 0x18, 0x60, 0x50, 0xfb] },
+  { blockBytesMax: 2 ** 20, header: [0x04, 0x22, 0x4d, 0x18, 0x60, 0x60, 0x51] },
+  { blockBytesMax: 2 ** 22, header: [0x04, 0x22, 0x4d, 0x18, 0x60, 0x70, 0x73] },
+] as const;
+
+/** lz4js can start a match closer to the end of a block than the format allows. Decoders refuse that only in a full block. */
+const lz4BlockMargin = 16;
+
+/**
+ * lz4js marks its blocks as linked, which lz4-java refuses, and always declares 4 MiB blocks, which decoders then allocate.
+ * So each block is compressed separately and given our own header.
+ */
+function compressLz4(bytes: Uint8Array): Uint8Array {
+  const { blockBytesMax, header } =
+    lz4Headers.find((each) => bytes.length <= each.blockBytesMax - lz4BlockMargin) ?? lz4Headers[3];
+  const step = blockBytesMax - lz4BlockMargin;
+  const endMark = new Uint8Array(4);
+  const blocks: Uint8Array[] = [];
+  for (let at = 0; at < bytes.length; at += step) {
+    blocks.push(lz4js.compress(bytes.subarray(at, at + step)).subarray(header.length, -endMark.length));
+  }
+  return concatBytes([Uint8Array.from(header), ...blocks, endMark]);
+}
+
+/** snappyjs tests its input with `instanceof`, which fails for an array from another realm, as under jsdom. */
+function inThisRealm(bytes: Uint8Array): Uint8Array {
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
+
 export const snappy: Codec = {
   id: codecId.snappy,
   name: 'snappy',
-  compress: (bytes) => snappyjs.compress(bytes),
+  compress: (bytes) => snappyjs.compress(inThisRealm(bytes)),
   decompress(bytes, maxOutputBytes) {
     readSnappyLength(bytes, maxOutputBytes);
-    return snappyjs.uncompress(bytes, maxOutputBytes);
+    return snappyjs.uncompress(inThisRealm(bytes), maxOutputBytes);
   },
 };
 
