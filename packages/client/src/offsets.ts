@@ -62,13 +62,24 @@ export function isolationLevelOf(isolation: Isolation): IsolationLevel {
   return isolation === 'committed' ? IsolationLevel.READ_COMMITTED : IsolationLevel.READ_UNCOMMITTED;
 }
 
-/** Offsets of the given places, in the order of the questions. `latest` is the end of what a reader of this isolation sees. Default uncommitted. */
-export async function findOffsets(
+export interface PartitionListing extends PartitionRef {
+  readonly offset: Offset;
+  /** The size of the partition's whole log at its leader, after compression. Absent if the leader runs release 0.1.0. */
+  readonly sizeBytes?: number;
+}
+
+/** Like `listOffsets`, but returns only the offsets. */
+export async function findOffsets(...args: Parameters<typeof listOffsets>): Promise<Offset[]> {
+  return (await listOffsets(...args)).map(({ offset }) => offset);
+}
+
+/** Resolves each position, in order. `latest` is the end of what `isolation` (default `uncommitted`) can read. */
+export async function listOffsets(
   metadata: Metadata,
   clientId: string,
   questions: readonly (PartitionRef & { readonly position: Position })[],
   bounds: Bounds & { readonly isolation?: Isolation },
-): Promise<Offset[]> {
+): Promise<PartitionListing[]> {
   const isolationLevel = isolationLevelOf(bounds.isolation ?? 'uncommitted');
   const results = await askLeaders(
     metadata,
@@ -84,7 +95,11 @@ export async function findOffsets(
       return checkBody(response, 'list offsets').partitions;
     },
   );
-  return results.map(({ offset }) => toOffset(offset));
+  return results.map(({ offset, sizeBytes }, index) => {
+    const { topic, partition } = questions[index] as PartitionRef;
+    const size = sizeBytes === undefined ? {} : { sizeBytes: Number(sizeBytes) };
+    return { topic, partition, offset: toOffset(offset), ...size };
+  });
 }
 
 /** Deletes records below the given offsets; answers the new log starts, in the order of the requests. */

@@ -14,6 +14,17 @@ export interface GroupDescription {
   readonly lags: readonly GroupLag[];
 }
 
+export interface ListGroupsOptions extends CallBounds {
+  /** Lists only groups whose ID starts with this. Default: all groups. */
+  readonly prefix?: string;
+  /**
+   * Sets each group's `lag`: the high watermark minus the committed offset, summed over the partitions in which the group
+   * has committed, whether or not it has members. `lag` stays undefined if the group has no committed offsets or the
+   * leader of one of those partitions is unreachable. Default: false.
+   */
+  readonly lag?: boolean;
+}
+
 export interface ResetOptions extends CallBounds {
   /** Default: all that the group has an offset of. */
   readonly partitions?: readonly PartitionRef[];
@@ -32,11 +43,16 @@ export class Groups {
     this.#metadata = metadata;
   }
 
-  /** All groups by id, over as many pages as it takes. */
-  async list(options: CallBounds & { readonly prefix?: string } = {}): Promise<readonly GroupSummary[]> {
+  /**
+   * Lists all groups, ordered by ID. Kafka: `listConsumerGroups`.
+   *
+   * @example
+   * for (const { groupId, lag } of await client.admin.groups.list({ lag: true })) console.log(groupId, lag ?? 'unknown');
+   */
+  async list(options: ListGroupsOptions = {}): Promise<readonly GroupSummary[]> {
     const { clientId } = this.#calls;
     const pages = await allPages((pageToken) => {
-      const request = { clientId, prefix: options.prefix ?? '', pageSize, pageToken };
+      const request = { clientId, prefix: options.prefix ?? '', pageSize, pageToken, includeLag: options.lag ?? false };
       return this.#metadata.call(this.#calls.bounds(options), async (channel, call) =>
         checkBody(await channel.unary(ConsumerService.method.listGroups, request, call), 'list groups'),
       );

@@ -64,12 +64,16 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
     {
       async listOffsets(request) {
         assertCount(request.partitions.length);
-        const context = { listener, isCommittedOnly: readsCommitted(request.isolationLevel) };
+        const readContext = { listener, isCommittedOnly: readsCommitted(request.isolationLevel) };
         const partitions = await Promise.all(
           request.partitions.map(async ({ topicPartition, position }) => {
             const target = targetOf(topicPartition);
             return asAnswer(
-              async () => locatedToProto(target, await fetcher.locate(target, positionOf(position), context)),
+              async () => {
+                const located = await fetcher.locate(target, positionOf(position), readContext);
+                const log = context.partitions.byName(target.topic, target.partition)?.log;
+                return locatedToProto(target, located, log?.sizeBytes);
+              },
               (error) => failedOffset(target, error),
             );
           }),

@@ -11,12 +11,12 @@ import {
   JoinGroupResponseSchema,
   LeaveGroupResponseSchema,
   ListGroupsResponseSchema,
-  OffsetBoundary,
   ResetOffsetsResponseSchema,
-  StartPositionSchema,
 } from '@fleetmq/gen/client/consumer';
 import { durationToProto } from '@fleetmq/metadata/wire';
+import { measureLag } from '../shell/coordinators/group-lag.ts';
 import type { GroupHost } from '../shell/coordinators/groups.ts';
+import { latest } from '../shell/coordinators/peer-questions.ts';
 import { resetOffsets } from '../shell/coordinators/reset-offsets.ts';
 import {
   commitFromProto,
@@ -27,10 +27,9 @@ import {
   pageFromProto,
   partitionsFromProto,
   resetFromProto,
+  summaryToProto,
 } from '../wire/groups.ts';
 import type { RpcContext } from './context.ts';
-
-const latest = create(StartPositionSchema, { position: { case: 'boundary', value: OffsetBoundary.LATEST } });
 
 type GroupCalls = Pick<
   ServiceImpl<typeof ConsumerService>,
@@ -119,13 +118,20 @@ function overviewCalls({
   return {
     async listGroups(request, { signal }) {
       const page = pageFromProto(request);
-      const { coordinatorPartition } = request;
+      const { coordinatorPartition, includeLag } = request;
       const list = async (partition: number) => {
         const host = await groups.hostAt(partition, listener);
-        return host.call((coordinator) => ({ answer: coordinator.list(page), records: [] }));
+        const listed = await host.call((coordinator, moment) => {
+          const answer = coordinator.list(page).map((summary) => {
+            return { ...summary, offsets: includeLag ? coordinator.offsets(summary.groupId, [], moment) : [] };
+          });
+          return { answer, records: [] };
+        });
+        const lags = await measureLag(listed, peers.highWatermarks(signal));
+        return listed.map((summary, index) => summaryToProto(summary, lags[index]?.total));
       };
       const found = await (coordinatorPartition === undefined
-        ? peers.groups(page, signal)
+        ? peers.groups(page, includeLag, signal)
         : list(coordinatorPartition));
       const nextPageToken = found.length < page.size ? '' : found.at(-1)?.groupId;
       return create(ListGroupsResponseSchema, { groups: found, ...(nextPageToken && { nextPageToken }) });

@@ -5,6 +5,7 @@ import type {
   CommitRequest,
   GroupDescription,
   GroupPage,
+  GroupSummary,
   HeartbeatRequest,
   JoinRequest,
   OffsetAnswer,
@@ -80,6 +81,11 @@ export interface OffsetReset {
 /** Bounds the page. */
 export function pageFromProto({ prefix, pageToken, pageSize }: ListGroupsRequest): GroupPage {
   return { prefix, after: pageToken, size: Math.min(pageSizeMax, pageSize === 0 ? pageSizeDefault : pageSize) };
+}
+
+export function summaryToProto(summary: GroupSummary, lag: number | undefined): GroupSummary & { lag?: bigint } {
+  const { groupId, state, memberCount } = summary;
+  return { groupId, state, memberCount, ...(lag === undefined ? {} : { lag: BigInt(lag) }) };
 }
 
 /** `ends`: the high watermark of each offset's partition, or why it is not known. */

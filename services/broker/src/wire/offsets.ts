@@ -36,9 +36,11 @@ export function positionOf(position: StartPosition | undefined): Position {
 export function locatedToProto(
   target: TopicPartitionName,
   located: { readonly offset: number; readonly timestampMs: number | undefined; readonly leaderEpoch: number },
+  sizeBytes: number | undefined,
 ): ListOffsetsPartitionResponse {
   const { offset, timestampMs, leaderEpoch } = located;
-  const answer = { topicPartition: target, offset: BigInt(offset), leaderEpoch };
+  const size = sizeBytes === undefined ? {} : { sizeBytes: BigInt(sizeBytes) };
+  const answer = { topicPartition: target, offset: BigInt(offset), leaderEpoch, ...size };
   if (timestampMs === undefined) return create(ListOffsetsPartitionResponseSchema, answer);
   const seconds = Math.floor(timestampMs / 1_000);
   const timestamp = { seconds: BigInt(seconds), nanos: (timestampMs - seconds * 1_000) * 1_000_000 };

@@ -1,24 +1,36 @@
 /**
- * What only other brokers know and an answer about groups needs: where partitions end or begin, and which groups the other coordinators
- * have. Each leader is asked once, over its internal listener; this broker asks itself in the same way. Nothing is repeated here: callers do that.
+ * Queries other brokers for what a group call needs: partition offsets, and the groups of other coordinators. Requests go
+ * to the internal listeners, including this broker's own, and are batched by leader. Retries are left to the caller.
  */
+import { create } from '@bufbuild/protobuf';
 import type { GroupPage } from '@fleetmq/coordinator';
-import { ConsumerService, type GroupSummary, type StartPosition } from '@fleetmq/gen/client/consumer';
+import {
+  ConsumerService,
+  type GroupSummary,
+  OffsetBoundary,
+  type StartPosition,
+  StartPositionSchema,
+} from '@fleetmq/gen/client/consumer';
 import { apiVersion, endpointOf, groupsTopic, type PartitionImage } from '@fleetmq/metadata';
 import { authorityOf, type MetadataWatch } from '@fleetmq/metadata/link';
 import { chunksOf, DomainError, errorName, isDomainError, type TopicPartitionName, toOffset } from '@fleetmq/shared';
 import type { LaneTransport } from '@fleetmq/shared/runtime';
 import { locatePartition } from '../../domain/topics.ts';
 import { assertOk } from '../assert-ok.ts';
+import type { HighWatermarks } from './group-lag.ts';
 
 export interface PeerQuestionsOptions {
   readonly watch: MetadataWatch;
   readonly transportOf: (url: string) => LaneTransport;
 }
 
-const timeoutMs = 5_000;
-/** What a broker takes in one ListOffsets. */
+const peerTimeoutMs = 5_000;
+/** Well below `peerTimeoutMs`, so that a coordinator whose lag lookup times out still returns its groups in time. */
+const lagTimeoutMs = 2_000;
+/** The most entries that a broker accepts in one ListOffsets request. */
 const partitionsMax = 1_000;
+
+export const latest = create(StartPositionSchema, { position: { case: 'boundary', value: OffsetBoundary.LATEST } });
 
 export class PeerQuestions {
   readonly #options: PeerQuestionsOptions;
@@ -27,11 +39,12 @@ export class PeerQuestions {
     this.#options = options;
   }
 
-  /** The offsets of this position in each partition, in their order, or why it is not known. */
+  /** Resolves the position in each partition, in order, to an offset or to the reason why it is unknown. */
   async offsetsAt(
     targets: readonly TopicPartitionName[],
     position: StartPosition,
     signal: AbortSignal,
+    timeoutMs = peerTimeoutMs,
   ): Promise<(number | DomainError)[]> {
     const answers = new Map<TopicPartitionName, number | DomainError>();
     const byLeader = new Map<LaneTransport, TopicPartitionName[]>();
@@ -48,7 +61,7 @@ export class PeerQuestions {
     }
     const calls = [...byLeader].flatMap(([transport, led]) => {
       return chunksOf(led, partitionsMax).map(async (chunk) => {
-        const offsets = await askOffsets(transport, chunk, position, signal);
+        const offsets = await askOffsets(transport, chunk, position, signal, timeoutMs);
         for (const [index, target] of chunk.entries()) answers.set(target, offsets[index] ?? unanswered(target));
       });
     });
@@ -56,16 +69,21 @@ export class PeerQuestions {
     return targets.map((target) => answers.get(target) ?? unanswered(target));
   }
 
-  /** The next groups of the whole cluster, by id. NOT_AVAILABLE while a coordinator cannot be asked. */
-  async groups({ prefix, after, size }: GroupPage, signal: AbortSignal): Promise<GroupSummary[]> {
+  /** The lookup that `measureLag` needs. */
+  highWatermarks(signal: AbortSignal): HighWatermarks {
+    return (partitions) => this.offsetsAt(partitions, latest, signal, lagTimeoutMs);
+  }
+
+  /** Returns a page of the cluster's groups, ordered by ID. Throws NOT_AVAILABLE if a coordinator is unreachable. */
+  async groups({ prefix, after, size }: GroupPage, includeLag: boolean, signal: AbortSignal): Promise<GroupSummary[]> {
     const { partitionCount } = this.#options.watch.image.topicByName(groupsTopic) ?? { partitionCount: 0 };
-    const request = { version: apiVersion, prefix, pageToken: after, pageSize: size };
+    const request = { version: apiVersion, prefix, pageToken: after, pageSize: size, includeLag };
     const ask = async (partition: number): Promise<GroupSummary[]> => {
       const coordinator = this.#leaderOf({ topic: groupsTopic, partition });
       const asked = { ...request, coordinatorPartition: partition };
       try {
         const { listGroups } = ConsumerService.method;
-        const { message } = await coordinator.unary(listGroups, signal, timeoutMs, undefined, asked);
+        const { message } = await coordinator.unary(listGroups, signal, peerTimeoutMs, undefined, asked);
         assertOk(message);
         return message.groups;
       } catch (error) {
@@ -97,6 +115,7 @@ async function askOffsets(
   targets: readonly TopicPartitionName[],
   position: StartPosition,
   signal: AbortSignal,
+  timeoutMs: number,
 ): Promise<(number | DomainError)[]> {
   const partitions = targets.map((topicPartition) => ({ topicPartition, position }));
   const request = { version: apiVersion, partitions };

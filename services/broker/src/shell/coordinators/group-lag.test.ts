@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DomainError } from '@fleetmq/shared';
+import { measureLag } from './group-lag.ts';
+
+const ends = { 'a-0': 10, 'a-1': 20, 'b-0': 5, 'b-1': new DomainError('NOT_AVAILABLE', 'b-1 has no leader') };
+
+/** Takes each group as `{ 'topic-partition': committed offset }`. */
+async function measure(...groups) {
+  const calls = [];
+  const offsetOf = ([name, offset]) => ({ target: { topic: name[0], partition: Number(name[2]) }, offset });
+  const lags = await measureLag(
+    groups.map((group) => ({ offsets: Object.entries(group).map(offsetOf) })),
+    async (partitions) => {
+      const names = partitions.map(({ topic, partition }) => `${topic}-${partition}`);
+      calls.push(names);
+      return names.map((name) => ends[name]);
+    },
+  );
+  return { calls, lags: lags.map(({ total, byTopic }) => ({ total, ...Object.fromEntries(byTopic) })) };
+}
+
+test('lag is summed by topic and by group, from one lookup that names each partition once', async () => {
+  const { calls, lags } = await measure({ 'a-0': 4, 'b-0': 0, 'a-1': 19 }, { 'a-0': 10 });
+  assert.deepEqual(lags, [
+    { total: 12, a: 7, b: 5 },
+    { total: 0, a: 0 },
+  ]);
+  assert.deepEqual(calls, [['a-0', 'b-0', 'a-1']]);
+});
+
+test('an offset past the high watermark does not cancel the lag of other partitions', async () => {
+  assert.deepEqual((await measure({ 'a-0': 99, 'a-1': 15 })).lags, [{ total: 5, a: 5 }]);
+});
+
+test('an unknown high watermark leaves only its topic and its groups without a lag', async () => {
+  const { lags } = await measure({ 'b-1': 0, 'b-0': 0, 'a-0': 0 }, { 'b-0': 0, 'b-1': 0 }, { 'b-0': 1 });
+  assert.deepEqual(lags, [
+    { total: undefined, a: 10, b: undefined },
+    { total: undefined, b: undefined },
+    { total: 4, b: 4 },
+  ]);
+});
+
+test('a group without committed offsets has no lag, rather than a lag of 0', async () => {
+  assert.deepEqual((await measure({})).lags, [{ total: undefined }]);
+});

@@ -1,0 +1,67 @@
+/** Log sizes in ListOffsets and consumer lag in ListGroups, through the gateway of a two-broker cluster. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { type Client, createClient } from '@connectrpc/connect';
+import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
+import { type Fleet, startFleet } from '@fleetmq/testkit';
+
+let fleet: Fleet;
+let transport: LaneTransport;
+let consumer: Client<typeof ConsumerService>;
+
+before(async () => {
+  // Partition 0 lives only on broker 1, and partition 1 only on broker 2.
+  const topics = { orders: { assignments: [[1], [2]] }, idle: {} };
+  const settings = { broker: { 'groups.partitions': 1, 'groups.replication-factor': 1 } };
+  fleet = await startFleet({ controllers: 1, brokers: 2, topics, settings });
+  transport = createLaneTransport({ baseUrl: fleet.url });
+  consumer = createClient(ConsumerService, transport);
+  await using producer = fleet.client.producer({ compression: 'none' });
+  const partitions = [0, 0, 0, 0, 0, 1, 1, 1];
+  await Promise.all(partitions.map((partition) => producer.send('orders', 'x'.repeat(1_000), { partition })));
+
+  await commit('both', { 0: 1n, 1: 1n });
+  await commit('only-0', { 0: 2n });
+  await commit('only-1', { 1: 3n });
+  await consumer.joinGroup({ groupId: 'uncommitted', topics: ['orders'] });
+});
+
+after(async () => {
+  await transport.close();
+  await fleet[Symbol.asyncDispose]();
+});
+
+function commit(groupId, byPartition) {
+  const offsets = Object.entries(byPartition).map(([partition, offset]) => {
+    return { topicPartition: { topic: 'orders', partition: Number(partition) }, offset };
+  });
+  return consumer.commitOffsets({ groupId, offsets });
+}
+
+async function lags(options) {
+  const groups = await fleet.client.admin.groups.list(options);
+  return Object.fromEntries(groups.map(({ groupId, lag }) => [groupId, lag]));
+}
+
+test('ListOffsets reports the size of each log at its leader', async () => {
+  const targets = [{ topic: 'orders' }, { topic: 'orders', partition: 1 }, { topic: 'idle' }];
+  const { partitions } = await consumer.listOffsets({ partitions: targets.map((each) => ({ topicPartition: each })) });
+  assert.deepEqual(
+    partitions.map(({ sizeBytes }) => sizeBytes / 1_000n),
+    [5n, 3n, 0n],
+  );
+});
+
+test('the group list has lag on request, also for groups without members', async () => {
+  assert.deepEqual(await lags({ lag: true }), { both: 6n, 'only-0': 3n, 'only-1': 0n, uncommitted: undefined });
+  assert.deepEqual(await lags({ prefix: 'both' }), { both: undefined });
+});
+
+test('lag is absent only for the groups that depend on an unreachable leader', async () => {
+  const coordinator = await fleet.waitForLeader('__groups', 0);
+  await fleet.broker(coordinator === 1 ? 2 : 1).kill();
+  const reachable = coordinator === 1 ? { 'only-0': 3n } : { 'only-1': 0n };
+  const unknown = { both: undefined, 'only-0': undefined, 'only-1': undefined, uncommitted: undefined };
+  assert.deepEqual(await lags({ lag: true }), { ...unknown, ...reachable });
+});
