@@ -29,6 +29,8 @@ const runMsMax = 10 * 60_000;
 /** Estimates from a 2-core machine: the time to start a cluster and check it at the end, and the time of a power cut. */
 const clusterOverheadMs = 15_000;
 const powerRoundMs = 8_000;
+/** A chaos run fails if it injects no fault, and the fleet scenario spends part of its time on starting the cluster. */
+const chaosMsMin = 30_000;
 
 export const stages: readonly Stage[] = [
   simulation('controllers', 2),
@@ -90,9 +92,9 @@ function chaos(scenario: string, whyNot: Stage['whyNot'], variant: (seed: number
     weight: 2,
     unit: 'runs',
     ...(whyNot !== undefined && { whyNot }),
-    runMsMin: 2 * clusterOverheadMs,
+    runMsMin: clusterOverheadMs + chaosMsMin,
     command: (seed, timeMs) => {
-      const minutes = (Math.max(6_000, faultTimeMs(timeMs)) / 60_000).toFixed(1);
+      const minutes = (Math.max(chaosMsMin, faultTimeMs(timeMs)) / 60_000).toFixed(1);
       const args = ['--scenario', scenario, ...variant(seed), '--minutes', minutes, '--seed', String(seed)];
       return { script: 'chaos', args, writesArtifacts: true };
     },
