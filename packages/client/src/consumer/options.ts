@@ -8,6 +8,7 @@ import { inRange, timerMsMax } from '../producer/options.ts';
 import type { Serde } from '../serde.ts';
 import type { FetcherOptions } from './fetcher.ts';
 import { checkUntil, type Until } from './progress.ts';
+import type { OnUnreadable } from './unreadable.ts';
 
 /** How records are read, whoever chooses the partitions. */
 export interface ReaderOptions<Key, Value> {
@@ -25,6 +26,15 @@ export interface ReaderOptions<Key, Value> {
   readonly maxBytes?: number;
   /** When an offset is not in the log (any more). Default `error`. */
   readonly outOfRange?: 'earliest' | 'latest' | 'error';
+  /**
+   * What to do with a stored batch that cannot be decoded, because it is corrupt or exceeds the decompression limits.
+   *
+   * - `'fail'` (default) delivers the records before it, then throws an error with the properties `topic`, `partition`,
+   *   `offset` and `resumeOffset`.
+   * - `'skip'` reports the batch with `console.warn` and continues after it. A group commits past it.
+   * - A function receives the error instead. It returns or resolves to skip the batch, and throws to fail.
+   */
+  readonly onUnreadable?: OnUnreadable;
   /** How often servers show that they live while there is no news. Default 2,000 ms, 100 to 30,000. */
   readonly heartbeatMs?: number;
   /**

@@ -17,6 +17,7 @@ import { Parking } from './parking.ts';
 import { type Placed, resolvePositions } from './plan.ts';
 import { countOf, type PartitionProgress } from './progress.ts';
 import { type BufferedBatch, type ConsumedRecord, isVoidAt, recordsOf, type Serdes } from './record.ts';
+import { UnreadableBatches } from './unreadable.ts';
 
 export interface OpenedBatch<Key, Value> {
   readonly buffered: BufferedBatch;
@@ -32,6 +33,7 @@ export class RecordReader<Key, Value> {
   readonly #opener: BatchOpener;
   readonly #fetcher: Fetcher;
   readonly #parking: Parking;
+  readonly #unreadable: UnreadableBatches;
   readonly #partitions = new Map<string, PartitionProgress>();
   readonly #closing = new AbortController();
   #aborted: DomainError | undefined;
@@ -56,6 +58,7 @@ export class RecordReader<Key, Value> {
     this.#buffer = new ReceiveBuffer(checked.maxBytesInFlight);
     this.#requestTimeoutMs = checked.fetcher.requestTimeoutMs;
     this.#isolation = checked.fetcher.isolation;
+    this.#unreadable = new UnreadableBatches(options.onUnreadable ?? 'fail');
     const { codecs, checksum } = deps;
     this.#opener = new BatchOpener(options.verify === false ? { codecs } : { codecs, checksum }, this.#buffer);
     this.#fetcher = new Fetcher(checked.fetcher, deps.metadata, this.#buffer);
@@ -183,9 +186,11 @@ export class RecordReader<Key, Value> {
   }
 
   /** The next batch with its records; undefined at the end. Throws what ended the reading. */
-  next(): Promise<OpenedBatch<Key, Value> | undefined> {
+  async next(): Promise<OpenedBatch<Key, Value> | undefined> {
     this.pulls++;
-    return this.#take(true);
+    const batch = await this.#take(true);
+    if (batch === undefined && !this.signal.aborted && this.#countLeft > 0) this.#unreadable.assertNone();
+    return batch;
   }
 
   /** What has arrived by now, batch by batch, without waiting for more. Throws as `next`. */
@@ -210,7 +215,8 @@ export class RecordReader<Key, Value> {
       const buffered = this.#buffer.shift();
       this.#taken = buffered;
       if (buffered !== undefined) {
-        const opened = await this.#open(buffered);
+        const opened = await this.#open(buffered).catch((thrown: unknown) => this.#onUnreadable(buffered, thrown));
+        if (opened === undefined) continue;
         this.#taken = { ...buffered, records: opened.records };
         // A seek or a pause while it was inflated has dropped it.
         if (buffered.generation === buffered.progress.generation) return opened;
@@ -229,10 +235,11 @@ export class RecordReader<Key, Value> {
     this.#countLeft -= records;
   }
 
-  /** Where the position stands behind a batch: its end, or behind its last record if a count cut it short. */
-  endOf({ buffered, records }: OpenedBatch<Key, Value>): number {
+  /** The position after a batch. It never passes a record that `until` has excluded, because a group would commit it. */
+  endOf({ buffered: { progress, endOffset }, records }: OpenedBatch<Key, Value>): number {
     const last = records.at(-1);
-    return this.#countLeft <= 0 && last !== undefined ? last.offset + 1 : buffered.endOffset;
+    if (this.#countLeft <= 0 && last !== undefined) return last.offset + 1;
+    return Math.min(endOffset, Math.max(progress.end ?? endOffset, progress.position));
   }
 
   /** What is buffered is still handed over; then whoever reads gets the error. */
@@ -286,7 +293,7 @@ export class RecordReader<Key, Value> {
   /** Errors: CORRUPT_BATCH, UNSUPPORTED_CODEC, RECORD_TOO_LARGE (over the inflation limits). */
   async #open(buffered: BufferedBatch): Promise<OpenedBatch<Key, Value>> {
     const { progress, bytes } = buffered;
-    if (bytes === undefined) return { buffered, records: [] };
+    if (bytes === undefined || progress.isFinished) return { buffered, records: [] };
     if (buffered.records !== undefined) {
       const records = buffered.records as readonly ConsumedRecord<Key, Value>[];
       const next = records.findIndex(({ offset }) => offset >= progress.position);
@@ -295,6 +302,20 @@ export class RecordReader<Key, Value> {
     const batch = await this.#opener.open(buffered, bytes);
     const range = { from: progress.position, end: progress.end ?? Number.POSITIVE_INFINITY, countMax: this.#countLeft };
     return { buffered, records: recordsOf(progress, batch, range, this.#serdes) };
+  }
+
+  /** Resolves with an empty batch to skip this one, or with undefined if there is nothing to deliver. */
+  async #onUnreadable(buffered: BufferedBatch, thrown: unknown): Promise<OpenedBatch<Key, Value> | undefined> {
+    const { progress, generation } = buffered;
+    // A seek, a pause or a rebalance has dropped the batch during its decompression.
+    if (generation !== progress.generation) return undefined;
+    if (await this.#unreadable.skips(buffered, thrown)) return { buffered, records: [] };
+    // The error follows the other partitions' records: all of them if they have an end, otherwise those in the buffer.
+    // A group's partitions can change at any time, so a member does not wait for their ends.
+    if (progress.end === undefined || this.#isInGroup) this.finish();
+    progress.end = progress.position;
+    this.noteEnds([progress]);
+    return undefined;
   }
 
   #isFinished(): boolean {

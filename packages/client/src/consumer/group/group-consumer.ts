@@ -110,6 +110,10 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     };
     try {
       await this.#feed(runner, options, openDeadLetters);
+    } catch (error) {
+      // The records that arrived before a fetch error are still processed.
+      await runner.drainUnpaused();
+      throw error;
     } finally {
       await this.close();
       await deadLetters?.close();

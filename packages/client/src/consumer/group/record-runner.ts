@@ -90,6 +90,13 @@ export class RecordRunner {
     if (this.#hasFailed) throw this.#error;
   }
 
+  /** Resolves when only the tasks of paused partitions are left. Rejects with the first error. */
+  async drainUnpaused(): Promise<void> {
+    this.#fill();
+    while (this.#running > 0) await this.#change();
+    if (this.#hasFailed) throw this.#error;
+  }
+
   /** Partitions have been resumed, moved or taken away: what waits may begin, or does not count any more. */
   look(): void {
     this.#fill();

@@ -1,0 +1,66 @@
+/**
+ * Applies `onUnreadable` to stored batches that cannot be decoded. A batch is never skipped silently, and a batch that is
+ * not skipped stops its partition at its first offset.
+ */
+import { DomainError, type ErrorName, formatTopicPartition, isDomainError } from '@fleetmq/shared';
+import type { PartitionProgress } from './progress.ts';
+import type { BufferedBatch } from './record.ts';
+
+/** A stored batch cannot be decoded. `code` is `CORRUPT_BATCH`, `RECORD_TOO_LARGE` or `UNSUPPORTED_CODEC`. */
+export class UnreadableBatchError extends DomainError {
+  readonly topic: string;
+  readonly partition: number;
+  /** The first offset that could not be delivered. */
+  readonly offset: number;
+  /** The first offset after the batch. Start or seek there to skip it. */
+  readonly resumeOffset: number;
+
+  constructor({ progress: { topic, partition, position }, endOffset }: BufferedBatch, cause: DomainError) {
+    const text =
+      `cannot read offsets ${position} to ${endOffset - 1} of topic ${topic}, partition ${partition}: ` +
+      `${cause.message}; to skip them, resume from offset ${endOffset}`;
+    super(cause.code, text, { cause });
+    this.topic = topic;
+    this.partition = partition;
+    this.offset = position;
+    this.resumeOffset = endOffset;
+  }
+}
+
+export type OnUnreadable = 'fail' | 'skip' | ((error: UnreadableBatchError) => unknown);
+
+const unreadableCodes: readonly ErrorName[] = ['CORRUPT_BATCH', 'RECORD_TOO_LARGE', 'UNSUPPORTED_CODEC'];
+
+export class UnreadableBatches {
+  readonly #policy: OnUnreadable;
+  /** The partitions that stopped at an unreadable batch, with the error that the application has yet to receive. */
+  readonly #failures = new Map<PartitionProgress, unknown>();
+
+  constructor(policy: OnUnreadable) {
+    this.#policy = policy;
+  }
+
+  /** Resolves with true to skip the batch, or with false to stop its partition. Rethrows any other kind of error. */
+  async skips(batch: BufferedBatch, thrown: unknown): Promise<boolean> {
+    if (!isDomainError(thrown) || !unreadableCodes.includes(thrown.code)) throw thrown;
+    const error = new UnreadableBatchError(batch, thrown);
+    try {
+      if (this.#policy === 'fail') throw error;
+      await (this.#policy === 'skip' ? warn : this.#policy)(error);
+      return true;
+    } catch (failure) {
+      this.#failures.set(batch.progress, failure);
+      return false;
+    }
+  }
+
+  /** Throws the error of the first partition that stopped, if any did. */
+  assertNone(): void {
+    for (const failure of this.#failures.values()) throw failure;
+  }
+}
+
+function warn({ topic, partition, offset, resumeOffset, cause }: UnreadableBatchError): void {
+  const range = `offsets ${offset} to ${resumeOffset - 1} of ${formatTopicPartition(topic, partition)}`;
+  console.warn(`fleetmq: skipped unreadable ${range}: ${(cause as DomainError).message}`);
+}
