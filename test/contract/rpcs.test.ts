@@ -4,38 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { create, type DescMethod, type DescService, toBinary } from '@bufbuild/protobuf';
-import { HealthService } from '@fleetmq/gen/broker/health';
-import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
-import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
-import { TransactionService } from '@fleetmq/gen/broker/transaction';
-import { AuthService } from '@fleetmq/gen/client/auth';
-import { ConsumerService } from '@fleetmq/gen/client/consumer';
-import { MetadataService } from '@fleetmq/gen/client/metadata';
-import { ProducerService } from '@fleetmq/gen/client/producer';
-import { AdminService } from '@fleetmq/gen/controller/admin';
-import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
-import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
-import { StreamingService } from '@fleetmq/gen/streaming/stream';
+import { create, type DescMethod, toBinary } from '@bufbuild/protobuf';
 import { isDomainError } from '@fleetmq/shared';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { namesIn, readPage, tableRows } from '../docs/testing/markdown.ts';
-
-const services: readonly DescService[] = [
-  ProducerService,
-  ConsumerService,
-  MetadataService,
-  AuthService,
-  StreamingService,
-  AdminService,
-  BrokerReplicationService,
-  PartitionManagementService,
-  TransactionService,
-  HealthService,
-  ControllerBrokerService,
-  ControllerRaftService,
-];
+import { listenersOf, methods } from './testing/contract.ts';
 
 interface Line {
   readonly call: string;
@@ -59,7 +33,7 @@ function readTable(): Map<string, Line> {
   return lines;
 }
 
-/** Calls with an empty message and says whether the answer was UNIMPLEMENTED. */
+/** Whether a call with an empty message fails with UNIMPLEMENTED. */
 async function isUnimplemented(transport: LaneTransport, method: DescMethod): Promise<boolean> {
   const empty = toBinary(method.input, create(method.input));
   const options = { timeoutMs: 3000 };
@@ -86,7 +60,6 @@ async function isUnimplemented(transport: LaneTransport, method: DescMethod): Pr
   }
 }
 
-const methods = services.flatMap((service) => service.methods);
 const nameOf = (method: DescMethod): string => `${method.parent.typeName}/${method.name}`;
 
 test('the table has exactly the calls of the descriptors', () => {
@@ -99,11 +72,8 @@ describe('the running fleet and the table agree', () => {
 
   before(async () => {
     fleet = await startTestFleet({ controllers: 1, brokers: 1 });
-    const open = (name: string, url: string) => transports.set(name, createLaneTransport({ baseUrl: url }));
-    open('gateway', fleet.url);
-    open('broker', `http://${fleet.brokers[0]}`);
-    open('broker-internal', `http://127.0.0.1:${fleet.processes.ports.brokers[0]?.internal}`);
-    open('controller', `http://127.0.0.1:${fleet.processes.ports.controllers[0]?.internal}`);
+    for (const [name, baseUrl] of Object.entries(listenersOf(fleet)))
+      transports.set(name, createLaneTransport({ baseUrl }));
   });
 
   after(async () => {

@@ -3,17 +3,11 @@
  * handlers; this test also catches a raw handler whose decoder omits the check.
  */
 import assert from 'node:assert/strict';
-import { globSync } from 'node:fs';
 import { test } from 'node:test';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { createLaneTransport } from '@fleetmq/shared/runtime';
 import { startTestFleet } from '@fleetmq/testkit';
-
-const files = globSync(`${import.meta.dirname}/../../gen/es/**/*_pb.ts`);
-const methods = (await Promise.all(files.map((file) => import(file))))
-  .flatMap((module) => Object.values(module))
-  .filter((value) => value.kind === 'service' && value.typeName.startsWith('rustmq.'))
-  .flatMap((service) => service.methods);
+import { listenersOf, methods } from './testing/contract.ts';
 
 /** Returns the error code of the call's status, or OK. */
 async function callWithNewerVersion(transport, method) {
@@ -34,16 +28,9 @@ async function callWithNewerVersion(transport, method) {
 
 test('every RPC refuses a newer major version', async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: 1 });
-  const { brokers, controllers } = fleet.processes.ports;
-  const listeners = {
-    gateway: fleet.url,
-    broker: `http://${fleet.brokers[0]}`,
-    'broker-internal': `http://127.0.0.1:${brokers[0].internal}`,
-    controller: `http://127.0.0.1:${controllers[0].internal}`,
-  };
   const refused = new Set();
   const unchecked = [];
-  for (const [listener, baseUrl] of Object.entries(listeners)) {
+  for (const [listener, baseUrl] of Object.entries(listenersOf(fleet))) {
     await using transport = createLaneTransport({ baseUrl });
     for (const method of methods) {
       const code = await callWithNewerVersion(transport, method);

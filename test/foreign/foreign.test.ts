@@ -1,6 +1,7 @@
 /**
- * Clients that know nothing but the first contract produce, fetch, list topics and ask for the leader, through the gateway
- * and straight at a broker: @grpc/grpc-js, grpcio (Python), grpc-go, and `buf curl` over all three protocols.
+ * Clients generated from proto/baseline/design.binpb produce and fetch, through the gateway and directly at a broker:
+ * @grpc/grpc-js, grpcio (Python), grpc-go, and `buf curl` over all three protocols. Their metadata calls succeed, but that
+ * image has no fields with which to read the responses.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -25,7 +26,7 @@ function assertOutcome(outcome: Outcome | undefined, name: string): void {
   assert.match(outcome.leader, /^[1-3]$/);
 }
 
-describe('clients of the first contract alone', () => {
+describe('clients generated from the oldest baseline', () => {
   let fleet: TestFleet;
   let addresses: string[];
 
@@ -33,7 +34,7 @@ describe('clients of the first contract alone', () => {
     fleet = await startTestFleet({ controllers: 1, brokers: 3 });
     addresses = [new URL(fleet.url).host, ...fleet.brokers];
     await using admin = await connect({ url: fleet.url });
-    for (const name of ['grpc-js', 'python', 'go', 'curl']) {
+    for (const name of ['grpc-js', 'python', 'go', 'curl', 'stream']) {
       await admin.admin.createTopic(name, { partitions: 1, replicationFactor: 3 });
     }
   });
@@ -68,16 +69,31 @@ describe('clients of the first contract alone', () => {
     assertOutcome(outcomes['broker'], 'broker');
   });
 
+  async function bufCurl(protocol: string, method: string, message: unknown, schema = designImage) {
+    const url = `${fleet.url}/rustmq.client.${method}`;
+    const transport = ['--protocol', protocol, '--http2-prior-knowledge', '--schema', schema];
+    const { stdout } = await execute(buf, ['curl', ...transport, '-d', JSON.stringify(message), url], {
+      timeout: 30_000,
+    });
+    return JSON.parse(stdout);
+  }
+
+  test('ProduceStream works, and an empty value is stored as a tombstone', async () => {
+    const topicPartition = { topic: 'stream' };
+    const records = [
+      { key: 'YQ==', value: 'dg==' },
+      { key: 'Yg==', value: '' },
+    ];
+    await bufCurl('grpc', 'ProducerService/ProduceStream', { topicPartition, records, acks: 'ACK_ALL' });
+    // A later image distinguishes an empty value from an absent one.
+    const laterImage = designImage.replace('design.binpb', '0.1.0.binpb');
+    const fetched = await bufCurl('grpc', 'ConsumerService/Fetch', { partitions: [{ topicPartition }] }, laterImage);
+    assert.deepEqual(fetched.partitions[0].batches[0].records, [{ key: 'YQ==', value: 'dg==' }, { key: 'Yg==' }]);
+  });
+
   for (const protocol of ['connect', 'grpc', 'grpcweb']) {
     test(`buf curl over ${protocol}`, async () => {
-      const call = async (method: string, message: unknown): Promise<Record<string, unknown>> => {
-        const url = `${fleet.url}/rustmq.client.${method}`;
-        const transport = ['--protocol', protocol, '--http2-prior-knowledge', '--schema', designImage];
-        const { stdout } = await execute(buf, ['curl', ...transport, '-d', JSON.stringify(message), url], {
-          timeout: 30_000,
-        });
-        return JSON.parse(stdout) as Record<string, unknown>;
-      };
+      const call = (method: string, message: unknown) => bufCurl(protocol, method, message);
       const place = { topic: 'curl', partition: 0 };
       const value = Buffer.from(`over ${protocol}`).toString('base64');
       const produced = await call('ProducerService/Produce', {

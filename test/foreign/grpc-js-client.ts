@@ -1,4 +1,4 @@
-/** A client of the first contract alone: @grpc/grpc-js over the image of the design, no code of FleetMQ. */
+/** A client that uses only @grpc/grpc-js and proto/baseline/design.binpb. */
 import { readFileSync } from 'node:fs';
 import { credentials, loadPackageDefinition, type ServiceClientConstructor } from '@grpc/grpc-js';
 import { loadFileDescriptorSetFromBuffer } from '@grpc/proto-loader';

@@ -1,4 +1,4 @@
-/** Makes the client in Go if it is not there yet, and prints where it lies: for callers that are no tests. */
+/** Builds the Go client if necessary and prints its path, for use outside tests. */
 import { goClient } from './toolchains.ts';
 
 process.stdout.write(goClient().command);

@@ -1,4 +1,4 @@
-"""A client of the first contract alone: grpcio and stubs generated from proto/baseline/design.binpb, no code of FleetMQ.
+"""A client that uses only grpcio and stubs generated from proto/baseline/design.binpb.
 
 Usage: python_client.py TOPIC GATEWAY BROKER [BROKER ...]   (host:port each). Prints one JSON object.
 """

@@ -1,7 +1,6 @@
 /**
- * Prepares clients that contain no code of FleetMQ: stubs are generated from the image of the first contract alone. What a
- * toolchain makes is kept below node_modules/.cache, so that a second run starts at once. Absent toolchains are told apart
- * from broken ones: only the former lead to a skipped test.
+ * Builds clients that contain no FleetMQ code, with stubs generated from the oldest baseline image. Build outputs are cached
+ * in node_modules/.cache. A missing toolchain skips its test, but a broken one fails it.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,7 +11,7 @@ const here = fileURLToPath(new URL('.', import.meta.url));
 const root = join(here, '../..');
 const cache = join(root, 'node_modules/.cache/fleetmq-foreign');
 
-/** The image of the first contract: all that a foreign client gets to see. */
+/** The oldest baseline image, which is the only schema that these clients have. */
 export const designImage: string = join(root, 'proto/baseline/design.binpb');
 export const buf: string = join(root, 'node_modules/.bin/buf');
 

@@ -4,7 +4,7 @@
  * none; a point in time is rounded down.
  */
 import { type WireReader, WireWriter } from './bytes.ts';
-import { boundText, DomainError, type ErrorName, errorName, errorNumber } from './errors.ts';
+import { DomainError, type ErrorName, errorName } from './errors.ts';
 import {
   type FieldTable,
   property,
@@ -18,6 +18,7 @@ import {
   writeBool,
   writeText,
 } from './fields.ts';
+import { toResultError } from './statuses.ts';
 
 /** google.protobuf.Duration in milliseconds, rounded up; a negative one is 0. */
 export function readDurationMs(reader: WireReader, name: string): number {
@@ -104,8 +105,9 @@ export interface ErrorFields {
 
 /** The error fields of a body. */
 export function writeError(writer: WireWriter, error: DomainError, fields: ErrorFields): WireWriter {
-  writer.varintField(fields.code, errorNumber(error.code));
-  writeText(writer, fields.message, boundText(error.message));
+  const { errorCode, errorMessage } = toResultError(error);
+  writer.varintField(fields.code, errorCode);
+  writeText(writer, fields.message, errorMessage);
   if (fields.hint !== undefined) writeText(writer, fields.hint, error.leaderHint ?? '');
   if (fields.retriable !== undefined) writeBool(writer, fields.retriable, error.retriable);
   if (fields.retryAfter !== undefined && error.retryAfterMs !== undefined) {

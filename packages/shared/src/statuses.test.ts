@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Code } from '@connectrpc/connect';
-import { errorCatalogue } from './errors.ts';
-import { errorNameOfStatus, fromErrorResponse, statusOf } from './statuses.ts';
+import { WireWriter } from './bytes.ts';
+import { writeError } from './common-fields.ts';
+import { DomainError, errorCatalogue } from './errors.ts';
+import { errorNameOfStatus, fromErrorResponse, statusOf, toResultError } from './statuses.ts';
 
 test('statuses have the numbers of gRPC', () => {
   const expected = {
@@ -46,4 +48,15 @@ test('an error that a peer sent keeps what it says', () => {
     ['NOT_LEADER', 'moved', '2@h:1', 1_500],
   );
   assert.equal(fromErrorResponse({ ...bare, code: 9_999 }).code, 'UNKNOWN_ERROR');
+});
+
+test('a failed result has a bounded message, even if its error has none', () => {
+  for (const [code, { number }] of Object.entries(errorCatalogue)) {
+    const error = new DomainError(code, '');
+    assert.deepEqual(toResultError(error), { errorCode: number, errorMessage: code });
+    const written = writeError(new WireWriter(64), error, { code: 1, message: 2 }).finish();
+    assert.deepEqual([...written], [0x08, number, 0x12, code.length, ...Buffer.from(code)]);
+  }
+  assert.equal(toResultError({ code: 'TIMEOUT', message: 'slow' }).errorMessage, 'slow');
+  assert.equal(toResultError({ code: 'TIMEOUT', message: 'x'.repeat(5_000) }).errorMessage.length, 1_000);
 });

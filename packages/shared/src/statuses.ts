@@ -3,7 +3,15 @@
  * server, a proxy, the transport itself), and the error in a `rustmq.common.ErrorResponse`. Never matches on texts.
  * Statuses: https://grpc.io/docs/guides/status-codes
  */
-import { DomainError, type ErrorName, errorCatalogue, errorName, type StatusName } from './errors.ts';
+import {
+  boundText,
+  DomainError,
+  type ErrorName,
+  errorCatalogue,
+  errorName,
+  errorNumber,
+  type StatusName,
+} from './errors.ts';
 
 const statuses: Readonly<Record<StatusName, { readonly number: number; readonly means: ErrorName }>> = {
   canceled: { number: 1, means: 'CANCELLED' },
@@ -36,6 +44,20 @@ export function statusOf(code: ErrorName): number {
 /** The code that stands for a bare status number, when the peer sent no ErrorResponse. */
 export function errorNameOfStatus(status: number): ErrorName {
   return namesByStatus.get(status) ?? 'UNKNOWN_ERROR';
+}
+
+/** The `error_code` and `error_message` of a failed result in a response body. */
+export interface ResultError {
+  readonly errorCode: number;
+  readonly errorMessage: string;
+}
+
+/**
+ * Encodes a failure for a response body. The message is bounded and never empty: clients whose protobuf library reads an
+ * unknown code as OK, such as prost, recognize failures by it.
+ */
+export function toResultError({ code, message }: Pick<DomainError, 'code' | 'message'>): ResultError {
+  return { errorCode: errorNumber(code), errorMessage: message === '' ? code : boundText(message) };
 }
 
 /** The fields of a `rustmq.common.ErrorResponse`. */

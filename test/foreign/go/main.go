@@ -1,4 +1,4 @@
-// A client of the first contract alone: grpc-go and stubs generated from proto/baseline/design.binpb, no code of FleetMQ.
+// A client that uses only grpc-go and stubs generated from proto/baseline/design.binpb.
 //
 // Usage: foreign exercise TOPIC GATEWAY BROKER [BROKER ...]   (host:port each)
 //

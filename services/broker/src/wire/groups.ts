@@ -19,11 +19,10 @@ import {
   type StartPosition,
   StartPositionSchema,
 } from '@fleetmq/gen/client/consumer';
-import type { ErrorCode } from '@fleetmq/gen/common/errors';
 import type { TopicPartition } from '@fleetmq/gen/common/types';
 import { durationFromProto } from '@fleetmq/metadata/wire';
-import { boundText, DomainError, errorNumber, type TopicPartitionName, toOffset } from '@fleetmq/shared';
-import { targetOf } from './offsets.ts';
+import { DomainError, type TopicPartitionName, toOffset } from '@fleetmq/shared';
+import { errorToProto, targetOf } from './offsets.ts';
 
 const partitionsMax = 10_000;
 const pageSizeDefault = 100;
@@ -65,7 +64,7 @@ export function offsetToProto({ target, offset, metadata = '', topicId = '', err
     metadata,
     topicId,
     ...(offset === undefined ? {} : { offset: BigInt(offset) }),
-    ...failureOf(error),
+    ...(error && errorToProto(error)),
   };
 }
 
@@ -98,7 +97,7 @@ export function descriptionToProto(group: GroupDescription, ends: readonly (numb
     lags: group.offsets.map(({ target, offset = 0 }, index) => {
       const end = ends[index] ?? 0;
       const lag = { topicPartition: target, committedOffset: BigInt(offset) };
-      return typeof end === 'number' ? { ...lag, highWatermark: BigInt(end) } : { ...lag, ...failureOf(end) };
+      return typeof end === 'number' ? { ...lag, highWatermark: BigInt(end) } : { ...lag, ...errorToProto(end) };
     }),
   };
 }
@@ -116,11 +115,6 @@ export function resetFromProto(request: ResetOffsetsRequest, wallMs: number): Of
       position: { case: 'timestamp', value: timestampFromMs(Math.max(0, wallMs - (backMs ?? 0))) },
     });
   return { groupId, partitions: partitionsFromProto(partitions), position, isDryRun: dryRun };
-}
-
-function failureOf(error: DomainError | undefined) {
-  if (error === undefined) return {};
-  return { errorCode: errorNumber(error.code) as ErrorCode, errorMessage: boundText(error.message) };
 }
 
 function assertPartitionsMax(count: number): void {

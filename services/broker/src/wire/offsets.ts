@@ -10,7 +10,7 @@ import {
 } from '@fleetmq/gen/client/consumer';
 import type { ErrorCode } from '@fleetmq/gen/common/errors';
 import type { TopicPartition } from '@fleetmq/gen/common/types';
-import { boundText, type DomainError, errorNumber, type TopicPartitionName, toOffset } from '@fleetmq/shared';
+import { type DomainError, type TopicPartitionName, toOffset, toResultError } from '@fleetmq/shared';
 import { earliest, type Position } from './fetch.ts';
 
 export function targetOf(topicPartition: TopicPartition | undefined): TopicPartitionName {
@@ -62,10 +62,12 @@ export function failedDeletion(target: TopicPartitionName, error: DomainError): 
   return create(DeleteRecordsPartitionResponseSchema, { topicPartition: target, ...failure(error) });
 }
 
-function failure(error: DomainError): { errorCode: ErrorCode; errorMessage: string; leaderHint: string } {
-  return {
-    errorCode: errorNumber(error.code) as ErrorCode,
-    errorMessage: boundText(error.message),
-    leaderHint: error.leaderHint ?? '',
-  };
+/** The error fields of a failed result, with the generated type of the code. */
+export function errorToProto(error: DomainError): { errorCode: ErrorCode; errorMessage: string } {
+  const { errorCode, errorMessage } = toResultError(error);
+  return { errorCode: errorCode as ErrorCode, errorMessage };
+}
+
+function failure(error: DomainError) {
+  return { ...errorToProto(error), leaderHint: error.leaderHint ?? '' };
 }
