@@ -1,4 +1,4 @@
-# The contract: lint, breaking changes, modules. docs/internals/contract.md says why each exception exists.
+# Lint and compatibility rules for proto/. docs/internals/contract.md explains the exceptions.
 version: v2
 modules:
   - path: proto
@@ -6,24 +6,24 @@ lint:
   use:
     - STANDARD
   ignore:
-    # Standard files of the gRPC project (health checking, reflection): kept as published.
+    # The gRPC project's health checking and reflection files are kept as published.
     - proto/grpc
   except:
-    # The first contract's packages are rustmq.common, .client, .broker, .controller and .streaming, in folders without
-    # the prefix and without a version in the name; every client ever generated from it depends on these names.
+    # The rustmq.* packages have no version suffix, and their directories omit the prefix. Generated clients depend on
+    # these names.
     - PACKAGE_DIRECTORY_MATCH
     - PACKAGE_VERSION_SUFFIX
   ignore_only:
-    # Enums of the first contract: their values carry no prefix of the enum's name and their zero is a real value.
-    ENUM_VALUE_PREFIX: &design_enums
+    # These files have released enums whose values lack the enum's name as a prefix, and whose zero value is meaningful.
+    ENUM_VALUE_PREFIX: &irregular_enums
       - proto/common/errors.proto
       - proto/common/types.proto
       - proto/common/metadata.proto
       - proto/client/consumer.proto
       - proto/controller/raft.proto
-    ENUM_ZERO_VALUE_SUFFIX: *design_enums
-    # Calls of the first contract whose request or response type has a name of its own, or serves a call and its stream.
-    RPC_REQUEST_STANDARD_NAME: &design_calls
+    ENUM_ZERO_VALUE_SUFFIX: *irregular_enums
+    # These files have released RPCs whose message types have nonstandard names, or are shared with a streaming variant.
+    RPC_REQUEST_STANDARD_NAME: &irregular_rpcs
       - proto/broker/health.proto
       - proto/broker/partition.proto
       - proto/broker/replication.proto
@@ -33,12 +33,13 @@ lint:
       - proto/controller/cluster.proto
       - proto/controller/raft.proto
       - proto/streaming/stream.proto
-    RPC_RESPONSE_STANDARD_NAME: *design_calls
-    RPC_REQUEST_RESPONSE_UNIQUE: *design_calls
+    RPC_RESPONSE_STANDARD_NAME: *irregular_rpcs
+    RPC_REQUEST_RESPONSE_UNIQUE: *irregular_rpcs
 breaking:
   use:
     - PACKAGE
     - WIRE_JSON
   except:
-    # Explicit presence was added to Record.key and Record.value (a null value is a tombstone); the wire is the same.
+    # Unlike in the oldest baseline, Record.key and Record.value have explicit presence, because an absent value is a
+    # tombstone. The wire format is the same.
     - FIELD_SAME_CARDINALITY

@@ -2,7 +2,7 @@
 // @generated from file broker/health.proto (package rustmq.broker, syntax proto3)
 /* eslint-disable */
 
-// How a broker is doing.
+// A broker's health and metrics.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -21,34 +21,34 @@ export const file_broker_health: GenFile = /*@__PURE__*/
   fileDesc("ChNicm9rZXIvaGVhbHRoLnByb3RvEg1ydXN0bXEuYnJva2VyIrABCg5NZXRyaWNzUmVxdWVzdBIUCgxtZXRyaWNfbmFtZXMYASADKAkSLgoKc3RhcnRfdGltZRgCIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLAoIZW5kX3RpbWUYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEioKB3ZlcnNpb24YBCABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24iOQoPTWV0cmljc1Jlc3BvbnNlEiYKB21ldHJpY3MYASADKAsyFS5ydXN0bXEuYnJva2VyLk1ldHJpYyK2AQoGTWV0cmljEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAESMQoGbGFiZWxzGAMgAygLMiEucnVzdG1xLmJyb2tlci5NZXRyaWMuTGFiZWxzRW50cnkSLQoJdGltZXN0YW1wGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBotCgtMYWJlbHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIj4KEEdldEhlYWx0aFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbiKhAgoRR2V0SGVhbHRoUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDQoFc3RhdGUYAyABKAkSKQoGdXB0aW1lGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhQKDGJyb2tlcl9lcG9jaBgFIAEoBBIYChBtZXRhZGF0YV92ZXJzaW9uGAYgASgEEhQKDGxlYWRlcl9jb3VudBgHIAEoDRIVCg1yZXBsaWNhX2NvdW50GAggASgNEh4KFnVuZGVyX3JlcGxpY2F0ZWRfY291bnQYCSABKA0SEAoIcHJvYmxlbXMYCiADKAkyrAEKDUhlYWx0aFNlcnZpY2USTgoJR2V0SGVhbHRoEh8ucnVzdG1xLmJyb2tlci5HZXRIZWFsdGhSZXF1ZXN0GiAucnVzdG1xLmJyb2tlci5HZXRIZWFsdGhSZXNwb25zZRJLCgpHZXRNZXRyaWNzEh0ucnVzdG1xLmJyb2tlci5NZXRyaWNzUmVxdWVzdBoeLnJ1c3RtcS5icm9rZXIuTWV0cmljc1Jlc3BvbnNlYgZwcm90bzM", [file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
- * Asks for metrics.
+ * The request of GetMetrics.
  *
  * @generated from message rustmq.broker.MetricsRequest
  */
 export type MetricsRequest = Message<"rustmq.broker.MetricsRequest"> & {
   /**
-   * Names without labels; empty: all.
+   * Metric names without labels. Empty returns all metrics.
    *
    * @generated from field: repeated string metric_names = 1;
    */
   metricNames: string[];
 
   /**
-   * Absent: only the newest values.
+   * The start of the time range. If absent, returns only the current values.
    *
    * @generated from field: google.protobuf.Timestamp start_time = 2;
    */
   startTime?: Timestamp | undefined;
 
   /**
-   * Absent: now.
+   * The end of the time range. Default: now.
    *
    * @generated from field: google.protobuf.Timestamp end_time = 3;
    */
   endTime?: Timestamp | undefined;
 
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 4;
    */
@@ -63,13 +63,13 @@ export const MetricsRequestSchema: GenMessage<MetricsRequest> = /*@__PURE__*/
   messageDesc(file_broker_health, 0);
 
 /**
- * Metrics.
+ * The response of GetMetrics.
  *
  * @generated from message rustmq.broker.MetricsResponse
  */
 export type MetricsResponse = Message<"rustmq.broker.MetricsResponse"> & {
   /**
-   * By name, then time.
+   * The samples, ordered by name and then by time.
    *
    * @generated from field: repeated rustmq.broker.Metric metrics = 1;
    */
@@ -84,34 +84,34 @@ export const MetricsResponseSchema: GenMessage<MetricsResponse> = /*@__PURE__*/
   messageDesc(file_broker_health, 1);
 
 /**
- * One value of one metric.
+ * One sample of a metric.
  *
  * @generated from message rustmq.broker.Metric
  */
 export type Metric = Message<"rustmq.broker.Metric"> & {
   /**
-   * Name, e.g. fleetmq_broker_bytes_in_total.
+   * The metric's name, such as fleetmq_broker_bytes_in_total.
    *
    * @generated from field: string name = 1;
    */
   name: string;
 
   /**
-   * Value in the unit that the name says.
+   * The value, in the unit that the name indicates.
    *
    * @generated from field: double value = 2;
    */
   value: number;
 
   /**
-   * Labels.
+   * The sample's labels.
    *
    * @generated from field: map<string, string> labels = 3;
    */
   labels: { [key: string]: string };
 
   /**
-   * When it was read.
+   * When the sample was taken.
    *
    * @generated from field: google.protobuf.Timestamp timestamp = 4;
    */
@@ -126,13 +126,13 @@ export const MetricSchema: GenMessage<Metric> = /*@__PURE__*/
   messageDesc(file_broker_health, 2);
 
 /**
- * Asks for health.
+ * The request of GetHealth.
  *
  * @generated from message rustmq.broker.GetHealthRequest
  */
 export type GetHealthRequest = Message<"rustmq.broker.GetHealthRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
@@ -147,20 +147,20 @@ export const GetHealthRequestSchema: GenMessage<GetHealthRequest> = /*@__PURE__*
   messageDesc(file_broker_health, 3);
 
 /**
- * Health.
+ * The response of GetHealth.
  *
  * @generated from message rustmq.broker.GetHealthResponse
  */
 export type GetHealthResponse = Message<"rustmq.broker.GetHealthResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
@@ -174,49 +174,49 @@ export type GetHealthResponse = Message<"rustmq.broker.GetHealthResponse"> & {
   state: string;
 
   /**
-   * Since the process began.
+   * The time since the process started.
    *
    * @generated from field: google.protobuf.Duration uptime = 4;
    */
   uptime?: Duration | undefined;
 
   /**
-   * Registration.
+   * The broker's current epoch.
    *
    * @generated from field: uint64 broker_epoch = 5;
    */
   brokerEpoch: bigint;
 
   /**
-   * What the broker has applied.
+   * The metadata version that the broker has applied.
    *
    * @generated from field: uint64 metadata_version = 6;
    */
   metadataVersion: bigint;
 
   /**
-   * Partitions that it leads.
+   * The number of partitions that the broker leads.
    *
    * @generated from field: uint32 leader_count = 7;
    */
   leaderCount: number;
 
   /**
-   * Partitions that it has.
+   * The number of replicas that the broker holds.
    *
    * @generated from field: uint32 replica_count = 8;
    */
   replicaCount: number;
 
   /**
-   * Partitions that it leads and that lack an in-sync replica.
+   * The number of partitions that the broker leads and that have an out-of-sync replica.
    *
    * @generated from field: uint32 under_replicated_count = 9;
    */
   underReplicatedCount: number;
 
   /**
-   * What is wrong, one sentence each.
+   * One sentence per problem.
    *
    * @generated from field: repeated string problems = 10;
    */
@@ -231,13 +231,13 @@ export const GetHealthResponseSchema: GenMessage<GetHealthResponse> = /*@__PURE_
   messageDesc(file_broker_health, 4);
 
 /**
- * Internal listeners only; grpc.health.v1 is there for load balancers.
+ * Served on internal listeners only. Load balancers should use grpc.health.v1.
  *
  * @generated from service rustmq.broker.HealthService
  */
 export const HealthService: GenService<{
   /**
-   * State of the broker and what is wrong with it.
+   * Returns the broker's state and problems.
    *
    * @generated from rpc rustmq.broker.HealthService.GetHealth
    */
@@ -247,7 +247,7 @@ export const HealthService: GenService<{
     output: typeof GetHealthResponseSchema;
   },
   /**
-   * Values of metrics over a short history kept in memory.
+   * Returns metric values from a short in-memory history.
    *
    * @generated from rpc rustmq.broker.HealthService.GetMetrics
    */

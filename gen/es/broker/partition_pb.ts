@@ -2,8 +2,9 @@
 // @generated from file broker/partition.proto (package rustmq.broker, syntax proto3)
 /* eslint-disable */
 
-// Commands about single partitions of a broker. Truth is the controllers' log, which brokers watch; these calls say the
-// same sooner, or ask. Each is fenced by controller epoch, metadata version and topic id.
+// Commands for individual partitions of a broker. The source of truth is the controllers' log, which brokers watch;
+// these calls announce the same changes sooner, or query state. Commands are fenced by controller epoch, metadata
+// version and topic ID.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -26,48 +27,48 @@ export const file_broker_partition: GenFile = /*@__PURE__*/
   fileDesc("ChZicm9rZXIvcGFydGl0aW9uLnByb3RvEg1ydXN0bXEuYnJva2VyIsACChZBc3NpZ25QYXJ0aXRpb25SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SGAoQY29udHJvbGxlcl9lcG9jaBgCIAEoBBIYChBtZXRhZGF0YV92ZXJzaW9uGAMgASgEEg0KBXRvcGljGAQgASgJEhAKCHRvcGljX2lkGAUgASgJEjMKCXBhcnRpdGlvbhgGIAEoCzIgLnJ1c3RtcS5jb21tb24uUGFydGl0aW9uTWV0YWRhdGESQQoGY29uZmlnGAcgAygLMjEucnVzdG1xLmJyb2tlci5Bc3NpZ25QYXJ0aXRpb25SZXF1ZXN0LkNvbmZpZ0VudHJ5Gi0KC0NvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEieAoXQXNzaWduUGFydGl0aW9uUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSGAoQbWV0YWRhdGFfdmVyc2lvbhgDIAEoBCKdAQoWUmVtb3ZlUGFydGl0aW9uUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhgKEGNvbnRyb2xsZXJfZXBvY2gYAiABKAQSGAoQbWV0YWRhdGFfdmVyc2lvbhgDIAEoBBIQCgh0b3BpY19pZBgEIAEoCRIRCglwYXJ0aXRpb24YBSABKA0ieAoXUmVtb3ZlUGFydGl0aW9uUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSGAoQbWV0YWRhdGFfdmVyc2lvbhgDIAEoBCLBAQoXTWlncmF0ZVBhcnRpdGlvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhI2Cg90b3BpY19wYXJ0aXRpb24YAiABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEhEKCXNvdXJjZV9pZBgDIAEoDRIRCgl0YXJnZXRfaWQYBCABKA0SHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYBSABKAQixwEKGE1pZ3JhdGVQYXJ0aXRpb25Qcm9ncmVzcxIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgVwaGFzZRgDIAEoCRIUCgxjb3BpZWRfYnl0ZXMYBCABKAQSEwoLdG90YWxfYnl0ZXMYBSABKAQSLAoJcmVtYWluaW5nGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIn4KGEdldFBhcnRpdGlvblN0YXRlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEjYKD3RvcGljX3BhcnRpdGlvbhgCIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24i3AIKGUdldFBhcnRpdGlvblN0YXRlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDAoEcm9sZRgDIAEoCRIzCglwYXJ0aXRpb24YBCABKAsyIC5ydXN0bXEuY29tbW9uLlBhcnRpdGlvbk1ldGFkYXRhEhgKEGxvZ19zdGFydF9vZmZzZXQYBSABKAQSFgoOaGlnaF93YXRlcm1hcmsYBiABKAQSGgoSZHVyYWJsZV9lbmRfb2Zmc2V0GAcgASgEEhIKCmVuZF9vZmZzZXQYCCABKAQSEgoKc2l6ZV9ieXRlcxgJIAEoBBIwCghyZXBsaWNhcxgKIAMoCzIeLnJ1c3RtcS5icm9rZXIuUmVwbGljYVByb2dyZXNzEg8KB2ZhaWx1cmUYCyABKAkimwIKHFVwZGF0ZVBhcnRpdGlvbkNvbmZpZ1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIYChBjb250cm9sbGVyX2Vwb2NoGAIgASgEEhgKEG1ldGFkYXRhX3ZlcnNpb24YAyABKAQSEAoIdG9waWNfaWQYBCABKAkSEQoJcGFydGl0aW9uGAUgASgNEkcKBmNvbmZpZxgGIAMoCzI3LnJ1c3RtcS5icm9rZXIuVXBkYXRlUGFydGl0aW9uQ29uZmlnUmVxdWVzdC5Db25maWdFbnRyeRotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIn4KHVVwZGF0ZVBhcnRpdGlvbkNvbmZpZ1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhgKEG1ldGFkYXRhX3ZlcnNpb24YAyABKAQyowQKGlBhcnRpdGlvbk1hbmFnZW1lbnRTZXJ2aWNlEmAKD0Fzc2lnblBhcnRpdGlvbhIlLnJ1c3RtcS5icm9rZXIuQXNzaWduUGFydGl0aW9uUmVxdWVzdBomLnJ1c3RtcS5icm9rZXIuQXNzaWduUGFydGl0aW9uUmVzcG9uc2USYAoPUmVtb3ZlUGFydGl0aW9uEiUucnVzdG1xLmJyb2tlci5SZW1vdmVQYXJ0aXRpb25SZXF1ZXN0GiYucnVzdG1xLmJyb2tlci5SZW1vdmVQYXJ0aXRpb25SZXNwb25zZRJlChBNaWdyYXRlUGFydGl0aW9uEiYucnVzdG1xLmJyb2tlci5NaWdyYXRlUGFydGl0aW9uUmVxdWVzdBonLnJ1c3RtcS5icm9rZXIuTWlncmF0ZVBhcnRpdGlvblByb2dyZXNzMAESZgoRR2V0UGFydGl0aW9uU3RhdGUSJy5ydXN0bXEuYnJva2VyLkdldFBhcnRpdGlvblN0YXRlUmVxdWVzdBooLnJ1c3RtcS5icm9rZXIuR2V0UGFydGl0aW9uU3RhdGVSZXNwb25zZRJyChVVcGRhdGVQYXJ0aXRpb25Db25maWcSKy5ydXN0bXEuYnJva2VyLlVwZGF0ZVBhcnRpdGlvbkNvbmZpZ1JlcXVlc3QaLC5ydXN0bXEuYnJva2VyLlVwZGF0ZVBhcnRpdGlvbkNvbmZpZ1Jlc3BvbnNlYgZwcm90bzM", [file_broker_replication, file_common_errors, file_common_metadata, file_common_types, file_google_protobuf_duration]);
 
 /**
- * Assigns a partition.
+ * The request of AssignPartition.
  *
  * @generated from message rustmq.broker.AssignPartitionRequest
  */
 export type AssignPartitionRequest = Message<"rustmq.broker.AssignPartitionRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Raft term of the controller that sends it; older than known: STALE_EPOCH.
+   * The Raft term of the sending controller. Fails with STALE_EPOCH if the broker knows a newer one.
    *
    * @generated from field: uint64 controller_epoch = 2;
    */
   controllerEpoch: bigint;
 
   /**
-   * Version that contains the assignment; older than applied: STALE_EPOCH.
+   * The metadata version that includes the change. Fails with STALE_EPOCH if the broker has applied a newer one.
    *
    * @generated from field: uint64 metadata_version = 3;
    */
   metadataVersion: bigint;
 
   /**
-   * Name of the topic.
+   * The topic name.
    *
    * @generated from field: string topic = 4;
    */
   topic: string;
 
   /**
-   * Its id.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 5;
    */
   topicId: string;
 
   /**
-   * The assignment.
+   * The partition's assignment.
    *
    * @generated from field: rustmq.common.PartitionMetadata partition = 6;
    */
@@ -89,27 +90,27 @@ export const AssignPartitionRequestSchema: GenMessage<AssignPartitionRequest> = 
   messageDesc(file_broker_partition, 0);
 
 /**
- * Result of an assignment.
+ * The response of AssignPartition.
  *
  * @generated from message rustmq.broker.AssignPartitionResponse
  */
 export type AssignPartitionResponse = Message<"rustmq.broker.AssignPartitionResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * What the broker has applied.
+   * The metadata version that the broker has applied.
    *
    * @generated from field: uint64 metadata_version = 3;
    */
@@ -124,41 +125,41 @@ export const AssignPartitionResponseSchema: GenMessage<AssignPartitionResponse> 
   messageDesc(file_broker_partition, 1);
 
 /**
- * Removes a partition.
+ * The request of RemovePartition.
  *
  * @generated from message rustmq.broker.RemovePartitionRequest
  */
 export type RemovePartitionRequest = Message<"rustmq.broker.RemovePartitionRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * As in AssignPartitionRequest.
+   * See AssignPartitionRequest.controller_epoch.
    *
    * @generated from field: uint64 controller_epoch = 2;
    */
   controllerEpoch: bigint;
 
   /**
-   * As in AssignPartitionRequest.
+   * See AssignPartitionRequest.metadata_version.
    *
    * @generated from field: uint64 metadata_version = 3;
    */
   metadataVersion: bigint;
 
   /**
-   * Which topic; another topic of the same name is untouched.
+   * The topic ID. Another topic with the same name is not affected.
    *
    * @generated from field: string topic_id = 4;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 5;
    */
@@ -173,27 +174,27 @@ export const RemovePartitionRequestSchema: GenMessage<RemovePartitionRequest> = 
   messageDesc(file_broker_partition, 2);
 
 /**
- * Result of a removal.
+ * The response of RemovePartition.
  *
  * @generated from message rustmq.broker.RemovePartitionResponse
  */
 export type RemovePartitionResponse = Message<"rustmq.broker.RemovePartitionResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * What the broker has applied.
+   * The metadata version that the broker has applied.
    *
    * @generated from field: uint64 metadata_version = 3;
    */
@@ -208,41 +209,41 @@ export const RemovePartitionResponseSchema: GenMessage<RemovePartitionResponse> 
   messageDesc(file_broker_partition, 3);
 
 /**
- * Moves a partition.
+ * The request of MigratePartition.
  *
  * @generated from message rustmq.broker.MigratePartitionRequest
  */
 export type MigratePartitionRequest = Message<"rustmq.broker.MigratePartitionRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 2;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * Broker that gives it up.
+   * The broker that loses the replica.
    *
    * @generated from field: uint32 source_id = 3;
    */
   sourceId: number;
 
   /**
-   * Broker that gets it.
+   * The broker that gains the replica.
    *
    * @generated from field: uint32 target_id = 4;
    */
   targetId: number;
 
   /**
-   * Throttle of the copy. 0: none.
+   * The throttle for copying. 0 means unlimited.
    *
    * @generated from field: uint64 bytes_per_second_max = 5;
    */
@@ -257,20 +258,20 @@ export const MigratePartitionRequestSchema: GenMessage<MigratePartitionRequest> 
   messageDesc(file_broker_partition, 4);
 
 /**
- * How far a move has come.
+ * The progress of a migration.
  *
  * @generated from message rustmq.broker.MigratePartitionProgress
  */
 export type MigratePartitionProgress = Message<"rustmq.broker.MigratePartitionProgress"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
@@ -284,21 +285,21 @@ export type MigratePartitionProgress = Message<"rustmq.broker.MigratePartitionPr
   phase: string;
 
   /**
-   * So far.
+   * The bytes copied so far.
    *
    * @generated from field: uint64 copied_bytes = 4;
    */
   copiedBytes: bigint;
 
   /**
-   * Of the partition, as known now.
+   * The partition's size, as currently known.
    *
    * @generated from field: uint64 total_bytes = 5;
    */
   totalBytes: bigint;
 
   /**
-   * Estimate; absent if there is none.
+   * The estimated time remaining, if there is an estimate.
    *
    * @generated from field: google.protobuf.Duration remaining = 6;
    */
@@ -313,20 +314,20 @@ export const MigratePartitionProgressSchema: GenMessage<MigratePartitionProgress
   messageDesc(file_broker_partition, 5);
 
 /**
- * Asks for a partition.
+ * The request of GetPartitionState.
  *
  * @generated from message rustmq.broker.GetPartitionStateRequest
  */
 export type GetPartitionStateRequest = Message<"rustmq.broker.GetPartitionStateRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 2;
    */
@@ -341,20 +342,20 @@ export const GetPartitionStateRequestSchema: GenMessage<GetPartitionStateRequest
   messageDesc(file_broker_partition, 6);
 
 /**
- * A partition as this broker knows it.
+ * The broker's view of a partition.
  *
  * @generated from message rustmq.broker.GetPartitionStateResponse
  */
 export type GetPartitionStateResponse = Message<"rustmq.broker.GetPartitionStateResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
@@ -368,56 +369,56 @@ export type GetPartitionStateResponse = Message<"rustmq.broker.GetPartitionState
   role: string;
 
   /**
-   * As the broker has applied it.
+   * The partition metadata that the broker has applied.
    *
    * @generated from field: rustmq.common.PartitionMetadata partition = 4;
    */
   partition?: PartitionMetadata | undefined;
 
   /**
-   * First offset of the log.
+   * The first offset in the log.
    *
    * @generated from field: uint64 log_start_offset = 5;
    */
   logStartOffset: bigint;
 
   /**
-   * Offset after the last record known to be committed.
+   * The offset after the last record known to be committed.
    *
    * @generated from field: uint64 high_watermark = 6;
    */
   highWatermark: bigint;
 
   /**
-   * Offset after the last durable record.
+   * The offset after the last durable record.
    *
    * @generated from field: uint64 durable_end_offset = 7;
    */
   durableEndOffset: bigint;
 
   /**
-   * Offset after the last record.
+   * The offset after the last record.
    *
    * @generated from field: uint64 end_offset = 8;
    */
   endOffset: bigint;
 
   /**
-   * Of the log on disk.
+   * The size of the log on disk.
    *
    * @generated from field: uint64 size_bytes = 9;
    */
   sizeBytes: bigint;
 
   /**
-   * If it leads: how far each replica has come.
+   * Each replica's progress. Present only if this broker is the leader.
    *
    * @generated from field: repeated rustmq.broker.ReplicaProgress replicas = 10;
    */
   replicas: ReplicaProgress[];
 
   /**
-   * Why the log is closed; empty if it is open.
+   * The reason why the log is closed. Empty if it is open.
    *
    * @generated from field: string failure = 11;
    */
@@ -432,48 +433,48 @@ export const GetPartitionStateResponseSchema: GenMessage<GetPartitionStateRespon
   messageDesc(file_broker_partition, 7);
 
 /**
- * Changes settings.
+ * The request of UpdatePartitionConfig.
  *
  * @generated from message rustmq.broker.UpdatePartitionConfigRequest
  */
 export type UpdatePartitionConfigRequest = Message<"rustmq.broker.UpdatePartitionConfigRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * As in AssignPartitionRequest.
+   * See AssignPartitionRequest.controller_epoch.
    *
    * @generated from field: uint64 controller_epoch = 2;
    */
   controllerEpoch: bigint;
 
   /**
-   * As in AssignPartitionRequest.
+   * See AssignPartitionRequest.metadata_version.
    *
    * @generated from field: uint64 metadata_version = 3;
    */
   metadataVersion: bigint;
 
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 4;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 5;
    */
   partition: number;
 
   /**
-   * The topic's settings, all of them.
+   * All of the topic's settings.
    *
    * @generated from field: map<string, string> config = 6;
    */
@@ -488,27 +489,27 @@ export const UpdatePartitionConfigRequestSchema: GenMessage<UpdatePartitionConfi
   messageDesc(file_broker_partition, 8);
 
 /**
- * Result of a change.
+ * The response of UpdatePartitionConfig.
  *
  * @generated from message rustmq.broker.UpdatePartitionConfigResponse
  */
 export type UpdatePartitionConfigResponse = Message<"rustmq.broker.UpdatePartitionConfigResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * What the broker has applied.
+   * The metadata version that the broker has applied.
    *
    * @generated from field: uint64 metadata_version = 3;
    */
@@ -523,13 +524,13 @@ export const UpdatePartitionConfigResponseSchema: GenMessage<UpdatePartitionConf
   messageDesc(file_broker_partition, 9);
 
 /**
- * Internal listeners only.
+ * Served on internal listeners only.
  *
  * @generated from service rustmq.broker.PartitionManagementService
  */
 export const PartitionManagementService: GenService<{
   /**
-   * Makes the broker a replica of a partition, or brings it news of one that it has.
+   * Makes the broker a replica of a partition, or updates an existing replica's assignment.
    *
    * @generated from rpc rustmq.broker.PartitionManagementService.AssignPartition
    */
@@ -539,7 +540,7 @@ export const PartitionManagementService: GenService<{
     output: typeof AssignPartitionResponseSchema;
   },
   /**
-   * Takes a partition away and deletes its log.
+   * Removes a replica from the broker and deletes its log.
    *
    * @generated from rpc rustmq.broker.PartitionManagementService.RemovePartition
    */
@@ -549,8 +550,8 @@ export const PartitionManagementService: GenService<{
     output: typeof RemovePartitionResponseSchema;
   },
   /**
-   * Moves one partition between brokers (copy, catch up, swap) and streams how far it has come. The move goes on when the caller
-   * leaves; asking for the same one again, at any broker, attaches to it.
+   * Moves one replica to another broker (copy, catch up, swap) and streams its progress. The migration continues if the
+   * caller disconnects, and repeating the request at any broker attaches to it.
    *
    * @generated from rpc rustmq.broker.PartitionManagementService.MigratePartition
    */
@@ -560,7 +561,7 @@ export const PartitionManagementService: GenService<{
     output: typeof MigratePartitionProgressSchema;
   },
   /**
-   * What the broker knows of a partition.
+   * Returns the broker's view of a partition.
    *
    * @generated from rpc rustmq.broker.PartitionManagementService.GetPartitionState
    */
@@ -570,7 +571,7 @@ export const PartitionManagementService: GenService<{
     output: typeof GetPartitionStateResponseSchema;
   },
   /**
-   * New settings of a partition's log.
+   * Updates the settings of a partition's log.
    *
    * @generated from rpc rustmq.broker.PartitionManagementService.UpdatePartitionConfig
    */

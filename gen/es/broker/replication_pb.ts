@@ -2,7 +2,7 @@
 // @generated from file broker/replication.proto (package rustmq.broker, syntax proto3)
 /* eslint-disable */
 
-// Between brokers: the leader of a partition pushes its log to its followers (AppendEntries for partitions).
+// Replication between brokers. A partition's leader pushes its log to the followers, much like Raft's AppendEntries.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -21,144 +21,149 @@ export const file_broker_replication: GenFile = /*@__PURE__*/
   fileDesc("Chhicm9rZXIvcmVwbGljYXRpb24ucHJvdG8SDXJ1c3RtcS5icm9rZXIi0gMKFFJlcGxpY2F0ZURhdGFSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEgoKY2x1c3Rlcl9pZBgCIAEoCRIRCglsZWFkZXJfaWQYAyABKA0SGwoTbGVhZGVyX2Jyb2tlcl9lcG9jaBgEIAEoBBIRCgl0YXJnZXRfaWQYBSABKA0SEAoIdG9waWNfaWQYBiABKAkSEQoJcGFydGl0aW9uGAcgASgNEhQKDGxlYWRlcl9lcG9jaBgIIAEoDRITCgtiYXNlX29mZnNldBgJIAEoBBIWCg5wcmV2aW91c19lcG9jaBgKIAEoDRIPCgdiYXRjaGVzGAsgASgMEhYKDmhpZ2hfd2F0ZXJtYXJrGAwgASgEEhgKEGxvZ19zdGFydF9vZmZzZXQYDSABKAQSFgoOY29ycmVsYXRpb25faWQYDiABKAQSDQoFcmVzZXQYDyABKAgSGQoRbGVhZGVyX2VuZF9vZmZzZXQYECABKAQSEwoLbWF5X3JlYnVpbGQYESABKAgSFgoOcHJvZHVjZXJfc3RhdGUYEiABKAwSHQoVc2luY2VfcGFydGl0aW9uX2Vwb2NoGBMgASgNIr4CChVSZXBsaWNhdGVEYXRhUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSFgoOY29ycmVsYXRpb25faWQYAyABKAQSEAoIdG9waWNfaWQYBCABKAkSEQoJcGFydGl0aW9uGAUgASgNEhQKDGxlYWRlcl9lcG9jaBgGIAEoDRIaChJkdXJhYmxlX2VuZF9vZmZzZXQYByABKAQSEAoIZGl2ZXJnZWQYCCABKAgSFwoPZGl2ZXJnaW5nX2Vwb2NoGAkgASgNEhwKFGRpdmVyZ2luZ19lbmRfb2Zmc2V0GAogASgEEhQKDGJyb2tlcl9lcG9jaBgLIAEoBBISCgplbmRfb2Zmc2V0GAwgASgEIqgBChBIZWFydGJlYXRSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEgoKY2x1c3Rlcl9pZBgCIAEoCRIRCglicm9rZXJfaWQYAyABKA0SFAoMYnJva2VyX2Vwb2NoGAQgASgEEhEKCXRhcmdldF9pZBgFIAEoDRIYChBtZXRhZGF0YV92ZXJzaW9uGAYgASgEIogBChFIZWFydGJlYXRSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIUCgxicm9rZXJfZXBvY2gYAyABKAQSGAoQbWV0YWRhdGFfdmVyc2lvbhgEIAEoBCKoAQoZVHJhbnNmZXJMZWFkZXJzaGlwUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEjYKD3RvcGljX3BhcnRpdGlvbhgCIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SEQoJdGFyZ2V0X2lkGAMgASgNEhQKDGxlYWRlcl9lcG9jaBgEIAEoDSKWAQoaVHJhbnNmZXJMZWFkZXJzaGlwUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSMwoJcGFydGl0aW9uGAMgASgLMiAucnVzdG1xLmNvbW1vbi5QYXJ0aXRpb25NZXRhZGF0YSKcAQoVR2V0TGVhZGVyRXBvY2hSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEAoIdG9waWNfaWQYAiABKAkSEQoJcGFydGl0aW9uGAMgASgNEhQKDGxlYWRlcl9lcG9jaBgEIAEoDRIcChRjdXJyZW50X2xlYWRlcl9lcG9jaBgFIAEoDSKHAQoWR2V0TGVhZGVyRXBvY2hSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIUCgxsZWFkZXJfZXBvY2gYAyABKA0SEgoKZW5kX29mZnNldBgEIAEoBCI0CglJc3JNZW1iZXISEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBCLvAQoQVXBkYXRlSVNSUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWJyb2tlcl9pZBgCIAEoDRIUCgxicm9rZXJfZXBvY2gYAyABKAQSEAoIdG9waWNfaWQYBCABKAkSEQoJcGFydGl0aW9uGAUgASgNEhQKDGxlYWRlcl9lcG9jaBgGIAEoDRIXCg9wYXJ0aXRpb25fZXBvY2gYByABKA0SMgoQaW5fc3luY19yZXBsaWNhcxgIIAMoCzIYLnJ1c3RtcS5icm9rZXIuSXNyTWVtYmVyIqcBChFVcGRhdGVJU1JSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIzCglwYXJ0aXRpb24YAyABKAsyIC5ydXN0bXEuY29tbW9uLlBhcnRpdGlvbk1ldGFkYXRhEhgKEG1ldGFkYXRhX3ZlcnNpb24YBCABKAQicwoNR2V0SVNSUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEjYKD3RvcGljX3BhcnRpdGlvbhgCIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24iZwoPUmVwbGljYVByb2dyZXNzEhEKCWJyb2tlcl9pZBgBIAEoDRIPCgdpbl9zeW5jGAIgASgIEhoKEmR1cmFibGVfZW5kX29mZnNldBgDIAEoBBIUCgxjb3BpZWRfYnl0ZXMYBCABKAQivAEKDkdldElTUlJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEjMKCXBhcnRpdGlvbhgDIAEoCzIgLnJ1c3RtcS5jb21tb24uUGFydGl0aW9uTWV0YWRhdGESMAoIcmVwbGljYXMYBCADKAsyHi5ydXN0bXEuYnJva2VyLlJlcGxpY2FQcm9ncmVzczKNBQoYQnJva2VyUmVwbGljYXRpb25TZXJ2aWNlEloKDVJlcGxpY2F0ZURhdGESIy5ydXN0bXEuYnJva2VyLlJlcGxpY2F0ZURhdGFSZXF1ZXN0GiQucnVzdG1xLmJyb2tlci5SZXBsaWNhdGVEYXRhUmVzcG9uc2USYAoPUmVwbGljYXRlU3RyZWFtEiMucnVzdG1xLmJyb2tlci5SZXBsaWNhdGVEYXRhUmVxdWVzdBokLnJ1c3RtcS5icm9rZXIuUmVwbGljYXRlRGF0YVJlc3BvbnNlKAEwARJSCg1TZW5kSGVhcnRiZWF0Eh8ucnVzdG1xLmJyb2tlci5IZWFydGJlYXRSZXF1ZXN0GiAucnVzdG1xLmJyb2tlci5IZWFydGJlYXRSZXNwb25zZRJpChJUcmFuc2ZlckxlYWRlcnNoaXASKC5ydXN0bXEuYnJva2VyLlRyYW5zZmVyTGVhZGVyc2hpcFJlcXVlc3QaKS5ydXN0bXEuYnJva2VyLlRyYW5zZmVyTGVhZGVyc2hpcFJlc3BvbnNlEl0KDkdldExlYWRlckVwb2NoEiQucnVzdG1xLmJyb2tlci5HZXRMZWFkZXJFcG9jaFJlcXVlc3QaJS5ydXN0bXEuYnJva2VyLkdldExlYWRlckVwb2NoUmVzcG9uc2USTgoJVXBkYXRlSVNSEh8ucnVzdG1xLmJyb2tlci5VcGRhdGVJU1JSZXF1ZXN0GiAucnVzdG1xLmJyb2tlci5VcGRhdGVJU1JSZXNwb25zZRJFCgZHZXRJU1ISHC5ydXN0bXEuYnJva2VyLkdldElTUlJlcXVlc3QaHS5ydXN0bXEuYnJva2VyLkdldElTUlJlc3BvbnNlYgZwcm90bzM", [file_common_errors, file_common_metadata, file_common_types]);
 
 /**
- * Batches of one partition, or none: then it carries the watermarks alone.
+ * Batches of one partition. A request without batches carries only the watermarks.
  *
  * @generated from message rustmq.broker.ReplicateDataRequest
  */
 export type ReplicateDataRequest = Message<"rustmq.broker.ReplicateDataRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * WRONG_CLUSTER if it is another.
+   * The sender's cluster ID. A mismatch fails with WRONG_CLUSTER.
    *
    * @generated from field: string cluster_id = 2;
    */
   clusterId: string;
 
   /**
-   * Sender.
+   * The sender's broker ID.
    *
    * @generated from field: uint32 leader_id = 3;
    */
   leaderId: number;
 
   /**
-   * Sender's registration; older than known: STALE_BROKER_EPOCH.
+   * The sender's broker epoch. Fails with STALE_BROKER_EPOCH if the receiver knows a newer one.
    *
    * @generated from field: uint64 leader_broker_epoch = 4;
    */
   leaderBrokerEpoch: bigint;
 
   /**
-   * Receiver; WRONG_TARGET if it is another.
+   * The receiver's broker ID. A mismatch fails with WRONG_TARGET.
    *
    * @generated from field: uint32 target_id = 5;
    */
   targetId: number;
 
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 6;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 7;
    */
   partition: number;
 
   /**
-   * Sender's leader epoch; older than known: STALE_EPOCH, and nothing is changed.
+   * The sender's leader epoch. If the receiver knows a newer one, the request fails with STALE_EPOCH and changes
+   * nothing.
    *
    * @generated from field: uint32 leader_epoch = 8;
    */
   leaderEpoch: number;
 
   /**
-   * The batches begin here; the follower's log must end here.
+   * The offset at which the batches start, and at which the follower's log must end.
    *
    * @generated from field: uint64 base_offset = 9;
    */
   baseOffset: bigint;
 
   /**
-   * Leader epoch of the batch before base_offset in the sender's log; 0: there is none.
+   * The leader epoch of the batch before base_offset in the sender's log, or 0 if there is none.
    *
    * @generated from field: uint32 previous_epoch = 10;
    */
   previousEpoch: number;
 
   /**
-   * Whole batches as stored (entries of FetchPartitionResponse.batches); at most 8 MiB.
+   * Whole batches as stored, encoded as entries of FetchPartitionResponse.batches. At most 8 MiB.
    *
    * @generated from field: bytes batches = 11;
    */
   batches: Uint8Array;
 
   /**
-   * Sender's high watermark.
+   * The sender's high watermark.
    *
    * @generated from field: uint64 high_watermark = 12;
    */
   highWatermark: bigint;
 
   /**
-   * Sender's first offset; the follower deletes what lies before it.
+   * The sender's log start offset. The follower deletes the records before it.
    *
    * @generated from field: uint64 log_start_offset = 13;
    */
   logStartOffset: bigint;
 
   /**
-   * Comes back in the answer.
+   * A value that the response echoes.
    *
    * @generated from field: uint64 correlation_id = 14;
    */
   correlationId: bigint;
 
   /**
-   * The sender no longer has what the follower lacks: drop all and begin at base_offset.
+   * The sender no longer has the records that the follower lacks, so the follower must discard its log and restart at
+   * base_offset.
    *
    * @generated from field: bool reset = 15;
    */
   reset: boolean;
 
   /**
-   * End of the sender's log, durable or not. Without batches and equal to base_offset it says that the sender's log ends
-   * there: a follower cuts what it has from there on of an older epoch than the sender's.
+   * The end of the sender's log, including records that are not yet durable. If there are no batches and this equals
+   * base_offset, the follower truncates any records from there on that have an older epoch than the sender's.
    *
    * @generated from field: uint64 leader_end_offset = 16;
    */
   leaderEndOffset: bigint;
 
   /**
-   * The sender knows that the receiver's log has failed, and counts it nowhere until it has answered with another one; nor
-   * may the in-sync replicas have it: the receiver may put the failed log aside and begin an empty one.
+   * Allows the receiver to set its failed log aside and start an empty one. The sender knows that the log has failed,
+   * and does not count the receiver until it responds from a new log. The receiver must not be in the ISR.
    *
    * @generated from field: bool may_rebuild = 17;
    */
   mayRebuild: boolean;
 
   /**
-   * With reset: what the sender knows of producers from batches before base_offset, which the receiver is not sent: ids, epochs,
-   * sequences and idempotency keys, in the form in which logs store it. At most 7 MiB. Absent: nothing is known of them.
+   * With reset: the producer state from the batches before base_offset, which are not sent. It holds producer IDs,
+   * epochs, sequence numbers and idempotency keys in the log's storage format. At most 7 MiB. Absent if nothing is
+   * known.
    *
    * @generated from field: bytes producer_state = 18;
    */
   producerState: Uint8Array;
 
   /**
-   * What the receiver has to know of the partition before it confirms anything: it was added to the replicas in this partition epoch. With older
-   * metadata it may still have a log from before that, which it is about to remove: NOT_AVAILABLE. 0: it was among them all the while.
-   * With may_rebuild it is the sender's partition epoch: older metadata may not show that the receiver is eligible, and has to keep its log.
+   * The partition epoch that the receiver must know before it acknowledges anything; with older metadata it returns
+   * NOT_AVAILABLE. Normally this is the epoch in which the receiver was added to the replicas, because it may still
+   * have an earlier log that it is about to remove, or 0 if it has been a replica throughout. With may_rebuild it is
+   * the sender's partition epoch, because older metadata may not show that the receiver is eligible and must keep its
+   * log.
    *
    * @generated from field: uint32 since_partition_epoch = 19;
    */
@@ -173,90 +178,91 @@ export const ReplicateDataRequestSchema: GenMessage<ReplicateDataRequest> = /*@_
   messageDesc(file_broker_replication, 0);
 
 /**
- * How far the follower has come. One with correlation_id 0 answers no request: the follower's log has failed.
+ * The follower's progress. A response with correlation_id 0 is unsolicited and reports that the follower's log has
+ * failed.
  *
  * @generated from message rustmq.broker.ReplicateDataResponse
  */
 export type ReplicateDataResponse = Message<"rustmq.broker.ReplicateDataResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * The request's.
+   * The request's correlation_id.
    *
    * @generated from field: uint64 correlation_id = 3;
    */
   correlationId: bigint;
 
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 4;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 5;
    */
   partition: number;
 
   /**
-   * Newest epoch that the follower knows.
+   * The newest leader epoch that the follower knows.
    *
    * @generated from field: uint32 leader_epoch = 6;
    */
   leaderEpoch: number;
 
   /**
-   * What lies before it is durable on the follower.
+   * The offset before which the follower's log is durable.
    *
    * @generated from field: uint64 durable_end_offset = 7;
    */
   durableEndOffset: bigint;
 
   /**
-   * The logs differ before base_offset: nothing was appended.
+   * Whether the logs differ before base_offset, in which case nothing was appended.
    *
    * @generated from field: bool diverged = 8;
    */
   diverged: boolean;
 
   /**
-   * Epoch of the follower's last batch that is not above previous_epoch.
+   * The epoch of the follower's last batch whose epoch is at most previous_epoch.
    *
    * @generated from field: uint32 diverging_epoch = 9;
    */
   divergingEpoch: number;
 
   /**
-   * Where that epoch ends in the follower's log.
+   * The offset at which diverging_epoch ends in the follower's log.
    *
    * @generated from field: uint64 diverging_end_offset = 10;
    */
   divergingEndOffset: bigint;
 
   /**
-   * Follower's registration.
+   * The follower's broker epoch.
    *
    * @generated from field: uint64 broker_epoch = 11;
    */
   brokerEpoch: bigint;
 
   /**
-   * End of the follower's log, durable or not.
+   * The end of the follower's log, including records that are not yet durable.
    *
    * @generated from field: uint64 end_offset = 12;
    */
@@ -271,48 +277,48 @@ export const ReplicateDataResponseSchema: GenMessage<ReplicateDataResponse> = /*
   messageDesc(file_broker_replication, 1);
 
 /**
- * Between a pair of brokers.
+ * The request of SendHeartbeat.
  *
  * @generated from message rustmq.broker.HeartbeatRequest
  */
 export type HeartbeatRequest = Message<"rustmq.broker.HeartbeatRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Sender's cluster.
+   * The sender's cluster ID.
    *
    * @generated from field: string cluster_id = 2;
    */
   clusterId: string;
 
   /**
-   * Sender.
+   * The sender's broker ID.
    *
    * @generated from field: uint32 broker_id = 3;
    */
   brokerId: number;
 
   /**
-   * Sender's registration.
+   * The sender's broker epoch.
    *
    * @generated from field: uint64 broker_epoch = 4;
    */
   brokerEpoch: bigint;
 
   /**
-   * Receiver.
+   * The receiver's broker ID.
    *
    * @generated from field: uint32 target_id = 5;
    */
   targetId: number;
 
   /**
-   * What the sender knows.
+   * The sender's metadata version.
    *
    * @generated from field: uint64 metadata_version = 6;
    */
@@ -327,34 +333,34 @@ export const HeartbeatRequestSchema: GenMessage<HeartbeatRequest> = /*@__PURE__*
   messageDesc(file_broker_replication, 2);
 
 /**
- * Answer of the other broker.
+ * The response of SendHeartbeat.
  *
  * @generated from message rustmq.broker.HeartbeatResponse
  */
 export type HeartbeatResponse = Message<"rustmq.broker.HeartbeatResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Receiver's registration.
+   * The receiver's broker epoch.
    *
    * @generated from field: uint64 broker_epoch = 3;
    */
   brokerEpoch: bigint;
 
   /**
-   * What the receiver knows.
+   * The receiver's metadata version.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -369,34 +375,34 @@ export const HeartbeatResponseSchema: GenMessage<HeartbeatResponse> = /*@__PURE_
   messageDesc(file_broker_replication, 3);
 
 /**
- * Hands a partition over.
+ * The request of TransferLeadership.
  *
  * @generated from message rustmq.broker.TransferLeadershipRequest
  */
 export type TransferLeadershipRequest = Message<"rustmq.broker.TransferLeadershipRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 2;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * New leader; it must be in the ISR. 0: the preferred one.
+   * The new leader, which must be in the ISR. 0 selects the preferred leader.
    *
    * @generated from field: uint32 target_id = 3;
    */
   targetId: number;
 
   /**
-   * Epoch that the caller knows; another: STALE_EPOCH. 0: do not check.
+   * The expected leader epoch. A mismatch fails with STALE_EPOCH. 0 skips the check.
    *
    * @generated from field: uint32 leader_epoch = 4;
    */
@@ -411,20 +417,20 @@ export const TransferLeadershipRequestSchema: GenMessage<TransferLeadershipReque
   messageDesc(file_broker_replication, 4);
 
 /**
- * Result of handing over.
+ * The response of TransferLeadership.
  *
  * @generated from message rustmq.broker.TransferLeadershipResponse
  */
 export type TransferLeadershipResponse = Message<"rustmq.broker.TransferLeadershipResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
@@ -446,41 +452,42 @@ export const TransferLeadershipResponseSchema: GenMessage<TransferLeadershipResp
   messageDesc(file_broker_replication, 5);
 
 /**
- * Asks for the end of an epoch.
+ * The request of GetLeaderEpoch.
  *
  * @generated from message rustmq.broker.GetLeaderEpochRequest
  */
 export type GetLeaderEpochRequest = Message<"rustmq.broker.GetLeaderEpochRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 2;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 3;
    */
   partition: number;
 
   /**
-   * Epoch that is asked for.
+   * The leader epoch to look up.
    *
    * @generated from field: uint32 leader_epoch = 4;
    */
   leaderEpoch: number;
 
   /**
-   * Epoch that the caller knows; older than known: STALE_EPOCH. 0: do not check.
+   * The current leader epoch as the caller knows it. Fails with STALE_EPOCH if the receiver knows a newer one. 0 skips
+   * the check.
    *
    * @generated from field: uint32 current_leader_epoch = 5;
    */
@@ -495,34 +502,34 @@ export const GetLeaderEpochRequestSchema: GenMessage<GetLeaderEpochRequest> = /*
   messageDesc(file_broker_replication, 6);
 
 /**
- * The end of an epoch.
+ * The response of GetLeaderEpoch.
  *
  * @generated from message rustmq.broker.GetLeaderEpochResponse
  */
 export type GetLeaderEpochResponse = Message<"rustmq.broker.GetLeaderEpochResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Largest epoch of the log that is not above the one asked for; 0: none.
+   * The largest epoch in the log that is at most the requested one, or 0 if there is none.
    *
    * @generated from field: uint32 leader_epoch = 3;
    */
   leaderEpoch: number;
 
   /**
-   * Offset after its last record.
+   * The offset after that epoch's last record.
    *
    * @generated from field: uint64 end_offset = 4;
    */
@@ -537,20 +544,20 @@ export const GetLeaderEpochResponseSchema: GenMessage<GetLeaderEpochResponse> = 
   messageDesc(file_broker_replication, 7);
 
 /**
- * A member of the ISR with the registration under which it counts.
+ * A member of the ISR, with the broker epoch in which it is in sync.
  *
  * @generated from message rustmq.broker.IsrMember
  */
 export type IsrMember = Message<"rustmq.broker.IsrMember"> & {
   /**
-   * Which broker.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 1;
    */
   brokerId: number;
 
   /**
-   * Its registration; another than the controllers know: STALE_BROKER_EPOCH.
+   * The member's broker epoch. Fails with STALE_BROKER_EPOCH if the controllers know a different one.
    *
    * @generated from field: uint64 broker_epoch = 2;
    */
@@ -565,63 +572,63 @@ export const IsrMemberSchema: GenMessage<IsrMember> = /*@__PURE__*/
   messageDesc(file_broker_replication, 8);
 
 /**
- * Compare-and-set of the ISR.
+ * The request of UpdateISR.
  *
  * @generated from message rustmq.broker.UpdateISRRequest
  */
 export type UpdateISRRequest = Message<"rustmq.broker.UpdateISRRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * The leader that asks.
+   * The broker ID of the calling leader.
    *
    * @generated from field: uint32 broker_id = 2;
    */
   brokerId: number;
 
   /**
-   * Its registration.
+   * The broker's current epoch.
    *
    * @generated from field: uint64 broker_epoch = 3;
    */
   brokerEpoch: bigint;
 
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 4;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 5;
    */
   partition: number;
 
   /**
-   * Must be the current one: STALE_EPOCH.
+   * The current leader epoch. A mismatch fails with STALE_EPOCH.
    *
    * @generated from field: uint32 leader_epoch = 6;
    */
   leaderEpoch: number;
 
   /**
-   * Must be the current one: STALE_EPOCH.
+   * The current partition epoch. A mismatch fails with STALE_EPOCH.
    *
    * @generated from field: uint32 partition_epoch = 7;
    */
   partitionEpoch: number;
 
   /**
-   * The whole new ISR; the leader is in it. The set that is there already only raises the partition epoch, which voids
-   * what the leader has asked for before.
+   * The complete new ISR, including the leader. Sending the current ISR only increments the partition epoch, which
+   * invalidates the leader's earlier requests.
    *
    * @generated from field: repeated rustmq.broker.IsrMember in_sync_replicas = 8;
    */
@@ -636,34 +643,34 @@ export const UpdateISRRequestSchema: GenMessage<UpdateISRRequest> = /*@__PURE__*
   messageDesc(file_broker_replication, 9);
 
 /**
- * The partition after the change, or as it is now if the change was refused.
+ * The response of UpdateISR.
  *
  * @generated from message rustmq.broker.UpdateISRResponse
  */
 export type UpdateISRResponse = Message<"rustmq.broker.UpdateISRResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * As the controllers hold it.
+   * The partition after the change, or its current state at the controllers if the change was rejected.
    *
    * @generated from field: rustmq.common.PartitionMetadata partition = 3;
    */
   partition?: PartitionMetadata | undefined;
 
   /**
-   * Version that contains the change.
+   * The metadata version that includes the change.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -678,20 +685,20 @@ export const UpdateISRResponseSchema: GenMessage<UpdateISRResponse> = /*@__PURE_
   messageDesc(file_broker_replication, 10);
 
 /**
- * Asks for the ISR.
+ * The request of GetISR.
  *
  * @generated from message rustmq.broker.GetISRRequest
  */
 export type GetISRRequest = Message<"rustmq.broker.GetISRRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 2;
    */
@@ -706,34 +713,35 @@ export const GetISRRequestSchema: GenMessage<GetISRRequest> = /*@__PURE__*/
   messageDesc(file_broker_replication, 11);
 
 /**
- * How far one replica has come.
+ * The progress of one replica.
  *
  * @generated from message rustmq.broker.ReplicaProgress
  */
 export type ReplicaProgress = Message<"rustmq.broker.ReplicaProgress"> & {
   /**
-   * Which broker.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 1;
    */
   brokerId: number;
 
   /**
-   * Whether it is in the ISR.
+   * Whether the replica is in the ISR.
    *
    * @generated from field: bool in_sync = 2;
    */
   inSync: boolean;
 
   /**
-   * As the leader knows it; 0 if a controller answers.
+   * The replica's durable end offset as the leader knows it. 0 if a controller responds.
    *
    * @generated from field: uint64 durable_end_offset = 3;
    */
   durableEndOffset: bigint;
 
   /**
-   * What it has of the leader's log, as far as the leader has counted; 0 if a controller answers, and of the leader itself.
+   * How much of the leader's log the replica has, as counted by the leader. 0 for the leader itself, and if a
+   * controller responds.
    *
    * @generated from field: uint64 copied_bytes = 4;
    */
@@ -748,34 +756,34 @@ export const ReplicaProgressSchema: GenMessage<ReplicaProgress> = /*@__PURE__*/
   messageDesc(file_broker_replication, 12);
 
 /**
- * The ISR.
+ * The response of GetISR.
  *
  * @generated from message rustmq.broker.GetISRResponse
  */
 export type GetISRResponse = Message<"rustmq.broker.GetISRResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * As the controllers hold it.
+   * The partition's state at the controllers.
    *
    * @generated from field: rustmq.common.PartitionMetadata partition = 3;
    */
   partition?: PartitionMetadata | undefined;
 
   /**
-   * In the order of the assignment.
+   * Each replica's progress, in assignment order.
    *
    * @generated from field: repeated rustmq.broker.ReplicaProgress replicas = 4;
    */
@@ -790,14 +798,14 @@ export const GetISRResponseSchema: GenMessage<GetISRResponse> = /*@__PURE__*/
   messageDesc(file_broker_replication, 13);
 
 /**
- * Internal listeners only. UpdateISR, GetISR and TransferLeadership are decided by the controllers, which serve them; a
- * broker that is asked passes them on.
+ * Served on internal listeners only. The controllers decide and serve UpdateISR, GetISR and TransferLeadership; a
+ * broker forwards those calls to them.
  *
  * @generated from service rustmq.broker.BrokerReplicationService
  */
 export const BrokerReplicationService: GenService<{
   /**
-   * One exchange of ReplicateStream as a call of its own.
+   * One exchange of ReplicateStream as a unary call.
    *
    * @generated from rpc rustmq.broker.BrokerReplicationService.ReplicateData
    */
@@ -807,8 +815,8 @@ export const BrokerReplicationService: GenService<{
     output: typeof ReplicateDataResponseSchema;
   },
   /**
-   * One long-lived stream per pair of brokers and direction carries all partitions that the caller leads and the callee
-   * follows. Answers come when the data is durable, in any order between partitions.
+   * Replicates all partitions that the caller leads and the receiver follows, over one long-lived stream per pair of
+   * brokers and direction. Responses are sent once the data is durable, in any order across partitions.
    *
    * @generated from rpc rustmq.broker.BrokerReplicationService.ReplicateStream
    */
@@ -818,7 +826,7 @@ export const BrokerReplicationService: GenService<{
     output: typeof ReplicateDataResponseSchema;
   },
   /**
-   * Tells the other broker that this one lives, and under which epoch.
+   * Reports to another broker that the sender is alive, and with which broker epoch.
    *
    * @generated from rpc rustmq.broker.BrokerReplicationService.SendHeartbeat
    */
@@ -828,7 +836,7 @@ export const BrokerReplicationService: GenService<{
     output: typeof HeartbeatResponseSchema;
   },
   /**
-   * Hands one partition over to another in-sync replica.
+   * Transfers a partition's leadership to another in-sync replica.
    *
    * @generated from rpc rustmq.broker.BrokerReplicationService.TransferLeadership
    */
@@ -838,7 +846,7 @@ export const BrokerReplicationService: GenService<{
     output: typeof TransferLeadershipResponseSchema;
   },
   /**
-   * Where an epoch ends in the callee's log (KIP-101, KIP-279).
+   * Returns the offset at which a leader epoch ends in the receiver's log (KIP-101, KIP-279).
    *
    * @generated from rpc rustmq.broker.BrokerReplicationService.GetLeaderEpoch
    */
@@ -848,7 +856,7 @@ export const BrokerReplicationService: GenService<{
     output: typeof GetLeaderEpochResponseSchema;
   },
   /**
-   * The leader's compare-and-set of the in-sync replicas.
+   * Lets a leader change the in-sync replicas by compare-and-set.
    *
    * @generated from rpc rustmq.broker.BrokerReplicationService.UpdateISR
    */
@@ -858,7 +866,7 @@ export const BrokerReplicationService: GenService<{
     output: typeof UpdateISRResponseSchema;
   },
   /**
-   * The in-sync replicas and how far each has come, for people.
+   * Returns the in-sync replicas and each replica's progress, for operators.
    *
    * @generated from rpc rustmq.broker.BrokerReplicationService.GetISR
    */

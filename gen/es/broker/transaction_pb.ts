@@ -2,7 +2,7 @@
 // @generated from file broker/transaction.proto (package rustmq.broker, syntax proto3)
 /* eslint-disable */
 
-// Between brokers: what takes part in a transaction, and how it has ended.
+// Calls between brokers that enlist a transaction's participants and report its outcome to them.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -19,27 +19,27 @@ export const file_broker_transaction: GenFile = /*@__PURE__*/
   fileDesc("Chhicm9rZXIvdHJhbnNhY3Rpb24ucHJvdG8SDXJ1c3RtcS5icm9rZXIiSgoUVHJhbnNhY3Rpb25QYXJ0aXRpb24SDQoFdG9waWMYASABKAkSEAoIdG9waWNfaWQYAiABKAkSEQoJcGFydGl0aW9uGAMgASgNItgBChpFbmxpc3RJblRyYW5zYWN0aW9uUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhgKEHRyYW5zYWN0aW9uYWxfaWQYAiABKAkSEwoLcHJvZHVjZXJfaWQYAyABKAQSFgoOcHJvZHVjZXJfZXBvY2gYBCABKA0SNwoKcGFydGl0aW9ucxgFIAMoCzIjLnJ1c3RtcS5icm9rZXIuVHJhbnNhY3Rpb25QYXJ0aXRpb24SDgoGZ3JvdXBzGAYgAygJImIKG0VubGlzdEluVHJhbnNhY3Rpb25SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSKCAgoVRW5kVHJhbnNhY3Rpb25SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SHQoVY29vcmRpbmF0b3JfcGFydGl0aW9uGAIgASgNEhkKEWNvb3JkaW5hdG9yX2Vwb2NoGAMgASgNEhMKC3Byb2R1Y2VyX2lkGAQgASgEEhIKCm5leHRfZXBvY2gYBSABKA0SEQoJY29tbWl0dGVkGAYgASgIEjcKCnBhcnRpdGlvbnMYByADKAsyIy5ydXN0bXEuYnJva2VyLlRyYW5zYWN0aW9uUGFydGl0aW9uEg4KBmdyb3VwcxgIIAMoCSKIAQoWRW5kVHJhbnNhY3Rpb25SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIpCgdyZXN1bHRzGAMgAygOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUy4QEKElRyYW5zYWN0aW9uU2VydmljZRJsChNFbmxpc3RJblRyYW5zYWN0aW9uEikucnVzdG1xLmJyb2tlci5Fbmxpc3RJblRyYW5zYWN0aW9uUmVxdWVzdBoqLnJ1c3RtcS5icm9rZXIuRW5saXN0SW5UcmFuc2FjdGlvblJlc3BvbnNlEl0KDkVuZFRyYW5zYWN0aW9uEiQucnVzdG1xLmJyb2tlci5FbmRUcmFuc2FjdGlvblJlcXVlc3QaJS5ydXN0bXEuYnJva2VyLkVuZFRyYW5zYWN0aW9uUmVzcG9uc2ViBnByb3RvMw", [file_common_errors, file_common_types]);
 
 /**
- * A partition in a transaction.
+ * A partition that takes part in a transaction.
  *
  * @generated from message rustmq.broker.TransactionPartition
  */
 export type TransactionPartition = Message<"rustmq.broker.TransactionPartition"> & {
   /**
-   * Its topic.
+   * The topic name.
    *
    * @generated from field: string topic = 1;
    */
   topic: string;
 
   /**
-   * 32 hexadecimal digits; a topic that was made anew under the name is another one.
+   * The topic ID: 32 hexadecimal digits. A recreated topic has a different one.
    *
    * @generated from field: string topic_id = 2;
    */
   topicId: string;
 
   /**
-   * Its number.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 3;
    */
@@ -54,48 +54,48 @@ export const TransactionPartitionSchema: GenMessage<TransactionPartition> = /*@_
   messageDesc(file_broker_transaction, 0);
 
 /**
- * Adds partitions and groups to a transaction, and opens it if it is not.
+ * Adds partitions and groups to a transaction, and opens the transaction if necessary.
  *
  * @generated from message rustmq.broker.EnlistInTransactionRequest
  */
 export type EnlistInTransactionRequest = Message<"rustmq.broker.EnlistInTransactionRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * The producer's transactional id.
+   * The producer's transactional ID.
    *
    * @generated from field: string transactional_id = 2;
    */
   transactionalId: string;
 
   /**
-   * The producer.
+   * The producer ID.
    *
    * @generated from field: uint64 producer_id = 3;
    */
   producerId: bigint;
 
   /**
-   * Of the transaction.
+   * The transaction's producer epoch.
    *
    * @generated from field: uint32 producer_epoch = 4;
    */
   producerEpoch: number;
 
   /**
-   * At most 1,000.
+   * The partitions to add. At most 1,000 together with the groups.
    *
    * @generated from field: repeated rustmq.broker.TransactionPartition partitions = 5;
    */
   partitions: TransactionPartition[];
 
   /**
-   * Consumer groups.
+   * The consumer groups to add.
    *
    * @generated from field: repeated string groups = 6;
    */
@@ -110,20 +110,20 @@ export const EnlistInTransactionRequestSchema: GenMessage<EnlistInTransactionReq
   messageDesc(file_broker_transaction, 1);
 
 /**
- * The coordinator has noted it.
+ * Confirms that the coordinator has recorded the participants.
  *
  * @generated from message rustmq.broker.EnlistInTransactionResponse
  */
 export type EnlistInTransactionResponse = Message<"rustmq.broker.EnlistInTransactionResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
@@ -138,62 +138,64 @@ export const EnlistInTransactionResponseSchema: GenMessage<EnlistInTransactionRe
   messageDesc(file_broker_transaction, 2);
 
 /**
- * Ends a transaction in partitions that the receiver leads, and for groups that it coordinates.
+ * Ends a transaction in partitions that the receiver leads and in groups that it coordinates.
  *
  * @generated from message rustmq.broker.EndTransactionRequest
  */
 export type EndTransactionRequest = Message<"rustmq.broker.EndTransactionRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Partition of __transactions that the sender leads.
+   * The partition of __transactions that the sender leads.
    *
    * @generated from field: uint32 coordinator_partition = 2;
    */
   coordinatorPartition: number;
 
   /**
-   * Sender's leader epoch there; older than known: STALE_EPOCH, and nothing is changed.
+   * The sender's leader epoch in that partition. If the receiver knows a newer one, the call fails with STALE_EPOCH and
+   * changes nothing.
    *
    * @generated from field: uint32 coordinator_epoch = 3;
    */
   coordinatorEpoch: number;
 
   /**
-   * Whose transaction.
+   * The transaction's producer ID.
    *
    * @generated from field: uint64 producer_id = 4;
    */
   producerId: bigint;
 
   /**
-   * Epoch of the producer's next transaction. Who knows it already has ended this one before.
+   * The epoch of the producer's next transaction. A participant that already knows it has already ended this
+   * transaction.
    *
    * @generated from field: uint32 next_epoch = 5;
    */
   nextEpoch: number;
 
   /**
-   * Committed, or aborted.
+   * True if the transaction was committed, and false if it was aborted.
    *
    * @generated from field: bool committed = 6;
    */
   committed: boolean;
 
   /**
-   * At most 1,000 together with the groups.
+   * The partitions. At most 1,000 together with the groups.
    *
    * @generated from field: repeated rustmq.broker.TransactionPartition partitions = 7;
    */
   partitions: TransactionPartition[];
 
   /**
-   * Consumer groups.
+   * The consumer groups.
    *
    * @generated from field: repeated string groups = 8;
    */
@@ -208,27 +210,28 @@ export const EndTransactionRequestSchema: GenMessage<EndTransactionRequest> = /*
   messageDesc(file_broker_transaction, 3);
 
 /**
- * Who has noted it.
+ * The response of EndTransaction.
  *
  * @generated from message rustmq.broker.EndTransactionResponse
  */
 export type EndTransactionResponse = Message<"rustmq.broker.EndTransactionResponse"> & {
   /**
-   * OK if the call ran.
+   * OK if the call ran. Each result has its own error code.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * One for each partition, then one for each group, in the request's order: OK once the end is committed there.
+   * One code per partition and then one per group, in request order. OK means that the participant has committed the
+   * outcome.
    *
    * @generated from field: repeated rustmq.common.ErrorCode results = 3;
    */
@@ -243,14 +246,14 @@ export const EndTransactionResponseSchema: GenMessage<EndTransactionResponse> = 
   messageDesc(file_broker_transaction, 4);
 
 /**
- * Internal listeners only.
+ * Served on internal listeners only.
  *
  * @generated from service rustmq.broker.TransactionService
  */
 export const TransactionService: GenService<{
   /**
-   * From the leader of a partition, or the coordinator of a group, to the coordinator of the transaction: something is about to be written there.
-   * It may be written when the answer has come. Answered with the errors that the producer is to get.
+   * Sent to the transaction coordinator by a partition leader or group coordinator, which must wait for the response
+   * before it writes anything for the transaction. Errors are meant to be passed on to the producer.
    *
    * @generated from rpc rustmq.broker.TransactionService.EnlistInTransaction
    */
@@ -260,7 +263,7 @@ export const TransactionService: GenService<{
     output: typeof EnlistInTransactionResponseSchema;
   },
   /**
-   * From the coordinator of a transaction to all who were enlisted: it has ended. Repeating the call does no harm.
+   * Sent by the transaction coordinator to every participant to report the outcome. Safe to retry.
    *
    * @generated from rpc rustmq.broker.TransactionService.EndTransaction
    */

@@ -2,7 +2,7 @@
 // @generated from file client/consumer.proto (package rustmq.client, syntax proto3)
 /* eslint-disable */
 
-// Reading records, and consumer groups.
+// Consuming records, and consumer groups.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -21,48 +21,48 @@ export const file_client_consumer: GenFile = /*@__PURE__*/
   fileDesc("ChVjbGllbnQvY29uc3VtZXIucHJvdG8SDXJ1c3RtcS5jbGllbnQi2AIKDEZldGNoUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRISCgpyZXBsaWNhX2lkGAMgASgNEisKCG1heF93YWl0GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCW1pbl9ieXRlcxgFIAEoDRIRCgltYXhfYnl0ZXMYBiABKA0SMQoKcGFydGl0aW9ucxgHIAMoCzIdLnJ1c3RtcS5jbGllbnQuRmV0Y2hQYXJ0aXRpb24SNgoPaXNvbGF0aW9uX2xldmVsGAggASgOMh0ucnVzdG1xLmNsaWVudC5Jc29sYXRpb25MZXZlbBI3Cg9hY2NlcHRlZF9jb2RlY3MYCSADKA4yHi5ydXN0bXEuY29tbW9uLkNvbXByZXNzaW9uVHlwZSKzAQoORmV0Y2hQYXJ0aXRpb24SNgoPdG9waWNfcGFydGl0aW9uGAEgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhIUCgxmZXRjaF9vZmZzZXQYAiABKAQSGAoQbG9nX3N0YXJ0X29mZnNldBgDIAEoBBIbChNwYXJ0aXRpb25fbWF4X2J5dGVzGAQgASgNEhwKFGN1cnJlbnRfbGVhZGVyX2Vwb2NoGAUgASgNIukBCg1GZXRjaFJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEjkKCnBhcnRpdGlvbnMYAyADKAsyJS5ydXN0bXEuY2xpZW50LkZldGNoUGFydGl0aW9uUmVzcG9uc2USDgoGY3Vyc29yGAQgASgMEjIKCmFzc2lnbm1lbnQYBSABKAsyHi5ydXN0bXEuY2xpZW50Lkdyb3VwQXNzaWdubWVudBIUCgxtZW1iZXJfZXBvY2gYBiABKA0ikQMKFkZldGNoUGFydGl0aW9uUmVzcG9uc2USNgoPdG9waWNfcGFydGl0aW9uGAEgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhIsCgplcnJvcl9jb2RlGAIgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFgoOaGlnaF93YXRlcm1hcmsYAyABKAQSGgoSbGFzdF9zdGFibGVfb2Zmc2V0GAQgASgEEhgKEGxvZ19zdGFydF9vZmZzZXQYBSABKAQSKwoHYmF0Y2hlcxgGIAMoCzIaLnJ1c3RtcS5jb21tb24uUmVjb3JkQmF0Y2gSFQoNZXJyb3JfbWVzc2FnZRgHIAEoCRITCgtsZWFkZXJfaGludBgIIAEoCRIUCgxsZWFkZXJfZXBvY2gYCSABKA0SEwoLbmV4dF9vZmZzZXQYCiABKAQSPwoUYWJvcnRlZF90cmFuc2FjdGlvbnMYCyADKAsyIS5ydXN0bXEuY2xpZW50LkFib3J0ZWRUcmFuc2FjdGlvbiI/ChJBYm9ydGVkVHJhbnNhY3Rpb24SEwoLcHJvZHVjZXJfaWQYASABKAQSFAoMZmlyc3Rfb2Zmc2V0GAIgASgEIpEBCg1TdGFydFBvc2l0aW9uEhAKBm9mZnNldBgBIAEoBEgAEi8KCXRpbWVzdGFtcBgCIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXBIABIxCghib3VuZGFyeRgDIAEoDjIdLnJ1c3RtcS5jbGllbnQuT2Zmc2V0Qm91bmRhcnlIAEIKCghwb3NpdGlvbiLjAgoRRmV0Y2hCYXRjaFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDgoGdG9waWNzGAMgAygJEg4KBmN1cnNvchgEIAEoDBIrCgVzdGFydBgFIAEoCzIcLnJ1c3RtcS5jbGllbnQuU3RhcnRQb3NpdGlvbhIrCghtYXhfd2FpdBgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCgltaW5fYnl0ZXMYByABKA0SEQoJbWF4X2J5dGVzGAggASgNEjYKD2lzb2xhdGlvbl9sZXZlbBgJIAEoDjIdLnJ1c3RtcS5jbGllbnQuSXNvbGF0aW9uTGV2ZWwSNwoPYWNjZXB0ZWRfY29kZWNzGAogAygOMh4ucnVzdG1xLmNvbW1vbi5Db21wcmVzc2lvblR5cGUipAEKEkZldGNoQmF0Y2hSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRI5CgpwYXJ0aXRpb25zGAMgAygLMiUucnVzdG1xLmNsaWVudC5GZXRjaFBhcnRpdGlvblJlc3BvbnNlEg4KBmN1cnNvchgEIAEoDCKuBAoQU3Vic2NyaWJlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRI1CgpwYXJ0aXRpb25zGAMgAygLMiEucnVzdG1xLmNsaWVudC5TdWJzY3JpYmVQYXJ0aXRpb24SDgoGY3Vyc29yGAQgASgMEjYKD2lzb2xhdGlvbl9sZXZlbBgFIAEoDjIdLnJ1c3RtcS5jbGllbnQuSXNvbGF0aW9uTGV2ZWwSNwoPYWNjZXB0ZWRfY29kZWNzGAYgAygOMh4ucnVzdG1xLmNvbW1vbi5Db21wcmVzc2lvblR5cGUSEQoJbWF4X2J5dGVzGAcgASgNEjUKEmhlYXJ0YmVhdF9pbnRlcnZhbBgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIqCgdtYXhfYWdlGAkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhAKCGdyb3VwX2lkGAogASgJEhEKCW1lbWJlcl9pZBgLIAEoCRIUCgxtZW1iZXJfZXBvY2gYDCABKA0SKwoFc3RhcnQYDSABKAsyHC5ydXN0bXEuY2xpZW50LlN0YXJ0UG9zaXRpb24SMAoNcmVsZWFzZV9kZWxheRgOIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhITCgtzdGF5X21lbWJlchgPIAEoCCKLAQoSU3Vic2NyaWJlUGFydGl0aW9uEjYKD3RvcGljX3BhcnRpdGlvbhgBIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SKwoFc3RhcnQYAiABKAsyHC5ydXN0bXEuY2xpZW50LlN0YXJ0UG9zaXRpb24SEAoIdG9waWNfaWQYAyABKAkiiwIKEEpvaW5Hcm91cFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIZ3JvdXBfaWQYAyABKAkSEQoJbWVtYmVyX2lkGAQgASgJEhMKC2luc3RhbmNlX2lkGAUgASgJEg4KBnRvcGljcxgGIAMoCRIVCg10b3BpY19wYXR0ZXJuGAcgASgJEhAKCGFzc2lnbm9yGAggASgJEjQKEXJlYmFsYW5jZV90aW1lb3V0GAkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB3JhY2tfaWQYCiABKAki6wEKEUpvaW5Hcm91cFJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhEKCW1lbWJlcl9pZBgDIAEoCRIUCgxtZW1iZXJfZXBvY2gYBCABKA0SNQoSaGVhcnRiZWF0X2ludGVydmFsGAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEjEKCmFzc2lnbm1lbnQYBiADKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uIo0BChFMZWF2ZUdyb3VwUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIQCghncm91cF9pZBgDIAEoCRIRCgltZW1iZXJfaWQYBCABKAkSFAoMbWVtYmVyX2Vwb2NoGAUgASgNIlkKEkxlYXZlR3JvdXBSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSKQAQoMT2Zmc2V0Q29tbWl0EjYKD3RvcGljX3BhcnRpdGlvbhgBIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SDgoGb2Zmc2V0GAIgASgEEhQKDGxlYWRlcl9lcG9jaBgDIAEoDRIQCghtZXRhZGF0YRgEIAEoCRIQCgh0b3BpY19pZBgFIAEoCSKFAgoUQ29tbWl0T2Zmc2V0c1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIZ3JvdXBfaWQYAyABKAkSEQoJbWVtYmVyX2lkGAQgASgJEhQKDG1lbWJlcl9lcG9jaBgFIAEoDRIsCgdvZmZzZXRzGAYgAygLMhsucnVzdG1xLmNsaWVudC5PZmZzZXRDb21taXQSGAoQdHJhbnNhY3Rpb25hbF9pZBgHIAEoCRITCgtwcm9kdWNlcl9pZBgIIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgJIAEoDSLPAQoMT2Zmc2V0UmVzdWx0EjYKD3RvcGljX3BhcnRpdGlvbhgBIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SLAoKZXJyb3JfY29kZRgCIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAyABKAkSEwoGb2Zmc2V0GAQgASgESACIAQESEAoIbWV0YWRhdGEYBSABKAkSEAoIdG9waWNfaWQYBiABKAlCCQoHX29mZnNldCKKAQoVQ29tbWl0T2Zmc2V0c1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiwKB29mZnNldHMYAyADKAsyGy5ydXN0bXEuY2xpZW50Lk9mZnNldFJlc3VsdCLPAQoVR3JvdXBIZWFydGJlYXRSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhAKCGdyb3VwX2lkGAMgASgJEhEKCW1lbWJlcl9pZBgEIAEoCRIUCgxtZW1iZXJfZXBvY2gYBSABKA0SLAoFb3duZWQYBiADKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEg4KBnRvcGljcxgHIAMoCSLeAQoWR3JvdXBIZWFydGJlYXRSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIUCgxtZW1iZXJfZXBvY2gYAyABKA0SMgoKYXNzaWdubWVudBgEIAEoCzIeLnJ1c3RtcS5jbGllbnQuR3JvdXBBc3NpZ25tZW50EjUKEmhlYXJ0YmVhdF9pbnRlcnZhbBgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiJECg9Hcm91cEFzc2lnbm1lbnQSMQoKcGFydGl0aW9ucxgBIAMoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24isQEKE0ZldGNoT2Zmc2V0c1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIZ3JvdXBfaWQYAyABKAkSMQoKcGFydGl0aW9ucxgEIAMoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SFgoOcmVxdWlyZV9zdGFibGUYBSABKAgiiQEKFEZldGNoT2Zmc2V0c1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiwKB29mZnNldHMYAyADKAsyGy5ydXN0bXEuY2xpZW50Lk9mZnNldFJlc3VsdCLcAQoRTGlzdEdyb3Vwc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDgoGcHJlZml4GAMgASgJEhEKCXBhZ2Vfc2l6ZRgEIAEoDRISCgpwYWdlX3Rva2VuGAUgASgJEiIKFWNvb3JkaW5hdG9yX3BhcnRpdGlvbhgGIAEoDUgAiAEBEhMKC2luY2x1ZGVfbGFnGAcgASgIQhgKFl9jb29yZGluYXRvcl9wYXJ0aXRpb24inwEKEkxpc3RHcm91cHNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIrCgZncm91cHMYAyADKAsyGy5ydXN0bXEuY2xpZW50Lkdyb3VwU3VtbWFyeRIXCg9uZXh0X3BhZ2VfdG9rZW4YBCABKAkiXwoMR3JvdXBTdW1tYXJ5EhAKCGdyb3VwX2lkGAEgASgJEg0KBXN0YXRlGAIgASgJEhQKDG1lbWJlcl9jb3VudBgDIAEoDRIQCgNsYWcYBCABKARIAIgBAUIGCgRfbGFnImcKFERlc2NyaWJlR3JvdXBSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhAKCGdyb3VwX2lkGAMgASgJItwBChVEZXNjcmliZUdyb3VwUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSKgoFZ3JvdXAYAyABKAsyGy5ydXN0bXEuY2xpZW50Lkdyb3VwU3VtbWFyeRIrCgdtZW1iZXJzGAQgAygLMhoucnVzdG1xLmNsaWVudC5Hcm91cE1lbWJlchIlCgRsYWdzGAUgAygLMhcucnVzdG1xLmNsaWVudC5Hcm91cExhZyKRAQoLR3JvdXBNZW1iZXISEQoJbWVtYmVyX2lkGAEgASgJEhMKC2luc3RhbmNlX2lkGAIgASgJEhEKCWNsaWVudF9pZBgDIAEoCRIUCgxtZW1iZXJfZXBvY2gYBCABKA0SMQoKYXNzaWdubWVudBgFIAMoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24iuQEKCEdyb3VwTGFnEjYKD3RvcGljX3BhcnRpdGlvbhgBIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SGAoQY29tbWl0dGVkX29mZnNldBgCIAEoBBIWCg5oaWdoX3dhdGVybWFyaxgDIAEoBBIsCgplcnJvcl9jb2RlGAQgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgFIAEoCSJlChJEZWxldGVHcm91cFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIZ3JvdXBfaWQYAyABKAkiWgoTRGVsZXRlR3JvdXBSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSKDAgoTUmVzZXRPZmZzZXRzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIQCghncm91cF9pZBgDIAEoCRIxCgpwYXJ0aXRpb25zGAQgAygLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhIuCghwb3NpdGlvbhgFIAEoCzIcLnJ1c3RtcS5jbGllbnQuU3RhcnRQb3NpdGlvbhIPCgdkcnlfcnVuGAYgASgIEicKBGJhY2sYByABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iiQEKFFJlc2V0T2Zmc2V0c1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiwKB29mZnNldHMYAyADKAsyGy5ydXN0bXEuY2xpZW50Lk9mZnNldFJlc3VsdCLEAQoSTGlzdE9mZnNldHNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEjcKCnBhcnRpdGlvbnMYAyADKAsyIy5ydXN0bXEuY2xpZW50Lkxpc3RPZmZzZXRzUGFydGl0aW9uEjYKD2lzb2xhdGlvbl9sZXZlbBgEIAEoDjIdLnJ1c3RtcS5jbGllbnQuSXNvbGF0aW9uTGV2ZWwifgoUTGlzdE9mZnNldHNQYXJ0aXRpb24SNgoPdG9waWNfcGFydGl0aW9uGAEgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhIuCghwb3NpdGlvbhgCIAEoCzIcLnJ1c3RtcS5jbGllbnQuU3RhcnRQb3NpdGlvbiKbAQoTTGlzdE9mZnNldHNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRI/CgpwYXJ0aXRpb25zGAMgAygLMisucnVzdG1xLmNsaWVudC5MaXN0T2Zmc2V0c1BhcnRpdGlvblJlc3BvbnNlIq0CChxMaXN0T2Zmc2V0c1BhcnRpdGlvblJlc3BvbnNlEjYKD3RvcGljX3BhcnRpdGlvbhgBIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SLAoKZXJyb3JfY29kZRgCIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAyABKAkSDgoGb2Zmc2V0GAQgASgEEi0KCXRpbWVzdGFtcBgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASFAoMbGVhZGVyX2Vwb2NoGAYgASgNEhMKC2xlYWRlcl9oaW50GAcgASgJEhcKCnNpemVfYnl0ZXMYCCABKARIAIgBAUINCgtfc2l6ZV9ieXRlcyK8AQoURGVsZXRlUmVjb3Jkc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSOQoKcGFydGl0aW9ucxgDIAMoCzIlLnJ1c3RtcS5jbGllbnQuRGVsZXRlUmVjb3Jkc1BhcnRpdGlvbhIqCgd0aW1lb3V0GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uImcKFkRlbGV0ZVJlY29yZHNQYXJ0aXRpb24SNgoPdG9waWNfcGFydGl0aW9uGAEgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhIVCg1iZWZvcmVfb2Zmc2V0GAIgASgEIp8BChVEZWxldGVSZWNvcmRzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSQQoKcGFydGl0aW9ucxgDIAMoCzItLnJ1c3RtcS5jbGllbnQuRGVsZXRlUmVjb3Jkc1BhcnRpdGlvblJlc3BvbnNlIswBCh5EZWxldGVSZWNvcmRzUGFydGl0aW9uUmVzcG9uc2USNgoPdG9waWNfcGFydGl0aW9uGAEgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhIsCgplcnJvcl9jb2RlGAIgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgDIAEoCRIYChBsb2dfc3RhcnRfb2Zmc2V0GAQgASgEEhMKC2xlYWRlcl9oaW50GAUgASgJKjoKDklzb2xhdGlvbkxldmVsEhQKEFJFQURfVU5DT01NSVRURUQQABISCg5SRUFEX0NPTU1JVFRFRBABKmsKDk9mZnNldEJvdW5kYXJ5Eh8KG09GRlNFVF9CT1VOREFSWV9VTlNQRUNJRklFRBAAEhwKGE9GRlNFVF9CT1VOREFSWV9FQVJMSUVTVBABEhoKFk9GRlNFVF9CT1VOREFSWV9MQVRFU1QQAjLMCQoPQ29uc3VtZXJTZXJ2aWNlEkIKBUZldGNoEhsucnVzdG1xLmNsaWVudC5GZXRjaFJlcXVlc3QaHC5ydXN0bXEuY2xpZW50LkZldGNoUmVzcG9uc2USUQoKRmV0Y2hCYXRjaBIgLnJ1c3RtcS5jbGllbnQuRmV0Y2hCYXRjaFJlcXVlc3QaIS5ydXN0bXEuY2xpZW50LkZldGNoQmF0Y2hSZXNwb25zZRJMCglTdWJzY3JpYmUSHy5ydXN0bXEuY2xpZW50LlN1YnNjcmliZVJlcXVlc3QaHC5ydXN0bXEuY2xpZW50LkZldGNoUmVzcG9uc2UwARJOCglKb2luR3JvdXASHy5ydXN0bXEuY2xpZW50LkpvaW5Hcm91cFJlcXVlc3QaIC5ydXN0bXEuY2xpZW50LkpvaW5Hcm91cFJlc3BvbnNlElEKCkxlYXZlR3JvdXASIC5ydXN0bXEuY2xpZW50LkxlYXZlR3JvdXBSZXF1ZXN0GiEucnVzdG1xLmNsaWVudC5MZWF2ZUdyb3VwUmVzcG9uc2USWgoNQ29tbWl0T2Zmc2V0cxIjLnJ1c3RtcS5jbGllbnQuQ29tbWl0T2Zmc2V0c1JlcXVlc3QaJC5ydXN0bXEuY2xpZW50LkNvbW1pdE9mZnNldHNSZXNwb25zZRJdCg5Hcm91cEhlYXJ0YmVhdBIkLnJ1c3RtcS5jbGllbnQuR3JvdXBIZWFydGJlYXRSZXF1ZXN0GiUucnVzdG1xLmNsaWVudC5Hcm91cEhlYXJ0YmVhdFJlc3BvbnNlElcKDEZldGNoT2Zmc2V0cxIiLnJ1c3RtcS5jbGllbnQuRmV0Y2hPZmZzZXRzUmVxdWVzdBojLnJ1c3RtcS5jbGllbnQuRmV0Y2hPZmZzZXRzUmVzcG9uc2USVgoKTGlzdEdyb3VwcxIgLnJ1c3RtcS5jbGllbnQuTGlzdEdyb3Vwc1JlcXVlc3QaIS5ydXN0bXEuY2xpZW50Lkxpc3RHcm91cHNSZXNwb25zZSIDkAIBEl8KDURlc2NyaWJlR3JvdXASIy5ydXN0bXEuY2xpZW50LkRlc2NyaWJlR3JvdXBSZXF1ZXN0GiQucnVzdG1xLmNsaWVudC5EZXNjcmliZUdyb3VwUmVzcG9uc2UiA5ACARJUCgtEZWxldGVHcm91cBIhLnJ1c3RtcS5jbGllbnQuRGVsZXRlR3JvdXBSZXF1ZXN0GiIucnVzdG1xLmNsaWVudC5EZWxldGVHcm91cFJlc3BvbnNlElcKDFJlc2V0T2Zmc2V0cxIiLnJ1c3RtcS5jbGllbnQuUmVzZXRPZmZzZXRzUmVxdWVzdBojLnJ1c3RtcS5jbGllbnQuUmVzZXRPZmZzZXRzUmVzcG9uc2USWQoLTGlzdE9mZnNldHMSIS5ydXN0bXEuY2xpZW50Lkxpc3RPZmZzZXRzUmVxdWVzdBoiLnJ1c3RtcS5jbGllbnQuTGlzdE9mZnNldHNSZXNwb25zZSIDkAIBEloKDURlbGV0ZVJlY29yZHMSIy5ydXN0bXEuY2xpZW50LkRlbGV0ZVJlY29yZHNSZXF1ZXN0GiQucnVzdG1xLmNsaWVudC5EZWxldGVSZWNvcmRzUmVzcG9uc2ViBnByb3RvMw", [file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
- * What to read.
+ * The request of Fetch.
  *
  * @generated from message rustmq.client.FetchRequest
  */
 export type FetchRequest = Message<"rustmq.client.FetchRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * 0. Any other value is PERMISSION_DENIED: replicas use ReplicateStream.
+   * Must be 0, because replicas use ReplicateStream. Any other value fails with UNAUTHORIZED (PERMISSION_DENIED).
    *
    * @generated from field: uint32 replica_id = 3;
    */
   replicaId: number;
 
   /**
-   * How long to wait for min_bytes. Default 0 (answer at once), bound 30 s; longer waits are cut to it.
+   * How long to wait for min_bytes. Default: 0, which responds immediately. Values above 30 s are reduced to 30 s.
    *
    * @generated from field: google.protobuf.Duration max_wait = 4;
    */
   maxWait?: Duration | undefined;
 
   /**
-   * Wait until this many bytes are there. Default 1.
+   * The number of bytes to wait for. Default: 1.
    *
    * @generated from field: uint32 min_bytes = 5;
    */
   minBytes: number;
 
   /**
-   * Of the whole answer. Default 1 MiB, bound 3 MiB (16 MiB between nodes).
+   * The size limit of the whole response. Default: 1 MiB. Maximum: 3 MiB, or 16 MiB between nodes.
    *
    * @generated from field: uint32 max_bytes = 6;
    */
@@ -76,14 +76,14 @@ export type FetchRequest = Message<"rustmq.client.FetchRequest"> & {
   partitions: FetchPartition[];
 
   /**
-   * Whether open and aborted transactions are read.
+   * Whether to return records of open and aborted transactions.
    *
    * @generated from field: rustmq.client.IsolationLevel isolation_level = 8;
    */
   isolationLevel: IsolationLevel;
 
   /**
-   * Codecs that the reader takes; batches of others are sent inflated. Absent: none.
+   * The codecs that the caller can decompress. The server decompresses batches that use any other. Default: none.
    *
    * @generated from field: repeated rustmq.common.CompressionType accepted_codecs = 9;
    */
@@ -98,41 +98,42 @@ export const FetchRequestSchema: GenMessage<FetchRequest> = /*@__PURE__*/
   messageDesc(file_client_consumer, 0);
 
 /**
- * Where to read in one partition.
+ * The position to read from in one partition.
  *
  * @generated from message rustmq.client.FetchPartition
  */
 export type FetchPartition = Message<"rustmq.client.FetchPartition"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * First offset that is wanted. Above the high watermark, or before a record that was deleted: OFFSET_OUT_OF_RANGE.
+   * The first offset to read. Fails with OFFSET_OUT_OF_RANGE if it is past the high watermark or before a record that
+   * has been deleted from the start of the log.
    *
    * @generated from field: uint64 fetch_offset = 2;
    */
   fetchOffset: bigint;
 
   /**
-   * Kept from the first contract and ignored.
+   * Ignored.
    *
    * @generated from field: uint64 log_start_offset = 3;
    */
   logStartOffset: bigint;
 
   /**
-   * Of this partition's batches. Default and bound: max_bytes.
+   * The size limit of this partition's batches. Default and maximum: max_bytes.
    *
    * @generated from field: uint32 partition_max_bytes = 4;
    */
   partitionMaxBytes: number;
 
   /**
-   * Leader epoch that the reader knows; a leader of an older epoch answers STALE_EPOCH. 0: do not check.
+   * The leader epoch that the caller knows. A leader with an older epoch returns STALE_EPOCH. 0 skips the check.
    *
    * @generated from field: uint32 current_leader_epoch = 5;
    */
@@ -147,49 +148,52 @@ export const FetchPartitionSchema: GenMessage<FetchPartition> = /*@__PURE__*/
   messageDesc(file_client_consumer, 1);
 
 /**
- * What was read. On Subscribe: one of many.
+ * The response of Fetch, and each message of a Subscribe stream.
  *
  * @generated from message rustmq.client.FetchResponse
  */
 export type FetchResponse = Message<"rustmq.client.FetchResponse"> & {
   /**
-   * OK if the call ran; partitions have their own codes.
+   * OK if the call ran. Each partition has its own error code.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Fetch: one per entry of the request. Subscribe: those with news; none in a heartbeat. One with an error is not read any more by this
-   * stream, but for NOT_AVAILABLE from a gateway: that says once that no leader has answered for 10 s, and goes on trying.
+   * For Fetch: one result per entry of the request. For Subscribe: the partitions that have something new, and none in
+   * a heartbeat. A stream stops reading a partition after reporting an error for it. The exception is NOT_AVAILABLE,
+   * which a gateway sends once when no leader has responded for 10 s, while it keeps retrying.
    *
    * @generated from field: repeated rustmq.client.FetchPartitionResponse partitions = 3;
    */
   partitions: FetchPartitionResponse[];
 
   /**
-   * Subscribe: opaque; sent back in SubscribeRequest.cursor it resumes behind this answer. None for members of groups.
+   * For Subscribe: an opaque value that resumes after this response when sent as SubscribeRequest.cursor. Empty for
+   * group members.
    *
    * @generated from field: bytes cursor = 4;
    */
   cursor: Uint8Array;
 
   /**
-   * Subscribe with group_id: present in the first answer and when it changes. All that the member may read from now on.
+   * For Subscribe with a group_id: the member's complete assignment. Present in the first response and whenever it
+   * changes.
    *
    * @generated from field: rustmq.client.GroupAssignment assignment = 5;
    */
   assignment?: GroupAssignment | undefined;
 
   /**
-   * With assignment: the member's epoch, to be named in CommitOffsets from now on.
+   * With assignment: the member epoch to use in CommitOffsets from now on.
    *
    * @generated from field: uint32 member_epoch = 6;
    */
@@ -204,83 +208,83 @@ export const FetchResponseSchema: GenMessage<FetchResponse> = /*@__PURE__*/
   messageDesc(file_client_consumer, 2);
 
 /**
- * Batches of one partition.
+ * The batches of one partition.
  *
  * @generated from message rustmq.client.FetchPartitionResponse
  */
 export type FetchPartitionResponse = Message<"rustmq.client.FetchPartitionResponse"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * OK, or why there is nothing.
+   * OK, or the reason why the partition could not be read.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 2;
    */
   errorCode: ErrorCode;
 
   /**
-   * Offset after the last committed record; nothing at or above it is ever served.
+   * The offset after the last committed record. Records at or past it are never returned.
    *
    * @generated from field: uint64 high_watermark = 3;
    */
   highWatermark: bigint;
 
   /**
-   * Offset below which no transaction is open.
+   * The offset before which no transaction is open.
    *
    * @generated from field: uint64 last_stable_offset = 4;
    */
   lastStableOffset: bigint;
 
   /**
-   * First offset that the log has.
+   * The first offset still in the log.
    *
    * @generated from field: uint64 log_start_offset = 5;
    */
   logStartOffset: bigint;
 
   /**
-   * Whole batches in offset order, as they lie on disk.
+   * Whole batches in offset order, as they are stored on disk.
    *
    * @generated from field: repeated rustmq.common.RecordBatch batches = 6;
    */
   batches: RecordBatch[];
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 7;
    */
   errorMessage: string;
 
   /**
-   * For NOT_LEADER: "id@host:port" of the leader, if it is known.
+   * With NOT_LEADER: the current leader as "id@host:port", if known.
    *
    * @generated from field: string leader_hint = 8;
    */
   leaderHint: string;
 
   /**
-   * Epoch of the leader that answered.
+   * The leader epoch of the broker that responded.
    *
    * @generated from field: uint32 leader_epoch = 9;
    */
   leaderEpoch: number;
 
   /**
-   * Offset to fetch next.
+   * The offset to fetch next.
    *
    * @generated from field: uint64 next_offset = 10;
    */
   nextOffset: bigint;
 
   /**
-   * For READ_COMMITTED: aborted transactions among these batches.
+   * With READ_COMMITTED: the aborted transactions that overlap these batches.
    *
    * @generated from field: repeated rustmq.client.AbortedTransaction aborted_transactions = 11;
    */
@@ -295,20 +299,20 @@ export const FetchPartitionResponseSchema: GenMessage<FetchPartitionResponse> = 
   messageDesc(file_client_consumer, 3);
 
 /**
- * Records of this producer from first_offset to its next abort marker are to be skipped.
+ * An aborted transaction. Its producer's records from first_offset to the next abort marker must be skipped.
  *
  * @generated from message rustmq.client.AbortedTransaction
  */
 export type AbortedTransaction = Message<"rustmq.client.AbortedTransaction"> & {
   /**
-   * Whose.
+   * The transaction's producer ID.
    *
    * @generated from field: uint64 producer_id = 1;
    */
   producerId: bigint;
 
   /**
-   * From where on.
+   * The offset of the transaction's first record.
    *
    * @generated from field: uint64 first_offset = 2;
    */
@@ -323,19 +327,19 @@ export const AbortedTransactionSchema: GenMessage<AbortedTransaction> = /*@__PUR
   messageDesc(file_client_consumer, 4);
 
 /**
- * A place in a partition. Absent: earliest.
+ * A position in a partition. Default: the earliest offset.
  *
  * @generated from message rustmq.client.StartPosition
  */
 export type StartPosition = Message<"rustmq.client.StartPosition"> & {
   /**
-   * Which way it is given.
+   * The way in which the position is specified.
    *
    * @generated from oneof rustmq.client.StartPosition.position
    */
   position: {
     /**
-     * This offset.
+     * An exact offset.
      *
      * @generated from field: uint64 offset = 1;
      */
@@ -343,7 +347,7 @@ export type StartPosition = Message<"rustmq.client.StartPosition"> & {
     case: "offset";
   } | {
     /**
-     * The first record at or after this time; the end if there is none.
+     * The first record at or after this time, or the end of the log if there is none.
      *
      * @generated from field: google.protobuf.Timestamp timestamp = 2;
      */
@@ -351,7 +355,7 @@ export type StartPosition = Message<"rustmq.client.StartPosition"> & {
     case: "timestamp";
   } | {
     /**
-     * One of the ends.
+     * The start or the end of the log.
      *
      * @generated from field: rustmq.client.OffsetBoundary boundary = 3;
      */
@@ -368,76 +372,77 @@ export const StartPositionSchema: GenMessage<StartPosition> = /*@__PURE__*/
   messageDesc(file_client_consumer, 5);
 
 /**
- * Reads whole topics.
+ * The request of FetchBatch.
  *
  * @generated from message rustmq.client.FetchBatchRequest
  */
 export type FetchBatchRequest = Message<"rustmq.client.FetchBatchRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * 1 to 100 names.
+   * 1 to 100 topic names.
    *
    * @generated from field: repeated string topics = 3;
    */
   topics: string[];
 
   /**
-   * From the answer before; absent in the first call.
+   * The cursor of the previous response. Empty in the first call.
    *
    * @generated from field: bytes cursor = 4;
    */
   cursor: Uint8Array;
 
   /**
-   * Where partitions begin that the cursor does not know. Absent: earliest. An offset outside of a log is moved to its nearer end.
+   * Where to start in partitions that the cursor does not cover. Default: earliest. An offset outside the log is
+   * clamped to it.
    *
    * @generated from field: rustmq.client.StartPosition start = 5;
    */
   start?: StartPosition | undefined;
 
   /**
-   * As in FetchRequest.
+   * See FetchRequest.max_wait.
    *
    * @generated from field: google.protobuf.Duration max_wait = 6;
    */
   maxWait?: Duration | undefined;
 
   /**
-   * As in FetchRequest.
+   * See FetchRequest.min_bytes.
    *
    * @generated from field: uint32 min_bytes = 7;
    */
   minBytes: number;
 
   /**
-   * As in FetchRequest.
+   * See FetchRequest.max_bytes.
    *
    * @generated from field: uint32 max_bytes = 8;
    */
   maxBytes: number;
 
   /**
-   * As in FetchRequest.
+   * See FetchRequest.isolation_level.
    *
    * @generated from field: rustmq.client.IsolationLevel isolation_level = 9;
    */
   isolationLevel: IsolationLevel;
 
   /**
-   * As in FetchRequest.
+   * See FetchRequest.accepted_codecs.
    *
    * @generated from field: repeated rustmq.common.CompressionType accepted_codecs = 10;
    */
@@ -452,34 +457,35 @@ export const FetchBatchRequestSchema: GenMessage<FetchBatchRequest> = /*@__PURE_
   messageDesc(file_client_consumer, 6);
 
 /**
- * Batches of many partitions.
+ * The response of FetchBatch.
  *
  * @generated from message rustmq.client.FetchBatchResponse
  */
 export type FetchBatchResponse = Message<"rustmq.client.FetchBatchResponse"> & {
   /**
-   * OK if the call ran; partitions have their own codes.
+   * OK if the call ran. Each partition has its own error code.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Those partitions that have news or an error.
+   * The partitions that have something new or an error.
    *
    * @generated from field: repeated rustmq.client.FetchPartitionResponse partitions = 3;
    */
   partitions: FetchPartitionResponse[];
 
   /**
-   * For the next call. A partition with OFFSET_OUT_OF_RANGE is not in it, and begins at start again.
+   * The cursor for the next call. It omits partitions that failed with OFFSET_OUT_OF_RANGE, so those restart from
+   * start.
    *
    * @generated from field: bytes cursor = 4;
    */
@@ -494,114 +500,116 @@ export const FetchBatchResponseSchema: GenMessage<FetchBatchResponse> = /*@__PUR
   messageDesc(file_client_consumer, 7);
 
 /**
- * Opens a subscription to given partitions, or to what a group gives its member.
+ * Subscribes to the given partitions, or to those that a group assigns to a member.
  *
  * @generated from message rustmq.client.SubscribeRequest
  */
 export type SubscribeRequest = Message<"rustmq.client.SubscribeRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * 1 to 1,000 partitions. Exactly one of partitions and group_id.
+   * 1 to 1,000 partitions. Set exactly one of partitions and group_id.
    *
    * @generated from field: repeated rustmq.client.SubscribePartition partitions = 3;
    */
   partitions: SubscribePartition[];
 
   /**
-   * From an earlier answer: wins over the partitions' own start. Not with group_id: members begin where the group has committed.
+   * The cursor of an earlier response, which overrides each partition's start. Not allowed with group_id, because
+   * members start from the group's committed offsets.
    *
    * @generated from field: bytes cursor = 4;
    */
   cursor: Uint8Array;
 
   /**
-   * As in FetchRequest.
+   * See FetchRequest.isolation_level.
    *
    * @generated from field: rustmq.client.IsolationLevel isolation_level = 5;
    */
   isolationLevel: IsolationLevel;
 
   /**
-   * As in FetchRequest.
+   * See FetchRequest.accepted_codecs.
    *
    * @generated from field: repeated rustmq.common.CompressionType accepted_codecs = 6;
    */
   acceptedCodecs: CompressionType[];
 
   /**
-   * Of one answer. Default and bound as FetchRequest.max_bytes.
+   * The size limit of each response, with the same default and maximum as FetchRequest.max_bytes.
    *
    * @generated from field: uint32 max_bytes = 7;
    */
   maxBytes: number;
 
   /**
-   * An empty answer is sent after this long without news. Default 5 s, 100 ms to 30 s.
+   * How long the stream may be idle before the server sends an empty response. Default: 5 s. Range: 100 ms to 30 s.
    *
    * @generated from field: google.protobuf.Duration heartbeat_interval = 8;
    */
   heartbeatInterval?: Duration | undefined;
 
   /**
-   * After this time the stream ends with status OK; resume with the last cursor. Default and bound 30 min; for members over HTTP/1.1,
-   * where nothing shows that a reader stands still, 45 s.
+   * How long until the stream ends with status OK; resume it with the last cursor. Default and maximum: 30 min, or 45 s
+   * for group members on HTTP/1.1, where the server cannot detect a stalled consumer.
    *
    * @generated from field: google.protobuf.Duration max_age = 9;
    */
   maxAge?: Duration | undefined;
 
   /**
-   * Subscribes as a member of this group.
+   * The group to subscribe as a member of.
    *
    * @generated from field: string group_id = 10;
    */
   groupId: string;
 
   /**
-   * With group_id: the member, from JoinGroup.
+   * With group_id: the member ID from JoinGroup.
    *
    * @generated from field: string member_id = 11;
    */
   memberId: string;
 
   /**
-   * With group_id: the member's epoch.
+   * With group_id: the member's current epoch.
    *
    * @generated from field: uint32 member_epoch = 12;
    */
   memberEpoch: number;
 
   /**
-   * With group_id: where partitions begin that the group has no offset of. Absent: earliest.
+   * With group_id: where to start in partitions that have no committed offset. Default: earliest.
    *
    * @generated from field: rustmq.client.StartPosition start = 13;
    */
   start?: StartPosition | undefined;
 
   /**
-   * With group_id: how long a partition that goes to another member can still be committed, counted from the answer that says
-   * so. Default 1 s, at most 30 s.
+   * With group_id: how long the member can still commit a revoked partition, counted from the response that revokes it.
+   * Default: 1 s. Maximum: 30 s.
    *
    * @generated from field: google.protobuf.Duration release_delay = 14;
    */
   releaseDelay?: Duration | undefined;
 
   /**
-   * With group_id: a caller that ends the stream, or loses it, stays a member until its session is over, and can subscribe again.
-   * Default: it leaves the group. When the server ends the stream with status OK, the member stays in any case.
+   * With group_id: if the caller cancels or loses the stream, it remains a member until its session expires and can
+   * subscribe again. By default it leaves the group. It always remains a member when the server ends the stream with
+   * status OK.
    *
    * @generated from field: bool stay_member = 15;
    */
@@ -616,28 +624,28 @@ export const SubscribeRequestSchema: GenMessage<SubscribeRequest> = /*@__PURE__*
   messageDesc(file_client_consumer, 8);
 
 /**
- * A partition of a subscription.
+ * One partition of a subscription.
  *
  * @generated from message rustmq.client.SubscribePartition
  */
 export type SubscribePartition = Message<"rustmq.client.SubscribePartition"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * Where to begin. Absent: earliest.
+   * Where to start. Default: earliest.
    *
    * @generated from field: rustmq.client.StartPosition start = 2;
    */
   start?: StartPosition | undefined;
 
   /**
-   * The topic's id as the caller knows it. If the topic was deleted and another one of its name was made: TOPIC_NOT_FOUND, since
-   * offsets of the one mean nothing in the other. Empty: not checked.
+   * The topic ID that the caller expects. If the topic has been deleted and recreated, its offsets no longer apply and
+   * the partition fails with TOPIC_NOT_FOUND. Empty skips the check.
    *
    * @generated from field: string topic_id = 3;
    */
@@ -652,77 +660,77 @@ export const SubscribePartitionSchema: GenMessage<SubscribePartition> = /*@__PUR
   messageDesc(file_client_consumer, 9);
 
 /**
- * Joins a group.
+ * The request of JoinGroup.
  *
  * @generated from message rustmq.client.JoinGroupRequest
  */
 export type JoinGroupRequest = Message<"rustmq.client.JoinGroupRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * 1 to 249 characters.
+   * The group ID: 1 to 249 characters.
    *
    * @generated from field: string group_id = 3;
    */
   groupId: string;
 
   /**
-   * Empty: a new member.
+   * The member ID, or empty for a new member.
    *
    * @generated from field: string member_id = 4;
    */
   memberId: string;
 
   /**
-   * A static member keeps its partitions across a restart; empty: a dynamic one.
+   * The ID of a static member, which keeps its partitions across a restart. Empty for a dynamic member.
    *
    * @generated from field: string instance_id = 5;
    */
   instanceId: string;
 
   /**
-   * Topics by name.
+   * The names of the topics to subscribe to.
    *
    * @generated from field: repeated string topics = 6;
    */
   topics: string[];
 
   /**
-   * Topics by regular expression (RE2 syntax) for their whole name, beside those of topics; also those that are made later.
-   * At most 249 characters. The cluster's own topics never match.
+   * An RE2 expression of at most 249 characters. Subscribes to every topic whose whole name matches, including those
+   * created later, in addition to topics. Internal topics never match.
    *
    * @generated from field: string topic_pattern = 7;
    */
   topicPattern: string;
 
   /**
-   * "uniform" (default), "range" or "sticky".
+   * The assignment strategy: "uniform" (the default), "range" or "sticky".
    *
    * @generated from field: string assignor = 8;
    */
   assignor: string;
 
   /**
-   * How long a moved partition may take to be given up. Default 60 s.
+   * How long the member may take to release a revoked partition. Default: 60 s.
    *
    * @generated from field: google.protobuf.Duration rebalance_timeout = 9;
    */
   rebalanceTimeout?: Duration | undefined;
 
   /**
-   * Rack of the member, to read from near replicas.
+   * The member's rack, which lets the assignor prefer partitions whose preferred leader is in the same rack.
    *
    * @generated from field: string rack_id = 10;
    */
@@ -737,48 +745,48 @@ export const JoinGroupRequestSchema: GenMessage<JoinGroupRequest> = /*@__PURE__*
   messageDesc(file_client_consumer, 10);
 
 /**
- * A membership.
+ * The response of JoinGroup.
  *
  * @generated from message rustmq.client.JoinGroupResponse
  */
 export type JoinGroupResponse = Message<"rustmq.client.JoinGroupResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * To be named in all further calls.
+   * The member ID to send in all later calls.
    *
    * @generated from field: string member_id = 3;
    */
   memberId: string;
 
   /**
-   * Rises with each change of the assignment.
+   * The member epoch, which increases whenever the assignment changes.
    *
    * @generated from field: uint32 member_epoch = 4;
    */
   memberEpoch: number;
 
   /**
-   * Call GroupHeartbeat this often.
+   * How often to call GroupHeartbeat.
    *
    * @generated from field: google.protobuf.Duration heartbeat_interval = 5;
    */
   heartbeatInterval?: Duration | undefined;
 
   /**
-   * What the member may read now.
+   * The partitions that the member may read now.
    *
    * @generated from field: repeated rustmq.common.TopicPartition assignment = 6;
    */
@@ -793,41 +801,41 @@ export const JoinGroupResponseSchema: GenMessage<JoinGroupResponse> = /*@__PURE_
   messageDesc(file_client_consumer, 11);
 
 /**
- * Leaves a group.
+ * The request of LeaveGroup.
  *
  * @generated from message rustmq.client.LeaveGroupRequest
  */
 export type LeaveGroupRequest = Message<"rustmq.client.LeaveGroupRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which group.
+   * The group ID.
    *
    * @generated from field: string group_id = 3;
    */
   groupId: string;
 
   /**
-   * Which member.
+   * The member ID.
    *
    * @generated from field: string member_id = 4;
    */
   memberId: string;
 
   /**
-   * The member's epoch.
+   * The member's current epoch.
    *
    * @generated from field: uint32 member_epoch = 5;
    */
@@ -842,20 +850,20 @@ export const LeaveGroupRequestSchema: GenMessage<LeaveGroupRequest> = /*@__PURE_
   messageDesc(file_client_consumer, 12);
 
 /**
- * Result of leaving.
+ * The response of LeaveGroup.
  *
  * @generated from message rustmq.client.LeaveGroupResponse
  */
 export type LeaveGroupResponse = Message<"rustmq.client.LeaveGroupResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
@@ -870,41 +878,41 @@ export const LeaveGroupResponseSchema: GenMessage<LeaveGroupResponse> = /*@__PUR
   messageDesc(file_client_consumer, 13);
 
 /**
- * How far a group has come in one partition.
+ * The offset to commit for one partition.
  *
  * @generated from message rustmq.client.OffsetCommit
  */
 export type OffsetCommit = Message<"rustmq.client.OffsetCommit"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * Next offset to read.
+   * The next offset to read.
    *
    * @generated from field: uint64 offset = 2;
    */
   offset: bigint;
 
   /**
-   * Epoch of the last record that was read; 0: not known.
+   * The leader epoch of the last record that was read, or 0 if unknown.
    *
    * @generated from field: uint32 leader_epoch = 3;
    */
   leaderEpoch: number;
 
   /**
-   * Free text; at most 4,096 characters.
+   * Free text of at most 4,096 characters.
    *
    * @generated from field: string metadata = 4;
    */
   metadata: string;
 
   /**
-   * As in SubscribePartition.
+   * See SubscribePartition.topic_id.
    *
    * @generated from field: string topic_id = 5;
    */
@@ -919,69 +927,69 @@ export const OffsetCommitSchema: GenMessage<OffsetCommit> = /*@__PURE__*/
   messageDesc(file_client_consumer, 14);
 
 /**
- * Commits offsets.
+ * The request of CommitOffsets.
  *
  * @generated from message rustmq.client.CommitOffsetsRequest
  */
 export type CommitOffsetsRequest = Message<"rustmq.client.CommitOffsetsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which group.
+   * The group ID.
    *
    * @generated from field: string group_id = 3;
    */
   groupId: string;
 
   /**
-   * Which member; empty for a group without members.
+   * The member ID, or empty if the group has no members.
    *
    * @generated from field: string member_id = 4;
    */
   memberId: string;
 
   /**
-   * The member's epoch.
+   * The member's current epoch.
    *
    * @generated from field: uint32 member_epoch = 5;
    */
   memberEpoch: number;
 
   /**
-   * At most 10,000.
+   * At most 10,000 offsets.
    *
    * @generated from field: repeated rustmq.client.OffsetCommit offsets = 6;
    */
   offsets: OffsetCommit[];
 
   /**
-   * Inside a transaction: its id.
+   * To commit inside a transaction: the transactional ID.
    *
    * @generated from field: string transactional_id = 7;
    */
   transactionalId: string;
 
   /**
-   * Inside a transaction: its producer.
+   * With transactional_id: the transaction's producer ID.
    *
    * @generated from field: uint64 producer_id = 8;
    */
   producerId: bigint;
 
   /**
-   * Inside a transaction: its epoch.
+   * With transactional_id: the transaction's producer epoch.
    *
    * @generated from field: uint32 producer_epoch = 9;
    */
@@ -996,48 +1004,49 @@ export const CommitOffsetsRequestSchema: GenMessage<CommitOffsetsRequest> = /*@_
   messageDesc(file_client_consumer, 15);
 
 /**
- * Result for one partition of a group call.
+ * The result for one partition of a group call.
  *
  * @generated from message rustmq.client.OffsetResult
  */
 export type OffsetResult = Message<"rustmq.client.OffsetResult"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 2;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 3;
    */
   errorMessage: string;
 
   /**
-   * The committed offset, where one was asked for or set.
+   * The committed offset that was fetched or set, if there is one.
    *
    * @generated from field: optional uint64 offset = 4;
    */
   offset?: bigint | undefined;
 
   /**
-   * The metadata that was committed with it.
+   * The metadata that was committed with the offset.
    *
    * @generated from field: string metadata = 5;
    */
   metadata: string;
 
   /**
-   * In answers of FetchOffsets and CommitOffsets: the id of the topic that the offset is of. Empty: there is no such topic.
+   * For FetchOffsets and CommitOffsets: the ID of the topic that the offset belongs to. Empty if the topic does not
+   * exist.
    *
    * @generated from field: string topic_id = 6;
    */
@@ -1052,27 +1061,27 @@ export const OffsetResultSchema: GenMessage<OffsetResult> = /*@__PURE__*/
   messageDesc(file_client_consumer, 16);
 
 /**
- * Results in the order of the request's entries.
+ * The response of CommitOffsets.
  *
  * @generated from message rustmq.client.CommitOffsetsResponse
  */
 export type CommitOffsetsResponse = Message<"rustmq.client.CommitOffsetsResponse"> & {
   /**
-   * OK if the call ran.
+   * OK if the call ran. Each result has its own error code.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * One per entry of the request.
+   * One result per entry of the request, in the same order.
    *
    * @generated from field: repeated rustmq.client.OffsetResult offsets = 3;
    */
@@ -1087,55 +1096,55 @@ export const CommitOffsetsResponseSchema: GenMessage<CommitOffsetsResponse> = /*
   messageDesc(file_client_consumer, 17);
 
 /**
- * Keeps a membership.
+ * The request of GroupHeartbeat.
  *
  * @generated from message rustmq.client.GroupHeartbeatRequest
  */
 export type GroupHeartbeatRequest = Message<"rustmq.client.GroupHeartbeatRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which group.
+   * The group ID.
    *
    * @generated from field: string group_id = 3;
    */
   groupId: string;
 
   /**
-   * Which member.
+   * The member ID.
    *
    * @generated from field: string member_id = 4;
    */
   memberId: string;
 
   /**
-   * The member's epoch.
+   * The member's current epoch.
    *
    * @generated from field: uint32 member_epoch = 5;
    */
   memberEpoch: number;
 
   /**
-   * What the member has now; a partition that was taken away is given up by leaving it out.
+   * The partitions that the member holds now. Omit a revoked partition to release it.
    *
    * @generated from field: repeated rustmq.common.TopicPartition owned = 6;
    */
   owned: TopicPartition[];
 
   /**
-   * If they changed: topics by name.
+   * The names of the subscribed topics, if they have changed.
    *
    * @generated from field: repeated string topics = 7;
    */
@@ -1150,41 +1159,41 @@ export const GroupHeartbeatRequestSchema: GenMessage<GroupHeartbeatRequest> = /*
   messageDesc(file_client_consumer, 18);
 
 /**
- * State of a membership.
+ * The response of GroupHeartbeat.
  *
  * @generated from message rustmq.client.GroupHeartbeatResponse
  */
 export type GroupHeartbeatResponse = Message<"rustmq.client.GroupHeartbeatResponse"> & {
   /**
-   * OK, STALE_EPOCH if the member is fenced, or why not.
+   * OK, or the cause of the failure. STALE_EPOCH means that the member is fenced.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * The member's epoch now.
+   * The member's current epoch.
    *
    * @generated from field: uint32 member_epoch = 3;
    */
   memberEpoch: number;
 
   /**
-   * Present if the assignment changed.
+   * The new assignment. Present only if it has changed.
    *
    * @generated from field: rustmq.client.GroupAssignment assignment = 4;
    */
   assignment?: GroupAssignment | undefined;
 
   /**
-   * When to call next.
+   * How long to wait before the next heartbeat.
    *
    * @generated from field: google.protobuf.Duration heartbeat_interval = 5;
    */
@@ -1199,13 +1208,13 @@ export const GroupHeartbeatResponseSchema: GenMessage<GroupHeartbeatResponse> = 
   messageDesc(file_client_consumer, 19);
 
 /**
- * What a member may read.
+ * A member's assignment.
  *
  * @generated from message rustmq.client.GroupAssignment
  */
 export type GroupAssignment = Message<"rustmq.client.GroupAssignment"> & {
   /**
-   * All of it.
+   * All partitions that the member may read.
    *
    * @generated from field: repeated rustmq.common.TopicPartition partitions = 1;
    */
@@ -1220,41 +1229,42 @@ export const GroupAssignmentSchema: GenMessage<GroupAssignment> = /*@__PURE__*/
   messageDesc(file_client_consumer, 20);
 
 /**
- * Asks for committed offsets.
+ * The request of FetchOffsets.
  *
  * @generated from message rustmq.client.FetchOffsetsRequest
  */
 export type FetchOffsetsRequest = Message<"rustmq.client.FetchOffsetsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which group.
+   * The group ID.
    *
    * @generated from field: string group_id = 3;
    */
   groupId: string;
 
   /**
-   * Empty: all that the group has.
+   * The partitions to look up. Empty returns all of the group's offsets.
    *
    * @generated from field: repeated rustmq.common.TopicPartition partitions = 4;
    */
   partitions: TopicPartition[];
 
   /**
-   * Wait for open transactions that carry offsets.
+   * Waits for open transactions that commit these offsets. A broker returns NOT_AVAILABLE until they end, and a gateway
+   * retries.
    *
    * @generated from field: bool require_stable = 5;
    */
@@ -1269,27 +1279,27 @@ export const FetchOffsetsRequestSchema: GenMessage<FetchOffsetsRequest> = /*@__P
   messageDesc(file_client_consumer, 21);
 
 /**
- * Committed offsets.
+ * The response of FetchOffsets.
  *
  * @generated from message rustmq.client.FetchOffsetsResponse
  */
 export type FetchOffsetsResponse = Message<"rustmq.client.FetchOffsetsResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * One per partition.
+   * One result per partition.
    *
    * @generated from field: repeated rustmq.client.OffsetResult offsets = 3;
    */
@@ -1304,48 +1314,49 @@ export const FetchOffsetsResponseSchema: GenMessage<FetchOffsetsResponse> = /*@_
   messageDesc(file_client_consumer, 22);
 
 /**
- * Asks for groups.
+ * The request of ListGroups.
  *
  * @generated from message rustmq.client.ListGroupsRequest
  */
 export type ListGroupsRequest = Message<"rustmq.client.ListGroupsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Groups whose id begins so. Empty: all.
+   * Lists only groups whose ID starts with this. Empty lists all.
    *
    * @generated from field: string prefix = 3;
    */
   prefix: string;
 
   /**
-   * Default 100, at most 1,000.
+   * The maximum number of results. Default: 100. Maximum: 1,000.
    *
    * @generated from field: uint32 page_size = 4;
    */
   pageSize: number;
 
   /**
-   * From the answer before.
+   * The next_page_token of the previous response. Empty for the first page.
    *
    * @generated from field: string page_token = 5;
    */
   pageToken: string;
 
   /**
-   * Only groups of this partition of the topic "__groups"; answered by its leader alone. Absent: all.
+   * Lists only the groups stored in this partition of "__groups"; only that partition's leader can respond. If absent,
+   * lists all groups.
    *
    * @generated from field: optional uint32 coordinator_partition = 6;
    */
@@ -1374,28 +1385,28 @@ export const ListGroupsRequestSchema: GenMessage<ListGroupsRequest> = /*@__PURE_
  */
 export type ListGroupsResponse = Message<"rustmq.client.ListGroupsResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * In order of their ids.
+   * The groups, ordered by ID.
    *
    * @generated from field: repeated rustmq.client.GroupSummary groups = 3;
    */
   groups: GroupSummary[];
 
   /**
-   * Empty: this was the last page.
+   * The page_token for the next page. Empty on the last page.
    *
    * @generated from field: string next_page_token = 4;
    */
@@ -1410,27 +1421,27 @@ export const ListGroupsResponseSchema: GenMessage<ListGroupsResponse> = /*@__PUR
   messageDesc(file_client_consumer, 24);
 
 /**
- * A group in a list.
+ * The state of a group.
  *
  * @generated from message rustmq.client.GroupSummary
  */
 export type GroupSummary = Message<"rustmq.client.GroupSummary"> & {
   /**
-   * Its id.
+   * The group ID.
    *
    * @generated from field: string group_id = 1;
    */
   groupId: string;
 
   /**
-   * "empty", "assigning", "reconciling", "stable" or "dead".
+   * "empty", "reconciling" or "stable". The values "assigning" and "dead" are reserved.
    *
    * @generated from field: string state = 2;
    */
   state: string;
 
   /**
-   * How many members it has.
+   * The number of members.
    *
    * @generated from field: uint32 member_count = 3;
    */
@@ -1453,27 +1464,27 @@ export const GroupSummarySchema: GenMessage<GroupSummary> = /*@__PURE__*/
   messageDesc(file_client_consumer, 25);
 
 /**
- * Asks for the details of groups.
+ * The request of DescribeGroup.
  *
  * @generated from message rustmq.client.DescribeGroupRequest
  */
 export type DescribeGroupRequest = Message<"rustmq.client.DescribeGroupRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which group.
+   * The group ID.
    *
    * @generated from field: string group_id = 3;
    */
@@ -1488,41 +1499,41 @@ export const DescribeGroupRequestSchema: GenMessage<DescribeGroupRequest> = /*@_
   messageDesc(file_client_consumer, 26);
 
 /**
- * Details of a group.
+ * The response of DescribeGroup.
  *
  * @generated from message rustmq.client.DescribeGroupResponse
  */
 export type DescribeGroupResponse = Message<"rustmq.client.DescribeGroupResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * The group.
+   * The group's state.
    *
    * @generated from field: rustmq.client.GroupSummary group = 3;
    */
   group?: GroupSummary | undefined;
 
   /**
-   * Its members.
+   * The group's members.
    *
    * @generated from field: repeated rustmq.client.GroupMember members = 4;
    */
   members: GroupMember[];
 
   /**
-   * How far it has come: partitions with a committed offset.
+   * The group's progress in each partition that has a committed offset.
    *
    * @generated from field: repeated rustmq.client.GroupLag lags = 5;
    */
@@ -1543,35 +1554,35 @@ export const DescribeGroupResponseSchema: GenMessage<DescribeGroupResponse> = /*
  */
 export type GroupMember = Message<"rustmq.client.GroupMember"> & {
   /**
-   * Its id.
+   * The member ID.
    *
    * @generated from field: string member_id = 1;
    */
   memberId: string;
 
   /**
-   * If it is static.
+   * The instance ID of a static member. Empty for a dynamic member.
    *
    * @generated from field: string instance_id = 2;
    */
   instanceId: string;
 
   /**
-   * Its client id.
+   * The client ID that the member joined with.
    *
    * @generated from field: string client_id = 3;
    */
   clientId: string;
 
   /**
-   * Its epoch.
+   * The member's current epoch.
    *
    * @generated from field: uint32 member_epoch = 4;
    */
   memberEpoch: number;
 
   /**
-   * What it may read.
+   * The partitions that the member may read.
    *
    * @generated from field: repeated rustmq.common.TopicPartition assignment = 5;
    */
@@ -1586,41 +1597,41 @@ export const GroupMemberSchema: GenMessage<GroupMember> = /*@__PURE__*/
   messageDesc(file_client_consumer, 28);
 
 /**
- * How far a group has come in one partition.
+ * A group's progress in one partition. The lag is high_watermark minus committed_offset.
  *
  * @generated from message rustmq.client.GroupLag
  */
 export type GroupLag = Message<"rustmq.client.GroupLag"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * Next offset that the group reads.
+   * The next offset that the group will read.
    *
    * @generated from field: uint64 committed_offset = 2;
    */
   committedOffset: bigint;
 
   /**
-   * End of what can be read.
+   * The offset after the last readable record.
    *
    * @generated from field: uint64 high_watermark = 3;
    */
   highWatermark: bigint;
 
   /**
-   * OK, or why high_watermark is not known.
+   * OK, or the reason why high_watermark is unknown.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 4;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 5;
    */
@@ -1635,27 +1646,27 @@ export const GroupLagSchema: GenMessage<GroupLag> = /*@__PURE__*/
   messageDesc(file_client_consumer, 29);
 
 /**
- * Removes a group.
+ * The request of DeleteGroup.
  *
  * @generated from message rustmq.client.DeleteGroupRequest
  */
 export type DeleteGroupRequest = Message<"rustmq.client.DeleteGroupRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which group.
+   * The group ID.
    *
    * @generated from field: string group_id = 3;
    */
@@ -1670,20 +1681,20 @@ export const DeleteGroupRequestSchema: GenMessage<DeleteGroupRequest> = /*@__PUR
   messageDesc(file_client_consumer, 30);
 
 /**
- * Result of a removal.
+ * The response of DeleteGroup.
  *
  * @generated from message rustmq.client.DeleteGroupResponse
  */
 export type DeleteGroupResponse = Message<"rustmq.client.DeleteGroupResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
@@ -1698,55 +1709,55 @@ export const DeleteGroupResponseSchema: GenMessage<DeleteGroupResponse> = /*@__P
   messageDesc(file_client_consumer, 31);
 
 /**
- * Moves offsets.
+ * The request of ResetOffsets.
  *
  * @generated from message rustmq.client.ResetOffsetsRequest
  */
 export type ResetOffsetsRequest = Message<"rustmq.client.ResetOffsetsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which group; it must be empty.
+   * The group ID. The group must have no members.
    *
    * @generated from field: string group_id = 3;
    */
   groupId: string;
 
   /**
-   * Empty: all that the group has.
+   * The partitions to reset. Empty resets all that have a committed offset.
    *
    * @generated from field: repeated rustmq.common.TopicPartition partitions = 4;
    */
   partitions: TopicPartition[];
 
   /**
-   * Where to. Exactly one of position and back.
+   * The new position. Set exactly one of position and back.
    *
    * @generated from field: rustmq.client.StartPosition position = 5;
    */
   position?: StartPosition | undefined;
 
   /**
-   * Only say what would be done.
+   * Returns the new offsets without storing them.
    *
    * @generated from field: bool dry_run = 6;
    */
   dryRun: boolean;
 
   /**
-   * To the first record of this last span of time.
+   * Resets to the first record that is at most this old.
    *
    * @generated from field: google.protobuf.Duration back = 7;
    */
@@ -1761,27 +1772,27 @@ export const ResetOffsetsRequestSchema: GenMessage<ResetOffsetsRequest> = /*@__P
   messageDesc(file_client_consumer, 32);
 
 /**
- * The new offsets.
+ * The response of ResetOffsets.
  *
  * @generated from message rustmq.client.ResetOffsetsResponse
  */
 export type ResetOffsetsResponse = Message<"rustmq.client.ResetOffsetsResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * One per partition.
+   * The new offset of each partition.
    *
    * @generated from field: repeated rustmq.client.OffsetResult offsets = 3;
    */
@@ -1796,20 +1807,20 @@ export const ResetOffsetsResponseSchema: GenMessage<ResetOffsetsResponse> = /*@_
   messageDesc(file_client_consumer, 33);
 
 /**
- * Asks for offsets.
+ * The request of ListOffsets.
  *
  * @generated from message rustmq.client.ListOffsetsRequest
  */
 export type ListOffsetsRequest = Message<"rustmq.client.ListOffsetsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
@@ -1823,7 +1834,7 @@ export type ListOffsetsRequest = Message<"rustmq.client.ListOffsetsRequest"> & {
   partitions: ListOffsetsPartition[];
 
   /**
-   * With READ_COMMITTED, latest is the last stable offset.
+   * With READ_COMMITTED, the latest offset is the last stable offset.
    *
    * @generated from field: rustmq.client.IsolationLevel isolation_level = 4;
    */
@@ -1838,20 +1849,20 @@ export const ListOffsetsRequestSchema: GenMessage<ListOffsetsRequest> = /*@__PUR
   messageDesc(file_client_consumer, 34);
 
 /**
- * A question for one partition.
+ * The position to resolve in one partition.
  *
  * @generated from message rustmq.client.ListOffsetsPartition
  */
 export type ListOffsetsPartition = Message<"rustmq.client.ListOffsetsPartition"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * Which place. An offset comes back as it is, moved into the log's range.
+   * The position. An exact offset is clamped to the log's range.
    *
    * @generated from field: rustmq.client.StartPosition position = 2;
    */
@@ -1866,27 +1877,27 @@ export const ListOffsetsPartitionSchema: GenMessage<ListOffsetsPartition> = /*@_
   messageDesc(file_client_consumer, 35);
 
 /**
- * Answers in the order of the request's entries.
+ * The response of ListOffsets.
  *
  * @generated from message rustmq.client.ListOffsetsResponse
  */
 export type ListOffsetsResponse = Message<"rustmq.client.ListOffsetsResponse"> & {
   /**
-   * OK if the call ran.
+   * OK if the call ran. Each result has its own error code.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * One per entry of the request.
+   * One result per entry of the request, in the same order.
    *
    * @generated from field: repeated rustmq.client.ListOffsetsPartitionResponse partitions = 3;
    */
@@ -1901,62 +1912,63 @@ export const ListOffsetsResponseSchema: GenMessage<ListOffsetsResponse> = /*@__P
   messageDesc(file_client_consumer, 36);
 
 /**
- * The answer for one partition.
+ * The result for one partition.
  *
  * @generated from message rustmq.client.ListOffsetsPartitionResponse
  */
 export type ListOffsetsPartitionResponse = Message<"rustmq.client.ListOffsetsPartitionResponse"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 2;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 3;
    */
   errorMessage: string;
 
   /**
-   * The offset.
+   * The offset of the requested position.
    *
    * @generated from field: uint64 offset = 4;
    */
   offset: bigint;
 
   /**
-   * By time: timestamp of the batch that was found.
+   * For a lookup by timestamp: the timestamp of the batch that was found.
    *
    * @generated from field: google.protobuf.Timestamp timestamp = 5;
    */
   timestamp?: Timestamp | undefined;
 
   /**
-   * Epoch of the leader that answered.
+   * The leader epoch of the broker that responded.
    *
    * @generated from field: uint32 leader_epoch = 6;
    */
   leaderEpoch: number;
 
   /**
-   * For NOT_LEADER: "id@host:port" of the leader, if it is known.
+   * With NOT_LEADER: the current leader as "id@host:port", if known.
    *
    * @generated from field: string leader_hint = 7;
    */
   leaderHint: string;
 
   /**
-   * The size of the partition's log at its leader, after compression and without indexes. Absent from release 0.1.0.
+   * The size of the partition's log at its leader, after compression and without indexes. Absent if the leader runs
+   * release 0.1.0.
    *
    * @generated from field: optional uint64 size_bytes = 8;
    */
@@ -1971,20 +1983,20 @@ export const ListOffsetsPartitionResponseSchema: GenMessage<ListOffsetsPartition
   messageDesc(file_client_consumer, 37);
 
 /**
- * Deletes old records.
+ * The request of DeleteRecords.
  *
  * @generated from message rustmq.client.DeleteRecordsRequest
  */
 export type DeleteRecordsRequest = Message<"rustmq.client.DeleteRecordsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
@@ -1998,7 +2010,7 @@ export type DeleteRecordsRequest = Message<"rustmq.client.DeleteRecordsRequest">
   partitions: DeleteRecordsPartition[];
 
   /**
-   * How long to wait. Default 30 s.
+   * How long to wait for the in-sync replicas. Default: 30 s.
    *
    * @generated from field: google.protobuf.Duration timeout = 4;
    */
@@ -2013,20 +2025,20 @@ export const DeleteRecordsRequestSchema: GenMessage<DeleteRecordsRequest> = /*@_
   messageDesc(file_client_consumer, 38);
 
 /**
- * What to delete in one partition.
+ * The records to delete from one partition.
  *
  * @generated from message rustmq.client.DeleteRecordsPartition
  */
 export type DeleteRecordsPartition = Message<"rustmq.client.DeleteRecordsPartition"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * Records below this offset go. Above the high watermark: OFFSET_OUT_OF_RANGE.
+   * Deletes the records before this offset. Fails with OFFSET_OUT_OF_RANGE if it is past the high watermark.
    *
    * @generated from field: uint64 before_offset = 2;
    */
@@ -2041,27 +2053,27 @@ export const DeleteRecordsPartitionSchema: GenMessage<DeleteRecordsPartition> = 
   messageDesc(file_client_consumer, 39);
 
 /**
- * Results in the order of the request's entries.
+ * The response of DeleteRecords.
  *
  * @generated from message rustmq.client.DeleteRecordsResponse
  */
 export type DeleteRecordsResponse = Message<"rustmq.client.DeleteRecordsResponse"> & {
   /**
-   * OK if the call ran.
+   * OK if the call ran. Each result has its own error code.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * One per entry of the request.
+   * One result per entry of the request, in the same order.
    *
    * @generated from field: repeated rustmq.client.DeleteRecordsPartitionResponse partitions = 3;
    */
@@ -2082,35 +2094,35 @@ export const DeleteRecordsResponseSchema: GenMessage<DeleteRecordsResponse> = /*
  */
 export type DeleteRecordsPartitionResponse = Message<"rustmq.client.DeleteRecordsPartitionResponse"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 2;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 3;
    */
   errorMessage: string;
 
   /**
-   * First offset that the log has now.
+   * The log start offset after the deletion.
    *
    * @generated from field: uint64 log_start_offset = 4;
    */
   logStartOffset: bigint;
 
   /**
-   * For NOT_LEADER: "id@host:port" of the leader, if it is known.
+   * With NOT_LEADER: the current leader as "id@host:port", if known.
    *
    * @generated from field: string leader_hint = 5;
    */
@@ -2125,20 +2137,20 @@ export const DeleteRecordsPartitionResponseSchema: GenMessage<DeleteRecordsParti
   messageDesc(file_client_consumer, 41);
 
 /**
- * What a reader sees of transactions.
+ * Which transactional records a consumer sees.
  *
  * @generated from enum rustmq.client.IsolationLevel
  */
 export const IsolationLevel = {
   /**
-   * All committed-to-the-log records, also those of open and aborted transactions.
+   * All records below the high watermark, including those of open and aborted transactions.
    *
    * @generated from enum value: READ_UNCOMMITTED = 0;
    */
   READ_UNCOMMITTED: 0,
 
   /**
-   * Whole, committed transactions only.
+   * Only non-transactional records and those of committed transactions.
    *
    * @generated from enum value: READ_COMMITTED = 1;
    */
@@ -2146,7 +2158,7 @@ export const IsolationLevel = {
 } as const;
 
 /**
- * What a reader sees of transactions.
+ * Which transactional records a consumer sees.
  *
  * @generated from enum rustmq.client.IsolationLevel
  */
@@ -2159,27 +2171,27 @@ export const IsolationLevelSchema: GenEnum<IsolationLevel> = /*@__PURE__*/
   enumDesc(file_client_consumer, 0);
 
 /**
- * The ends of a partition.
+ * The start or the end of a partition.
  *
  * @generated from enum rustmq.client.OffsetBoundary
  */
 export const OffsetBoundary = {
   /**
-   * Taken as EARLIEST.
+   * Treated as OFFSET_BOUNDARY_EARLIEST.
    *
    * @generated from enum value: OFFSET_BOUNDARY_UNSPECIFIED = 0;
    */
   UNSPECIFIED: 0,
 
   /**
-   * Log start.
+   * The log start offset.
    *
    * @generated from enum value: OFFSET_BOUNDARY_EARLIEST = 1;
    */
   EARLIEST: 1,
 
   /**
-   * High watermark.
+   * The high watermark.
    *
    * @generated from enum value: OFFSET_BOUNDARY_LATEST = 2;
    */
@@ -2187,7 +2199,7 @@ export const OffsetBoundary = {
 } as const;
 
 /**
- * The ends of a partition.
+ * The start or the end of a partition.
  *
  * @generated from enum rustmq.client.OffsetBoundary
  */
@@ -2200,14 +2212,14 @@ export const OffsetBoundarySchema: GenEnum<OffsetBoundary> = /*@__PURE__*/
   enumDesc(file_client_consumer, 1);
 
 /**
- * Reads records. Served by brokers (for the partitions that they lead) and by gateways (for all).
+ * Reads records. A broker serves the partitions that it leads, and a gateway serves all partitions.
  *
  * @generated from service rustmq.client.ConsumerService
  */
 export const ConsumerService: GenService<{
   /**
-   * Long poll: answers when min_bytes are there or max_wait is over. The first batch comes whole even if it is over
-   * max_bytes; it may begin with records below the asked offset, which the reader skips.
+   * Long-polls partitions until min_bytes are available or max_wait has passed. The first batch is returned whole even
+   * if it exceeds max_bytes. It may start before the requested offset, and the caller must skip those records.
    *
    * @generated from rpc rustmq.client.ConsumerService.Fetch
    */
@@ -2217,7 +2229,7 @@ export const ConsumerService: GenService<{
     output: typeof FetchResponseSchema;
   },
   /**
-   * Names topics rather than partitions: one call that gathers from all their leaders, with a cursor for the next call.
+   * Reads from all partitions of the given topics in one call, and returns a cursor for the next call.
    *
    * @generated from rpc rustmq.client.ConsumerService.FetchBatch
    */
@@ -2227,8 +2239,9 @@ export const ConsumerService: GenService<{
     output: typeof FetchBatchResponseSchema;
   },
   /**
-   * Pushes batches of given partitions as they come, under HTTP/2 flow control, until the caller leaves or max_age is over.
-   * With group_id: of what the group gives its member, whose heartbeats the stream sends. Gateways only.
+   * Streams batches as they arrive, under HTTP/2 flow control, until the caller cancels or max_age has passed. With a
+   * group_id, which only gateways support, it streams the member's assigned partitions and sends the member's
+   * heartbeats.
    *
    * @generated from rpc rustmq.client.ConsumerService.Subscribe
    */
@@ -2238,7 +2251,7 @@ export const ConsumerService: GenService<{
     output: typeof FetchResponseSchema;
   },
   /**
-   * Makes the caller a member of a group (KIP-848).
+   * Adds the caller to a consumer group (KIP-848).
    *
    * @generated from rpc rustmq.client.ConsumerService.JoinGroup
    */
@@ -2248,7 +2261,7 @@ export const ConsumerService: GenService<{
     output: typeof JoinGroupResponseSchema;
   },
   /**
-   * Ends a membership.
+   * Removes a member from its group.
    *
    * @generated from rpc rustmq.client.ConsumerService.LeaveGroup
    */
@@ -2258,7 +2271,7 @@ export const ConsumerService: GenService<{
     output: typeof LeaveGroupResponseSchema;
   },
   /**
-   * Stores how far the group has come, fenced by member epoch.
+   * Stores a group's offsets. Commits are fenced by member epoch.
    *
    * @generated from rpc rustmq.client.ConsumerService.CommitOffsets
    */
@@ -2268,7 +2281,7 @@ export const ConsumerService: GenService<{
     output: typeof CommitOffsetsResponseSchema;
   },
   /**
-   * Keeps a membership alive and brings changes of the assignment (KIP-848).
+   * Keeps a member's session alive and returns changes to its assignment (KIP-848).
    *
    * @generated from rpc rustmq.client.ConsumerService.GroupHeartbeat
    */
@@ -2278,7 +2291,7 @@ export const ConsumerService: GenService<{
     output: typeof GroupHeartbeatResponseSchema;
   },
   /**
-   * What a group has committed.
+   * Returns a group's committed offsets.
    *
    * @generated from rpc rustmq.client.ConsumerService.FetchOffsets
    */
@@ -2288,7 +2301,7 @@ export const ConsumerService: GenService<{
     output: typeof FetchOffsetsResponseSchema;
   },
   /**
-   * The groups of the cluster, by page.
+   * Lists the cluster's groups, one page at a time.
    *
    * @generated from rpc rustmq.client.ConsumerService.ListGroups
    */
@@ -2298,7 +2311,7 @@ export const ConsumerService: GenService<{
     output: typeof ListGroupsResponseSchema;
   },
   /**
-   * Members, assignment and lag of groups.
+   * Returns a group's members, assignments and lag.
    *
    * @generated from rpc rustmq.client.ConsumerService.DescribeGroup
    */
@@ -2308,7 +2321,7 @@ export const ConsumerService: GenService<{
     output: typeof DescribeGroupResponseSchema;
   },
   /**
-   * Removes an empty group with its offsets.
+   * Deletes a group that has no members, along with its offsets.
    *
    * @generated from rpc rustmq.client.ConsumerService.DeleteGroup
    */
@@ -2318,7 +2331,7 @@ export const ConsumerService: GenService<{
     output: typeof DeleteGroupResponseSchema;
   },
   /**
-   * Moves the committed offsets of an empty group.
+   * Changes the committed offsets of a group that has no members.
    *
    * @generated from rpc rustmq.client.ConsumerService.ResetOffsets
    */
@@ -2328,7 +2341,7 @@ export const ConsumerService: GenService<{
     output: typeof ResetOffsetsResponseSchema;
   },
   /**
-   * Finds offsets: earliest, latest (the high watermark), or the first at or after a time.
+   * Finds the earliest offset, the latest (the high watermark), or the first at or after a timestamp.
    *
    * @generated from rpc rustmq.client.ConsumerService.ListOffsets
    */
@@ -2338,7 +2351,7 @@ export const ConsumerService: GenService<{
     output: typeof ListOffsetsResponseSchema;
   },
   /**
-   * Moves the log start forward; what lies before it is gone for ever.
+   * Advances the log start offset, which permanently deletes the records before it.
    *
    * @generated from rpc rustmq.client.ConsumerService.DeleteRecords
    */

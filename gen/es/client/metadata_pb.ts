@@ -2,7 +2,7 @@
 // @generated from file client/metadata.proto (package rustmq.client, syntax proto3)
 /* eslint-disable */
 
-// What there is: topics, brokers, leaders.
+// Discovery of topics, brokers and partition leaders.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -23,41 +23,43 @@ export const file_client_metadata: GenFile = /*@__PURE__*/
   fileDesc("ChVjbGllbnQvbWV0YWRhdGEucHJvdG8SDXJ1c3RtcS5jbGllbnQimgEKF0dldFRvcGljTWV0YWRhdGFSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg4KBnRvcGljcxgDIAMoCRIcChRtaW5fbWV0YWRhdGFfdmVyc2lvbhgEIAEoBBISCgpjbHVzdGVyX2lkGAUgASgJIpUBChNUb3BpY01ldGFkYXRhUmVzdWx0EgwKBG5hbWUYASABKAkSLAoKZXJyb3JfY29kZRgCIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAyABKAkSKwoFdG9waWMYBCABKAsyHC5ydXN0bXEuY29tbW9uLlRvcGljTWV0YWRhdGEi8QEKGEdldFRvcGljTWV0YWRhdGFSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIyCgZ0b3BpY3MYAyADKAsyIi5ydXN0bXEuY2xpZW50LlRvcGljTWV0YWRhdGFSZXN1bHQSLgoHYnJva2VycxgEIAMoCzIdLnJ1c3RtcS5jb21tb24uQnJva2VyTWV0YWRhdGESGAoQbWV0YWRhdGFfdmVyc2lvbhgFIAEoBBISCgpjbHVzdGVyX2lkGAYgASgJIqMBChFMaXN0VG9waWNzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIOCgZwcmVmaXgYAyABKAkSGAoQaW5jbHVkZV9pbnRlcm5hbBgEIAEoCBIRCglwYWdlX3NpemUYBSABKA0SEgoKcGFnZV90b2tlbhgGIAEoCSJ1CgxUb3BpY1N1bW1hcnkSDAoEbmFtZRgBIAEoCRIQCgh0b3BpY19pZBgCIAEoCRIXCg9wYXJ0aXRpb25fY291bnQYAyABKA0SGgoScmVwbGljYXRpb25fZmFjdG9yGAQgASgNEhAKCGludGVybmFsGAUgASgIIrkBChJMaXN0VG9waWNzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSKwoGdG9waWNzGAMgAygLMhsucnVzdG1xLmNsaWVudC5Ub3BpY1N1bW1hcnkSFwoPbmV4dF9wYWdlX3Rva2VuGAQgASgJEhgKEG1ldGFkYXRhX3ZlcnNpb24YBSABKAQiVQoUR2V0QnJva2VyTGlzdFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkipgEKFUdldEJyb2tlckxpc3RSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIuCgdicm9rZXJzGAMgAygLMh0ucnVzdG1xLmNvbW1vbi5Ccm9rZXJNZXRhZGF0YRIYChBtZXRhZGF0YV92ZXJzaW9uGAQgASgEIpIBChlHZXRQYXJ0aXRpb25MZWFkZXJSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEjYKD3RvcGljX3BhcnRpdGlvbhgDIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24i3wEKGkdldFBhcnRpdGlvbkxlYWRlclJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEi0KBmxlYWRlchgDIAEoCzIdLnJ1c3RtcS5jb21tb24uQnJva2VyTWV0YWRhdGESMwoJcGFydGl0aW9uGAQgASgLMiAucnVzdG1xLmNvbW1vbi5QYXJ0aXRpb25NZXRhZGF0YRIYChBtZXRhZGF0YV92ZXJzaW9uGAUgASgEIloKGUdldENsdXN0ZXJNZXRhZGF0YVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkiUwoOQ29udHJvbGxlck5vZGUSFQoNY29udHJvbGxlcl9pZBgBIAEoDRIMCgRob3N0GAIgASgJEgwKBHBvcnQYAyABKA0SDgoGbGVhZGVyGAQgASgIIoMDChpHZXRDbHVzdGVyTWV0YWRhdGFSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRISCgpjbHVzdGVyX2lkGAMgASgJEi4KB2Jyb2tlcnMYBCADKAsyHS5ydXN0bXEuY29tbW9uLkJyb2tlck1ldGFkYXRhEjIKC2NvbnRyb2xsZXJzGAUgAygLMh0ucnVzdG1xLmNsaWVudC5Db250cm9sbGVyTm9kZRIVCg1zZWN1cml0eV9tb2RlGAYgASgJEhgKEG1ldGFkYXRhX3ZlcnNpb24YByABKAQSLwoMbWV0YWRhdGFfYWdlGAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi4KC2FwaV92ZXJzaW9uGAkgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhYKDnNlcnZlcl92ZXJzaW9uGAogASgJMvsDCg9NZXRhZGF0YVNlcnZpY2USYwoQR2V0VG9waWNNZXRhZGF0YRImLnJ1c3RtcS5jbGllbnQuR2V0VG9waWNNZXRhZGF0YVJlcXVlc3QaJy5ydXN0bXEuY2xpZW50LkdldFRvcGljTWV0YWRhdGFSZXNwb25zZRJRCgpMaXN0VG9waWNzEiAucnVzdG1xLmNsaWVudC5MaXN0VG9waWNzUmVxdWVzdBohLnJ1c3RtcS5jbGllbnQuTGlzdFRvcGljc1Jlc3BvbnNlEloKDUdldEJyb2tlckxpc3QSIy5ydXN0bXEuY2xpZW50LkdldEJyb2tlckxpc3RSZXF1ZXN0GiQucnVzdG1xLmNsaWVudC5HZXRCcm9rZXJMaXN0UmVzcG9uc2USaQoSR2V0UGFydGl0aW9uTGVhZGVyEigucnVzdG1xLmNsaWVudC5HZXRQYXJ0aXRpb25MZWFkZXJSZXF1ZXN0GikucnVzdG1xLmNsaWVudC5HZXRQYXJ0aXRpb25MZWFkZXJSZXNwb25zZRJpChJHZXRDbHVzdGVyTWV0YWRhdGESKC5ydXN0bXEuY2xpZW50LkdldENsdXN0ZXJNZXRhZGF0YVJlcXVlc3QaKS5ydXN0bXEuY2xpZW50LkdldENsdXN0ZXJNZXRhZGF0YVJlc3BvbnNlYgZwcm90bzM", [file_common_errors, file_common_metadata, file_common_types, file_google_protobuf_duration]);
 
 /**
- * Asks for topics.
+ * The request of GetTopicMetadata.
  *
  * @generated from message rustmq.client.GetTopicMetadataRequest
  */
 export type GetTopicMetadataRequest = Message<"rustmq.client.GetTopicMetadataRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * At most 1,000 names, each of which is answered once. Empty: all topics that are not internal, up to 10,000.
+   * At most 1,000 topic names; a repeated name gets one result. If empty, returns all non-internal topics, up to
+   * 10,000.
    *
    * @generated from field: repeated string topics = 3;
    */
   topics: string[];
 
   /**
-   * Wait, up to 5 s, until the server knows this version. 0: do not wait.
+   * Waits up to 5 s until the server has this metadata version. 0 does not wait.
    *
    * @generated from field: uint64 min_metadata_version = 4;
    */
   minMetadataVersion: bigint;
 
   /**
-   * Whose version that is. Not waited for in another cluster, as one that was made anew under the same address. Empty: of this one.
+   * The cluster that min_metadata_version came from. A server of another cluster, such as one recreated at the same
+   * address, does not wait. Empty means the server's own cluster.
    *
    * @generated from field: string cluster_id = 5;
    */
@@ -72,13 +74,13 @@ export const GetTopicMetadataRequestSchema: GenMessage<GetTopicMetadataRequest> 
   messageDesc(file_client_metadata, 0);
 
 /**
- * One topic of an answer.
+ * The result for one topic.
  *
  * @generated from message rustmq.client.TopicMetadataResult
  */
 export type TopicMetadataResult = Message<"rustmq.client.TopicMetadataResult"> & {
   /**
-   * The name that was asked for.
+   * The requested topic name.
    *
    * @generated from field: string name = 1;
    */
@@ -92,14 +94,14 @@ export type TopicMetadataResult = Message<"rustmq.client.TopicMetadataResult"> &
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 3;
    */
   errorMessage: string;
 
   /**
-   * Present if the code is OK.
+   * The topic. Present if error_code is OK.
    *
    * @generated from field: rustmq.common.TopicMetadata topic = 4;
    */
@@ -114,27 +116,27 @@ export const TopicMetadataResultSchema: GenMessage<TopicMetadataResult> = /*@__P
   messageDesc(file_client_metadata, 1);
 
 /**
- * Topics and the brokers that hold them.
+ * The response of GetTopicMetadata.
  *
  * @generated from message rustmq.client.GetTopicMetadataResponse
  */
 export type GetTopicMetadataResponse = Message<"rustmq.client.GetTopicMetadataResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * In the request's order, or by name if all were asked for.
+   * The results in request order, or ordered by name if all topics were requested.
    *
    * @generated from field: repeated rustmq.client.TopicMetadataResult topics = 3;
    */
@@ -148,14 +150,14 @@ export type GetTopicMetadataResponse = Message<"rustmq.client.GetTopicMetadataRe
   brokers: BrokerMetadata[];
 
   /**
-   * Version of the metadata that was used.
+   * The metadata version that the response reflects.
    *
    * @generated from field: uint64 metadata_version = 5;
    */
   metadataVersion: bigint;
 
   /**
-   * The cluster that this is a version of.
+   * The cluster that metadata_version belongs to.
    *
    * @generated from field: string cluster_id = 6;
    */
@@ -170,48 +172,48 @@ export const GetTopicMetadataResponseSchema: GenMessage<GetTopicMetadataResponse
   messageDesc(file_client_metadata, 2);
 
 /**
- * Asks for names.
+ * The request of ListTopics.
  *
  * @generated from message rustmq.client.ListTopicsRequest
  */
 export type ListTopicsRequest = Message<"rustmq.client.ListTopicsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Topics whose name begins so. Empty: all.
+   * Lists only topics whose name starts with this. Empty lists all.
    *
    * @generated from field: string prefix = 3;
    */
   prefix: string;
 
   /**
-   * Also the cluster's own topics.
+   * Whether to include internal topics.
    *
    * @generated from field: bool include_internal = 4;
    */
   includeInternal: boolean;
 
   /**
-   * Default 1,000, at most 10,000.
+   * The maximum number of results. Default: 1,000. Maximum: 10,000.
    *
    * @generated from field: uint32 page_size = 5;
    */
   pageSize: number;
 
   /**
-   * From the answer before; empty: the first page.
+   * The next_page_token of the previous response. Empty for the first page.
    *
    * @generated from field: string page_token = 6;
    */
@@ -226,41 +228,41 @@ export const ListTopicsRequestSchema: GenMessage<ListTopicsRequest> = /*@__PURE_
   messageDesc(file_client_metadata, 3);
 
 /**
- * A topic in a list.
+ * A topic in a listing.
  *
  * @generated from message rustmq.client.TopicSummary
  */
 export type TopicSummary = Message<"rustmq.client.TopicSummary"> & {
   /**
-   * Its name.
+   * The topic name.
    *
    * @generated from field: string name = 1;
    */
   name: string;
 
   /**
-   * Its id.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 2;
    */
   topicId: string;
 
   /**
-   * How many partitions it has.
+   * The number of partitions.
    *
    * @generated from field: uint32 partition_count = 3;
    */
   partitionCount: number;
 
   /**
-   * How many replicas its first partition has.
+   * The number of replicas of the first partition.
    *
    * @generated from field: uint32 replication_factor = 4;
    */
   replicationFactor: number;
 
   /**
-   * Whether it is the cluster's own.
+   * Whether the topic is internal.
    *
    * @generated from field: bool internal = 5;
    */
@@ -281,35 +283,35 @@ export const TopicSummarySchema: GenMessage<TopicSummary> = /*@__PURE__*/
  */
 export type ListTopicsResponse = Message<"rustmq.client.ListTopicsResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * By name.
+   * The topics, ordered by name.
    *
    * @generated from field: repeated rustmq.client.TopicSummary topics = 3;
    */
   topics: TopicSummary[];
 
   /**
-   * Empty: this was the last page.
+   * The page_token for the next page. Empty on the last page.
    *
    * @generated from field: string next_page_token = 4;
    */
   nextPageToken: string;
 
   /**
-   * Version of the metadata that was used.
+   * The metadata version that the response reflects.
    *
    * @generated from field: uint64 metadata_version = 5;
    */
@@ -324,20 +326,20 @@ export const ListTopicsResponseSchema: GenMessage<ListTopicsResponse> = /*@__PUR
   messageDesc(file_client_metadata, 5);
 
 /**
- * Asks for brokers.
+ * The request of GetBrokerList.
  *
  * @generated from message rustmq.client.GetBrokerListRequest
  */
 export type GetBrokerListRequest = Message<"rustmq.client.GetBrokerListRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
@@ -352,34 +354,34 @@ export const GetBrokerListRequestSchema: GenMessage<GetBrokerListRequest> = /*@_
   messageDesc(file_client_metadata, 6);
 
 /**
- * The brokers.
+ * The response of GetBrokerList.
  *
  * @generated from message rustmq.client.GetBrokerListResponse
  */
 export type GetBrokerListResponse = Message<"rustmq.client.GetBrokerListResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * By id, fenced ones too.
+   * All registered brokers, including fenced ones, ordered by ID.
    *
    * @generated from field: repeated rustmq.common.BrokerMetadata brokers = 3;
    */
   brokers: BrokerMetadata[];
 
   /**
-   * Version of the metadata that was used.
+   * The metadata version that the response reflects.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -394,27 +396,27 @@ export const GetBrokerListResponseSchema: GenMessage<GetBrokerListResponse> = /*
   messageDesc(file_client_metadata, 7);
 
 /**
- * Asks for a leader.
+ * The request of GetPartitionLeader.
  *
  * @generated from message rustmq.client.GetPartitionLeaderRequest
  */
 export type GetPartitionLeaderRequest = Message<"rustmq.client.GetPartitionLeaderRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which partition. Absent (the first contract has no such field): INVALID_REQUEST in the body, with status OK.
+   * The partition. If absent, the status is OK and the response's error_code is INVALID_REQUEST.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 3;
    */
@@ -429,41 +431,41 @@ export const GetPartitionLeaderRequestSchema: GenMessage<GetPartitionLeaderReque
   messageDesc(file_client_metadata, 8);
 
 /**
- * A leader.
+ * The response of GetPartitionLeader.
  *
  * @generated from message rustmq.client.GetPartitionLeaderResponse
  */
 export type GetPartitionLeaderResponse = Message<"rustmq.client.GetPartitionLeaderResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Absent, with NOT_AVAILABLE, while the partition has none.
+   * The leader. While the partition has none, this is absent and error_code is NOT_AVAILABLE.
    *
    * @generated from field: rustmq.common.BrokerMetadata leader = 3;
    */
   leader?: BrokerMetadata | undefined;
 
   /**
-   * The partition with its epochs, replicas and ISR.
+   * The partition's epochs, replicas and ISR.
    *
    * @generated from field: rustmq.common.PartitionMetadata partition = 4;
    */
   partition?: PartitionMetadata | undefined;
 
   /**
-   * Version of the metadata that was used.
+   * The metadata version that the response reflects.
    *
    * @generated from field: uint64 metadata_version = 5;
    */
@@ -478,20 +480,20 @@ export const GetPartitionLeaderResponseSchema: GenMessage<GetPartitionLeaderResp
   messageDesc(file_client_metadata, 9);
 
 /**
- * Asks for the cluster.
+ * The request of GetClusterMetadata.
  *
  * @generated from message rustmq.client.GetClusterMetadataRequest
  */
 export type GetClusterMetadataRequest = Message<"rustmq.client.GetClusterMetadataRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
@@ -512,21 +514,21 @@ export const GetClusterMetadataRequestSchema: GenMessage<GetClusterMetadataReque
  */
 export type ControllerNode = Message<"rustmq.client.ControllerNode"> & {
   /**
-   * Its id.
+   * The controller ID.
    *
    * @generated from field: uint32 controller_id = 1;
    */
   controllerId: number;
 
   /**
-   * Host of its internal listener.
+   * The host of the controller's internal listener.
    *
    * @generated from field: string host = 2;
    */
   host: string;
 
   /**
-   * Port of its internal listener.
+   * The port of the controller's internal listener.
    *
    * @generated from field: uint32 port = 3;
    */
@@ -548,41 +550,41 @@ export const ControllerNodeSchema: GenMessage<ControllerNode> = /*@__PURE__*/
   messageDesc(file_client_metadata, 11);
 
 /**
- * The cluster.
+ * The response of GetClusterMetadata.
  *
  * @generated from message rustmq.client.GetClusterMetadataResponse
  */
 export type GetClusterMetadataResponse = Message<"rustmq.client.GetClusterMetadataResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Chosen when the cluster was made; never changes.
+   * The cluster ID, which is chosen when the cluster is created and never changes.
    *
    * @generated from field: string cluster_id = 3;
    */
   clusterId: string;
 
   /**
-   * By id.
+   * All registered brokers, ordered by ID.
    *
    * @generated from field: repeated rustmq.common.BrokerMetadata brokers = 4;
    */
   brokers: BrokerMetadata[];
 
   /**
-   * By id; hosts and ports only on internal listeners.
+   * All controllers, ordered by ID. Hosts and ports are included only on internal listeners.
    *
    * @generated from field: repeated rustmq.client.ControllerNode controllers = 5;
    */
@@ -596,28 +598,28 @@ export type GetClusterMetadataResponse = Message<"rustmq.client.GetClusterMetada
   securityMode: string;
 
   /**
-   * Version of the metadata that was used.
+   * The metadata version that the response reflects.
    *
    * @generated from field: uint64 metadata_version = 7;
    */
   metadataVersion: bigint;
 
   /**
-   * Since the server last heard from the controllers.
+   * The time since the server last received a message from the controllers.
    *
    * @generated from field: google.protobuf.Duration metadata_age = 8;
    */
   metadataAge?: Duration | undefined;
 
   /**
-   * Highest version of the contract that the server speaks.
+   * The highest API version that the server supports.
    *
    * @generated from field: rustmq.common.ApiVersion api_version = 9;
    */
   apiVersion?: ApiVersion | undefined;
 
   /**
-   * Version of the software.
+   * The server's FleetMQ release.
    *
    * @generated from field: string server_version = 10;
    */
@@ -632,14 +634,14 @@ export const GetClusterMetadataResponseSchema: GenMessage<GetClusterMetadataResp
   messageDesc(file_client_metadata, 12);
 
 /**
- * Describes the cluster. Served by gateways and brokers from the controllers' metadata, which reaches them within
- * milliseconds; every answer says which version of it was used.
+ * Describes the cluster. Gateways and brokers respond from their copy of the controllers' metadata, which is normally
+ * milliseconds old. Every response includes the metadata version that it reflects.
  *
  * @generated from service rustmq.client.MetadataService
  */
 export const MetadataService: GenService<{
   /**
-   * Partitions, leaders and replicas of topics.
+   * Returns the partitions, leaders and replicas of topics.
    *
    * @generated from rpc rustmq.client.MetadataService.GetTopicMetadata
    */
@@ -649,7 +651,7 @@ export const MetadataService: GenService<{
     output: typeof GetTopicMetadataResponseSchema;
   },
   /**
-   * The topics, by page.
+   * Lists topics, one page at a time.
    *
    * @generated from rpc rustmq.client.MetadataService.ListTopics
    */
@@ -659,7 +661,7 @@ export const MetadataService: GenService<{
     output: typeof ListTopicsResponseSchema;
   },
   /**
-   * The brokers and where to reach them.
+   * Returns the brokers and their addresses.
    *
    * @generated from rpc rustmq.client.MetadataService.GetBrokerList
    */
@@ -669,7 +671,7 @@ export const MetadataService: GenService<{
     output: typeof GetBrokerListResponseSchema;
   },
   /**
-   * The leader of one partition and where to reach it.
+   * Returns a partition's leader and its address.
    *
    * @generated from rpc rustmq.client.MetadataService.GetPartitionLeader
    */
@@ -679,7 +681,7 @@ export const MetadataService: GenService<{
     output: typeof GetPartitionLeaderResponseSchema;
   },
   /**
-   * Cluster id, nodes, versions, security mode.
+   * Returns the cluster's ID, nodes, versions and security mode.
    *
    * @generated from rpc rustmq.client.MetadataService.GetClusterMetadata
    */

@@ -2,7 +2,7 @@
 // @generated from file client/producer.proto (package rustmq.client, syntax proto3)
 /* eslint-disable */
 
-// Writing records.
+// Producing records, and transactions.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -27,49 +27,52 @@ export const file_client_producer: GenFile = /*@__PURE__*/
  */
 export type ProduceRequest = Message<"rustmq.client.ProduceRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas; at most 249 bytes.
+   * Identifies the calling application. At most 249 bytes.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Where to.
+   * The partition to append to.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 3;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * 1 to 100,000 records, together at most max.message.bytes of the topic (default 1 MiB): RECORD_TOO_LARGE above.
+   * 1 to 100,000 records. Fails with RECORD_TOO_LARGE if together they exceed the topic's max.message.bytes (default: 1
+   * MiB).
    *
    * @generated from field: repeated rustmq.common.Record records = 4;
    */
   records: Record[];
 
   /**
-   * When to answer. Our clients send ACK_ALL; an absent value is ACK_NONE, as the numbering has it.
+   * When the server responds. The protobuf default is ACK_NONE, which can lose records; FleetMQ's own clients default
+   * to ACK_ALL.
    *
    * @generated from field: rustmq.common.AcknowledgmentLevel acks = 5;
    */
   acks: AcknowledgmentLevel;
 
   /**
-   * For ACK_CUSTOM: 1 to the replication factor, otherwise INVALID_ACKS. Ignored at other levels.
+   * With ACK_CUSTOM: the number of replicas to wait for, from 1 to the replication factor. Other values fail with
+   * INVALID_ACKS. Ignored at other levels.
    *
    * @generated from field: uint32 custom_ack_count = 6;
    */
   customAckCount: number;
 
   /**
-   * How long to wait for the acknowledgments. Default 30 s, bound 10 min. TIMEOUT means that the outcome is unknown.
+   * How long to wait for acknowledgments. Default: 30 s. Maximum: 10 min. After TIMEOUT, the outcome is unknown.
    *
    * @generated from field: google.protobuf.Duration timeout = 7;
    */
@@ -83,14 +86,14 @@ export type ProduceRequest = Message<"rustmq.client.ProduceRequest"> & {
   idempotencyKey: string;
 
   /**
-   * On a stream: comes back in the answer. Any value.
+   * On a stream: any value, which the response echoes.
    *
    * @generated from field: uint64 correlation_id = 9;
    */
   correlationId: bigint;
 
   /**
-   * See RecordBatch.producer_id. 0: none.
+   * See RecordBatch.producer_id. 0 means none.
    *
    * @generated from field: uint64 producer_id = 10;
    */
@@ -111,14 +114,15 @@ export type ProduceRequest = Message<"rustmq.client.ProduceRequest"> & {
   baseSequence: number;
 
   /**
-   * The records are part of the producer's transaction, which the first of them opens. With transactional_id, producer_id and epoch.
+   * Whether the records are part of the producer's transaction, which its first write opens. Requires transactional_id,
+   * producer_id and producer_epoch.
    *
    * @generated from field: bool transactional = 13;
    */
   transactional: boolean;
 
   /**
-   * Of the producer, from InitTransaction; for transactional records alone: with others it is INVALID_REQUEST.
+   * The transactional ID given to InitTransaction. Setting it for non-transactional records fails with INVALID_REQUEST.
    *
    * @generated from field: string transactional_id = 14;
    */
@@ -139,49 +143,50 @@ export const ProduceRequestSchema: GenMessage<ProduceRequest> = /*@__PURE__*/
  */
 export type ProduceBatchRequest = Message<"rustmq.client.ProduceBatchRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas; at most 249 bytes.
+   * Identifies the calling application. At most 249 bytes.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * At most 1,000 entries; INVALID_REQUEST above.
+   * At most 1,000 entries. More fail with INVALID_REQUEST.
    *
    * @generated from field: repeated rustmq.client.ProducePartitionData partitions = 3;
    */
   partitions: ProducePartitionData[];
 
   /**
-   * When to answer.
+   * When the server responds. See ProduceRequest.acks.
    *
    * @generated from field: rustmq.common.AcknowledgmentLevel acks = 4;
    */
   acks: AcknowledgmentLevel;
 
   /**
-   * How long to wait for the acknowledgments. Default 30 s, bound 10 min.
+   * How long to wait for acknowledgments. Default: 30 s. Maximum: 10 min.
    *
    * @generated from field: google.protobuf.Duration timeout = 5;
    */
   timeout?: Duration | undefined;
 
   /**
-   * For ACK_CUSTOM: 1 to the replication factor.
+   * With ACK_CUSTOM: the number of replicas to wait for, from 1 to the replication factor.
    *
    * @generated from field: uint32 custom_ack_count = 6;
    */
   customAckCount: number;
 
   /**
-   * Of the producer, from InitTransaction; for transactional batches alone: with others it is their INVALID_REQUEST.
+   * The transactional ID given to InitTransaction. If it is set, each non-transactional batch fails with
+   * INVALID_REQUEST.
    *
    * @generated from field: string transactional_id = 7;
    */
@@ -202,14 +207,14 @@ export const ProduceBatchRequestSchema: GenMessage<ProduceBatchRequest> = /*@__P
  */
 export type ProducePartitionData = Message<"rustmq.client.ProducePartitionData"> & {
   /**
-   * Where to.
+   * The partition to append to.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * The batch. Stored as it comes: no broker decodes its records.
+   * The batch, which brokers store as sent.
    *
    * @generated from field: rustmq.common.RecordBatch batch = 2;
    */
@@ -224,48 +229,48 @@ export const ProducePartitionDataSchema: GenMessage<ProducePartitionData> = /*@_
   messageDesc(file_client_producer, 2);
 
 /**
- * Result of a Produce call.
+ * The response of Produce, and each response on a ProduceStream.
  *
  * @generated from message rustmq.client.ProduceResponse
  */
 export type ProduceResponse = Message<"rustmq.client.ProduceResponse"> & {
   /**
-   * OK, or why the records were not written, or TIMEOUT when that is unknown.
+   * OK, or the reason why the records were not written. After TIMEOUT, they may have been.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next; empty if all went well.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Offset of the first record. With ACK_NONE it binds nobody.
+   * The offset of the first record. With ACK_NONE, the record may be lost and its offset reused.
    *
    * @generated from field: uint64 offset = 3;
    */
   offset: bigint;
 
   /**
-   * Append time.
+   * The time at which the leader appended the batch.
    *
    * @generated from field: google.protobuf.Timestamp timestamp = 4;
    */
   timestamp?: Timestamp | undefined;
 
   /**
-   * Append time in milliseconds since 1970-01-01 UTC.
+   * The same time, in milliseconds since the Unix epoch.
    *
    * @generated from field: uint64 log_append_time = 5;
    */
   logAppendTime: bigint;
 
   /**
-   * Decimal id of the partition's leader, for the caller's cache.
+   * The partition leader's ID as a decimal string, which the caller can cache.
    *
    * @generated from field: string leader_id = 6;
    */
@@ -279,21 +284,21 @@ export type ProduceResponse = Message<"rustmq.client.ProduceResponse"> & {
   correlationId: bigint;
 
   /**
-   * Whether the same request may succeed when it is repeated.
+   * Whether the same request may succeed if retried.
    *
    * @generated from field: bool retriable = 8;
    */
   retriable: boolean;
 
   /**
-   * Not before this time has passed.
+   * How long to wait before retrying.
    *
    * @generated from field: google.protobuf.Duration retry_after = 9;
    */
   retryAfter?: Duration | undefined;
 
   /**
-   * For NOT_LEADER: "id@host:port" of the leader, if it is known.
+   * With NOT_LEADER: the current leader as "id@host:port", if known.
    *
    * @generated from field: string leader_hint = 10;
    */
@@ -308,27 +313,27 @@ export const ProduceResponseSchema: GenMessage<ProduceResponse> = /*@__PURE__*/
   messageDesc(file_client_producer, 3);
 
 /**
- * Results in the order of the request's entries.
+ * The response of ProduceBatch.
  *
  * @generated from message rustmq.client.ProduceBatchResponse
  */
 export type ProduceBatchResponse = Message<"rustmq.client.ProduceBatchResponse"> & {
   /**
-   * OK if the call ran; partitions have their own codes.
+   * OK if the call ran. Each partition has its own error code.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * One per entry of the request.
+   * One result per entry of the request, in the same order.
    *
    * @generated from field: repeated rustmq.client.ProducePartitionResponse partitions = 3;
    */
@@ -343,76 +348,76 @@ export const ProduceBatchResponseSchema: GenMessage<ProduceBatchResponse> = /*@_
   messageDesc(file_client_producer, 4);
 
 /**
- * Result for one partition.
+ * The result for one batch.
  *
  * @generated from message rustmq.client.ProducePartitionResponse
  */
 export type ProducePartitionResponse = Message<"rustmq.client.ProducePartitionResponse"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * OK, or why the batch was not written, or TIMEOUT when that is unknown.
+   * OK, or the reason why the batch was not written. After TIMEOUT, it may have been.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 2;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 3;
    */
   errorMessage: string;
 
   /**
-   * Offset of the first record.
+   * The offset of the first record.
    *
    * @generated from field: uint64 offset = 4;
    */
   offset: bigint;
 
   /**
-   * Append time in milliseconds since 1970-01-01 UTC.
+   * The time at which the leader appended the batch, in milliseconds since the Unix epoch.
    *
    * @generated from field: uint64 log_append_time_ms = 5;
    */
   logAppendTimeMs: bigint;
 
   /**
-   * First offset that the log still has.
+   * The first offset still in the log.
    *
    * @generated from field: uint64 log_start_offset = 6;
    */
   logStartOffset: bigint;
 
   /**
-   * Decimal id of the partition's leader.
+   * The partition leader's ID as a decimal string.
    *
    * @generated from field: string leader_id = 7;
    */
   leaderId: string;
 
   /**
-   * For NOT_LEADER: "id@host:port" of the leader, if it is known.
+   * With NOT_LEADER: the current leader as "id@host:port", if known.
    *
    * @generated from field: string leader_hint = 8;
    */
   leaderHint: string;
 
   /**
-   * Whether the same batch may succeed when it is repeated.
+   * Whether the same batch may succeed if retried.
    *
    * @generated from field: bool retriable = 9;
    */
   retriable: boolean;
 
   /**
-   * Not before this time has passed.
+   * How long to wait before retrying.
    *
    * @generated from field: google.protobuf.Duration retry_after = 10;
    */
@@ -427,58 +432,60 @@ export const ProducePartitionResponseSchema: GenMessage<ProducePartitionResponse
   messageDesc(file_client_producer, 5);
 
 /**
- * Asks for a producer id.
+ * The request of InitTransaction.
  *
  * @generated from message rustmq.client.InitTransactionRequest
  */
 export type InitTransactionRequest = Message<"rustmq.client.InitTransactionRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Empty: for idempotent producing only. Otherwise 1 to 249 characters: older producers with this id are fenced, and what they have open
-   * is aborted before the answer comes.
+   * 1 to 249 characters, or empty for idempotent producing only. Before responding, the coordinator fences earlier
+   * producers with this ID and aborts their open transaction.
    *
    * @generated from field: string transactional_id = 3;
    */
   transactionalId: string;
 
   /**
-   * After this time an open transaction is aborted. Default 60 s, bound 15 min: INVALID_REQUEST above.
+   * How long a transaction may stay open before it is aborted. Default: 60 s. More than 15 min fails with
+   * INVALID_REQUEST.
    *
    * @generated from field: google.protobuf.Duration timeout = 4;
    */
   timeout?: Duration | undefined;
 
   /**
-   * To raise the epoch of an id that one already has; 0: a new one. With a transactional id: PRODUCER_FENCED if another producer has it.
+   * The caller's current producer ID, to increment its epoch, or 0 to get a new ID. Fails with PRODUCER_FENCED if
+   * another producer now has the transactional ID.
    *
    * @generated from field: uint64 producer_id = 5;
    */
   producerId: bigint;
 
   /**
-   * Its epoch.
+   * The current epoch of producer_id.
    *
    * @generated from field: uint32 producer_epoch = 6;
    */
   producerEpoch: number;
 
   /**
-   * With a transactional id and no `producer_id`: up to 249 random characters, new at each start of a producer and the same in all attempts
-   * of this call. An attempt that comes late then does not fence its own producer: it gets the same answer, or DUPLICATE_REQUEST once
-   * that producer has gone on. Empty: each attempt counts as another producer.
+   * With a transactional_id and no producer_id: up to 249 random characters that are new each time a producer starts
+   * but the same across retries of this call. A delayed attempt then cannot fence its own producer: it gets the same
+   * response, or DUPLICATE_REQUEST once that producer has moved on. If empty, each attempt counts as a new producer.
    *
    * @generated from field: string incarnation_id = 7;
    */
@@ -493,34 +500,34 @@ export const InitTransactionRequestSchema: GenMessage<InitTransactionRequest> = 
   messageDesc(file_client_producer, 6);
 
 /**
- * A producer id.
+ * The response of InitTransaction.
  *
  * @generated from message rustmq.client.InitTransactionResponse
  */
 export type InitTransactionResponse = Message<"rustmq.client.InitTransactionResponse"> & {
   /**
-   * OK, or why there is none.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Never given out before.
+   * The producer ID. No two producers are issued the same one.
    *
    * @generated from field: uint64 producer_id = 3;
    */
   producerId: bigint;
 
   /**
-   * Starts at 0.
+   * The producer epoch, which starts at 0.
    *
    * @generated from field: uint32 producer_epoch = 4;
    */
@@ -535,42 +542,42 @@ export const InitTransactionResponseSchema: GenMessage<InitTransactionResponse> 
   messageDesc(file_client_producer, 7);
 
 /**
- * Commits the open transaction. The answer comes when readers can see its records. TRANSACTION_ABORTED if it was aborted, because it took too long
- * or somebody asked for it: then AbortTransaction gives the next epoch.
+ * Commits the open transaction. The response arrives once consumers can see its records. Fails with TRANSACTION_ABORTED
+ * if the transaction timed out or was aborted by force; call AbortTransaction then to get the next epoch.
  *
  * @generated from message rustmq.client.CommitTransactionRequest
  */
 export type CommitTransactionRequest = Message<"rustmq.client.CommitTransactionRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * From InitTransaction.
+   * The transactional ID given to InitTransaction.
    *
    * @generated from field: string transactional_id = 3;
    */
   transactionalId: string;
 
   /**
-   * From InitTransaction.
+   * The transaction's producer ID.
    *
    * @generated from field: uint64 producer_id = 4;
    */
   producerId: bigint;
 
   /**
-   * The transaction's epoch.
+   * The transaction's producer epoch.
    *
    * @generated from field: uint32 producer_epoch = 5;
    */
@@ -585,34 +592,34 @@ export const CommitTransactionRequestSchema: GenMessage<CommitTransactionRequest
   messageDesc(file_client_producer, 8);
 
 /**
- * Result of a commit; the same when the call is repeated.
+ * The response of CommitTransaction. A retry gets the same response.
  *
  * @generated from message rustmq.client.CommitTransactionResponse
  */
 export type CommitTransactionResponse = Message<"rustmq.client.CommitTransactionResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Id for the next transaction.
+   * The producer ID for the next transaction.
    *
    * @generated from field: uint64 producer_id = 3;
    */
   producerId: bigint;
 
   /**
-   * Epoch for the next transaction.
+   * The producer epoch for the next transaction.
    *
    * @generated from field: uint32 producer_epoch = 4;
    */
@@ -633,35 +640,35 @@ export const CommitTransactionResponseSchema: GenMessage<CommitTransactionRespon
  */
 export type AbortTransactionRequest = Message<"rustmq.client.AbortTransactionRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * From InitTransaction.
+   * The transactional ID given to InitTransaction.
    *
    * @generated from field: string transactional_id = 3;
    */
   transactionalId: string;
 
   /**
-   * From InitTransaction.
+   * The transaction's producer ID.
    *
    * @generated from field: uint64 producer_id = 4;
    */
   producerId: bigint;
 
   /**
-   * The transaction's epoch.
+   * The transaction's producer epoch.
    *
    * @generated from field: uint32 producer_epoch = 5;
    */
@@ -676,34 +683,34 @@ export const AbortTransactionRequestSchema: GenMessage<AbortTransactionRequest> 
   messageDesc(file_client_producer, 10);
 
 /**
- * Result of an abort; the same when the call is repeated.
+ * The response of AbortTransaction. A retry gets the same response.
  *
  * @generated from message rustmq.client.AbortTransactionResponse
  */
 export type AbortTransactionResponse = Message<"rustmq.client.AbortTransactionResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Id for the next transaction.
+   * The producer ID for the next transaction.
    *
    * @generated from field: uint64 producer_id = 3;
    */
   producerId: bigint;
 
   /**
-   * Epoch for the next transaction.
+   * The producer epoch for the next transaction.
    *
    * @generated from field: uint32 producer_epoch = 4;
    */
@@ -718,48 +725,48 @@ export const AbortTransactionResponseSchema: GenMessage<AbortTransactionResponse
   messageDesc(file_client_producer, 11);
 
 /**
- * Asks for transactional ids.
+ * The request of ListTransactions.
  *
  * @generated from message rustmq.client.ListTransactionsRequest
  */
 export type ListTransactionsRequest = Message<"rustmq.client.ListTransactionsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Ids that begin so. Empty: all.
+   * Lists only transactional IDs that start with this. Empty lists all.
    *
    * @generated from field: string prefix = 3;
    */
   prefix: string;
 
   /**
-   * Only those with a transaction that is open or being ended.
+   * Lists only IDs whose transaction is open, committing or aborting.
    *
    * @generated from field: bool open_only = 4;
    */
   openOnly: boolean;
 
   /**
-   * Default 100, at most 1,000.
+   * The maximum number of results. Default: 100. Maximum: 1,000.
    *
    * @generated from field: uint32 page_size = 5;
    */
   pageSize: number;
 
   /**
-   * From the answer before.
+   * The next_page_token of the previous response. Empty for the first page.
    *
    * @generated from field: string page_token = 6;
    */
@@ -774,34 +781,34 @@ export const ListTransactionsRequestSchema: GenMessage<ListTransactionsRequest> 
   messageDesc(file_client_producer, 12);
 
 /**
- * A page of transactional ids.
+ * A page of transactional IDs.
  *
  * @generated from message rustmq.client.ListTransactionsResponse
  */
 export type ListTransactionsResponse = Message<"rustmq.client.ListTransactionsResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * In order of their ids.
+   * The results, ordered by transactional ID.
    *
    * @generated from field: repeated rustmq.client.TransactionSummary transactions = 3;
    */
   transactions: TransactionSummary[];
 
   /**
-   * Empty: this was the last page.
+   * The page_token for the next page. Empty on the last page.
    *
    * @generated from field: string next_page_token = 4;
    */
@@ -816,27 +823,27 @@ export const ListTransactionsResponseSchema: GenMessage<ListTransactionsResponse
   messageDesc(file_client_producer, 13);
 
 /**
- * A transactional id in a list.
+ * The state of a transactional ID.
  *
  * @generated from message rustmq.client.TransactionSummary
  */
 export type TransactionSummary = Message<"rustmq.client.TransactionSummary"> & {
   /**
-   * The id.
+   * The transactional ID.
    *
    * @generated from field: string transactional_id = 1;
    */
   transactionalId: string;
 
   /**
-   * Its producer.
+   * The current producer ID.
    *
    * @generated from field: uint64 producer_id = 2;
    */
   producerId: bigint;
 
   /**
-   * Of the open transaction, or of the next one.
+   * The epoch of the open transaction, or of the next one if none is open.
    *
    * @generated from field: uint32 producer_epoch = 3;
    */
@@ -850,14 +857,14 @@ export type TransactionSummary = Message<"rustmq.client.TransactionSummary"> & {
   state: string;
 
   /**
-   * So long a transaction may be open.
+   * How long a transaction may stay open.
    *
    * @generated from field: google.protobuf.Duration timeout = 5;
    */
   timeout?: Duration | undefined;
 
   /**
-   * How long its coordinator has seen it in this state.
+   * How long the current coordinator has seen the ID in this state.
    *
    * @generated from field: google.protobuf.Duration age = 6;
    */
@@ -872,27 +879,27 @@ export const TransactionSummarySchema: GenMessage<TransactionSummary> = /*@__PUR
   messageDesc(file_client_producer, 14);
 
 /**
- * Asks for one transactional id.
+ * The request of DescribeTransaction.
  *
  * @generated from message rustmq.client.DescribeTransactionRequest
  */
 export type DescribeTransactionRequest = Message<"rustmq.client.DescribeTransactionRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which one. UNKNOWN_PRODUCER if there is none.
+   * The transactional ID. Fails with UNKNOWN_PRODUCER if it does not exist.
    *
    * @generated from field: string transactional_id = 3;
    */
@@ -907,41 +914,41 @@ export const DescribeTransactionRequestSchema: GenMessage<DescribeTransactionReq
   messageDesc(file_client_producer, 15);
 
 /**
- * A transactional id with its transaction.
+ * The response of DescribeTransaction.
  *
  * @generated from message rustmq.client.DescribeTransactionResponse
  */
 export type DescribeTransactionResponse = Message<"rustmq.client.DescribeTransactionResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * The id and its state.
+   * The transactional ID and its state.
    *
    * @generated from field: rustmq.client.TransactionSummary transaction = 3;
    */
   transaction?: TransactionSummary | undefined;
 
   /**
-   * What its transaction has written to, or is about to.
+   * The partitions that the open transaction has written to or is about to write to.
    *
    * @generated from field: repeated rustmq.common.TopicPartition partitions = 4;
    */
   partitions: TopicPartition[];
 
   /**
-   * Consumer groups that it commits offsets for.
+   * The consumer groups for which the transaction commits offsets.
    *
    * @generated from field: repeated string groups = 5;
    */
@@ -956,27 +963,27 @@ export const DescribeTransactionResponseSchema: GenMessage<DescribeTransactionRe
   messageDesc(file_client_producer, 16);
 
 /**
- * Aborts a transaction that hangs.
+ * Aborts a transaction that is stuck.
  *
  * @generated from message rustmq.client.ForceAbortTransactionRequest
  */
 export type ForceAbortTransactionRequest = Message<"rustmq.client.ForceAbortTransactionRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which one. UNKNOWN_PRODUCER if there is none.
+   * The transactional ID. Fails with UNKNOWN_PRODUCER if it does not exist.
    *
    * @generated from field: string transactional_id = 3;
    */
@@ -991,27 +998,27 @@ export const ForceAbortTransactionRequestSchema: GenMessage<ForceAbortTransactio
   messageDesc(file_client_producer, 17);
 
 /**
- * Result of a forced abort.
+ * The response of ForceAbortTransaction.
  *
  * @generated from message rustmq.client.ForceAbortTransactionResponse
  */
 export type ForceAbortTransactionResponse = Message<"rustmq.client.ForceAbortTransactionResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Whether there was anything to abort.
+   * Whether there was a transaction to abort.
    *
    * @generated from field: bool aborted = 3;
    */
@@ -1026,14 +1033,14 @@ export const ForceAbortTransactionResponseSchema: GenMessage<ForceAbortTransacti
   messageDesc(file_client_producer, 18);
 
 /**
- * Writes records. Served by brokers (for the partitions that they lead; otherwise NOT_LEADER with a hint) and by
- * gateways (for all partitions: they find the leader and repeat NOT_LEADER themselves).
+ * Writes records. A broker serves the partitions that it leads, and returns NOT_LEADER with a hint for others. A
+ * gateway serves all partitions: it finds the leader and retries after NOT_LEADER.
  *
  * @generated from service rustmq.client.ProducerService
  */
 export const ProducerService: GenService<{
   /**
-   * Makes one batch of loose records and appends it to one partition.
+   * Builds one batch from the given records and appends it to one partition.
    *
    * @generated from rpc rustmq.client.ProducerService.Produce
    */
@@ -1043,7 +1050,7 @@ export const ProducerService: GenService<{
     output: typeof ProduceResponseSchema;
   },
   /**
-   * Appends ready-made batches to many partitions; each has its own result, in the request's order.
+   * Appends prebuilt batches to many partitions. Each batch has its own result, in request order.
    *
    * @generated from rpc rustmq.client.ProducerService.ProduceBatch
    */
@@ -1053,8 +1060,8 @@ export const ProducerService: GenService<{
     output: typeof ProduceBatchResponseSchema;
   },
   /**
-   * Many Produce calls on one stream. Answers come in order per partition, each with its request's correlation_id. At most
-   * 1,024 requests or 8 MiB are taken unanswered; then the stream is not read until answers have gone out.
+   * Pipelines Produce requests on one stream. Responses are in order per partition and carry the request's
+   * correlation_id. The server stops reading the stream while 1,024 requests or 8 MiB are in flight.
    *
    * @generated from rpc rustmq.client.ProducerService.ProduceStream
    */
@@ -1064,7 +1071,7 @@ export const ProducerService: GenService<{
     output: typeof ProduceResponseSchema;
   },
   /**
-   * Gives out a producer id. Without a transactional id it serves idempotent producing alone.
+   * Issues a producer ID. Without a transactional ID, it enables idempotent producing only.
    *
    * @generated from rpc rustmq.client.ProducerService.InitTransaction
    */
@@ -1074,7 +1081,7 @@ export const ProducerService: GenService<{
     output: typeof InitTransactionResponseSchema;
   },
   /**
-   * Makes the records of the open transaction visible, all at once.
+   * Makes all records of the open transaction visible at once.
    *
    * @generated from rpc rustmq.client.ProducerService.CommitTransaction
    */
@@ -1084,7 +1091,7 @@ export const ProducerService: GenService<{
     output: typeof CommitTransactionResponseSchema;
   },
   /**
-   * Hides the records of the open transaction for ever.
+   * Permanently hides the records of the open transaction from READ_COMMITTED consumers.
    *
    * @generated from rpc rustmq.client.ProducerService.AbortTransaction
    */
@@ -1094,7 +1101,8 @@ export const ProducerService: GenService<{
     output: typeof AbortTransactionResponseSchema;
   },
   /**
-   * The transactional ids of the cluster, by page, with the state of each.
+   * Lists transactional IDs and their states, one page at a time. A gateway lists the whole cluster's, and a broker
+   * those that it coordinates.
    *
    * @generated from rpc rustmq.client.ProducerService.ListTransactions
    */
@@ -1104,7 +1112,7 @@ export const ProducerService: GenService<{
     output: typeof ListTransactionsResponseSchema;
   },
   /**
-   * One transactional id, and what its open transaction has written to.
+   * Returns a transactional ID's state and what its open transaction has written to.
    *
    * @generated from rpc rustmq.client.ProducerService.DescribeTransaction
    */
@@ -1114,7 +1122,7 @@ export const ProducerService: GenService<{
     output: typeof DescribeTransactionResponseSchema;
   },
   /**
-   * Aborts an open transaction in the place of its producer, which hears of it with its next call (TRANSACTION_ABORTED).
+   * Aborts another producer's open transaction. That producer's next call fails with TRANSACTION_ABORTED.
    *
    * @generated from rpc rustmq.client.ProducerService.ForceAbortTransaction
    */

@@ -2,9 +2,9 @@
 // @generated from file common/errors.proto (package rustmq.common, syntax proto3)
 /* eslint-disable */
 
-// The catalogue of errors. The call did not run: a gRPC or Connect status with ErrorResponse as its detail. The call ran
-// and one partition or record failed: an error_code in the body, with status OK. docs/reference/errors.md has status, retry and
-// advice for each code.
+// Error codes. If a whole call fails, it ends with a gRPC or Connect status that has an ErrorResponse in its details.
+// If the call runs but one partition or record fails, the status is OK and the response carries an error_code and an
+// error_message. See docs/reference/errors.md.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -19,41 +19,41 @@ export const file_common_errors: GenFile = /*@__PURE__*/
   fileDesc("ChNjb21tb24vZXJyb3JzLnByb3RvEg1ydXN0bXEuY29tbW9uIqABCg1FcnJvclJlc3BvbnNlEiYKBGNvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIPCgdtZXNzYWdlGAIgASgJEhEKCXJldHJpYWJsZRgDIAEoCBIuCgtyZXRyeV9hZnRlchgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhITCgtsZWFkZXJfaGludBgFIAEoCSroBwoJRXJyb3JDb2RlEgYKAk9LEAASEQoNVU5LTk9XTl9FUlJPUhABEhMKD0lOVkFMSURfUkVRVUVTVBACEg4KCk5PVF9MRUFERVIQAxIRCg1OT1RfQVZBSUxBQkxFEAQSCwoHVElNRU9VVBAFEhUKEURVUExJQ0FURV9SRVFVRVNUEAYSDwoLU1RBTEVfRVBPQ0gQBxIQCgxVTkFVVEhPUklaRUQQCBITCg9UT1BJQ19OT1RfRk9VTkQQCRIXChNQQVJUSVRJT05fTk9UX0ZPVU5EEAoSFwoTT0ZGU0VUX09VVF9PRl9SQU5HRRALEhgKFFRPUElDX0FMUkVBRFlfRVhJU1RTEAwSEQoNQ09SUlVQVF9CQVRDSBANEhQKEFJFQ09SRF9UT09fTEFSR0UQDhIVChFVTlNVUFBPUlRFRF9DT0RFQxAPEhcKE1VOU1VQUE9SVEVEX1ZFUlNJT04QEBIQCgxJTlZBTElEX0FDS1MQERIXChNOT1RfRU5PVUdIX1JFUExJQ0FTEBISJAogTk9UX0VOT1VHSF9SRVBMSUNBU19BRlRFUl9BUFBFTkQQExIZChVPVVRfT0ZfT1JERVJfU0VRVUVOQ0UQFBITCg9QUk9EVUNFUl9GRU5DRUQQFRIUChBVTktOT1dOX1BST0RVQ0VSEBYSDQoJRElTS19GVUxMEBcSEgoOU1RPUkFHRV9GQUlMRUQQGBIPCgtDT1JSVVBUX0xPRxAZEhIKDkxJTUlUX0VYQ0VFREVEEBoSFQoRUkVRVUVTVF9UT09fTEFSR0UQGxIUChBCUk9LRVJfTk9UX0ZPVU5EEBwSFgoSU1RBTEVfQlJPS0VSX0VQT0NIEB0SEQoNV1JPTkdfQ0xVU1RFUhAeEhAKDFdST05HX1RBUkdFVBAfEhEKDVVOSU1QTEVNRU5URUQQIBINCglDQU5DRUxMRUQQIRISCg5JTlZBTElEX0NPTkZJRxAiEh4KGklOVkFMSURfUkVQTElDQVRJT05fRkFDVE9SECMSEQoNU0hVVFRJTkdfRE9XThAkEhMKD1VOQVVUSEVOVElDQVRFRBAlEhQKEFBST1BPU0FMX0RST1BQRUQQJhIaChZSRUFTU0lHTk1FTlRfTk9UX0ZPVU5EECcSHAoYUkVBU1NJR05NRU5UX0lOX1BST0dSRVNTECgSEwoPR1JPVVBfTk9UX0ZPVU5EECkSEgoOVU5LTk9XTl9NRU1CRVIQKhITCg9HUk9VUF9OT1RfRU1QVFkQKxIXChNUUkFOU0FDVElPTl9BQk9SVEVEECwSGQoVVFJBTlNBQ1RJT05fQ09NTUlUVEVEEC1iBnByb3RvMw", [file_google_protobuf_duration]);
 
 /**
- * Detail of every failed call.
+ * The status detail of a failed call.
  *
  * @generated from message rustmq.common.ErrorResponse
  */
 export type ErrorResponse = Message<"rustmq.common.ErrorResponse"> & {
   /**
-   * The cause.
+   * The cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode code = 1;
    */
   code: ErrorCode;
 
   /**
-   * What was wrong, with the value, and what to do next. Unexpected failures carry an error id instead of their detail.
+   * Describes the failure. For an unexpected error, this holds only an error ID to look up in the server log.
    *
    * @generated from field: string message = 2;
    */
   message: string;
 
   /**
-   * Whether the same call may succeed when it is repeated.
+   * Whether the same call may succeed if retried.
    *
    * @generated from field: bool retriable = 3;
    */
   retriable: boolean;
 
   /**
-   * Not before this time has passed; absent: at once, or by the caller's own backoff.
+   * How long to wait before retrying. If absent, the caller chooses its own backoff.
    *
    * @generated from field: google.protobuf.Duration retry_after = 4;
    */
   retryAfter?: Duration | undefined;
 
   /**
-   * For NOT_LEADER: "id@host:port" of the leader's listener of the same kind, if it is known.
+   * With NOT_LEADER: the leader as "id@host:port", if known. It names the same kind of listener as the one called.
    *
    * @generated from field: string leader_hint = 5;
    */
@@ -68,7 +68,8 @@ export const ErrorResponseSchema: GenMessage<ErrorResponse> = /*@__PURE__*/
   messageDesc(file_common_errors, 0);
 
 /**
- * One code per cause.
+ * The cause of a failure. New releases add codes, and some libraries, such as prost, report an unknown enum value as
+ * the default, which is OK. A client must therefore treat any result with a non-empty error_message as failed.
  *
  * @generated from enum rustmq.common.ErrorCode
  */
@@ -397,7 +398,8 @@ export const ErrorCode = {
 } as const;
 
 /**
- * One code per cause.
+ * The cause of a failure. New releases add codes, and some libraries, such as prost, report an unknown enum value as
+ * the default, which is OK. A client must therefore treat any result with a non-empty error_message as failed.
  *
  * @generated from enum rustmq.common.ErrorCode
  */

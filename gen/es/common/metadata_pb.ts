@@ -2,7 +2,7 @@
 // @generated from file common/metadata.proto (package rustmq.common, syntax proto3)
 /* eslint-disable */
 
-// What the cluster consists of, as clients, brokers and gateways see it.
+// Cluster metadata as clients, brokers and gateways see it.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -19,48 +19,48 @@ export const file_common_metadata: GenFile = /*@__PURE__*/
   fileDesc("ChVjb21tb24vbWV0YWRhdGEucHJvdG8SDXJ1c3RtcS5jb21tb24i5gEKE1RyYW5zYWN0aW9uTWV0YWRhdGESFgoOdHJhbnNhY3Rpb25faWQYASABKAkSEwoLcHJvZHVjZXJfaWQYAiABKAQSFgoOcHJvZHVjZXJfZXBvY2gYAyABKA0SLgoFc3RhdGUYBCABKA4yHy5ydXN0bXEuY29tbW9uLlRyYW5zYWN0aW9uU3RhdGUSLgoKc3RhcnRfdGltZRgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKgoHdGltZW91dBgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiKCAQoVQXV0aGVudGljYXRpb25SZXF1ZXN0EhEKCW1lY2hhbmlzbRgBIAEoCRIRCglhdXRoX2RhdGEYAiABKAwSFwoPY29udmVyc2F0aW9uX2lkGAMgASgMEioKB3ZlcnNpb24YBCABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24ioQEKFkF1dGhlbnRpY2F0aW9uUmVzcG9uc2USFQoNYXV0aGVudGljYXRlZBgBIAEoCBIVCg1zZXNzaW9uX3Rva2VuGAIgASgMEi0KCmV4cGlyZXNfaW4YAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEQoJYXV0aF9kYXRhGAQgASgMEhcKD2NvbnZlcnNhdGlvbl9pZBgFIAEoDCJFCghFbmRwb2ludBIQCghsaXN0ZW5lchgBIAEoCRIMCgRob3N0GAIgASgJEgwKBHBvcnQYAyABKA0SCwoDdGxzGAQgASgIIr4BCg5Ccm9rZXJNZXRhZGF0YRInCgZicm9rZXIYASABKAsyFy5ydXN0bXEuY29tbW9uLkJyb2tlcklkEioKCWVuZHBvaW50cxgCIAMoCzIXLnJ1c3RtcS5jb21tb24uRW5kcG9pbnQSFAoMYnJva2VyX2Vwb2NoGAMgASgEEikKBXN0YXRlGAQgASgOMhoucnVzdG1xLmNvbW1vbi5Ccm9rZXJTdGF0ZRIWCg5pbmNhcm5hdGlvbl9pZBgFIAEoCSKdAgoRUGFydGl0aW9uTWV0YWRhdGESEQoJcGFydGl0aW9uGAEgASgNEhEKCWxlYWRlcl9pZBgCIAEoDRIUCgxsZWFkZXJfZXBvY2gYAyABKA0SEAoIcmVwbGljYXMYBCADKA0SGAoQaW5fc3luY19yZXBsaWNhcxgFIAMoDRIXCg9wYXJ0aXRpb25fZXBvY2gYBiABKA0SFwoPYWRkaW5nX3JlcGxpY2FzGAcgAygNEhkKEXJlbW92aW5nX3JlcGxpY2FzGAggAygNEhkKEWVsaWdpYmxlX3JlcGxpY2FzGAkgAygNEjgKEHVuY2xlYW5fZWxlY3Rpb24YCiABKAsyHi5ydXN0bXEuY29tbW9uLlVuY2xlYW5FbGVjdGlvbiI6Cg9VbmNsZWFuRWxlY3Rpb24SEQoJbGVhZGVyX2lkGAEgASgNEhQKDGxlYWRlcl9lcG9jaBgCIAEoDSL7AQoNVG9waWNNZXRhZGF0YRIMCgRuYW1lGAEgASgJEhAKCHRvcGljX2lkGAIgASgJEjQKCnBhcnRpdGlvbnMYAyADKAsyIC5ydXN0bXEuY29tbW9uLlBhcnRpdGlvbk1ldGFkYXRhEhAKCGludGVybmFsGAQgASgIEjgKBmNvbmZpZxgFIAMoCzIoLnJ1c3RtcS5jb21tb24uVG9waWNNZXRhZGF0YS5Db25maWdFbnRyeRIZChFtYXhfbWVzc2FnZV9ieXRlcxgGIAEoDRotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBImwKC0NvbmZpZ0VudHJ5EgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkSKwoGc291cmNlGAMgASgOMhsucnVzdG1xLmNvbW1vbi5Db25maWdTb3VyY2USEwoLZGVzY3JpcHRpb24YBCABKAkqSgoQVHJhbnNhY3Rpb25TdGF0ZRILCgdPTkdPSU5HEAASDQoJUFJFUEFSSU5HEAESDQoJQ09NTUlUVEVEEAISCwoHQUJPUlRFRBADKngKC0Jyb2tlclN0YXRlEhwKGEJST0tFUl9TVEFURV9VTlNQRUNJRklFRBAAEhcKE0JST0tFUl9TVEFURV9GRU5DRUQQARIXChNCUk9LRVJfU1RBVEVfQUNUSVZFEAISGQoVQlJPS0VSX1NUQVRFX0RSQUlOSU5HEAMqfAoMQ29uZmlnU291cmNlEh0KGUNPTkZJR19TT1VSQ0VfVU5TUEVDSUZJRUQQABIZChVDT05GSUdfU09VUkNFX0RFRkFVTFQQARIZChVDT05GSUdfU09VUkNFX0NMVVNURVIQAhIXChNDT05GSUdfU09VUkNFX1RPUElDEANiBnByb3RvMw", [file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
- * A transaction as its coordinator knows it.
+ * A transaction as its coordinator sees it.
  *
  * @generated from message rustmq.common.TransactionMetadata
  */
 export type TransactionMetadata = Message<"rustmq.common.TransactionMetadata"> & {
   /**
-   * The application's name for its producer; 1 to 249 characters.
+   * The transactional ID that the application gave its producer: 1 to 249 characters.
    *
    * @generated from field: string transaction_id = 1;
    */
   transactionId: string;
 
   /**
-   * Producer id of the transaction.
+   * The transaction's producer ID.
    *
    * @generated from field: uint64 producer_id = 2;
    */
   producerId: bigint;
 
   /**
-   * Epoch of the producer id; rises with each transaction.
+   * The producer epoch, which increases with each transaction.
    *
    * @generated from field: uint32 producer_epoch = 3;
    */
   producerEpoch: number;
 
   /**
-   * Where the transaction stands.
+   * The transaction's state.
    *
    * @generated from field: rustmq.common.TransactionState state = 4;
    */
   state: TransactionState;
 
   /**
-   * When its first write arrived.
+   * When the transaction's first write arrived.
    *
    * @generated from field: google.protobuf.Timestamp start_time = 5;
    */
   startTime?: Timestamp | undefined;
 
   /**
-   * After this time without an end the coordinator aborts it.
+   * How long the transaction may stay open before the coordinator aborts it.
    *
    * @generated from field: google.protobuf.Duration timeout = 6;
    */
@@ -88,21 +88,21 @@ export type AuthenticationRequest = Message<"rustmq.common.AuthenticationRequest
   mechanism: string;
 
   /**
-   * The mechanism's message; at most 16 KiB.
+   * The mechanism's message. At most 16 KiB.
    *
    * @generated from field: bytes auth_data = 2;
    */
   authData: Uint8Array;
 
   /**
-   * From the answer to the step before; empty in the first step.
+   * The conversation_id of the previous step's response. Empty in the first step.
    *
    * @generated from field: bytes conversation_id = 3;
    */
   conversationId: Uint8Array;
 
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 4;
    */
@@ -117,7 +117,7 @@ export const AuthenticationRequestSchema: GenMessage<AuthenticationRequest> = /*
   messageDesc(file_common_metadata, 1);
 
 /**
- * Answer to one step of a login.
+ * The response to one step of a login.
  *
  * @generated from message rustmq.common.AuthenticationResponse
  */
@@ -130,7 +130,7 @@ export type AuthenticationResponse = Message<"rustmq.common.AuthenticationRespon
   authenticated: boolean;
 
   /**
-   * For calls, as "authorization: Bearer <base64url of this>".
+   * The token for later calls, sent as "authorization: Bearer <base64url of the token>".
    *
    * @generated from field: bytes session_token = 2;
    */
@@ -151,7 +151,7 @@ export type AuthenticationResponse = Message<"rustmq.common.AuthenticationRespon
   authData: Uint8Array;
 
   /**
-   * To be sent with the next step. Sealed: any gateway can take the step.
+   * The value to send with the next step. It is sealed, so any gateway can handle that step.
    *
    * @generated from field: bytes conversation_id = 5;
    */
@@ -166,34 +166,34 @@ export const AuthenticationResponseSchema: GenMessage<AuthenticationResponse> = 
   messageDesc(file_common_metadata, 2);
 
 /**
- * Where a listener of a node can be reached.
+ * The address of one of a node's listeners.
  *
  * @generated from message rustmq.common.Endpoint
  */
 export type Endpoint = Message<"rustmq.common.Endpoint"> & {
   /**
-   * "client", "internal" or "ops".
+   * The kind of listener: "client", "internal" or "ops".
    *
    * @generated from field: string listener = 1;
    */
   listener: string;
 
   /**
-   * Host name or address that others can reach.
+   * A host name or IP address that other machines can reach.
    *
    * @generated from field: string host = 2;
    */
   host: string;
 
   /**
-   * TCP port, 1 to 65535.
+   * The TCP port, from 1 to 65535.
    *
    * @generated from field: uint32 port = 3;
    */
   port: number;
 
   /**
-   * Whether it speaks TLS.
+   * Whether the listener uses TLS.
    *
    * @generated from field: bool tls = 4;
    */
@@ -208,41 +208,41 @@ export const EndpointSchema: GenMessage<Endpoint> = /*@__PURE__*/
   messageDesc(file_common_metadata, 3);
 
 /**
- * A broker, registered with the controllers.
+ * A broker that is registered with the controllers.
  *
  * @generated from message rustmq.common.BrokerMetadata
  */
 export type BrokerMetadata = Message<"rustmq.common.BrokerMetadata"> & {
   /**
-   * Number and rack.
+   * The broker's ID and rack.
    *
    * @generated from field: rustmq.common.BrokerId broker = 1;
    */
   broker?: BrokerId | undefined;
 
   /**
-   * Its listeners. Client-facing answers carry the client listener only.
+   * The broker's listeners. Responses on a client listener include only the client listener.
    *
    * @generated from field: repeated rustmq.common.Endpoint endpoints = 2;
    */
   endpoints: Endpoint[];
 
   /**
-   * Rises with each registration.
+   * Increases each time the broker registers.
    *
    * @generated from field: uint64 broker_epoch = 3;
    */
   brokerEpoch: bigint;
 
   /**
-   * What it may do now.
+   * The broker's current state.
    *
    * @generated from field: rustmq.common.BrokerState state = 4;
    */
   state: BrokerState;
 
   /**
-   * Random id of the running process.
+   * A random ID of the running process.
    *
    * @generated from field: string incarnation_id = 5;
    */
@@ -257,77 +257,78 @@ export const BrokerMetadataSchema: GenMessage<BrokerMetadata> = /*@__PURE__*/
   messageDesc(file_common_metadata, 4);
 
 /**
- * A partition: who has it, who leads it.
+ * A partition's replicas and leader.
  *
  * @generated from message rustmq.common.PartitionMetadata
  */
 export type PartitionMetadata = Message<"rustmq.common.PartitionMetadata"> & {
   /**
-   * Number of the partition in its topic.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 1;
    */
   partition: number;
 
   /**
-   * Broker that leads it; 0: nobody does at the moment.
+   * The leader's broker ID, or 0 if the partition has no leader.
    *
    * @generated from field: uint32 leader_id = 2;
    */
   leaderId: number;
 
   /**
-   * Rises with each new leader.
+   * Increases with each new leader.
    *
    * @generated from field: uint32 leader_epoch = 3;
    */
   leaderEpoch: number;
 
   /**
-   * All assigned brokers; the first is the preferred leader.
+   * All assigned brokers. The first is the preferred leader.
    *
    * @generated from field: repeated uint32 replicas = 4;
    */
   replicas: number[];
 
   /**
-   * Those of them that are in sync.
+   * The replicas that are in sync (the ISR).
    *
    * @generated from field: repeated uint32 in_sync_replicas = 5;
    */
   inSyncReplicas: number[];
 
   /**
-   * Rises with each change of this message; the ISR is changed by compare-and-set on it.
+   * Increases with every change to this message. ISR updates use it for compare-and-set.
    *
    * @generated from field: uint32 partition_epoch = 6;
    */
   partitionEpoch: number;
 
   /**
-   * Replicas that a running reassignment brings. Part of replicas.
+   * The replicas that a running reassignment is adding. A subset of replicas.
    *
    * @generated from field: repeated uint32 adding_replicas = 7;
    */
   addingReplicas: number[];
 
   /**
-   * Replicas that a running reassignment takes away once the new ones are in sync. Part of replicas.
+   * The replicas that a running reassignment removes once the new ones are in sync. A subset of replicas.
    *
    * @generated from field: repeated uint32 removing_replicas = 8;
    */
   removingReplicas: number[];
 
   /**
-   * Not in sync, but with every committed record, because nothing could be committed since they left: they may lead when no
-   * replica that is in sync can (KIP-966). Part of replicas; from metadata.version 3 on.
+   * Replicas that are not in sync but have every committed record, because nothing could be committed after they left
+   * the ISR. They can be elected when no in-sync replica can (KIP-966). A subset of replicas. Requires metadata.version
+   * 3.
    *
    * @generated from field: repeated uint32 eligible_replicas = 9;
    */
   eligibleReplicas: number[];
 
   /**
-   * The last one. Absent: the partition never had any. From metadata.version 5 on.
+   * The most recent unclean election, if there has been one. Requires metadata.version 5.
    *
    * @generated from field: rustmq.common.UncleanElection unclean_election = 10;
    */
@@ -342,20 +343,20 @@ export const PartitionMetadataSchema: GenMessage<PartitionMetadata> = /*@__PURE_
   messageDesc(file_common_metadata, 5);
 
 /**
- * An operator made a replica leader that was not in sync: acknowledged records may be lost, and their offsets given to others.
+ * An operator's election of an out-of-sync replica. Acknowledged records may have been lost and their offsets reused.
  *
  * @generated from message rustmq.common.UncleanElection
  */
 export type UncleanElection = Message<"rustmq.common.UncleanElection"> & {
   /**
-   * The broker whose log the partition went on with.
+   * The elected broker, whose log the partition continued from.
    *
    * @generated from field: uint32 leader_id = 1;
    */
   leaderId: number;
 
   /**
-   * The epoch that began so.
+   * The leader epoch that the election started.
    *
    * @generated from field: uint32 leader_epoch = 2;
    */
@@ -370,48 +371,49 @@ export const UncleanElectionSchema: GenMessage<UncleanElection> = /*@__PURE__*/
   messageDesc(file_common_metadata, 6);
 
 /**
- * A topic.
+ * A topic and its partitions.
  *
  * @generated from message rustmq.common.TopicMetadata
  */
 export type TopicMetadata = Message<"rustmq.common.TopicMetadata"> & {
   /**
-   * Its name.
+   * The topic name.
    *
    * @generated from field: string name = 1;
    */
   name: string;
 
   /**
-   * 32 hexadecimal digits; a topic that is created anew under an old name gets another id.
+   * 32 hexadecimal digits. A topic that is deleted and recreated gets a new ID.
    *
    * @generated from field: string topic_id = 2;
    */
   topicId: string;
 
   /**
-   * In order of their numbers.
+   * The partitions, ordered by number.
    *
    * @generated from field: repeated rustmq.common.PartitionMetadata partitions = 3;
    */
   partitions: PartitionMetadata[];
 
   /**
-   * Made and written by the cluster itself; clients may read it.
+   * Whether the cluster itself creates and writes the topic. Clients may read it.
    *
    * @generated from field: bool internal = 4;
    */
   internal: boolean;
 
   /**
-   * Settings that differ from the cluster's defaults.
+   * The settings that differ from the cluster's defaults.
    *
    * @generated from field: map<string, string> config = 5;
    */
   config: { [key: string]: string };
 
   /**
-   * Largest batch that it takes, in bytes: max.message.bytes, wherever that is set. 0: the server does not say.
+   * The largest batch that the topic accepts, which is its effective max.message.bytes. 0 if the server does not report
+   * it.
    *
    * @generated from field: uint32 max_message_bytes = 6;
    */
@@ -426,20 +428,20 @@ export const TopicMetadataSchema: GenMessage<TopicMetadata> = /*@__PURE__*/
   messageDesc(file_common_metadata, 7);
 
 /**
- * A setting and where its value comes from.
+ * A setting and the source of its value.
  *
  * @generated from message rustmq.common.ConfigEntry
  */
 export type ConfigEntry = Message<"rustmq.common.ConfigEntry"> & {
   /**
-   * Dotted name, e.g. "retention.ms".
+   * The setting's name, such as "retention.ms".
    *
    * @generated from field: string name = 1;
    */
   name: string;
 
   /**
-   * Its value as text.
+   * The value as text.
    *
    * @generated from field: string value = 2;
    */
@@ -453,7 +455,7 @@ export type ConfigEntry = Message<"rustmq.common.ConfigEntry"> & {
   source: ConfigSource;
 
   /**
-   * What the setting does, its unit and its bounds.
+   * The setting's effect, unit and limits.
    *
    * @generated from field: string description = 4;
    */
@@ -468,34 +470,34 @@ export const ConfigEntrySchema: GenMessage<ConfigEntry> = /*@__PURE__*/
   messageDesc(file_common_metadata, 8);
 
 /**
- * States of a transaction.
+ * The states of a transaction.
  *
  * @generated from enum rustmq.common.TransactionState
  */
 export const TransactionState = {
   /**
-   * Open.
+   * The transaction is open.
    *
    * @generated from enum value: ONGOING = 0;
    */
   ONGOING: 0,
 
   /**
-   * Its end is decided, markers are being written.
+   * The outcome is decided, and markers are being written.
    *
    * @generated from enum value: PREPARING = 1;
    */
   PREPARING: 1,
 
   /**
-   * Its records are visible.
+   * The records are visible.
    *
    * @generated from enum value: COMMITTED = 2;
    */
   COMMITTED: 2,
 
   /**
-   * Its records will never be visible to READ_COMMITTED.
+   * The records will never be visible to READ_COMMITTED consumers.
    *
    * @generated from enum value: ABORTED = 3;
    */
@@ -503,7 +505,7 @@ export const TransactionState = {
 } as const;
 
 /**
- * States of a transaction.
+ * The states of a transaction.
  *
  * @generated from enum rustmq.common.TransactionState
  */
@@ -516,34 +518,35 @@ export const TransactionStateSchema: GenEnum<TransactionState> = /*@__PURE__*/
   enumDesc(file_common_metadata, 0);
 
 /**
- * What a broker may do.
+ * The states of a broker.
  *
  * @generated from enum rustmq.common.BrokerState
  */
 export const BrokerState = {
   /**
-   * Not known.
+   * The state is unknown.
    *
    * @generated from enum value: BROKER_STATE_UNSPECIFIED = 0;
    */
   UNSPECIFIED: 0,
 
   /**
-   * Registered, but not heard of lately or not caught up: leads nothing and counts for no ISR.
+   * The broker is registered but has missed its heartbeats or is still catching up. It leads no partitions and does not
+   * count toward any ISR.
    *
    * @generated from enum value: BROKER_STATE_FENCED = 1;
    */
   FENCED: 1,
 
   /**
-   * In service.
+   * The broker is in service.
    *
    * @generated from enum value: BROKER_STATE_ACTIVE = 2;
    */
   ACTIVE: 2,
 
   /**
-   * Handing over its leaderships before it stops.
+   * The broker is transferring its leaderships before it stops.
    *
    * @generated from enum value: BROKER_STATE_DRAINING = 3;
    */
@@ -551,7 +554,7 @@ export const BrokerState = {
 } as const;
 
 /**
- * What a broker may do.
+ * The states of a broker.
  *
  * @generated from enum rustmq.common.BrokerState
  */
@@ -564,34 +567,34 @@ export const BrokerStateSchema: GenEnum<BrokerState> = /*@__PURE__*/
   enumDesc(file_common_metadata, 1);
 
 /**
- * Where the value of a setting was set.
+ * Where a setting's value was set.
  *
  * @generated from enum rustmq.common.ConfigSource
  */
 export const ConfigSource = {
   /**
-   * Not known.
+   * The source is unknown.
    *
    * @generated from enum value: CONFIG_SOURCE_UNSPECIFIED = 0;
    */
   UNSPECIFIED: 0,
 
   /**
-   * Built in.
+   * The built-in default.
    *
    * @generated from enum value: CONFIG_SOURCE_DEFAULT = 1;
    */
   DEFAULT: 1,
 
   /**
-   * Set for the whole cluster.
+   * A cluster-wide setting.
    *
    * @generated from enum value: CONFIG_SOURCE_CLUSTER = 2;
    */
   CLUSTER: 2,
 
   /**
-   * Set for the topic.
+   * A setting of the topic.
    *
    * @generated from enum value: CONFIG_SOURCE_TOPIC = 3;
    */
@@ -599,7 +602,7 @@ export const ConfigSource = {
 } as const;
 
 /**
- * Where the value of a setting was set.
+ * Where a setting's value was set.
  *
  * @generated from enum rustmq.common.ConfigSource
  */

@@ -2,7 +2,7 @@
 // @generated from file controller/admin.proto (package rustmq.controller, syntax proto3)
 /* eslint-disable */
 
-// Administration of the cluster.
+// Cluster administration.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -25,27 +25,27 @@ export const file_controller_admin: GenFile = /*@__PURE__*/
   fileDesc("ChZjb250cm9sbGVyL2FkbWluLnByb3RvEhFydXN0bXEuY29udHJvbGxlciKGAQoTRWxlY3RMZWFkZXJzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIwCgdjaG9pY2VzGAMgAygLMh8ucnVzdG1xLmNvbnRyb2xsZXIuTGVhZGVyQ2hvaWNlInYKDExlYWRlckNob2ljZRI2Cg90b3BpY19wYXJ0aXRpb24YASABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEhEKCXRhcmdldF9pZBgCIAEoDRIbChN1bnNhZmVfbG9zZV9yZWNvcmRzGAMgASgIIqgBChRFbGVjdExlYWRlcnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIxCgdyZXN1bHRzGAMgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuRWxlY3RlZExlYWRlchIYChBtZXRhZGF0YV92ZXJzaW9uGAQgASgEIrYBCg1FbGVjdGVkTGVhZGVyEjYKD3RvcGljX3BhcnRpdGlvbhgBIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SLAoKZXJyb3JfY29kZRgCIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAyABKAkSFQoNb2xkX2xlYWRlcl9pZBgEIAEoDRIRCglsZWFkZXJfaWQYBSABKA0i6gIKEkNyZWF0ZVRvcGljUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIMCgRuYW1lGAMgASgJEhcKD3BhcnRpdGlvbl9jb3VudBgEIAEoDRIaChJyZXBsaWNhdGlvbl9mYWN0b3IYBSABKA0SQQoGY29uZmlnGAYgAygLMjEucnVzdG1xLmNvbnRyb2xsZXIuQ3JlYXRlVG9waWNSZXF1ZXN0LkNvbmZpZ0VudHJ5EhUKDXZhbGlkYXRlX29ubHkYByABKAgSNQoLYXNzaWdubWVudHMYCCADKAsyIC5ydXN0bXEuY29udHJvbGxlci5Ub3BpY1JlcGxpY2FzEhIKCnJlcXVlc3RfaWQYCSABKAkaLQoLQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASIhCg1Ub3BpY1JlcGxpY2FzEhAKCHJlcGxpY2FzGAEgAygNIqEBChNDcmVhdGVUb3BpY1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEisKBXRvcGljGAMgASgLMhwucnVzdG1xLmNvbW1vbi5Ub3BpY01ldGFkYXRhEhgKEG1ldGFkYXRhX3ZlcnNpb24YBCABKAQicwoSRGVsZXRlVG9waWNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEgwKBG5hbWUYAyABKAkSEAoIdG9waWNfaWQYBCABKAkidAoTRGVsZXRlVG9waWNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIYChBtZXRhZGF0YV92ZXJzaW9uGAMgASgEImMKFERlc2NyaWJlVG9waWNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEgwKBG5hbWUYAyABKAkiigIKFURlc2NyaWJlVG9waWNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIrCgV0b3BpYxgDIAEoCzIcLnJ1c3RtcS5jb21tb24uVG9waWNNZXRhZGF0YRIqCgZjb25maWcYBCADKAsyGi5ydXN0bXEuY29tbW9uLkNvbmZpZ0VudHJ5EhgKEG1ldGFkYXRhX3ZlcnNpb24YBSABKAQSOQoPZmFpbGVkX3JlcGxpY2FzGAYgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuRmFpbGVkUmVwbGljYSL7AQoXQWx0ZXJUb3BpY0NvbmZpZ1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDAoEbmFtZRgDIAEoCRJACgNzZXQYBCADKAsyMy5ydXN0bXEuY29udHJvbGxlci5BbHRlclRvcGljQ29uZmlnUmVxdWVzdC5TZXRFbnRyeRIOCgZyZW1vdmUYBSADKAkSFQoNdmFsaWRhdGVfb25seRgGIAEoCBoqCghTZXRFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIqUBChhBbHRlclRvcGljQ29uZmlnUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSKgoGY29uZmlnGAMgAygLMhoucnVzdG1xLmNvbW1vbi5Db25maWdFbnRyeRIYChBtZXRhZGF0YV92ZXJzaW9uGAQgASgEIl0KHERlc2NyaWJlQ2x1c3RlckNvbmZpZ1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkiqgEKHURlc2NyaWJlQ2x1c3RlckNvbmZpZ1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEioKBmNvbmZpZxgDIAMoCzIaLnJ1c3RtcS5jb21tb24uQ29uZmlnRW50cnkSGAoQbWV0YWRhdGFfdmVyc2lvbhgEIAEoBCKLAgoZQWx0ZXJDbHVzdGVyQ29uZmlnUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRJCCgNzZXQYAyADKAsyNS5ydXN0bXEuY29udHJvbGxlci5BbHRlckNsdXN0ZXJDb25maWdSZXF1ZXN0LlNldEVudHJ5Eg4KBnJlbW92ZRgEIAMoCRIVCg12YWxpZGF0ZV9vbmx5GAUgASgIEhgKEGV4cGVjdGVkX3ZlcnNpb24YBiABKAQaKgoIU2V0RW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKnAQoaQWx0ZXJDbHVzdGVyQ29uZmlnUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSKgoGY29uZmlnGAMgAygLMhoucnVzdG1xLmNvbW1vbi5Db25maWdFbnRyeRIYChBtZXRhZGF0YV92ZXJzaW9uGAQgASgEIo8BChRBZGRQYXJ0aXRpb25zUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIMCgRuYW1lGAMgASgJEhMKC3RvdGFsX2NvdW50GAQgASgNEhUKDXZhbGlkYXRlX29ubHkYBSABKAgiowEKFUFkZFBhcnRpdGlvbnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIrCgV0b3BpYxgDIAEoCzIcLnJ1c3RtcS5jb21tb24uVG9waWNNZXRhZGF0YRIYChBtZXRhZGF0YV92ZXJzaW9uGAQgASgEIlcKFkRlc2NyaWJlQ2x1c3RlclJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAki8AEKEENvbnRyb2xsZXJTdGF0dXMSFQoNY29udHJvbGxlcl9pZBgBIAEoDRIMCgRob3N0GAIgASgJEgwKBHBvcnQYAyABKA0SDgoGbGVhZGVyGAQgASgIEg0KBXZvdGVyGAUgASgIEg4KBmFjdGl2ZRgGIAEoCBITCgttYXRjaF9pbmRleBgHIAEoBBIPCgdkaXNrX2lkGAggASgJEhEKCXByb21vdGluZxgJIAEoCBIQCghwcm9ncmVzcxgKIAEoCRIvCgxsYXN0X2NvbnRhY3QYCyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24izgMKF0Rlc2NyaWJlQ2x1c3RlclJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhIKCmNsdXN0ZXJfaWQYAyABKAkSOAoLY29udHJvbGxlcnMYBCADKAsyIy5ydXN0bXEuY29udHJvbGxlci5Db250cm9sbGVyU3RhdHVzEi4KB2Jyb2tlcnMYBSADKAsyHS5ydXN0bXEuY29tbW9uLkJyb2tlck1ldGFkYXRhEgwKBHRlcm0YBiABKAQSFAoMY29tbWl0X2luZGV4GAcgASgEEhMKC3RvcGljX2NvdW50GAggASgNEhcKD3BhcnRpdGlvbl9jb3VudBgJIAEoDRIfChdvZmZsaW5lX3BhcnRpdGlvbl9jb3VudBgKIAEoDRIoCiB1bmRlcl9yZXBsaWNhdGVkX3BhcnRpdGlvbl9jb3VudBgLIAEoDRIYChBtZXRhZGF0YV92ZXJzaW9uGAwgASgEEjkKD2ZhaWxlZF9yZXBsaWNhcxgNIAMoCzIgLnJ1c3RtcS5jb250cm9sbGVyLkZhaWxlZFJlcGxpY2EiagoNRmFpbGVkUmVwbGljYRI2Cg90b3BpY19wYXJ0aXRpb24YASABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEhEKCWJyb2tlcl9pZBgCIAEoDRIOCgZyZWFzb24YAyABKAkiqwEKEkRyYWluQnJva2VyUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIRCglicm9rZXJfaWQYAyABKA0SFQoNbW92ZV9yZXBsaWNhcxgEIAEoCBIOCgZjYW5jZWwYBSABKAgSHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYBiABKAQijgEKE0RyYWluQnJva2VyUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSGQoRcmVtYWluaW5nX2xlYWRlcnMYAyABKA0SFwoPcmVhc3NpZ25tZW50X2lkGAQgASgJIoYBCiNBZG1pblNlcnZpY2VVbnJlZ2lzdGVyQnJva2VyUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIRCglicm9rZXJfaWQYAyABKA0SDQoFZm9yY2UYBCABKAgihQEKJEFkbWluU2VydmljZVVucmVnaXN0ZXJCcm9rZXJSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIYChBtZXRhZGF0YV92ZXJzaW9uGAMgASgEIlkKGExpc3RSZWFzc2lnbm1lbnRzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCSLBAQoMUmVhc3NpZ25tZW50EhcKD3JlYXNzaWdubWVudF9pZBgBIAEoCRI2Cg90b3BpY19wYXJ0aXRpb24YAiABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEhcKD3NvdXJjZV9yZXBsaWNhcxgDIAMoDRIXCg90YXJnZXRfcmVwbGljYXMYBCADKA0SLgoKc3RhcnRfdGltZRgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAi7QEKGUxpc3RSZWFzc2lnbm1lbnRzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSNgoNcmVhc3NpZ25tZW50cxgDIAMoCzIfLnJ1c3RtcS5jb250cm9sbGVyLlJlYXNzaWdubWVudBI5Cghwcm9ncmVzcxgEIAMoCzInLnJ1c3RtcS5jb250cm9sbGVyLlJlYXNzaWdubWVudFByb2dyZXNzEhgKEG1ldGFkYXRhX3ZlcnNpb24YBSABKAQipwIKFFJlYXNzaWdubWVudFByb2dyZXNzEhcKD3JlYXNzaWdubWVudF9pZBgBIAEoCRIuCgpzdGFydF90aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIYChB0b3RhbF9wYXJ0aXRpb25zGAMgASgNEhcKD2RvbmVfcGFydGl0aW9ucxgEIAEoDRIcChRjYW5jZWxsZWRfcGFydGl0aW9ucxgFIAEoDRIsCghlbmRfdGltZRgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASFAoMY29waWVkX2J5dGVzGAcgASgEEhMKC3RvdGFsX2J5dGVzGAggASgEEhwKFGJ5dGVzX3Blcl9zZWNvbmRfbWF4GAkgASgEIsIBChZVcHNlcnRTY3JhbVVzZXJSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEgwKBG5hbWUYAyABKAkSEQoJbWVjaGFuaXNtGAQgASgJEhIKCml0ZXJhdGlvbnMYBSABKA0SDAoEc2FsdBgGIAEoDBISCgpzdG9yZWRfa2V5GAcgASgMEhIKCnNlcnZlcl9rZXkYCCABKAwiXgoXVXBzZXJ0U2NyYW1Vc2VyUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkiZQoWRGVsZXRlU2NyYW1Vc2VyUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIMCgRuYW1lGAMgASgJIl4KF0RlbGV0ZVNjcmFtVXNlclJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJIlYKFUxpc3RTY3JhbVVzZXJzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCSJACglTY3JhbVVzZXISDAoEbmFtZRgBIAEoCRIRCgltZWNoYW5pc20YAiABKAkSEgoKaXRlcmF0aW9ucxgDIAEoDSKKAQoWTGlzdFNjcmFtVXNlcnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIrCgV1c2VycxgDIAMoCzIcLnJ1c3RtcS5jb250cm9sbGVyLlNjcmFtVXNlciKIAQoDQWNsEhEKCXByaW5jaXBhbBgBIAEoCRIMCgRob3N0GAIgASgJEhEKCW9wZXJhdGlvbhgDIAEoCRINCgVhbGxvdxgEIAEoCBIVCg1yZXNvdXJjZV90eXBlGAUgASgJEhUKDXJlc291cmNlX25hbWUYBiABKAkSEAoIcHJlZml4ZWQYByABKAgieAoRQ3JlYXRlQWNsc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSJAoEYWNscxgDIAMoCzIWLnJ1c3RtcS5jb250cm9sbGVyLkFjbCJZChJDcmVhdGVBY2xzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkieAoRRGVsZXRlQWNsc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSJAoEYWNscxgDIAMoCzIWLnJ1c3RtcS5jb250cm9sbGVyLkFjbCJwChJEZWxldGVBY2xzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSFQoNZGVsZXRlZF9jb3VudBgDIAEoDSKRAQoPTGlzdEFjbHNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhEKCXByaW5jaXBhbBgDIAEoCRIVCg1yZXNvdXJjZV90eXBlGAQgASgJEhUKDXJlc291cmNlX25hbWUYBSABKAkifQoQTGlzdEFjbHNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIkCgRhY2xzGAMgAygLMhYucnVzdG1xLmNvbnRyb2xsZXIuQWNsIrUBChJFdmFsdWF0ZUFjbFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEQoJcHJpbmNpcGFsGAMgASgJEgwKBGhvc3QYBCABKAkSEQoJb3BlcmF0aW9uGAUgASgJEhUKDXJlc291cmNlX3R5cGUYBiABKAkSFQoNcmVzb3VyY2VfbmFtZRgHIAEoCSKXAQoTRXZhbHVhdGVBY2xSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIPCgdhbGxvd2VkGAMgASgIEioKCmRlY2lkZWRfYnkYBCABKAsyFi5ydXN0bXEuY29udHJvbGxlci5BY2wiqAEKBVF1b3RhEgwKBHVzZXIYASABKAkSEQoJY2xpZW50X2lkGAIgASgJEiAKGHByb2R1Y2VfYnl0ZXNfcGVyX3NlY29uZBgDIAEoBBIgChhjb25zdW1lX2J5dGVzX3Blcl9zZWNvbmQYBCABKAQSOgoXcmVxdWVzdF90aW1lX3Blcl9zZWNvbmQYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iewoQU2V0UXVvdGFzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIoCgZxdW90YXMYAyADKAsyGC5ydXN0bXEuY29udHJvbGxlci5RdW90YSJYChFTZXRRdW90YXNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSJSChFMaXN0UXVvdGFzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCSKDAQoSTGlzdFF1b3Rhc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEigKBnF1b3RhcxgDIAMoCzIYLnJ1c3RtcS5jb250cm9sbGVyLlF1b3RhIlcKFkxpc3RDb250cm9sbGVyc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkivAEKF0xpc3RDb250cm9sbGVyc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEjgKC2NvbnRyb2xsZXJzGAMgAygLMiMucnVzdG1xLmNvbnRyb2xsZXIuQ29udHJvbGxlclN0YXR1cxIMCgR0ZXJtGAQgASgEEhQKDGNvbW1pdF9pbmRleBgFIAEoBCKvAQoUQWRkQ29udHJvbGxlclJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSFQoNY29udHJvbGxlcl9pZBgDIAEoDRIMCgRob3N0GAQgASgJEgwKBHBvcnQYBSABKA0SDwoHZGlza19pZBgGIAEoCRIUCgxsZWFybmVyX29ubHkYByABKAgirQEKFUFkZENvbnRyb2xsZXJSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRI4Cgtjb250cm9sbGVycxgDIAMoCzIjLnJ1c3RtcS5jb250cm9sbGVyLkNvbnRyb2xsZXJTdGF0dXMSFQoNY29udHJvbGxlcl9pZBgEIAEoDSJ+ChdSZW1vdmVDb250cm9sbGVyUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIVCg1jb250cm9sbGVyX2lkGAMgASgNEg0KBWZvcmNlGAQgASgIIpkBChhSZW1vdmVDb250cm9sbGVyUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSOAoLY29udHJvbGxlcnMYAyADKAsyIy5ydXN0bXEuY29udHJvbGxlci5Db250cm9sbGVyU3RhdHVzIm0KGVRyYW5zZmVyQ29udHJvbGxlclJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEQoJdGFyZ2V0X2lkGAMgASgNIoIBChpUcmFuc2ZlckNvbnRyb2xsZXJSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIRCglsZWFkZXJfaWQYAyABKA0SDAoEdGVybRgEIAEoBCKyAQoYUmVwbGFjZUNvbnRyb2xsZXJSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhMKC3JlcGxhY2VkX2lkGAMgASgNEhUKDWNvbnRyb2xsZXJfaWQYBCABKA0SDAoEaG9zdBgFIAEoCRIMCgRwb3J0GAYgASgNEg8KB2Rpc2tfaWQYByABKAkisQEKGVJlcGxhY2VDb250cm9sbGVyUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSOAoLY29udHJvbGxlcnMYAyADKAsyIy5ydXN0bXEuY29udHJvbGxlci5Db250cm9sbGVyU3RhdHVzEhUKDWNvbnRyb2xsZXJfaWQYBCABKA0izAEKGFN0YXJ0UmVhc3NpZ25tZW50UmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRI8CgpwYXJ0aXRpb25zGAMgAygLMigucnVzdG1xLmNvbnRyb2xsZXIuUGFydGl0aW9uUmVhc3NpZ25tZW50EhUKDXZhbGlkYXRlX29ubHkYBCABKAgSHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYBSABKAQiwgEKGVN0YXJ0UmVhc3NpZ25tZW50UmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSFwoPcmVhc3NpZ25tZW50X2lkGAMgASgJEi0KBW1vdmVzGAQgAygLMh4ucnVzdG1xLmNvbnRyb2xsZXIuUGxhbm5lZE1vdmUSGAoQbWV0YWRhdGFfdmVyc2lvbhgFIAEoBCJzChlDYW5jZWxSZWFzc2lnbm1lbnRSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhcKD3JlYXNzaWdubWVudF9pZBgDIAEoCSK3AQoaQ2FuY2VsUmVhc3NpZ25tZW50UmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSHAoUY2FuY2VsbGVkX3BhcnRpdGlvbnMYAyABKA0SHAoUcmVtYWluaW5nX3BhcnRpdGlvbnMYBCABKA0SGAoQbWV0YWRhdGFfdmVyc2lvbhgFIAEoBCJUChNMaXN0RmVhdHVyZXNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJImYKDEZlYXR1cmVMZXZlbBIMCgRuYW1lGAEgASgJEg0KBWxldmVsGAIgASgNEhcKD3N1cHBvcnRlZF9sZXZlbBgDIAEoDRISCgpsaW1pdGVkX2J5GAQgAygJEgwKBG5leHQYBSABKAkiqAEKFExpc3RGZWF0dXJlc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEjEKCGZlYXR1cmVzGAMgAygLMh8ucnVzdG1xLmNvbnRyb2xsZXIuRmVhdHVyZUxldmVsEhgKEG1ldGFkYXRhX3ZlcnNpb24YBCABKAQi4gEKFVVwZGF0ZUZlYXR1cmVzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRJECgZsZXZlbHMYAyADKAsyNC5ydXN0bXEuY29udHJvbGxlci5VcGRhdGVGZWF0dXJlc1JlcXVlc3QuTGV2ZWxzRW50cnkSFQoNdmFsaWRhdGVfb25seRgEIAEoCBotCgtMZXZlbHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKA06AjgBIqoBChZVcGRhdGVGZWF0dXJlc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEjEKCGZlYXR1cmVzGAMgAygLMh8ucnVzdG1xLmNvbnRyb2xsZXIuRmVhdHVyZUxldmVsEhgKEG1ldGFkYXRhX3ZlcnNpb24YBCABKAQyrRgKDEFkbWluU2VydmljZRJcCgtDcmVhdGVUb3BpYxIlLnJ1c3RtcS5jb250cm9sbGVyLkNyZWF0ZVRvcGljUmVxdWVzdBomLnJ1c3RtcS5jb250cm9sbGVyLkNyZWF0ZVRvcGljUmVzcG9uc2USXAoLRGVsZXRlVG9waWMSJS5ydXN0bXEuY29udHJvbGxlci5EZWxldGVUb3BpY1JlcXVlc3QaJi5ydXN0bXEuY29udHJvbGxlci5EZWxldGVUb3BpY1Jlc3BvbnNlEmIKDURlc2NyaWJlVG9waWMSJy5ydXN0bXEuY29udHJvbGxlci5EZXNjcmliZVRvcGljUmVxdWVzdBooLnJ1c3RtcS5jb250cm9sbGVyLkRlc2NyaWJlVG9waWNSZXNwb25zZRJrChBBbHRlclRvcGljQ29uZmlnEioucnVzdG1xLmNvbnRyb2xsZXIuQWx0ZXJUb3BpY0NvbmZpZ1JlcXVlc3QaKy5ydXN0bXEuY29udHJvbGxlci5BbHRlclRvcGljQ29uZmlnUmVzcG9uc2USegoVRGVzY3JpYmVDbHVzdGVyQ29uZmlnEi8ucnVzdG1xLmNvbnRyb2xsZXIuRGVzY3JpYmVDbHVzdGVyQ29uZmlnUmVxdWVzdBowLnJ1c3RtcS5jb250cm9sbGVyLkRlc2NyaWJlQ2x1c3RlckNvbmZpZ1Jlc3BvbnNlEnEKEkFsdGVyQ2x1c3RlckNvbmZpZxIsLnJ1c3RtcS5jb250cm9sbGVyLkFsdGVyQ2x1c3RlckNvbmZpZ1JlcXVlc3QaLS5ydXN0bXEuY29udHJvbGxlci5BbHRlckNsdXN0ZXJDb25maWdSZXNwb25zZRJiCg1BZGRQYXJ0aXRpb25zEicucnVzdG1xLmNvbnRyb2xsZXIuQWRkUGFydGl0aW9uc1JlcXVlc3QaKC5ydXN0bXEuY29udHJvbGxlci5BZGRQYXJ0aXRpb25zUmVzcG9uc2USaAoPRGVzY3JpYmVDbHVzdGVyEikucnVzdG1xLmNvbnRyb2xsZXIuRGVzY3JpYmVDbHVzdGVyUmVxdWVzdBoqLnJ1c3RtcS5jb250cm9sbGVyLkRlc2NyaWJlQ2x1c3RlclJlc3BvbnNlElwKC0RyYWluQnJva2VyEiUucnVzdG1xLmNvbnRyb2xsZXIuRHJhaW5Ccm9rZXJSZXF1ZXN0GiYucnVzdG1xLmNvbnRyb2xsZXIuRHJhaW5Ccm9rZXJSZXNwb25zZRJuChFMaXN0UmVhc3NpZ25tZW50cxIrLnJ1c3RtcS5jb250cm9sbGVyLkxpc3RSZWFzc2lnbm1lbnRzUmVxdWVzdBosLnJ1c3RtcS5jb250cm9sbGVyLkxpc3RSZWFzc2lnbm1lbnRzUmVzcG9uc2USaAoPVXBzZXJ0U2NyYW1Vc2VyEikucnVzdG1xLmNvbnRyb2xsZXIuVXBzZXJ0U2NyYW1Vc2VyUmVxdWVzdBoqLnJ1c3RtcS5jb250cm9sbGVyLlVwc2VydFNjcmFtVXNlclJlc3BvbnNlEmgKD0RlbGV0ZVNjcmFtVXNlchIpLnJ1c3RtcS5jb250cm9sbGVyLkRlbGV0ZVNjcmFtVXNlclJlcXVlc3QaKi5ydXN0bXEuY29udHJvbGxlci5EZWxldGVTY3JhbVVzZXJSZXNwb25zZRJlCg5MaXN0U2NyYW1Vc2VycxIoLnJ1c3RtcS5jb250cm9sbGVyLkxpc3RTY3JhbVVzZXJzUmVxdWVzdBopLnJ1c3RtcS5jb250cm9sbGVyLkxpc3RTY3JhbVVzZXJzUmVzcG9uc2USWQoKQ3JlYXRlQWNscxIkLnJ1c3RtcS5jb250cm9sbGVyLkNyZWF0ZUFjbHNSZXF1ZXN0GiUucnVzdG1xLmNvbnRyb2xsZXIuQ3JlYXRlQWNsc1Jlc3BvbnNlElkKCkRlbGV0ZUFjbHMSJC5ydXN0bXEuY29udHJvbGxlci5EZWxldGVBY2xzUmVxdWVzdBolLnJ1c3RtcS5jb250cm9sbGVyLkRlbGV0ZUFjbHNSZXNwb25zZRJTCghMaXN0QWNscxIiLnJ1c3RtcS5jb250cm9sbGVyLkxpc3RBY2xzUmVxdWVzdBojLnJ1c3RtcS5jb250cm9sbGVyLkxpc3RBY2xzUmVzcG9uc2USXAoLRXZhbHVhdGVBY2wSJS5ydXN0bXEuY29udHJvbGxlci5FdmFsdWF0ZUFjbFJlcXVlc3QaJi5ydXN0bXEuY29udHJvbGxlci5FdmFsdWF0ZUFjbFJlc3BvbnNlElYKCVNldFF1b3RhcxIjLnJ1c3RtcS5jb250cm9sbGVyLlNldFF1b3Rhc1JlcXVlc3QaJC5ydXN0bXEuY29udHJvbGxlci5TZXRRdW90YXNSZXNwb25zZRJZCgpMaXN0UXVvdGFzEiQucnVzdG1xLmNvbnRyb2xsZXIuTGlzdFF1b3Rhc1JlcXVlc3QaJS5ydXN0bXEuY29udHJvbGxlci5MaXN0UXVvdGFzUmVzcG9uc2USaAoPTGlzdENvbnRyb2xsZXJzEikucnVzdG1xLmNvbnRyb2xsZXIuTGlzdENvbnRyb2xsZXJzUmVxdWVzdBoqLnJ1c3RtcS5jb250cm9sbGVyLkxpc3RDb250cm9sbGVyc1Jlc3BvbnNlEmIKDUFkZENvbnRyb2xsZXISJy5ydXN0bXEuY29udHJvbGxlci5BZGRDb250cm9sbGVyUmVxdWVzdBooLnJ1c3RtcS5jb250cm9sbGVyLkFkZENvbnRyb2xsZXJSZXNwb25zZRJrChBSZW1vdmVDb250cm9sbGVyEioucnVzdG1xLmNvbnRyb2xsZXIuUmVtb3ZlQ29udHJvbGxlclJlcXVlc3QaKy5ydXN0bXEuY29udHJvbGxlci5SZW1vdmVDb250cm9sbGVyUmVzcG9uc2UScQoSVHJhbnNmZXJDb250cm9sbGVyEiwucnVzdG1xLmNvbnRyb2xsZXIuVHJhbnNmZXJDb250cm9sbGVyUmVxdWVzdBotLnJ1c3RtcS5jb250cm9sbGVyLlRyYW5zZmVyQ29udHJvbGxlclJlc3BvbnNlEm4KEVJlcGxhY2VDb250cm9sbGVyEisucnVzdG1xLmNvbnRyb2xsZXIuUmVwbGFjZUNvbnRyb2xsZXJSZXF1ZXN0GiwucnVzdG1xLmNvbnRyb2xsZXIuUmVwbGFjZUNvbnRyb2xsZXJSZXNwb25zZRJuChFTdGFydFJlYXNzaWdubWVudBIrLnJ1c3RtcS5jb250cm9sbGVyLlN0YXJ0UmVhc3NpZ25tZW50UmVxdWVzdBosLnJ1c3RtcS5jb250cm9sbGVyLlN0YXJ0UmVhc3NpZ25tZW50UmVzcG9uc2UScQoSQ2FuY2VsUmVhc3NpZ25tZW50EiwucnVzdG1xLmNvbnRyb2xsZXIuQ2FuY2VsUmVhc3NpZ25tZW50UmVxdWVzdBotLnJ1c3RtcS5jb250cm9sbGVyLkNhbmNlbFJlYXNzaWdubWVudFJlc3BvbnNlEl8KDExpc3RGZWF0dXJlcxImLnJ1c3RtcS5jb250cm9sbGVyLkxpc3RGZWF0dXJlc1JlcXVlc3QaJy5ydXN0bXEuY29udHJvbGxlci5MaXN0RmVhdHVyZXNSZXNwb25zZRJlCg5VcGRhdGVGZWF0dXJlcxIoLnJ1c3RtcS5jb250cm9sbGVyLlVwZGF0ZUZlYXR1cmVzUmVxdWVzdBopLnJ1c3RtcS5jb250cm9sbGVyLlVwZGF0ZUZlYXR1cmVzUmVzcG9uc2USXwoMRWxlY3RMZWFkZXJzEiYucnVzdG1xLmNvbnRyb2xsZXIuRWxlY3RMZWFkZXJzUmVxdWVzdBonLnJ1c3RtcS5jb250cm9sbGVyLkVsZWN0TGVhZGVyc1Jlc3BvbnNlEoMBChBVbnJlZ2lzdGVyQnJva2VyEjYucnVzdG1xLmNvbnRyb2xsZXIuQWRtaW5TZXJ2aWNlVW5yZWdpc3RlckJyb2tlclJlcXVlc3QaNy5ydXN0bXEuY29udHJvbGxlci5BZG1pblNlcnZpY2VVbnJlZ2lzdGVyQnJva2VyUmVzcG9uc2ViBnByb3RvMw", [file_common_errors, file_common_metadata, file_common_types, file_controller_cluster, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
- * Hands partitions over.
+ * The request of ElectLeaders.
  *
  * @generated from message rustmq.controller.ElectLeadersRequest
  */
 export type ElectLeadersRequest = Message<"rustmq.controller.ElectLeadersRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * At most 10,000. Empty: every partition that another one leads than the first of its replicas, which could.
+   * At most 10,000 entries. Empty selects every partition whose preferred leader could lead it but does not.
    *
    * @generated from field: repeated rustmq.controller.LeaderChoice choices = 3;
    */
@@ -60,28 +60,29 @@ export const ElectLeadersRequestSchema: GenMessage<ElectLeadersRequest> = /*@__P
   messageDesc(file_controller_admin, 0);
 
 /**
- * Who shall lead a partition.
+ * The requested leader of one partition.
  *
  * @generated from message rustmq.controller.LeaderChoice
  */
 export type LeaderChoice = Message<"rustmq.controller.LeaderChoice"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * In sync and in service. 0: the preferred leader, which is the first of its replicas.
+   * The new leader, which must be in sync and in service. 0 selects the preferred leader, which is the first replica.
    *
    * @generated from field: uint32 target_id = 2;
    */
   targetId: number;
 
   /**
-   * An unclean election, if no in-sync or eligible replica is in service with a working log: the target, which has to be named, leads
-   * although it is not in sync. Acknowledged records that it lacks are lost. Not for internal topics; from metadata.version 5 on.
+   * Allows an unclean election if no in-sync or eligible replica is in service with a working log. The target, which
+   * must be named, then leads although it is out of sync, and acknowledged records that it lacks are lost. Not allowed
+   * for internal topics. Requires metadata.version 5.
    *
    * @generated from field: bool unsafe_lose_records = 3;
    */
@@ -96,34 +97,34 @@ export const LeaderChoiceSchema: GenMessage<LeaderChoice> = /*@__PURE__*/
   messageDesc(file_controller_admin, 1);
 
 /**
- * What became of each, in the order of the request; by topic and partition where it named none.
+ * The response of ElectLeaders.
  *
  * @generated from message rustmq.controller.ElectLeadersResponse
  */
 export type ElectLeadersResponse = Message<"rustmq.controller.ElectLeadersResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * One for each partition.
+   * One result per partition, in request order, or ordered by topic and partition if the request named none.
    *
    * @generated from field: repeated rustmq.controller.ElectedLeader results = 3;
    */
   results: ElectedLeader[];
 
   /**
-   * Version that contains them.
+   * The metadata version that includes the changes.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -138,42 +139,43 @@ export const ElectLeadersResponseSchema: GenMessage<ElectLeadersResponse> = /*@_
   messageDesc(file_controller_admin, 2);
 
 /**
- * Who leads a partition now.
+ * The result of one election.
  *
  * @generated from message rustmq.controller.ElectedLeader
  */
 export type ElectedLeader = Message<"rustmq.controller.ElectedLeader"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * OK, also when it led already; TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, INVALID_REQUEST (no replica), NOT_AVAILABLE (not in
-   * sync, or not in service), STALE_EPOCH (another leader came meanwhile: try again).
+   * OK, even if the target was already the leader. Otherwise TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, INVALID_REQUEST (the
+   * target is not a replica), NOT_AVAILABLE (it is out of sync or out of service) or STALE_EPOCH (the leader changed
+   * concurrently; retry).
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 2;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 3;
    */
   errorMessage: string;
 
   /**
-   * Before.
+   * The leader before the call.
    *
    * @generated from field: uint32 old_leader_id = 4;
    */
   oldLeaderId: number;
 
   /**
-   * After.
+   * The leader after the call.
    *
    * @generated from field: uint32 leader_id = 5;
    */
@@ -188,70 +190,71 @@ export const ElectedLeaderSchema: GenMessage<ElectedLeader> = /*@__PURE__*/
   messageDesc(file_controller_admin, 3);
 
 /**
- * Makes a topic.
+ * The request of CreateTopic.
  *
  * @generated from message rustmq.controller.CreateTopicRequest
  */
 export type CreateTopicRequest = Message<"rustmq.controller.CreateTopicRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * See TopicPartition.topic.
+   * The topic name. See TopicPartition.topic for the rules.
    *
    * @generated from field: string name = 3;
    */
   name: string;
 
   /**
-   * Default 1; at most 10,000, unless the controllers are set otherwise (limits.partitions-per-topic).
+   * The number of partitions. Default: 1. Maximum: the controllers' limits.partitions-per-topic (default: 10,000).
    *
    * @generated from field: uint32 partition_count = 4;
    */
   partitionCount: number;
 
   /**
-   * Default: the smaller of 3 and the number of live brokers. Above the number of registered brokers: INVALID_REPLICATION_FACTOR.
+   * The number of replicas per partition. Default: the smaller of 3 and the number of live brokers. More than the
+   * number of registered brokers fails with INVALID_REPLICATION_FACTOR.
    *
    * @generated from field: uint32 replication_factor = 5;
    */
   replicationFactor: number;
 
   /**
-   * Settings; INVALID_CONFIG if one is unknown or out of range.
+   * Topic settings. An unknown name or an out-of-range value fails with INVALID_CONFIG.
    *
    * @generated from field: map<string, string> config = 6;
    */
   config: { [key: string]: string };
 
   /**
-   * Only say what would be done.
+   * Validates the request and returns the result without applying it.
    *
    * @generated from field: bool validate_only = 7;
    */
   validateOnly: boolean;
 
   /**
-   * Empty: placed over racks and brokers. Otherwise one per partition.
+   * The replicas of each partition. If empty, the controllers spread them over racks and brokers.
    *
    * @generated from field: repeated rustmq.controller.TopicReplicas assignments = 8;
    */
   assignments: TopicReplicas[];
 
   /**
-   * 16 random hexadecimal digits of the caller's, with which the topic's id begins: when the call is repeated with the same ones,
-   * because its answer was lost, it answers the topic that it has made. Empty: a repetition is TOPIC_ALREADY_EXISTS.
+   * 16 random hexadecimal digits, which become the start of the topic ID. A retry with the same value returns the topic
+   * that the first attempt created. If empty, a retry fails with TOPIC_ALREADY_EXISTS.
    *
    * @generated from field: string request_id = 9;
    */
@@ -266,13 +269,13 @@ export const CreateTopicRequestSchema: GenMessage<CreateTopicRequest> = /*@__PUR
   messageDesc(file_controller_admin, 4);
 
 /**
- * Brokers of one partition.
+ * The replicas of one partition.
  *
  * @generated from message rustmq.controller.TopicReplicas
  */
 export type TopicReplicas = Message<"rustmq.controller.TopicReplicas"> & {
   /**
-   * The first is the preferred leader.
+   * Broker IDs. The first is the preferred leader.
    *
    * @generated from field: repeated uint32 replicas = 1;
    */
@@ -287,34 +290,34 @@ export const TopicReplicasSchema: GenMessage<TopicReplicas> = /*@__PURE__*/
   messageDesc(file_controller_admin, 5);
 
 /**
- * The new topic.
+ * The response of CreateTopic.
  *
  * @generated from message rustmq.controller.CreateTopicResponse
  */
 export type CreateTopicResponse = Message<"rustmq.controller.CreateTopicResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * With its partitions.
+   * The new topic and its partitions.
    *
    * @generated from field: rustmq.common.TopicMetadata topic = 3;
    */
   topic?: TopicMetadata | undefined;
 
   /**
-   * Version that contains it.
+   * The metadata version that includes the change.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -329,34 +332,34 @@ export const CreateTopicResponseSchema: GenMessage<CreateTopicResponse> = /*@__P
   messageDesc(file_controller_admin, 6);
 
 /**
- * Deletes a topic.
+ * The request of DeleteTopic.
  *
  * @generated from message rustmq.controller.DeleteTopicRequest
  */
 export type DeleteTopicRequest = Message<"rustmq.controller.DeleteTopicRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which.
+   * The topic name.
    *
    * @generated from field: string name = 3;
    */
   name: string;
 
   /**
-   * If present, the id must be this one: TOPIC_NOT_FOUND.
+   * The expected topic ID. A mismatch fails with TOPIC_NOT_FOUND. Empty skips the check.
    *
    * @generated from field: string topic_id = 4;
    */
@@ -371,27 +374,27 @@ export const DeleteTopicRequestSchema: GenMessage<DeleteTopicRequest> = /*@__PUR
   messageDesc(file_controller_admin, 7);
 
 /**
- * Result of the deletion.
+ * The response of DeleteTopic.
  *
  * @generated from message rustmq.controller.DeleteTopicResponse
  */
 export type DeleteTopicResponse = Message<"rustmq.controller.DeleteTopicResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Version without it.
+   * The metadata version that includes the deletion.
    *
    * @generated from field: uint64 metadata_version = 3;
    */
@@ -406,27 +409,27 @@ export const DeleteTopicResponseSchema: GenMessage<DeleteTopicResponse> = /*@__P
   messageDesc(file_controller_admin, 8);
 
 /**
- * Asks for a topic.
+ * The request of DescribeTopic.
  *
  * @generated from message rustmq.controller.DescribeTopicRequest
  */
 export type DescribeTopicRequest = Message<"rustmq.controller.DescribeTopicRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which.
+   * The topic name.
    *
    * @generated from field: string name = 3;
    */
@@ -441,48 +444,48 @@ export const DescribeTopicRequestSchema: GenMessage<DescribeTopicRequest> = /*@_
   messageDesc(file_controller_admin, 9);
 
 /**
- * A topic.
+ * The response of DescribeTopic.
  *
  * @generated from message rustmq.controller.DescribeTopicResponse
  */
 export type DescribeTopicResponse = Message<"rustmq.controller.DescribeTopicResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * With its partitions.
+   * The topic and its partitions.
    *
    * @generated from field: rustmq.common.TopicMetadata topic = 3;
    */
   topic?: TopicMetadata | undefined;
 
   /**
-   * All settings with their source.
+   * All settings, each with its source.
    *
    * @generated from field: repeated rustmq.common.ConfigEntry config = 4;
    */
   config: ConfigEntry[];
 
   /**
-   * As of this version.
+   * The metadata version that the response reflects.
    *
    * @generated from field: uint64 metadata_version = 5;
    */
   metadataVersion: bigint;
 
   /**
-   * As in DescribeClusterResponse, of this topic.
+   * This topic's failed replicas. See DescribeClusterResponse.failed_replicas.
    *
    * @generated from field: repeated rustmq.controller.FailedReplica failed_replicas = 6;
    */
@@ -497,48 +500,48 @@ export const DescribeTopicResponseSchema: GenMessage<DescribeTopicResponse> = /*
   messageDesc(file_controller_admin, 10);
 
 /**
- * Changes settings.
+ * The request of AlterTopicConfig.
  *
  * @generated from message rustmq.controller.AlterTopicConfigRequest
  */
 export type AlterTopicConfigRequest = Message<"rustmq.controller.AlterTopicConfigRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which topic.
+   * The topic name.
    *
    * @generated from field: string name = 3;
    */
   name: string;
 
   /**
-   * New values.
+   * The settings to set.
    *
    * @generated from field: map<string, string> set = 4;
    */
   set: { [key: string]: string };
 
   /**
-   * Back to the default.
+   * The settings to reset to their defaults.
    *
    * @generated from field: repeated string remove = 5;
    */
   remove: string[];
 
   /**
-   * Only check.
+   * Validates the request without applying it.
    *
    * @generated from field: bool validate_only = 6;
    */
@@ -553,34 +556,34 @@ export const AlterTopicConfigRequestSchema: GenMessage<AlterTopicConfigRequest> 
   messageDesc(file_controller_admin, 11);
 
 /**
- * The settings after the change.
+ * The response of AlterTopicConfig.
  *
  * @generated from message rustmq.controller.AlterTopicConfigResponse
  */
 export type AlterTopicConfigResponse = Message<"rustmq.controller.AlterTopicConfigResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * All of them.
+   * All of the topic's settings after the change.
    *
    * @generated from field: repeated rustmq.common.ConfigEntry config = 3;
    */
   config: ConfigEntry[];
 
   /**
-   * Version that contains the change.
+   * The metadata version that includes the change.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -595,20 +598,20 @@ export const AlterTopicConfigResponseSchema: GenMessage<AlterTopicConfigResponse
   messageDesc(file_controller_admin, 12);
 
 /**
- * Asks for the cluster's own settings.
+ * The request of DescribeClusterConfig.
  *
  * @generated from message rustmq.controller.DescribeClusterConfigRequest
  */
 export type DescribeClusterConfigRequest = Message<"rustmq.controller.DescribeClusterConfigRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
@@ -623,34 +626,34 @@ export const DescribeClusterConfigRequestSchema: GenMessage<DescribeClusterConfi
   messageDesc(file_controller_admin, 13);
 
 /**
- * The cluster's own settings.
+ * The response of DescribeClusterConfig.
  *
  * @generated from message rustmq.controller.DescribeClusterConfigResponse
  */
 export type DescribeClusterConfigResponse = Message<"rustmq.controller.DescribeClusterConfigResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * All of them with their source, by name.
+   * All cluster-wide settings, each with its source, ordered by name.
    *
    * @generated from field: repeated rustmq.common.ConfigEntry config = 3;
    */
   config: ConfigEntry[];
 
   /**
-   * As of this version.
+   * The metadata version that the response reflects.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -665,48 +668,49 @@ export const DescribeClusterConfigResponseSchema: GenMessage<DescribeClusterConf
   messageDesc(file_controller_admin, 14);
 
 /**
- * Changes the cluster's own settings.
+ * The request of AlterClusterConfig.
  *
  * @generated from message rustmq.controller.AlterClusterConfigRequest
  */
 export type AlterClusterConfigRequest = Message<"rustmq.controller.AlterClusterConfigRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * New values.
+   * The settings to set.
    *
    * @generated from field: map<string, string> set = 3;
    */
   set: { [key: string]: string };
 
   /**
-   * Back to the default.
+   * The settings to reset to their defaults.
    *
    * @generated from field: repeated string remove = 4;
    */
   remove: string[];
 
   /**
-   * Only check.
+   * Validates the request without applying it.
    *
    * @generated from field: bool validate_only = 5;
    */
   validateOnly: boolean;
 
   /**
-   * Compare-and-set on metadata_version of DescribeClusterConfig: STALE_EPOCH if they have changed since. 0: do not.
+   * The metadata_version from DescribeClusterConfig, for compare-and-set. Fails with STALE_EPOCH if the settings have
+   * changed since. 0 skips the check.
    *
    * @generated from field: uint64 expected_version = 6;
    */
@@ -721,34 +725,34 @@ export const AlterClusterConfigRequestSchema: GenMessage<AlterClusterConfigReque
   messageDesc(file_controller_admin, 15);
 
 /**
- * The cluster's own settings after the change.
+ * The response of AlterClusterConfig.
  *
  * @generated from message rustmq.controller.AlterClusterConfigResponse
  */
 export type AlterClusterConfigResponse = Message<"rustmq.controller.AlterClusterConfigResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * All of them with their source, by name.
+   * All cluster-wide settings after the change, each with its source, ordered by name.
    *
    * @generated from field: repeated rustmq.common.ConfigEntry config = 3;
    */
   config: ConfigEntry[];
 
   /**
-   * Version that contains the change.
+   * The metadata version that includes the change.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -763,41 +767,42 @@ export const AlterClusterConfigResponseSchema: GenMessage<AlterClusterConfigResp
   messageDesc(file_controller_admin, 16);
 
 /**
- * Adds partitions.
+ * The request of AddPartitions.
  *
  * @generated from message rustmq.controller.AddPartitionsRequest
  */
 export type AddPartitionsRequest = Message<"rustmq.controller.AddPartitionsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which topic.
+   * The topic name.
    *
    * @generated from field: string name = 3;
    */
   name: string;
 
   /**
-   * How many it shall have; more than now, at most as in CreateTopicRequest.
+   * The new total number of partitions, which must exceed the current one. The limit is that of
+   * CreateTopicRequest.partition_count.
    *
    * @generated from field: uint32 total_count = 4;
    */
   totalCount: number;
 
   /**
-   * Only say what would be done.
+   * Validates the request and returns the result without applying it.
    *
    * @generated from field: bool validate_only = 5;
    */
@@ -812,34 +817,34 @@ export const AddPartitionsRequestSchema: GenMessage<AddPartitionsRequest> = /*@_
   messageDesc(file_controller_admin, 17);
 
 /**
- * The topic after the change.
+ * The response of AddPartitions.
  *
  * @generated from message rustmq.controller.AddPartitionsResponse
  */
 export type AddPartitionsResponse = Message<"rustmq.controller.AddPartitionsResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * With all its partitions.
+   * The topic with all its partitions.
    *
    * @generated from field: rustmq.common.TopicMetadata topic = 3;
    */
   topic?: TopicMetadata | undefined;
 
   /**
-   * Version that contains the change.
+   * The metadata version that includes the change.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -854,20 +859,20 @@ export const AddPartitionsResponseSchema: GenMessage<AddPartitionsResponse> = /*
   messageDesc(file_controller_admin, 18);
 
 /**
- * Asks for the cluster.
+ * The request of DescribeCluster.
  *
  * @generated from message rustmq.controller.DescribeClusterRequest
  */
 export type DescribeClusterRequest = Message<"rustmq.controller.DescribeClusterRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
@@ -882,83 +887,83 @@ export const DescribeClusterRequestSchema: GenMessage<DescribeClusterRequest> = 
   messageDesc(file_controller_admin, 19);
 
 /**
- * A controller.
+ * The status of a controller.
  *
  * @generated from message rustmq.controller.ControllerStatus
  */
 export type ControllerStatus = Message<"rustmq.controller.ControllerStatus"> & {
   /**
-   * Its id.
+   * The controller ID.
    *
    * @generated from field: uint32 controller_id = 1;
    */
   controllerId: number;
 
   /**
-   * Of its internal listener.
+   * The host of the controller's internal listener.
    *
    * @generated from field: string host = 2;
    */
   host: string;
 
   /**
-   * Of its internal listener.
+   * The port of the controller's internal listener.
    *
    * @generated from field: uint32 port = 3;
    */
   port: number;
 
   /**
-   * Whether it leads.
+   * Whether it is the leader.
    *
    * @generated from field: bool leader = 4;
    */
   leader: boolean;
 
   /**
-   * Whether it votes.
+   * Whether it is a voter.
    *
    * @generated from field: bool voter = 5;
    */
   voter: boolean;
 
   /**
-   * Whether the leader has heard of it within an election timeout.
+   * Whether the leader has received a message from it within the election timeout.
    *
    * @generated from field: bool active = 6;
    */
   active: boolean;
 
   /**
-   * Durable up to here, as the leader knows.
+   * The last log index that the leader knows to be durable on it.
    *
    * @generated from field: uint64 match_index = 7;
    */
   matchIndex: bigint;
 
   /**
-   * Its disk; empty while it is not known.
+   * Its disk ID. Empty while unknown.
    *
    * @generated from field: string disk_id = 8;
    */
   diskId: string;
 
   /**
-   * Learner that is promoted once it has caught up.
+   * Whether it is a learner that will be promoted once it has caught up.
    *
    * @generated from field: bool promoting = 9;
    */
   promoting: boolean;
 
   /**
-   * "probe", "replicate" or "snapshot": how the leader sends to it.
+   * How the leader replicates to it: "probe", "replicate" or "snapshot".
    *
    * @generated from field: string progress = 10;
    */
   progress: string;
 
   /**
-   * Since the leader has heard of it; absent: never, or it leads.
+   * The time since the leader last received a message from it. Absent if it never has, and for the leader itself.
    *
    * @generated from field: google.protobuf.Duration last_contact = 11;
    */
@@ -973,98 +978,98 @@ export const ControllerStatusSchema: GenMessage<ControllerStatus> = /*@__PURE__*
   messageDesc(file_controller_admin, 20);
 
 /**
- * The cluster.
+ * The response of DescribeCluster.
  *
  * @generated from message rustmq.controller.DescribeClusterResponse
  */
 export type DescribeClusterResponse = Message<"rustmq.controller.DescribeClusterResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Its id.
+   * The cluster ID.
    *
    * @generated from field: string cluster_id = 3;
    */
   clusterId: string;
 
   /**
-   * By id.
+   * All controllers, ordered by ID.
    *
    * @generated from field: repeated rustmq.controller.ControllerStatus controllers = 4;
    */
   controllers: ControllerStatus[];
 
   /**
-   * By id.
+   * All registered brokers, ordered by ID.
    *
    * @generated from field: repeated rustmq.common.BrokerMetadata brokers = 5;
    */
   brokers: BrokerMetadata[];
 
   /**
-   * Raft term.
+   * The current Raft term.
    *
    * @generated from field: uint64 term = 6;
    */
   term: bigint;
 
   /**
-   * Raft commit index.
+   * The Raft commit index.
    *
    * @generated from field: uint64 commit_index = 7;
    */
   commitIndex: bigint;
 
   /**
-   * How many topics there are.
+   * The number of topics.
    *
    * @generated from field: uint32 topic_count = 8;
    */
   topicCount: number;
 
   /**
-   * How many partitions they have.
+   * The number of partitions in all topics.
    *
    * @generated from field: uint32 partition_count = 9;
    */
   partitionCount: number;
 
   /**
-   * Of these, without a leader.
+   * The number of partitions without a leader.
    *
    * @generated from field: uint32 offline_partition_count = 10;
    */
   offlinePartitionCount: number;
 
   /**
-   * Of these, with fewer in-sync replicas than assigned.
+   * The number of partitions with fewer in-sync replicas than assigned replicas.
    *
    * @generated from field: uint32 under_replicated_partition_count = 11;
    */
   underReplicatedPartitionCount: number;
 
   /**
-   * As of this version.
+   * The metadata version that the response reflects.
    *
    * @generated from field: uint64 metadata_version = 12;
    */
   metadataVersion: bigint;
 
   /**
-   * Logs that are closed after an error or damaged, as the brokers told with their last heartbeats, by topic, partition and
-   * broker; at most 10,000.
+   * Replicas whose logs are corrupt or were closed after an error, according to the brokers' latest heartbeats. Ordered
+   * by topic, partition and broker. At most 10,000.
    *
    * @generated from field: repeated rustmq.controller.FailedReplica failed_replicas = 13;
    */
@@ -1079,27 +1084,27 @@ export const DescribeClusterResponseSchema: GenMessage<DescribeClusterResponse> 
   messageDesc(file_controller_admin, 21);
 
 /**
- * A replica that can do nothing for its partition.
+ * A replica whose log has failed.
  *
  * @generated from message rustmq.controller.FailedReplica
  */
 export type FailedReplica = Message<"rustmq.controller.FailedReplica"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * Of this broker.
+   * The broker that holds the replica.
    *
    * @generated from field: uint32 broker_id = 2;
    */
   brokerId: number;
 
   /**
-   * What its broker says of it.
+   * The failure that the broker reported.
    *
    * @generated from field: string reason = 3;
    */
@@ -1114,48 +1119,49 @@ export const FailedReplicaSchema: GenMessage<FailedReplica> = /*@__PURE__*/
   messageDesc(file_controller_admin, 22);
 
 /**
- * Empties a broker.
+ * The request of DrainBroker.
  *
  * @generated from message rustmq.controller.DrainBrokerRequest
  */
 export type DrainBrokerRequest = Message<"rustmq.controller.DrainBrokerRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 3;
    */
   brokerId: number;
 
   /**
-   * Also its replicas.
+   * Whether to move the broker's replicas as well as its leaderships.
    *
    * @generated from field: bool move_replicas = 4;
    */
   moveReplicas: boolean;
 
   /**
-   * Lets it lead again. Until then it stays drained, also when it is restarted (from metadata.version 3 on).
+   * Ends the drain so that the broker can lead again. Until then it stays drained, and from metadata.version 3 also
+   * across restarts.
    *
    * @generated from field: bool cancel = 5;
    */
   cancel: boolean;
 
   /**
-   * With move_replicas: as in StartReassignmentRequest.
+   * With move_replicas: see StartReassignmentRequest.bytes_per_second_max.
    *
    * @generated from field: uint64 bytes_per_second_max = 6;
    */
@@ -1170,34 +1176,34 @@ export const DrainBrokerRequestSchema: GenMessage<DrainBrokerRequest> = /*@__PUR
   messageDesc(file_controller_admin, 23);
 
 /**
- * Result of the request.
+ * The response of DrainBroker.
  *
  * @generated from message rustmq.controller.DrainBrokerResponse
  */
 export type DrainBrokerResponse = Message<"rustmq.controller.DrainBrokerResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Partitions that it still leads.
+   * The number of partitions that the broker still leads.
    *
    * @generated from field: uint32 remaining_leaders = 3;
    */
   remainingLeaders: number;
 
   /**
-   * With move_replicas: what moves its replicas away. Empty: it has none.
+   * With move_replicas: the reassignment that moves the broker's replicas. Empty if it has none.
    *
    * @generated from field: string reassignment_id = 4;
    */
@@ -1212,34 +1218,36 @@ export const DrainBrokerResponseSchema: GenMessage<DrainBrokerResponse> = /*@__P
   messageDesc(file_controller_admin, 24);
 
 /**
- * A broker does not come back. (UnregisterBrokerRequest is that of ControllerBrokerService.)
+ * The request of AdminService.UnregisterBroker. (UnregisterBrokerRequest belongs to ControllerBrokerService.)
  *
  * @generated from message rustmq.controller.AdminServiceUnregisterBrokerRequest
  */
 export type AdminServiceUnregisterBrokerRequest = Message<"rustmq.controller.AdminServiceUnregisterBrokerRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which. INVALID_REQUEST while it is in service, BROKER_NOT_FOUND when there is none.
+   * The broker ID. Fails with INVALID_REQUEST while the broker is in service, and with BROKER_NOT_FOUND if it is not
+   * registered.
    *
    * @generated from field: uint32 broker_id = 3;
    */
   brokerId: number;
 
   /**
-   * Even if it still has replicas, which is INVALID_REQUEST otherwise. Never if it is the last in-sync replica of a partition.
+   * Removes the broker even if it still holds replicas, which otherwise fails with INVALID_REQUEST. The last in-sync
+   * replica of a partition is never removed.
    *
    * @generated from field: bool force = 4;
    */
@@ -1254,27 +1262,27 @@ export const AdminServiceUnregisterBrokerRequestSchema: GenMessage<AdminServiceU
   messageDesc(file_controller_admin, 25);
 
 /**
- * The cluster without it.
+ * The response of AdminService.UnregisterBroker.
  *
  * @generated from message rustmq.controller.AdminServiceUnregisterBrokerResponse
  */
 export type AdminServiceUnregisterBrokerResponse = Message<"rustmq.controller.AdminServiceUnregisterBrokerResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * From this version on it is gone.
+   * The metadata version that includes the removal.
    *
    * @generated from field: uint64 metadata_version = 3;
    */
@@ -1289,20 +1297,20 @@ export const AdminServiceUnregisterBrokerResponseSchema: GenMessage<AdminService
   messageDesc(file_controller_admin, 26);
 
 /**
- * Asks for moves.
+ * The request of ListReassignments.
  *
  * @generated from message rustmq.controller.ListReassignmentsRequest
  */
 export type ListReassignmentsRequest = Message<"rustmq.controller.ListReassignmentsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
@@ -1317,41 +1325,41 @@ export const ListReassignmentsRequestSchema: GenMessage<ListReassignmentsRequest
   messageDesc(file_controller_admin, 27);
 
 /**
- * A move of replicas.
+ * One partition of a running reassignment.
  *
  * @generated from message rustmq.controller.Reassignment
  */
 export type Reassignment = Message<"rustmq.controller.Reassignment"> & {
   /**
-   * Its id.
+   * The reassignment ID.
    *
    * @generated from field: string reassignment_id = 1;
    */
   reassignmentId: string;
 
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 2;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * Before.
+   * The replicas before the reassignment.
    *
    * @generated from field: repeated uint32 source_replicas = 3;
    */
   sourceReplicas: number[];
 
   /**
-   * After.
+   * The replicas after the reassignment.
    *
    * @generated from field: repeated uint32 target_replicas = 4;
    */
   targetReplicas: number[];
 
   /**
-   * Since when.
+   * When the reassignment started.
    *
    * @generated from field: google.protobuf.Timestamp start_time = 5;
    */
@@ -1366,41 +1374,41 @@ export const ReassignmentSchema: GenMessage<Reassignment> = /*@__PURE__*/
   messageDesc(file_controller_admin, 28);
 
 /**
- * Running moves.
+ * The response of ListReassignments.
  *
  * @generated from message rustmq.controller.ListReassignmentsResponse
  */
 export type ListReassignmentsResponse = Message<"rustmq.controller.ListReassignmentsResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * What moves now, by topic and partition.
+   * The partitions that are moving now, ordered by topic and partition.
    *
    * @generated from field: repeated rustmq.controller.Reassignment reassignments = 3;
    */
   reassignments: Reassignment[];
 
   /**
-   * Running ones and the last 100 that ended, by start.
+   * The running reassignments and the last 100 finished ones, ordered by start time.
    *
    * @generated from field: repeated rustmq.controller.ReassignmentProgress progress = 4;
    */
   progress: ReassignmentProgress[];
 
   /**
-   * As of this version.
+   * The metadata version that the response reflects.
    *
    * @generated from field: uint64 metadata_version = 5;
    */
@@ -1415,69 +1423,69 @@ export const ListReassignmentsResponseSchema: GenMessage<ListReassignmentsRespon
   messageDesc(file_controller_admin, 29);
 
 /**
- * How far a reassignment has come.
+ * The progress of a reassignment.
  *
  * @generated from message rustmq.controller.ReassignmentProgress
  */
 export type ReassignmentProgress = Message<"rustmq.controller.ReassignmentProgress"> & {
   /**
-   * Its id.
+   * The reassignment ID.
    *
    * @generated from field: string reassignment_id = 1;
    */
   reassignmentId: string;
 
   /**
-   * When it began.
+   * When the reassignment started.
    *
    * @generated from field: google.protobuf.Timestamp start_time = 2;
    */
   startTime?: Timestamp | undefined;
 
   /**
-   * Partitions that it began with.
+   * The number of partitions that it started with.
    *
    * @generated from field: uint32 total_partitions = 3;
    */
   totalPartitions: number;
 
   /**
-   * Of these, on their new replicas.
+   * The number of partitions that are on their new replicas.
    *
    * @generated from field: uint32 done_partitions = 4;
    */
   donePartitions: number;
 
   /**
-   * Of these, back on their old replicas, or deleted with their topic.
+   * The number of partitions that are back on their original replicas or were deleted with their topic.
    *
    * @generated from field: uint32 cancelled_partitions = 5;
    */
   cancelledPartitions: number;
 
   /**
-   * Absent: it runs.
+   * When the reassignment finished. Absent while it is running.
    *
    * @generated from field: google.protobuf.Timestamp end_time = 6;
    */
   endTime?: Timestamp | undefined;
 
   /**
-   * As in ReassignPartitionsProgress.
+   * See ReassignPartitionsProgress.copied_bytes.
    *
    * @generated from field: uint64 copied_bytes = 7;
    */
   copiedBytes: bigint;
 
   /**
-   * As in ReassignPartitionsProgress.
+   * See ReassignPartitionsProgress.total_bytes.
    *
    * @generated from field: uint64 total_bytes = 8;
    */
   totalBytes: bigint;
 
   /**
-   * As it was asked for. 0: none.
+   * The requested throttle. 0 means unlimited.
    *
    * @generated from field: uint64 bytes_per_second_max = 9;
    */
@@ -2311,20 +2319,20 @@ export const ListQuotasResponseSchema: GenMessage<ListQuotasResponse> = /*@__PUR
   messageDesc(file_controller_admin, 51);
 
 /**
- * Asks for the controllers.
+ * The request of ListControllers.
  *
  * @generated from message rustmq.controller.ListControllersRequest
  */
 export type ListControllersRequest = Message<"rustmq.controller.ListControllersRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
@@ -2339,41 +2347,41 @@ export const ListControllersRequestSchema: GenMessage<ListControllersRequest> = 
   messageDesc(file_controller_admin, 52);
 
 /**
- * The controllers.
+ * The response of ListControllers.
  *
  * @generated from message rustmq.controller.ListControllersResponse
  */
 export type ListControllersResponse = Message<"rustmq.controller.ListControllersResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * By id.
+   * All controllers, ordered by ID.
    *
    * @generated from field: repeated rustmq.controller.ControllerStatus controllers = 3;
    */
   controllers: ControllerStatus[];
 
   /**
-   * Raft term.
+   * The current Raft term.
    *
    * @generated from field: uint64 term = 4;
    */
   term: bigint;
 
   /**
-   * Raft commit index.
+   * The Raft commit index.
    *
    * @generated from field: uint64 commit_index = 5;
    */
@@ -2388,55 +2396,55 @@ export const ListControllersResponseSchema: GenMessage<ListControllersResponse> 
   messageDesc(file_controller_admin, 53);
 
 /**
- * Adds a controller.
+ * The request of AddController.
  *
  * @generated from message rustmq.controller.AddControllerRequest
  */
 export type AddControllerRequest = Message<"rustmq.controller.AddControllerRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * 0: whichever runs at the address.
+   * The new controller's ID. 0 accepts whichever controller runs at the address.
    *
    * @generated from field: uint32 controller_id = 3;
    */
   controllerId: number;
 
   /**
-   * Of its internal listener, as the other controllers reach it.
+   * The host of its internal listener, as the other controllers reach it.
    *
    * @generated from field: string host = 4;
    */
   host: string;
 
   /**
-   * Of its internal listener.
+   * The port of the controller's internal listener.
    *
    * @generated from field: uint32 port = 5;
    */
   port: number;
 
   /**
-   * Empty: the leader asks at the address, where it must be running then.
+   * Its disk ID. If empty, the leader queries the controller, which must then be running.
    *
    * @generated from field: string disk_id = 6;
    */
   diskId: string;
 
   /**
-   * Do not promote it.
+   * Keeps the controller a learner instead of promoting it.
    *
    * @generated from field: bool learner_only = 7;
    */
@@ -2451,34 +2459,34 @@ export const AddControllerRequestSchema: GenMessage<AddControllerRequest> = /*@_
   messageDesc(file_controller_admin, 54);
 
 /**
- * The controllers with the new one.
+ * The response of AddController.
  *
  * @generated from message rustmq.controller.AddControllerResponse
  */
 export type AddControllerResponse = Message<"rustmq.controller.AddControllerResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * By id.
+   * All controllers, including the new one, ordered by ID.
    *
    * @generated from field: repeated rustmq.controller.ControllerStatus controllers = 3;
    */
   controllers: ControllerStatus[];
 
   /**
-   * Who was added.
+   * The ID of the added controller.
    *
    * @generated from field: uint32 controller_id = 4;
    */
@@ -2493,34 +2501,34 @@ export const AddControllerResponseSchema: GenMessage<AddControllerResponse> = /*
   messageDesc(file_controller_admin, 55);
 
 /**
- * Removes a controller.
+ * The request of RemoveController.
  *
  * @generated from message rustmq.controller.RemoveControllerRequest
  */
 export type RemoveControllerRequest = Message<"rustmq.controller.RemoveControllerRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Who.
+   * The controller ID.
    *
    * @generated from field: uint32 controller_id = 3;
    */
   controllerId: number;
 
   /**
-   * Even if the rest would have no active majority now.
+   * Removes the controller even if the remaining voters would have no active majority.
    *
    * @generated from field: bool force = 4;
    */
@@ -2535,27 +2543,27 @@ export const RemoveControllerRequestSchema: GenMessage<RemoveControllerRequest> 
   messageDesc(file_controller_admin, 56);
 
 /**
- * The controllers without it.
+ * The response of RemoveController.
  *
  * @generated from message rustmq.controller.RemoveControllerResponse
  */
 export type RemoveControllerResponse = Message<"rustmq.controller.RemoveControllerResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * By id.
+   * The remaining controllers, ordered by ID.
    *
    * @generated from field: repeated rustmq.controller.ControllerStatus controllers = 3;
    */
@@ -2570,27 +2578,27 @@ export const RemoveControllerResponseSchema: GenMessage<RemoveControllerResponse
   messageDesc(file_controller_admin, 57);
 
 /**
- * Moves the leadership.
+ * The request of TransferController.
  *
  * @generated from message rustmq.controller.TransferControllerRequest
  */
 export type TransferControllerRequest = Message<"rustmq.controller.TransferControllerRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * A voter. 0: the most advanced one.
+   * The voter to transfer leadership to. 0 selects the most up-to-date one.
    *
    * @generated from field: uint32 target_id = 3;
    */
@@ -2605,34 +2613,34 @@ export const TransferControllerRequestSchema: GenMessage<TransferControllerReque
   messageDesc(file_controller_admin, 58);
 
 /**
- * Result of the transfer.
+ * The response of TransferController.
  *
  * @generated from message rustmq.controller.TransferControllerResponse
  */
 export type TransferControllerResponse = Message<"rustmq.controller.TransferControllerResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Leader after the call.
+   * The leader after the call.
    *
    * @generated from field: uint32 leader_id = 3;
    */
   leaderId: number;
 
   /**
-   * Its term.
+   * That leader's Raft term.
    *
    * @generated from field: uint64 term = 4;
    */
@@ -2647,55 +2655,55 @@ export const TransferControllerResponseSchema: GenMessage<TransferControllerResp
   messageDesc(file_controller_admin, 59);
 
 /**
- * Replaces a controller.
+ * The request of ReplaceController.
  *
  * @generated from message rustmq.controller.ReplaceControllerRequest
  */
 export type ReplaceControllerRequest = Message<"rustmq.controller.ReplaceControllerRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * The voter that goes.
+   * The voter to replace.
    *
    * @generated from field: uint32 replaced_id = 3;
    */
   replacedId: number;
 
   /**
-   * 0: whichever runs at the address.
+   * The new controller's ID. 0 accepts whichever controller runs at the address.
    *
    * @generated from field: uint32 controller_id = 4;
    */
   controllerId: number;
 
   /**
-   * Of its internal listener, as the other controllers reach it.
+   * The host of its internal listener, as the other controllers reach it.
    *
    * @generated from field: string host = 5;
    */
   host: string;
 
   /**
-   * Of its internal listener.
+   * The port of the controller's internal listener.
    *
    * @generated from field: uint32 port = 6;
    */
   port: number;
 
   /**
-   * Empty: the leader asks at the address, where it must be running then.
+   * Its disk ID. If empty, the leader queries the controller, which must then be running.
    *
    * @generated from field: string disk_id = 7;
    */
@@ -2710,34 +2718,34 @@ export const ReplaceControllerRequestSchema: GenMessage<ReplaceControllerRequest
   messageDesc(file_controller_admin, 60);
 
 /**
- * The controllers with the new one, which is a learner yet.
+ * The response of ReplaceController.
  *
  * @generated from message rustmq.controller.ReplaceControllerResponse
  */
 export type ReplaceControllerResponse = Message<"rustmq.controller.ReplaceControllerResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * By id.
+   * All controllers, ordered by ID. The new one is still a learner.
    *
    * @generated from field: repeated rustmq.controller.ControllerStatus controllers = 3;
    */
   controllers: ControllerStatus[];
 
   /**
-   * Who was added.
+   * The ID of the added controller.
    *
    * @generated from field: uint32 controller_id = 4;
    */
@@ -2752,41 +2760,41 @@ export const ReplaceControllerResponseSchema: GenMessage<ReplaceControllerRespon
   messageDesc(file_controller_admin, 61);
 
 /**
- * Moves replicas.
+ * The request of StartReassignment.
  *
  * @generated from message rustmq.controller.StartReassignmentRequest
  */
 export type StartReassignmentRequest = Message<"rustmq.controller.StartReassignmentRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * 1 to 10,000, each another one.
+   * 1 to 10,000 distinct partitions.
    *
    * @generated from field: repeated rustmq.controller.PartitionReassignment partitions = 3;
    */
   partitions: PartitionReassignment[];
 
   /**
-   * Only say what would be done.
+   * Validates the request and returns the result without applying it.
    *
    * @generated from field: bool validate_only = 4;
    */
   validateOnly: boolean;
 
   /**
-   * Each broker sends at most so many bytes a second to the new replicas. 0: as many as it can. Needs metadata.version 3.
+   * The rate at which each broker may send to the new replicas. 0 means unlimited. Requires metadata.version 3.
    *
    * @generated from field: uint64 bytes_per_second_max = 5;
    */
@@ -2801,41 +2809,41 @@ export const StartReassignmentRequestSchema: GenMessage<StartReassignmentRequest
   messageDesc(file_controller_admin, 62);
 
 /**
- * What was decided.
+ * The response of StartReassignment.
  *
  * @generated from message rustmq.controller.StartReassignmentResponse
  */
 export type StartReassignmentResponse = Message<"rustmq.controller.StartReassignmentResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Empty if nothing has to move, or with validate_only.
+   * The reassignment ID. Empty if nothing has to move, or with validate_only.
    *
    * @generated from field: string reassignment_id = 3;
    */
   reassignmentId: string;
 
   /**
-   * What moves, in the order of the request; partitions that stay as they are are left out.
+   * The planned moves, in request order. Unchanged partitions are omitted.
    *
    * @generated from field: repeated rustmq.controller.PlannedMove moves = 4;
    */
   moves: PlannedMove[];
 
   /**
-   * Version that contains it.
+   * The metadata version that includes the change.
    *
    * @generated from field: uint64 metadata_version = 5;
    */
@@ -2850,27 +2858,27 @@ export const StartReassignmentResponseSchema: GenMessage<StartReassignmentRespon
   messageDesc(file_controller_admin, 63);
 
 /**
- * Cancels moves.
+ * The request of CancelReassignment.
  *
  * @generated from message rustmq.controller.CancelReassignmentRequest
  */
 export type CancelReassignmentRequest = Message<"rustmq.controller.CancelReassignmentRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Which. REASSIGNMENT_NOT_FOUND if it is not known.
+   * The reassignment ID. An unknown ID fails with REASSIGNMENT_NOT_FOUND.
    *
    * @generated from field: string reassignment_id = 3;
    */
@@ -2885,41 +2893,41 @@ export const CancelReassignmentRequestSchema: GenMessage<CancelReassignmentReque
   messageDesc(file_controller_admin, 64);
 
 /**
- * Result.
+ * The response of CancelReassignment.
  *
  * @generated from message rustmq.controller.CancelReassignmentResponse
  */
 export type CancelReassignmentResponse = Message<"rustmq.controller.CancelReassignmentResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Partitions that went back.
+   * The number of partitions that returned to their original replicas.
    *
    * @generated from field: uint32 cancelled_partitions = 3;
    */
   cancelledPartitions: number;
 
   /**
-   * Partitions that go on to move, since none of their old replicas is in sync.
+   * The number of partitions that keep moving because none of their original replicas is in sync.
    *
    * @generated from field: uint32 remaining_partitions = 4;
    */
   remainingPartitions: number;
 
   /**
-   * Version that contains it.
+   * The metadata version that includes the change.
    *
    * @generated from field: uint64 metadata_version = 5;
    */
@@ -2934,20 +2942,20 @@ export const CancelReassignmentResponseSchema: GenMessage<CancelReassignmentResp
   messageDesc(file_controller_admin, 65);
 
 /**
- * Asks for features.
+ * The request of ListFeatures.
  *
  * @generated from message rustmq.controller.ListFeaturesRequest
  */
 export type ListFeaturesRequest = Message<"rustmq.controller.ListFeaturesRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
@@ -2962,41 +2970,41 @@ export const ListFeaturesRequestSchema: GenMessage<ListFeaturesRequest> = /*@__P
   messageDesc(file_controller_admin, 66);
 
 /**
- * A format or behaviour that has levels.
+ * A versioned format or behavior.
  *
  * @generated from message rustmq.controller.FeatureLevel
  */
 export type FeatureLevel = Message<"rustmq.controller.FeatureLevel"> & {
   /**
-   * Its name, e.g. "metadata.version".
+   * The feature's name, such as "metadata.version".
    *
    * @generated from field: string name = 1;
    */
   name: string;
 
   /**
-   * In use.
+   * The level in use.
    *
    * @generated from field: uint32 level = 2;
    */
   level: number;
 
   /**
-   * Highest that every node knows; 0: not known, since a node does not answer.
+   * The highest level that every node supports. 0 if this is unknown because a node is unreachable.
    *
    * @generated from field: uint32 supported_level = 3;
    */
   supportedLevel: number;
 
   /**
-   * Nodes that keep supported_level below that of the leader: "controller 2", "broker 3".
+   * The nodes that keep supported_level below the leader's own, such as "controller 2" or "broker 3".
    *
    * @generated from field: repeated string limited_by = 4;
    */
   limitedBy: string[];
 
   /**
-   * What the next level brings; empty: there is none.
+   * What the next level adds. Empty if there is none.
    *
    * @generated from field: string next = 5;
    */
@@ -3011,34 +3019,34 @@ export const FeatureLevelSchema: GenMessage<FeatureLevel> = /*@__PURE__*/
   messageDesc(file_controller_admin, 67);
 
 /**
- * The features.
+ * The response of ListFeatures.
  *
  * @generated from message rustmq.controller.ListFeaturesResponse
  */
 export type ListFeaturesResponse = Message<"rustmq.controller.ListFeaturesResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * By name.
+   * The features, ordered by name.
    *
    * @generated from field: repeated rustmq.controller.FeatureLevel features = 3;
    */
   features: FeatureLevel[];
 
   /**
-   * As of this version.
+   * The metadata version that the response reflects.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -3053,34 +3061,34 @@ export const ListFeaturesResponseSchema: GenMessage<ListFeaturesResponse> = /*@_
   messageDesc(file_controller_admin, 68);
 
 /**
- * Brings levels into use.
+ * The request of UpdateFeatures.
  *
  * @generated from message rustmq.controller.UpdateFeaturesRequest
  */
 export type UpdateFeaturesRequest = Message<"rustmq.controller.UpdateFeaturesRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * By name. Empty: the highest that every node knows of each.
+   * The new levels by feature name. Empty raises each feature to the highest level that every node supports.
    *
    * @generated from field: map<string, uint32> levels = 3;
    */
   levels: { [key: string]: number };
 
   /**
-   * Only check.
+   * Validates the request without applying it.
    *
    * @generated from field: bool validate_only = 4;
    */
@@ -3095,34 +3103,34 @@ export const UpdateFeaturesRequestSchema: GenMessage<UpdateFeaturesRequest> = /*
   messageDesc(file_controller_admin, 69);
 
 /**
- * The features after the change.
+ * The response of UpdateFeatures.
  *
  * @generated from message rustmq.controller.UpdateFeaturesResponse
  */
 export type UpdateFeaturesResponse = Message<"rustmq.controller.UpdateFeaturesResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * By name.
+   * The features after the change, ordered by name.
    *
    * @generated from field: repeated rustmq.controller.FeatureLevel features = 3;
    */
   features: FeatureLevel[];
 
   /**
-   * Version that contains the change.
+   * The metadata version that includes the change.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -3137,13 +3145,13 @@ export const UpdateFeaturesResponseSchema: GenMessage<UpdateFeaturesResponse> = 
   messageDesc(file_controller_admin, 70);
 
 /**
- * Served by controllers on their internal listener and by gateways, which pass calls on to the leader.
+ * Served by controllers on their internal listener, and by gateways, which forward calls to the controllers' leader.
  *
  * @generated from service rustmq.controller.AdminService
  */
 export const AdminService: GenService<{
   /**
-   * Makes a topic.
+   * Creates a topic.
    *
    * @generated from rpc rustmq.controller.AdminService.CreateTopic
    */
@@ -3153,7 +3161,7 @@ export const AdminService: GenService<{
     output: typeof CreateTopicResponseSchema;
   },
   /**
-   * Deletes a topic with all its records.
+   * Deletes a topic and all its records.
    *
    * @generated from rpc rustmq.controller.AdminService.DeleteTopic
    */
@@ -3163,7 +3171,7 @@ export const AdminService: GenService<{
     output: typeof DeleteTopicResponseSchema;
   },
   /**
-   * One topic with settings; linearizable.
+   * Returns a topic and its settings. Linearizable.
    *
    * @generated from rpc rustmq.controller.AdminService.DescribeTopic
    */
@@ -3173,7 +3181,7 @@ export const AdminService: GenService<{
     output: typeof DescribeTopicResponseSchema;
   },
   /**
-   * Changes settings of a topic, one by one.
+   * Sets or resets individual settings of a topic.
    *
    * @generated from rpc rustmq.controller.AdminService.AlterTopicConfig
    */
@@ -3183,7 +3191,7 @@ export const AdminService: GenService<{
     output: typeof AlterTopicConfigResponseSchema;
   },
   /**
-   * The cluster's own settings: what every topic has that does not say otherwise; linearizable.
+   * Returns the cluster-wide settings, which apply to every topic that does not override them. Linearizable.
    *
    * @generated from rpc rustmq.controller.AdminService.DescribeClusterConfig
    */
@@ -3193,7 +3201,7 @@ export const AdminService: GenService<{
     output: typeof DescribeClusterConfigResponseSchema;
   },
   /**
-   * Changes the cluster's own settings, one by one.
+   * Sets or resets individual cluster-wide settings.
    *
    * @generated from rpc rustmq.controller.AdminService.AlterClusterConfig
    */
@@ -3213,7 +3221,7 @@ export const AdminService: GenService<{
     output: typeof AddPartitionsResponseSchema;
   },
   /**
-   * Cluster state: controllers, brokers, what is wrong; linearizable.
+   * Returns the cluster's controllers, brokers and problems. Linearizable.
    *
    * @generated from rpc rustmq.controller.AdminService.DescribeCluster
    */
@@ -3223,7 +3231,7 @@ export const AdminService: GenService<{
     output: typeof DescribeClusterResponseSchema;
   },
   /**
-   * Moves leaderships (and with move_replicas also replicas) away from a broker.
+   * Moves leaderships, and optionally replicas, off a broker.
    *
    * @generated from rpc rustmq.controller.AdminService.DrainBroker
    */
@@ -3233,7 +3241,7 @@ export const AdminService: GenService<{
     output: typeof DrainBrokerResponseSchema;
   },
   /**
-   * Moves of replicas, running ones and those that ended lately.
+   * Lists running and recently finished reassignments.
    *
    * @generated from rpc rustmq.controller.AdminService.ListReassignments
    */
@@ -3243,7 +3251,7 @@ export const AdminService: GenService<{
     output: typeof ListReassignmentsResponseSchema;
   },
   /**
-   * Makes or changes a SCRAM user.
+   * Creates or updates a SCRAM user.
    *
    * @generated from rpc rustmq.controller.AdminService.UpsertScramUser
    */
@@ -3263,7 +3271,7 @@ export const AdminService: GenService<{
     output: typeof DeleteScramUserResponseSchema;
   },
   /**
-   * The SCRAM users, without their keys.
+   * Lists the SCRAM users, without their keys.
    *
    * @generated from rpc rustmq.controller.AdminService.ListScramUsers
    */
@@ -3293,7 +3301,7 @@ export const AdminService: GenService<{
     output: typeof DeleteAclsResponseSchema;
   },
   /**
-   * The access rules.
+   * Lists the access rules.
    *
    * @generated from rpc rustmq.controller.AdminService.ListAcls
    */
@@ -3303,7 +3311,7 @@ export const AdminService: GenService<{
     output: typeof ListAclsResponseSchema;
   },
   /**
-   * What the rules say about one access, and which rule decides.
+   * Returns whether an access is allowed, and which rule decides it.
    *
    * @generated from rpc rustmq.controller.AdminService.EvaluateAcl
    */
@@ -3323,7 +3331,7 @@ export const AdminService: GenService<{
     output: typeof SetQuotasResponseSchema;
   },
   /**
-   * The quotas.
+   * Lists the quotas.
    *
    * @generated from rpc rustmq.controller.AdminService.ListQuotas
    */
@@ -3333,7 +3341,7 @@ export const AdminService: GenService<{
     output: typeof ListQuotasResponseSchema;
   },
   /**
-   * The controllers and how far each has come; linearizable.
+   * Lists the controllers and their replication progress. Linearizable.
    *
    * @generated from rpc rustmq.controller.AdminService.ListControllers
    */
@@ -3343,7 +3351,7 @@ export const AdminService: GenService<{
     output: typeof ListControllersResponseSchema;
   },
   /**
-   * Adds a running controller as a learner; it is promoted to voter once it has caught up.
+   * Adds a running controller as a learner, which is promoted to voter once it has caught up.
    *
    * @generated from rpc rustmq.controller.AdminService.AddController
    */
@@ -3353,7 +3361,7 @@ export const AdminService: GenService<{
     output: typeof AddControllerResponseSchema;
   },
   /**
-   * Removes a controller. One that leads hands over first.
+   * Removes a controller. If it is the leader, it transfers its leadership first.
    *
    * @generated from rpc rustmq.controller.AdminService.RemoveController
    */
@@ -3363,7 +3371,7 @@ export const AdminService: GenService<{
     output: typeof RemoveControllerResponseSchema;
   },
   /**
-   * Moves the leadership of the controllers to another voter.
+   * Transfers the leadership of the controllers to another voter.
    *
    * @generated from rpc rustmq.controller.AdminService.TransferController
    */
@@ -3373,8 +3381,8 @@ export const AdminService: GenService<{
     output: typeof TransferControllerResponseSchema;
   },
   /**
-   * Puts a running controller in the place of a voter in one step (joint consensus), once it has caught up: the quorum is
-   * never larger or smaller.
+   * Replaces a voter with a running controller once that has caught up. The swap is a single step (joint consensus), so
+   * the quorum never grows or shrinks.
    *
    * @generated from rpc rustmq.controller.AdminService.ReplaceController
    */
@@ -3384,7 +3392,8 @@ export const AdminService: GenService<{
     output: typeof ReplaceControllerResponseSchema;
   },
   /**
-   * Moves replicas to other brokers, as ReassignPartitions of ControllerBrokerService; answers once that is decided.
+   * Starts moving replicas to other brokers, like ControllerBrokerService.ReassignPartitions, but responds as soon as
+   * the plan is committed.
    *
    * @generated from rpc rustmq.controller.AdminService.StartReassignment
    */
@@ -3394,7 +3403,7 @@ export const AdminService: GenService<{
     output: typeof StartReassignmentResponseSchema;
   },
   /**
-   * Partitions that have not moved yet go back to their replicas before.
+   * Returns the partitions that have not finished moving to their original replicas.
    *
    * @generated from rpc rustmq.controller.AdminService.CancelReassignment
    */
@@ -3404,7 +3413,7 @@ export const AdminService: GenService<{
     output: typeof CancelReassignmentResponseSchema;
   },
   /**
-   * Formats and behaviours that have levels: what is in use, and what every node knows; linearizable.
+   * Lists each feature's level in use and the highest level that every node supports. Linearizable.
    *
    * @generated from rpc rustmq.controller.AdminService.ListFeatures
    */
@@ -3414,7 +3423,7 @@ export const AdminService: GenService<{
     output: typeof ListFeaturesResponseSchema;
   },
   /**
-   * Brings higher levels into use. There is no way back: nodes of an older version cannot take part any more.
+   * Raises feature levels. This cannot be undone, and nodes that do not support the new levels can no longer join.
    *
    * @generated from rpc rustmq.controller.AdminService.UpdateFeatures
    */
@@ -3424,7 +3433,7 @@ export const AdminService: GenService<{
     output: typeof UpdateFeaturesResponseSchema;
   },
   /**
-   * Hands partitions over to their preferred replicas, or to others that are in sync.
+   * Transfers partition leadership to the preferred replicas, or to other in-sync replicas.
    *
    * @generated from rpc rustmq.controller.AdminService.ElectLeaders
    */
@@ -3434,7 +3443,7 @@ export const AdminService: GenService<{
     output: typeof ElectLeadersResponseSchema;
   },
   /**
-   * Forgets a broker that is stopped and empty, for good.
+   * Permanently removes a broker that is stopped and holds no replicas.
    *
    * @generated from rpc rustmq.controller.AdminService.UnregisterBroker
    */

@@ -2,7 +2,7 @@
 // @generated from file controller/cluster.proto (package rustmq.controller, syntax proto3)
 /* eslint-disable */
 
-// Between controllers and brokers (and gateways, which watch).
+// Calls from brokers to the controllers. Gateways use the metadata watch too.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -27,79 +27,81 @@ export const file_controller_cluster: GenFile = /*@__PURE__*/
   fileDesc("Chhjb250cm9sbGVyL2NsdXN0ZXIucHJvdG8SEXJ1c3RtcS5jb250cm9sbGVyIoIDChVSZWdpc3RlckJyb2tlclJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhISCgpjbHVzdGVyX2lkGAIgASgJEhEKCWJyb2tlcl9pZBgDIAEoDRIWCg5pbmNhcm5hdGlvbl9pZBgEIAEoCRIPCgdyYWNrX2lkGAUgASgJEioKCWVuZHBvaW50cxgGIAMoCzIXLnJ1c3RtcS5jb21tb24uRW5kcG9pbnQSDwoHZGlza19pZBgHIAEoCRIWCg5jbGVhbl9zaHV0ZG93bhgIIAEoCBJICghmZWF0dXJlcxgJIAMoCzI2LnJ1c3RtcS5jb250cm9sbGVyLlJlZ2lzdGVyQnJva2VyUmVxdWVzdC5GZWF0dXJlc0VudHJ5Eh0KFXByZXZpb3VzX2Jyb2tlcl9lcG9jaBgKIAEoBBovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEijAIKFlJlZ2lzdGVyQnJva2VyUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSEgoKY2x1c3Rlcl9pZBgDIAEoCRIUCgxicm9rZXJfZXBvY2gYBCABKAQSGAoQbWV0YWRhdGFfdmVyc2lvbhgFIAEoBBI1ChJoZWFydGJlYXRfaW50ZXJ2YWwYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SMgoPc2Vzc2lvbl90aW1lb3V0GAcgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIlgKF1VucmVnaXN0ZXJCcm9rZXJSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJYnJva2VyX2lkGAIgASgNIl8KGFVucmVnaXN0ZXJCcm9rZXJSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSK/AgoWQnJva2VySGVhcnRiZWF0UmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWJyb2tlcl9pZBgCIAEoDRIUCgxicm9rZXJfZXBvY2gYAyABKAQSGAoQbWV0YWRhdGFfdmVyc2lvbhgEIAEoBBIWCg53YW50X3NodXRfZG93bhgFIAEoCBI9ChFmYWlsZWRfcGFydGl0aW9ucxgGIAMoCzIiLnJ1c3RtcS5jb250cm9sbGVyLkZhaWxlZFBhcnRpdGlvbhIrCghsb2dfZW5kcxgHIAMoCzIZLnJ1c3RtcS5jb250cm9sbGVyLkxvZ0VuZBIyCgZtb3ZpbmcYCCADKAsyIi5ydXN0bXEuY29udHJvbGxlci5Nb3ZpbmdQYXJ0aXRpb24iYQoPTW92aW5nUGFydGl0aW9uEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIUCgxjb3BpZWRfYnl0ZXMYAyABKAQSEwoLdG90YWxfYnl0ZXMYBCABKAQiVQoGTG9nRW5kEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRISCgpsYXN0X2Vwb2NoGAMgASgNEhIKCmVuZF9vZmZzZXQYBCABKAQiXwoPRmFpbGVkUGFydGl0aW9uEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZyZWFzb24YAyABKAkSFwoPbmVlZHNfbmV3X2Vwb2NoGAQgASgIIrIBChdCcm9rZXJIZWFydGJlYXRSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIOCgZmZW5jZWQYAyABKAgSEQoJY2F1Z2h0X3VwGAQgASgIEhUKDW1heV9zaHV0X2Rvd24YBSABKAgSGAoQbWV0YWRhdGFfdmVyc2lvbhgGIAEoBCK7AQoXQ3JlYXRlUGFydGl0aW9uc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhINCgV0b3BpYxgCIAEoCRITCgt0b3RhbF9jb3VudBgDIAEoDRI5Cgthc3NpZ25tZW50cxgEIAMoCzIkLnJ1c3RtcS5jb250cm9sbGVyLlJlcGxpY2FBc3NpZ25tZW50EhUKDXZhbGlkYXRlX29ubHkYBSABKAgirwEKGENyZWF0ZVBhcnRpdGlvbnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRI0CgpwYXJ0aXRpb25zGAMgAygLMiAucnVzdG1xLmNvbW1vbi5QYXJ0aXRpb25NZXRhZGF0YRIYChBtZXRhZGF0YV92ZXJzaW9uGAQgASgEIlgKF0RlbGV0ZVBhcnRpdGlvbnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJdG9waWNfaWRzGAIgAygJIqQBChhEZWxldGVQYXJ0aXRpb25zUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSKQoHcmVzdWx0cxgDIAMoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhgKEG1ldGFkYXRhX3ZlcnNpb24YBCABKAQi4wEKGVJlYXNzaWduUGFydGl0aW9uc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhI8CgpwYXJ0aXRpb25zGAIgAygLMigucnVzdG1xLmNvbnRyb2xsZXIuUGFydGl0aW9uUmVhc3NpZ25tZW50EhwKFGJ5dGVzX3Blcl9zZWNvbmRfbWF4GAMgASgEEhcKD3JlYXNzaWdubWVudF9pZBgEIAEoCRIOCgZjYW5jZWwYBSABKAgSFQoNdmFsaWRhdGVfb25seRgGIAEoCCJ9ChVQYXJ0aXRpb25SZWFzc2lnbm1lbnQSNgoPdG9waWNfcGFydGl0aW9uGAEgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhIQCghyZXBsaWNhcxgCIAMoDRIaChJyZXBsaWNhdGlvbl9mYWN0b3IYAyABKA0itAIKGlJlYXNzaWduUGFydGl0aW9uc1Byb2dyZXNzEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhcKD3JlYXNzaWdubWVudF9pZBgDIAEoCRIYChB0b3RhbF9wYXJ0aXRpb25zGAQgASgNEhcKD2RvbmVfcGFydGl0aW9ucxgFIAEoDRIUCgxjb3BpZWRfYnl0ZXMYBiABKAQSEwoLdG90YWxfYnl0ZXMYByABKAQSHAoUY2FuY2VsbGVkX3BhcnRpdGlvbnMYCCABKA0SDQoFZW5kZWQYCSABKAgSLQoFbW92ZXMYCiADKAsyHi5ydXN0bXEuY29udHJvbGxlci5QbGFubmVkTW92ZSJ3CgtQbGFubmVkTW92ZRI2Cg90b3BpY19wYXJ0aXRpb24YASABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEhcKD3NvdXJjZV9yZXBsaWNhcxgCIAMoDRIXCg90YXJnZXRfcmVwbGljYXMYAyADKA0i+gEKGlVwZGF0ZUNsdXN0ZXJDb25maWdSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SQwoDc2V0GAIgAygLMjYucnVzdG1xLmNvbnRyb2xsZXIuVXBkYXRlQ2x1c3RlckNvbmZpZ1JlcXVlc3QuU2V0RW50cnkSDgoGcmVtb3ZlGAMgAygJEhUKDXZhbGlkYXRlX29ubHkYBCABKAgSGAoQZXhwZWN0ZWRfdmVyc2lvbhgFIAEoBBoqCghTZXRFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBInwKG1VwZGF0ZUNsdXN0ZXJDb25maWdSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIYChBtZXRhZGF0YV92ZXJzaW9uGAMgASgEIkUKF0dldENsdXN0ZXJDb25maWdSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24ipgEKGEdldENsdXN0ZXJDb25maWdSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIrCgdlbnRyaWVzGAMgAygLMhoucnVzdG1xLmNvbW1vbi5Db25maWdFbnRyeRIYChBtZXRhZGF0YV92ZXJzaW9uGAQgASgEIvcBChRXYXRjaE1ldGFkYXRhUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhQKDGZyb21fdmVyc2lvbhgCIAEoBBIPCgd3YXRjaGVyGAMgASgJEkcKCGZlYXR1cmVzGAQgAygLMjUucnVzdG1xLmNvbnRyb2xsZXIuV2F0Y2hNZXRhZGF0YVJlcXVlc3QuRmVhdHVyZXNFbnRyeRISCgpjbHVzdGVyX2lkGAUgASgJGi8KDUZlYXR1cmVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASL7AQoVV2F0Y2hNZXRhZGF0YVJlc3BvbnNlEg8KB3ZlcnNpb24YASABKAQSDAoEdGVybRgCIAEoBBI1CghzbmFwc2hvdBgDIAEoCzIjLnJ1c3RtcS5jb250cm9sbGVyLk1ldGFkYXRhU25hcHNob3QSMAoGZXZlbnRzGAQgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuTWV0YWRhdGFFdmVudBIVCg1zbmFwc2hvdF9wYXJ0GAUgASgIEhEKCWxlYWRlcl9pZBgGIAEoDRIwCgtjb250cm9sbGVycxgHIAMoCzIbLnJ1c3RtcS5jb250cm9sbGVyLlJhZnRQZWVyIoABChpBbGxvY2F0ZVByb2R1Y2VySWRzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWJyb2tlcl9pZBgCIAEoDRIUCgxicm9rZXJfZXBvY2gYAyABKAQSDQoFY291bnQYBCABKA0ijAEKG0FsbG9jYXRlUHJvZHVjZXJJZHNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIZChFmaXJzdF9wcm9kdWNlcl9pZBgDIAEoBBINCgVjb3VudBgEIAEoDTLlCAoXQ29udHJvbGxlckJyb2tlclNlcnZpY2USZQoOUmVnaXN0ZXJCcm9rZXISKC5ydXN0bXEuY29udHJvbGxlci5SZWdpc3RlckJyb2tlclJlcXVlc3QaKS5ydXN0bXEuY29udHJvbGxlci5SZWdpc3RlckJyb2tlclJlc3BvbnNlEmsKEFVucmVnaXN0ZXJCcm9rZXISKi5ydXN0bXEuY29udHJvbGxlci5VbnJlZ2lzdGVyQnJva2VyUmVxdWVzdBorLnJ1c3RtcS5jb250cm9sbGVyLlVucmVnaXN0ZXJCcm9rZXJSZXNwb25zZRJoCg9IZWFydGJlYXRCcm9rZXISKS5ydXN0bXEuY29udHJvbGxlci5Ccm9rZXJIZWFydGJlYXRSZXF1ZXN0GioucnVzdG1xLmNvbnRyb2xsZXIuQnJva2VySGVhcnRiZWF0UmVzcG9uc2USawoQQ3JlYXRlUGFydGl0aW9ucxIqLnJ1c3RtcS5jb250cm9sbGVyLkNyZWF0ZVBhcnRpdGlvbnNSZXF1ZXN0GisucnVzdG1xLmNvbnRyb2xsZXIuQ3JlYXRlUGFydGl0aW9uc1Jlc3BvbnNlEmsKEERlbGV0ZVBhcnRpdGlvbnMSKi5ydXN0bXEuY29udHJvbGxlci5EZWxldGVQYXJ0aXRpb25zUmVxdWVzdBorLnJ1c3RtcS5jb250cm9sbGVyLkRlbGV0ZVBhcnRpdGlvbnNSZXNwb25zZRJzChJSZWFzc2lnblBhcnRpdGlvbnMSLC5ydXN0bXEuY29udHJvbGxlci5SZWFzc2lnblBhcnRpdGlvbnNSZXF1ZXN0Gi0ucnVzdG1xLmNvbnRyb2xsZXIuUmVhc3NpZ25QYXJ0aXRpb25zUHJvZ3Jlc3MwARJ0ChNVcGRhdGVDbHVzdGVyQ29uZmlnEi0ucnVzdG1xLmNvbnRyb2xsZXIuVXBkYXRlQ2x1c3RlckNvbmZpZ1JlcXVlc3QaLi5ydXN0bXEuY29udHJvbGxlci5VcGRhdGVDbHVzdGVyQ29uZmlnUmVzcG9uc2USawoQR2V0Q2x1c3RlckNvbmZpZxIqLnJ1c3RtcS5jb250cm9sbGVyLkdldENsdXN0ZXJDb25maWdSZXF1ZXN0GisucnVzdG1xLmNvbnRyb2xsZXIuR2V0Q2x1c3RlckNvbmZpZ1Jlc3BvbnNlEmQKDVdhdGNoTWV0YWRhdGESJy5ydXN0bXEuY29udHJvbGxlci5XYXRjaE1ldGFkYXRhUmVxdWVzdBooLnJ1c3RtcS5jb250cm9sbGVyLldhdGNoTWV0YWRhdGFSZXNwb25zZTABEnQKE0FsbG9jYXRlUHJvZHVjZXJJZHMSLS5ydXN0bXEuY29udHJvbGxlci5BbGxvY2F0ZVByb2R1Y2VySWRzUmVxdWVzdBouLnJ1c3RtcS5jb250cm9sbGVyLkFsbG9jYXRlUHJvZHVjZXJJZHNSZXNwb25zZWIGcHJvdG8z", [file_common_errors, file_common_metadata, file_common_types, file_controller_metadata_log, file_controller_raft, file_google_protobuf_duration]);
 
 /**
- * A broker begins.
+ * The request of RegisterBroker.
  *
  * @generated from message rustmq.controller.RegisterBrokerRequest
  */
 export type RegisterBrokerRequest = Message<"rustmq.controller.RegisterBrokerRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Empty in the very first life of a data folder; WRONG_CLUSTER if it is another.
+   * The cluster ID stored in the data directory, or empty if the directory is new. A mismatch fails with WRONG_CLUSTER.
    *
    * @generated from field: string cluster_id = 2;
    */
   clusterId: string;
 
   /**
-   * 1 to 2^31-1. DUPLICATE_REQUEST while a live broker with another data folder has it, NOT_AVAILABLE while one with this data
-   * folder, or a copy of it, sends heartbeats.
+   * The broker ID, from 1 to 2^31-1. Fails with DUPLICATE_REQUEST while a live broker with another data directory has
+   * this ID, and with NOT_AVAILABLE while one with this directory, or a copy of it, is sending heartbeats.
    *
    * @generated from field: uint32 broker_id = 3;
    */
   brokerId: number;
 
   /**
-   * Random, per process. Repeating the call with the same one gives the same epoch.
+   * A random ID of the process. A retry with the same value gets the same broker epoch.
    *
    * @generated from field: string incarnation_id = 4;
    */
   incarnationId: string;
 
   /**
-   * Its rack; empty: none.
+   * The broker's rack, or empty if it has none.
    *
    * @generated from field: string rack_id = 5;
    */
   rackId: string;
 
   /**
-   * Its listeners as others reach them.
+   * The broker's advertised listeners.
    *
    * @generated from field: repeated rustmq.common.Endpoint endpoints = 6;
    */
   endpoints: Endpoint[];
 
   /**
-   * Random id of its data folder.
+   * The random ID of the broker's data directory.
    *
    * @generated from field: string disk_id = 7;
    */
   diskId: string;
 
   /**
-   * The folder was closed cleanly, so that its logs are whole.
+   * Whether the data directory was closed cleanly, so that its logs are intact.
    *
    * @generated from field: bool clean_shutdown = 8;
    */
   cleanShutdown: boolean;
 
   /**
-   * Highest level of each feature that it knows; absent means 1. UNSUPPORTED_VERSION if a higher one is in use.
+   * The highest level of each feature that the broker supports; an absent feature means 1. Fails with
+   * UNSUPPORTED_VERSION if a higher level is in use.
    *
    * @generated from field: map<string, uint32> features = 9;
    */
   features: { [key: string]: number };
 
   /**
-   * With clean_shutdown: the broker epoch of the life that stopped cleanly, as the folder has kept it. If the broker has registered
-   * since, the folder was restored from an older image, and its logs count for nothing. 0: the version that stopped did not keep it;
-   * that is a clean stop below metadata.version 4, and an older image from then on.
+   * With clean_shutdown: the epoch of the incarnation that stopped cleanly, as stored in the data directory. If the
+   * broker has registered since, the directory was restored from an older image and its logs are not trusted. 0 means
+   * that the release that stopped did not store it, which counts as a clean shutdown below metadata.version 4 and as an
+   * older image from then on.
    *
    * @generated from field: uint64 previous_broker_epoch = 10;
    */
@@ -114,55 +116,55 @@ export const RegisterBrokerRequestSchema: GenMessage<RegisterBrokerRequest> = /*
   messageDesc(file_controller_cluster, 0);
 
 /**
- * A registration.
+ * The response of RegisterBroker.
  *
  * @generated from message rustmq.controller.RegisterBrokerResponse
  */
 export type RegisterBrokerResponse = Message<"rustmq.controller.RegisterBrokerResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * To be kept in the data folder.
+   * The cluster ID, which the broker must store in its data directory.
    *
    * @generated from field: string cluster_id = 3;
    */
   clusterId: string;
 
   /**
-   * To be sent with every heartbeat.
+   * The broker epoch to send with every heartbeat.
    *
    * @generated from field: uint64 broker_epoch = 4;
    */
   brokerEpoch: bigint;
 
   /**
-   * Catch up to here before anything is served.
+   * The metadata version that the broker must reach before it serves requests.
    *
    * @generated from field: uint64 metadata_version = 5;
    */
   metadataVersion: bigint;
 
   /**
-   * Send heartbeats this often (default 500 ms).
+   * How often to send heartbeats. Default: 500 ms.
    *
    * @generated from field: google.protobuf.Duration heartbeat_interval = 6;
    */
   heartbeatInterval?: Duration | undefined;
 
   /**
-   * Without one for this long the broker is fenced (default 3 s).
+   * How long the broker may go without a heartbeat before it is fenced. Default: 3 s.
    *
    * @generated from field: google.protobuf.Duration session_timeout = 7;
    */
@@ -177,20 +179,20 @@ export const RegisterBrokerResponseSchema: GenMessage<RegisterBrokerResponse> = 
   messageDesc(file_controller_cluster, 1);
 
 /**
- * A broker goes for good.
+ * The request of UnregisterBroker.
  *
  * @generated from message rustmq.controller.UnregisterBrokerRequest
  */
 export type UnregisterBrokerRequest = Message<"rustmq.controller.UnregisterBrokerRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Who.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 2;
    */
@@ -205,20 +207,20 @@ export const UnregisterBrokerRequestSchema: GenMessage<UnregisterBrokerRequest> 
   messageDesc(file_controller_cluster, 2);
 
 /**
- * Result of the removal.
+ * The response of UnregisterBroker.
  *
  * @generated from message rustmq.controller.UnregisterBrokerResponse
  */
 export type UnregisterBrokerResponse = Message<"rustmq.controller.UnregisterBrokerResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
@@ -233,63 +235,64 @@ export const UnregisterBrokerResponseSchema: GenMessage<UnregisterBrokerResponse
   messageDesc(file_controller_cluster, 3);
 
 /**
- * A broker lives.
+ * The request of HeartbeatBroker.
  *
  * @generated from message rustmq.controller.BrokerHeartbeatRequest
  */
 export type BrokerHeartbeatRequest = Message<"rustmq.controller.BrokerHeartbeatRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Who.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 2;
    */
   brokerId: number;
 
   /**
-   * From RegisterBroker; older: STALE_BROKER_EPOCH.
+   * The epoch from RegisterBroker. An older one fails with STALE_BROKER_EPOCH.
    *
    * @generated from field: uint64 broker_epoch = 3;
    */
   brokerEpoch: bigint;
 
   /**
-   * What it has applied.
+   * The metadata version that the broker has applied.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
   metadataVersion: bigint;
 
   /**
-   * Asks to hand over its leaderships before it stops, and to leave each ISR that has min.insync.replicas members without it.
+   * Requests a controlled shutdown: the broker transfers its leaderships and leaves every ISR that has
+   * min.insync.replicas members without it.
    *
    * @generated from field: bool want_shut_down = 5;
    */
   wantShutDown: boolean;
 
   /**
-   * Logs that are closed after an error: their leadership has to go.
+   * The logs that were closed after an error, whose leadership must move.
    *
    * @generated from field: repeated rustmq.controller.FailedPartition failed_partitions = 6;
    */
   failedPartitions: FailedPartition[];
 
   /**
-   * Of partitions without a leader of which it is an in-sync or eligible replica, once their logs are open and whole; at most
-   * 10,000. Of several such replicas the one with the highest (last_epoch, end_offset) leads.
+   * The log ends of leaderless partitions for which this broker is an in-sync or eligible replica, once the logs are
+   * open and intact. The replica with the highest (last_epoch, end_offset) is elected. At most 10,000.
    *
    * @generated from field: repeated rustmq.controller.LogEnd log_ends = 7;
    */
   logEnds: LogEnd[];
 
   /**
-   * Partitions that it leads and that move; at most 10,000.
+   * The partitions that the broker leads and that are being reassigned. At most 10,000.
    *
    * @generated from field: repeated rustmq.controller.MovingPartition moving = 8;
    */
@@ -304,34 +307,34 @@ export const BrokerHeartbeatRequestSchema: GenMessage<BrokerHeartbeatRequest> = 
   messageDesc(file_controller_cluster, 4);
 
 /**
- * How far the new replicas of a partition have come.
+ * The progress of a partition's new replicas.
  *
  * @generated from message rustmq.controller.MovingPartition
  */
 export type MovingPartition = Message<"rustmq.controller.MovingPartition"> & {
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 1;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 2;
    */
   partition: number;
 
   /**
-   * Of the log, over all replicas that the move brings: what they have of it.
+   * The log bytes copied so far, summed over all new replicas.
    *
    * @generated from field: uint64 copied_bytes = 3;
    */
   copiedBytes: bigint;
 
   /**
-   * What they will have.
+   * The log bytes that the new replicas will have in total.
    *
    * @generated from field: uint64 total_bytes = 4;
    */
@@ -346,34 +349,34 @@ export const MovingPartitionSchema: GenMessage<MovingPartition> = /*@__PURE__*/
   messageDesc(file_controller_cluster, 5);
 
 /**
- * How far a log goes.
+ * The end of a log.
  *
  * @generated from message rustmq.controller.LogEnd
  */
 export type LogEnd = Message<"rustmq.controller.LogEnd"> & {
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 1;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 2;
    */
   partition: number;
 
   /**
-   * Leader epoch of its last batch; 0: it is empty.
+   * The leader epoch of the last batch, or 0 if the log is empty.
    *
    * @generated from field: uint32 last_epoch = 3;
    */
   lastEpoch: number;
 
   /**
-   * Offset after its last durable record.
+   * The offset after the last durable record.
    *
    * @generated from field: uint64 end_offset = 4;
    */
@@ -388,35 +391,35 @@ export const LogEndSchema: GenMessage<LogEnd> = /*@__PURE__*/
   messageDesc(file_controller_cluster, 6);
 
 /**
- * A log that is closed.
+ * A log that was closed after an error.
  *
  * @generated from message rustmq.controller.FailedPartition
  */
 export type FailedPartition = Message<"rustmq.controller.FailedPartition"> & {
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 1;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 2;
    */
   partition: number;
 
   /**
-   * For people.
+   * A human-readable explanation.
    *
    * @generated from field: string reason = 3;
    */
   reason: string;
 
   /**
-   * The log is whole, but takes no more in this leader epoch: batches of it that replicas may hold were undone. Where nobody
-   * else can lead, the same broker goes on in a new epoch.
+   * The log is intact but accepts no more writes in this leader epoch, because it rolled back batches that followers
+   * may have. If no other replica can lead, the same broker continues in a new epoch.
    *
    * @generated from field: bool needs_new_epoch = 4;
    */
@@ -431,48 +434,49 @@ export const FailedPartitionSchema: GenMessage<FailedPartition> = /*@__PURE__*/
   messageDesc(file_controller_cluster, 7);
 
 /**
- * What the controllers think of the broker.
+ * The broker's status at the controllers.
  *
  * @generated from message rustmq.controller.BrokerHeartbeatResponse
  */
 export type BrokerHeartbeatResponse = Message<"rustmq.controller.BrokerHeartbeatResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * It leads nothing and counts for nothing.
+   * Whether the broker is fenced, in which case it leads no partitions and does not count toward any ISR.
    *
    * @generated from field: bool fenced = 3;
    */
   fenced: boolean;
 
   /**
-   * It has applied all metadata of its registration.
+   * Whether the broker has applied the metadata up to its registration.
    *
    * @generated from field: bool caught_up = 4;
    */
   caughtUp: boolean;
 
   /**
-   * It leads nothing any more that another replica could lead, and is in no ISR but those for which no other replica is on its way.
+   * Whether the controlled shutdown is complete: the broker leads no partition that another replica could lead, and
+   * remains only in ISRs for which no other replica is catching up.
    *
    * @generated from field: bool may_shut_down = 5;
    */
   mayShutDown: boolean;
 
   /**
-   * Newest version.
+   * The latest metadata version.
    *
    * @generated from field: uint64 metadata_version = 6;
    */
@@ -487,41 +491,42 @@ export const BrokerHeartbeatResponseSchema: GenMessage<BrokerHeartbeatResponse> 
   messageDesc(file_controller_cluster, 8);
 
 /**
- * Adds partitions.
+ * The request of CreatePartitions.
  *
  * @generated from message rustmq.controller.CreatePartitionsRequest
  */
 export type CreatePartitionsRequest = Message<"rustmq.controller.CreatePartitionsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Which topic.
+   * The topic name.
    *
    * @generated from field: string topic = 2;
    */
   topic: string;
 
   /**
-   * How many it shall have; more than now, at most as in CreateTopicRequest.
+   * The new total number of partitions, which must exceed the current one. The limit is that of
+   * CreateTopicRequest.partition_count.
    *
    * @generated from field: uint32 total_count = 3;
    */
   totalCount: number;
 
   /**
-   * Empty: placed over racks and brokers. Otherwise one per new partition.
+   * The replicas of each new partition. If empty, the controllers spread them over racks and brokers.
    *
    * @generated from field: repeated rustmq.controller.ReplicaAssignment assignments = 4;
    */
   assignments: ReplicaAssignment[];
 
   /**
-   * Only say what would be done.
+   * Validates the request and returns the result without applying it.
    *
    * @generated from field: bool validate_only = 5;
    */
@@ -536,34 +541,34 @@ export const CreatePartitionsRequestSchema: GenMessage<CreatePartitionsRequest> 
   messageDesc(file_controller_cluster, 9);
 
 /**
- * The new partitions.
+ * The response of CreatePartitions.
  *
  * @generated from message rustmq.controller.CreatePartitionsResponse
  */
 export type CreatePartitionsResponse = Message<"rustmq.controller.CreatePartitionsResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * New ones only.
+   * The new partitions only.
    *
    * @generated from field: repeated rustmq.common.PartitionMetadata partitions = 3;
    */
   partitions: PartitionMetadata[];
 
   /**
-   * Version that contains them.
+   * The metadata version that includes the changes.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -578,20 +583,20 @@ export const CreatePartitionsResponseSchema: GenMessage<CreatePartitionsResponse
   messageDesc(file_controller_cluster, 10);
 
 /**
- * Deletes topics.
+ * The request of DeletePartitions.
  *
  * @generated from message rustmq.controller.DeletePartitionsRequest
  */
 export type DeletePartitionsRequest = Message<"rustmq.controller.DeletePartitionsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * 1 to 1,000.
+   * 1 to 1,000 topic IDs.
    *
    * @generated from field: repeated string topic_ids = 2;
    */
@@ -606,34 +611,34 @@ export const DeletePartitionsRequestSchema: GenMessage<DeletePartitionsRequest> 
   messageDesc(file_controller_cluster, 11);
 
 /**
- * Results in the order of the request's entries.
+ * The response of DeletePartitions.
  *
  * @generated from message rustmq.controller.DeletePartitionsResponse
  */
 export type DeletePartitionsResponse = Message<"rustmq.controller.DeletePartitionsResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * OK or TOPIC_NOT_FOUND.
+   * OK or TOPIC_NOT_FOUND for each topic, in request order.
    *
    * @generated from field: repeated rustmq.common.ErrorCode results = 3;
    */
   results: ErrorCode[];
 
   /**
-   * Version without them.
+   * The metadata version that includes the deletions.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -648,48 +653,48 @@ export const DeletePartitionsResponseSchema: GenMessage<DeletePartitionsResponse
   messageDesc(file_controller_cluster, 12);
 
 /**
- * Moves replicas.
+ * The request of ReassignPartitions.
  *
  * @generated from message rustmq.controller.ReassignPartitionsRequest
  */
 export type ReassignPartitionsRequest = Message<"rustmq.controller.ReassignPartitionsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * 1 to 10,000; empty with reassignment_id: attach to a running one.
+   * 1 to 10,000 partitions, or none if reassignment_id is set.
    *
    * @generated from field: repeated rustmq.controller.PartitionReassignment partitions = 2;
    */
   partitions: PartitionReassignment[];
 
   /**
-   * Each broker sends at most so many bytes a second to the new replicas. 0: as many as it can. Needs metadata.version 3.
+   * The rate at which each broker may send to the new replicas. 0 means unlimited. Requires metadata.version 3.
    *
    * @generated from field: uint64 bytes_per_second_max = 3;
    */
   bytesPerSecondMax: bigint;
 
   /**
-   * Attach to, or cancel, this one.
+   * A running reassignment to attach to or cancel.
    *
    * @generated from field: string reassignment_id = 4;
    */
   reassignmentId: string;
 
   /**
-   * Back to the replicas before.
+   * Returns the partitions to their original replicas.
    *
    * @generated from field: bool cancel = 5;
    */
   cancel: boolean;
 
   /**
-   * Only say what would be done.
+   * Validates the request and returns the result without applying it.
    *
    * @generated from field: bool validate_only = 6;
    */
@@ -704,27 +709,28 @@ export const ReassignPartitionsRequestSchema: GenMessage<ReassignPartitionsReque
   messageDesc(file_controller_cluster, 13);
 
 /**
- * New replicas of one partition.
+ * The new replicas of one partition.
  *
  * @generated from message rustmq.controller.PartitionReassignment
  */
 export type PartitionReassignment = Message<"rustmq.controller.PartitionReassignment"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * The first is the preferred leader. Empty: the controllers choose, so that brokers and racks are loaded alike and little moves.
+   * Broker IDs; the first is the preferred leader. If empty, the controllers choose replicas that balance brokers and
+   * racks while moving little data.
    *
    * @generated from field: repeated uint32 replicas = 2;
    */
   replicas: number[];
 
   /**
-   * With empty replicas: how many there shall be. 0: as many as now.
+   * If replicas is empty: the number of replicas. 0 keeps the current number.
    *
    * @generated from field: uint32 replication_factor = 3;
    */
@@ -739,76 +745,78 @@ export const PartitionReassignmentSchema: GenMessage<PartitionReassignment> = /*
   messageDesc(file_controller_cluster, 14);
 
 /**
- * How far it has come.
+ * The progress of a reassignment.
  *
  * @generated from message rustmq.controller.ReassignPartitionsProgress
  */
 export type ReassignPartitionsProgress = Message<"rustmq.controller.ReassignPartitionsProgress"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * To attach again.
+   * The ID with which to attach again.
    *
    * @generated from field: string reassignment_id = 3;
    */
   reassignmentId: string;
 
   /**
-   * All.
+   * The number of partitions in the reassignment.
    *
    * @generated from field: uint32 total_partitions = 4;
    */
   totalPartitions: number;
 
   /**
-   * Those that have swapped.
+   * The number of partitions that are on their new replicas.
    *
    * @generated from field: uint32 done_partitions = 5;
    */
   donePartitions: number;
 
   /**
-   * So far, as the brokers tell with their heartbeats; it begins anew when another controller leads.
+   * The bytes copied so far, according to the brokers' heartbeats. The count restarts when the controllers' leader
+   * changes.
    *
    * @generated from field: uint64 copied_bytes = 6;
    */
   copiedBytes: bigint;
 
   /**
-   * As known now; it grows while brokers begin and records are written. 0: nothing is known yet.
+   * The bytes to copy, as currently known. It grows as brokers start copying and records are written. 0 if nothing is
+   * known yet.
    *
    * @generated from field: uint64 total_bytes = 7;
    */
   totalBytes: bigint;
 
   /**
-   * Back on their old replicas.
+   * The number of partitions that are back on their original replicas.
    *
    * @generated from field: uint32 cancelled_partitions = 8;
    */
   cancelledPartitions: number;
 
   /**
-   * Nothing moves any more: the last answer.
+   * Whether the reassignment has finished, which makes this the last message.
    *
    * @generated from field: bool ended = 9;
    */
   ended: boolean;
 
   /**
-   * What moves, in the first answer.
+   * The planned moves. Present only in the first message.
    *
    * @generated from field: repeated rustmq.controller.PlannedMove moves = 10;
    */
@@ -823,27 +831,27 @@ export const ReassignPartitionsProgressSchema: GenMessage<ReassignPartitionsProg
   messageDesc(file_controller_cluster, 15);
 
 /**
- * A move of one partition as it was planned.
+ * The planned move of one partition.
  *
  * @generated from message rustmq.controller.PlannedMove
  */
 export type PlannedMove = Message<"rustmq.controller.PlannedMove"> & {
   /**
-   * Which partition.
+   * The partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * Before.
+   * The replicas before the reassignment.
    *
    * @generated from field: repeated uint32 source_replicas = 2;
    */
   sourceReplicas: number[];
 
   /**
-   * After.
+   * The replicas after the reassignment.
    *
    * @generated from field: repeated uint32 target_replicas = 3;
    */
@@ -858,41 +866,41 @@ export const PlannedMoveSchema: GenMessage<PlannedMove> = /*@__PURE__*/
   messageDesc(file_controller_cluster, 16);
 
 /**
- * Changes settings.
+ * The request of UpdateClusterConfig.
  *
  * @generated from message rustmq.controller.UpdateClusterConfigRequest
  */
 export type UpdateClusterConfigRequest = Message<"rustmq.controller.UpdateClusterConfigRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * New values.
+   * The settings to set.
    *
    * @generated from field: map<string, string> set = 2;
    */
   set: { [key: string]: string };
 
   /**
-   * Back to the default.
+   * The settings to reset to their defaults.
    *
    * @generated from field: repeated string remove = 3;
    */
   remove: string[];
 
   /**
-   * Only check.
+   * Validates the request without applying it.
    *
    * @generated from field: bool validate_only = 4;
    */
   validateOnly: boolean;
 
   /**
-   * Compare-and-set on metadata_version of GetClusterConfig. 0: do not.
+   * The metadata_version from GetClusterConfig, for compare-and-set. 0 skips the check.
    *
    * @generated from field: uint64 expected_version = 5;
    */
@@ -907,27 +915,27 @@ export const UpdateClusterConfigRequestSchema: GenMessage<UpdateClusterConfigReq
   messageDesc(file_controller_cluster, 17);
 
 /**
- * Result of the change.
+ * The response of UpdateClusterConfig.
  *
  * @generated from message rustmq.controller.UpdateClusterConfigResponse
  */
 export type UpdateClusterConfigResponse = Message<"rustmq.controller.UpdateClusterConfigResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Version that contains it.
+   * The metadata version that includes the change.
    *
    * @generated from field: uint64 metadata_version = 3;
    */
@@ -942,13 +950,13 @@ export const UpdateClusterConfigResponseSchema: GenMessage<UpdateClusterConfigRe
   messageDesc(file_controller_cluster, 18);
 
 /**
- * Asks for settings.
+ * The request of GetClusterConfig.
  *
  * @generated from message rustmq.controller.GetClusterConfigRequest
  */
 export type GetClusterConfigRequest = Message<"rustmq.controller.GetClusterConfigRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
@@ -963,34 +971,34 @@ export const GetClusterConfigRequestSchema: GenMessage<GetClusterConfigRequest> 
   messageDesc(file_controller_cluster, 19);
 
 /**
- * The settings.
+ * The response of GetClusterConfig.
  *
  * @generated from message rustmq.controller.GetClusterConfigResponse
  */
 export type GetClusterConfigResponse = Message<"rustmq.controller.GetClusterConfigResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * By name.
+   * The settings, ordered by name.
    *
    * @generated from field: repeated rustmq.common.ConfigEntry entries = 3;
    */
   entries: ConfigEntry[];
 
   /**
-   * As of this version.
+   * The metadata version that the response reflects.
    *
    * @generated from field: uint64 metadata_version = 4;
    */
@@ -1005,41 +1013,43 @@ export const GetClusterConfigResponseSchema: GenMessage<GetClusterConfigResponse
   messageDesc(file_controller_cluster, 20);
 
 /**
- * Opens a watch.
+ * The request of WatchMetadata.
  *
  * @generated from message rustmq.controller.WatchMetadataRequest
  */
 export type WatchMetadataRequest = Message<"rustmq.controller.WatchMetadataRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Newest version that the watcher has. 0: none, send a snapshot.
+   * The newest metadata version that the watcher has. 0 requests a snapshot.
    *
    * @generated from field: uint64 from_version = 2;
    */
   fromVersion: bigint;
 
   /**
-   * "broker-1", "gateway": for logs.
+   * A name for logs, such as "broker-1" or "gateway".
    *
    * @generated from field: string watcher = 3;
    */
   watcher: string;
 
   /**
-   * Highest level of each feature that the watcher knows; absent means 1. UNSUPPORTED_VERSION if a higher one is in use.
+   * The highest level of each feature that the watcher supports; an absent feature means 1. Fails with
+   * UNSUPPORTED_VERSION if a higher level is in use.
    *
    * @generated from field: map<string, uint32> features = 4;
    */
   features: { [key: string]: number };
 
   /**
-   * Cluster of the metadata that the watcher has; empty: not known. WRONG_CLUSTER if this is another one: its versions mean nothing here.
+   * The cluster that the watcher's metadata came from, or empty if unknown. A mismatch fails with WRONG_CLUSTER,
+   * because versions of different clusters are unrelated.
    *
    * @generated from field: string cluster_id = 5;
    */
@@ -1054,56 +1064,56 @@ export const WatchMetadataRequestSchema: GenMessage<WatchMetadataRequest> = /*@_
   messageDesc(file_controller_cluster, 21);
 
 /**
- * News of the metadata.
+ * A metadata update.
  *
  * @generated from message rustmq.controller.WatchMetadataResponse
  */
 export type WatchMetadataResponse = Message<"rustmq.controller.WatchMetadataResponse"> & {
   /**
-   * Version after these events.
+   * The metadata version after this update.
    *
    * @generated from field: uint64 version = 1;
    */
   version: bigint;
 
   /**
-   * Raft term of the sender.
+   * The sender's Raft term.
    *
    * @generated from field: uint64 term = 2;
    */
   term: bigint;
 
   /**
-   * Replaces all that the watcher had. It may come in several answers: see snapshot_part.
+   * Replaces all of the watcher's metadata. It may be split across several messages; see snapshot_part.
    *
    * @generated from field: rustmq.controller.MetadataSnapshot snapshot = 3;
    */
   snapshot?: MetadataSnapshot | undefined;
 
   /**
-   * In order. No snapshot and no events: a heartbeat (every 2 s).
+   * The changes, in order. A message with no snapshot and no events is a heartbeat, sent every 2 s.
    *
    * @generated from field: repeated rustmq.controller.MetadataEvent events = 4;
    */
   events: MetadataEvent[];
 
   /**
-   * More parts of the same snapshot follow; version counts after the last.
+   * Whether more parts of the same snapshot follow. The version applies only after the last part.
    *
    * @generated from field: bool snapshot_part = 5;
    */
   snapshotPart: boolean;
 
   /**
-   * Leader of the controllers as far as the sender knows; 0: none.
+   * The controllers' leader as far as the sender knows, or 0 if there is none.
    *
    * @generated from field: uint32 leader_id = 6;
    */
   leaderId: number;
 
   /**
-   * All controllers as the sender knows them; in the first answer, after a change of the members, and in heartbeats. Empty: as
-   * before.
+   * All controllers that the sender knows. Sent in the first message, after a membership change and in heartbeats.
+   * Empty means unchanged.
    *
    * @generated from field: repeated rustmq.controller.RaftPeer controllers = 7;
    */
@@ -1118,34 +1128,34 @@ export const WatchMetadataResponseSchema: GenMessage<WatchMetadataResponse> = /*
   messageDesc(file_controller_cluster, 22);
 
 /**
- * Asks for producer ids.
+ * The request of AllocateProducerIds.
  *
  * @generated from message rustmq.controller.AllocateProducerIdsRequest
  */
 export type AllocateProducerIdsRequest = Message<"rustmq.controller.AllocateProducerIdsRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Who.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 2;
    */
   brokerId: number;
 
   /**
-   * Its registration.
+   * The broker's current epoch.
    *
    * @generated from field: uint64 broker_epoch = 3;
    */
   brokerEpoch: bigint;
 
   /**
-   * Default 1,000, at most 100,000.
+   * The number of IDs. Default: 1,000. Maximum: 100,000.
    *
    * @generated from field: uint32 count = 4;
    */
@@ -1160,34 +1170,34 @@ export const AllocateProducerIdsRequestSchema: GenMessage<AllocateProducerIdsReq
   messageDesc(file_controller_cluster, 23);
 
 /**
- * A block of producer ids.
+ * A block of producer IDs.
  *
  * @generated from message rustmq.controller.AllocateProducerIdsResponse
  */
 export type AllocateProducerIdsResponse = Message<"rustmq.controller.AllocateProducerIdsResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * The block's first.
+   * The first ID in the block.
    *
    * @generated from field: uint64 first_producer_id = 3;
    */
   firstProducerId: bigint;
 
   /**
-   * Its length.
+   * The number of IDs in the block.
    *
    * @generated from field: uint32 count = 4;
    */
@@ -1202,14 +1212,14 @@ export const AllocateProducerIdsResponseSchema: GenMessage<AllocateProducerIdsRe
   messageDesc(file_controller_cluster, 24);
 
 /**
- * Internal listeners only. Calls that change something are answered by the leader of the controllers; others answer
- * NOT_LEADER with its address.
+ * Served on internal listeners only. Only the controllers' leader accepts changes; the others return NOT_LEADER with
+ * its address.
  *
  * @generated from service rustmq.controller.ControllerBrokerService
  */
 export const ControllerBrokerService: GenService<{
   /**
-   * Begins a life of a broker and gives it its broker epoch. The broker stays fenced until it has caught up.
+   * Starts a new incarnation of a broker and assigns its broker epoch. The broker stays fenced until it has caught up.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.RegisterBroker
    */
@@ -1219,7 +1229,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof RegisterBrokerResponseSchema;
   },
   /**
-   * Removes a broker for good.
+   * Removes a broker permanently.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.UnregisterBroker
    */
@@ -1229,7 +1239,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof UnregisterBrokerResponseSchema;
   },
   /**
-   * Says that the broker lives and how far it has followed the metadata.
+   * Reports that the broker is alive and which metadata version it has applied.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.HeartbeatBroker
    */
@@ -1239,7 +1249,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof BrokerHeartbeatResponseSchema;
   },
   /**
-   * Adds partitions to a topic; only upward.
+   * Adds partitions to a topic. The count can only increase.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.CreatePartitions
    */
@@ -1249,7 +1259,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof CreatePartitionsResponseSchema;
   },
   /**
-   * Deletes all partitions of topics, by topic id; absent brokers delete theirs when they are back.
+   * Deletes all partitions of the given topics. Brokers that are down delete their replicas when they return.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.DeletePartitions
    */
@@ -1259,7 +1269,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof DeletePartitionsResponseSchema;
   },
   /**
-   * Moves replicas to other brokers and streams how far it has come.
+   * Moves replicas to other brokers and streams the progress.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.ReassignPartitions
    */
@@ -1269,7 +1279,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof ReassignPartitionsProgressSchema;
   },
   /**
-   * Changes cluster-wide settings, one by one.
+   * Sets or resets individual cluster-wide settings.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.UpdateClusterConfig
    */
@@ -1279,7 +1289,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof UpdateClusterConfigResponseSchema;
   },
   /**
-   * The cluster-wide settings and where each value comes from.
+   * Returns the cluster-wide settings and the source of each value.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.GetClusterConfig
    */
@@ -1289,7 +1299,8 @@ export const ControllerBrokerService: GenService<{
     output: typeof GetClusterConfigResponseSchema;
   },
   /**
-   * Streams the metadata: a snapshot unless from_version can be continued, then every change. Any controller serves it.
+   * Streams a metadata snapshot, unless the watch can resume at from_version, and then every change. Any controller
+   * serves it.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.WatchMetadata
    */
@@ -1299,7 +1310,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof WatchMetadataResponseSchema;
   },
   /**
-   * Gives a broker a block of producer ids to hand out.
+   * Reserves a block of producer IDs for a broker to issue.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.AllocateProducerIds
    */

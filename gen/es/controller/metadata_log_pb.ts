@@ -2,8 +2,8 @@
 // @generated from file controller/metadata_log.proto (package rustmq.controller, syntax proto3)
 /* eslint-disable */
 
-// What the controllers agree on: commands (the data of LogEntry), the events that they lead to, and the snapshot. Events
-// carry new whole values, so that applying them is deterministic and repeating them does no harm.
+// The controllers' replicated state: commands (the data of a LogEntry), the events that they produce, and the snapshot.
+// Events carry complete new values, so applying them is deterministic and idempotent.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -20,7 +20,7 @@ export const file_controller_metadata_log: GenFile = /*@__PURE__*/
   fileDesc("Ch1jb250cm9sbGVyL21ldGFkYXRhX2xvZy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIijQoKD01ldGFkYXRhQ29tbWFuZBJDCg9yZWdpc3Rlcl9icm9rZXIYASABKAsyKC5ydXN0bXEuY29udHJvbGxlci5SZWdpc3RlckJyb2tlckNvbW1hbmRIABI9CgxmZW5jZV9icm9rZXIYAiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GZW5jZUJyb2tlckNvbW1hbmRIABJBCg51bmZlbmNlX2Jyb2tlchgDIAEoCzInLnJ1c3RtcS5jb250cm9sbGVyLlVuZmVuY2VCcm9rZXJDb21tYW5kSAASRwoRdW5yZWdpc3Rlcl9icm9rZXIYBCABKAsyKi5ydXN0bXEuY29udHJvbGxlci5VbnJlZ2lzdGVyQnJva2VyQ29tbWFuZEgAEj0KDGRyYWluX2Jyb2tlchgFIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRyYWluQnJva2VyQ29tbWFuZEgAEj0KDGNyZWF0ZV90b3BpYxgGIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkNyZWF0ZVRvcGljQ29tbWFuZEgAEj0KDGRlbGV0ZV90b3BpYxgHIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRlbGV0ZVRvcGljQ29tbWFuZEgAEkEKDmFkZF9wYXJ0aXRpb25zGAggASgLMicucnVzdG1xLmNvbnRyb2xsZXIuQWRkUGFydGl0aW9uc0NvbW1hbmRIABI9CgxhbHRlcl9jb25maWcYCSABKAsyJS5ydXN0bXEuY29udHJvbGxlci5BbHRlckNvbmZpZ0NvbW1hbmRIABI5CgpjaGFuZ2VfaXNyGAogASgLMiMucnVzdG1xLmNvbnRyb2xsZXIuQ2hhbmdlSXNyQ29tbWFuZEgAEj0KDGVsZWN0X2xlYWRlchgLIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkVsZWN0TGVhZGVyQ29tbWFuZEgAEk4KFWFsbG9jYXRlX3Byb2R1Y2VyX2lkcxgMIAEoCzItLnJ1c3RtcS5jb250cm9sbGVyLkFsbG9jYXRlUHJvZHVjZXJJZHNDb21tYW5kSAASQAoOc2V0X2NsdXN0ZXJfaWQYDSABKAsyJi5ydXN0bXEuY29udHJvbGxlci5TZXRDbHVzdGVySWRDb21tYW5kSAASSQoSc3RhcnRfcmVhc3NpZ25tZW50GA4gASgLMisucnVzdG1xLmNvbnRyb2xsZXIuU3RhcnRSZWFzc2lnbm1lbnRDb21tYW5kSAASSwoTY2FuY2VsX3JlYXNzaWdubWVudBgPIAEoCzIsLnJ1c3RtcS5jb250cm9sbGVyLkNhbmNlbFJlYXNzaWdubWVudENvbW1hbmRIABI9CgxzZXRfZmVhdHVyZXMYECABKAsyJS5ydXN0bXEuY29udHJvbGxlci5TZXRGZWF0dXJlc0NvbW1hbmRIABI9CgxlbGVjdF9wcm92ZW4YESABKAsyJS5ydXN0bXEuY29udHJvbGxlci5FbGVjdFByb3ZlbkNvbW1hbmRIABI9CgxmYWlsX3JlcGxpY2EYEiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GYWlsUmVwbGljYUNvbW1hbmRIABI/Cg1lbGVjdF91bmNsZWFuGBMgASgLMiYucnVzdG1xLmNvbnRyb2xsZXIuRWxlY3RVbmNsZWFuQ29tbWFuZEgAQgkKB2NvbW1hbmQiwgIKFVJlZ2lzdGVyQnJva2VyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFgoOaW5jYXJuYXRpb25faWQYAiABKAkSDwoHcmFja19pZBgDIAEoCRIqCgllbmRwb2ludHMYBCADKAsyFy5ydXN0bXEuY29tbW9uLkVuZHBvaW50Eg8KB2Rpc2tfaWQYBSABKAkSFgoOY2xlYW5fc2h1dGRvd24YBiABKAgSSAoIZmVhdHVyZXMYByADKAsyNi5ydXN0bXEuY29udHJvbGxlci5SZWdpc3RlckJyb2tlckNvbW1hbmQuRmVhdHVyZXNFbnRyeRIdChVwcmV2aW91c19icm9rZXJfZXBvY2gYCCABKAQaLwoNRmVhdHVyZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKA06AjgBIj0KEkZlbmNlQnJva2VyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEIlUKFFVuZmVuY2VCcm9rZXJDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQSFAoMY2FuY2VsX2RyYWluGAMgASgIIiwKF1VucmVnaXN0ZXJCcm9rZXJDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDSJdChJEcmFpbkJyb2tlckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBBIQCghzdG9wcGluZxgDIAEoCBIMCgRrZWVwGAQgASgIIvMBChJDcmVhdGVUb3BpY0NvbW1hbmQSDAoEbmFtZRgBIAEoCRIQCgh0b3BpY19pZBgCIAEoCRI5Cgthc3NpZ25tZW50cxgDIAMoCzIkLnJ1c3RtcS5jb250cm9sbGVyLlJlcGxpY2FBc3NpZ25tZW50EkEKBmNvbmZpZxgEIAMoCzIxLnJ1c3RtcS5jb250cm9sbGVyLkNyZWF0ZVRvcGljQ29tbWFuZC5Db25maWdFbnRyeRIQCghpbnRlcm5hbBgFIAEoCBotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIiUKEVJlcGxpY2FBc3NpZ25tZW50EhAKCHJlcGxpY2FzGAEgAygNIiYKEkRlbGV0ZVRvcGljQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCSJ6ChRBZGRQYXJ0aXRpb25zQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCRIVCg1jdXJyZW50X2NvdW50GAIgASgNEjkKC2Fzc2lnbm1lbnRzGAMgAygLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVwbGljYUFzc2lnbm1lbnQiuQEKEkFsdGVyQ29uZmlnQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCRI7CgNzZXQYAiADKAsyLi5ydXN0bXEuY29udHJvbGxlci5BbHRlckNvbmZpZ0NvbW1hbmQuU2V0RW50cnkSDgoGcmVtb3ZlGAMgAygJEhgKEGV4cGVjdGVkX3ZlcnNpb24YBCABKAQaKgoIU2V0RW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASLMAQoQQ2hhbmdlSXNyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhAKCHRvcGljX2lkGAMgASgJEhEKCXBhcnRpdGlvbhgEIAEoDRIUCgxsZWFkZXJfZXBvY2gYBSABKA0SFwoPcGFydGl0aW9uX2Vwb2NoGAYgASgNEjsKEGluX3N5bmNfcmVwbGljYXMYByADKAsyIS5ydXN0bXEuY29udHJvbGxlci5Jc3JNZW1iZXJTdGF0ZSI5Cg5Jc3JNZW1iZXJTdGF0ZRIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEImIKEkVsZWN0TGVhZGVyQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SEQoJdGFyZ2V0X2lkGAMgASgNEhQKDGxlYWRlcl9lcG9jaBgEIAEoDSJUChpBbGxvY2F0ZVByb2R1Y2VySWRzQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEg0KBWNvdW50GAMgASgNIr0BChNTZXRDbHVzdGVySWRDb21tYW5kEhIKCmNsdXN0ZXJfaWQYASABKAkSRgoIZmVhdHVyZXMYAiADKAsyNC5ydXN0bXEuY29udHJvbGxlci5TZXRDbHVzdGVySWRDb21tYW5kLkZlYXR1cmVzRW50cnkSGQoRZmlyc3RfcHJvZHVjZXJfaWQYAyABKAQaLwoNRmVhdHVyZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKA06AjgBIoABChhTdGFydFJlYXNzaWdubWVudENvbW1hbmQSFwoPcmVhc3NpZ25tZW50X2lkGAEgASgJEi0KBW1vdmVzGAIgAygLMh4ucnVzdG1xLmNvbnRyb2xsZXIuUmVwbGljYU1vdmUSHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYAyABKAQiZAoLUmVwbGljYU1vdmUSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhcKD3RhcmdldF9yZXBsaWNhcxgDIAMoDRIXCg9zb3VyY2VfcmVwbGljYXMYBCADKA0iNAoZQ2FuY2VsUmVhc3NpZ25tZW50Q29tbWFuZBIXCg9yZWFzc2lnbm1lbnRfaWQYASABKAkihgEKElNldEZlYXR1cmVzQ29tbWFuZBJBCgZsZXZlbHMYASADKAsyMS5ydXN0bXEuY29udHJvbGxlci5TZXRGZWF0dXJlc0NvbW1hbmQuTGV2ZWxzRW50cnkaLQoLTGV2ZWxzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASJIChJFbGVjdFByb3ZlbkNvbW1hbmQSMgoIcmVwbGljYXMYASADKAsyIC5ydXN0bXEuY29udHJvbGxlci5Qcm92ZW5SZXBsaWNhInMKDVByb3ZlblJlcGxpY2ESEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhQKDGxlYWRlcl9lcG9jaBgDIAEoDRIRCglicm9rZXJfaWQYBCABKA0SFAoMYnJva2VyX2Vwb2NoGAUgASgEIpABChJGYWlsUmVwbGljYUNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBBIQCgh0b3BpY19pZBgDIAEoCRIRCglwYXJ0aXRpb24YBCABKA0SFwoPbmVlZHNfbmV3X2Vwb2NoGAUgASgIEhMKC2Fsc29fZmFpbGVkGAYgAygNImYKE0VsZWN0VW5jbGVhbkNvbW1hbmQSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhEKCXRhcmdldF9pZBgDIAEoDRIXCg9wYXJ0aXRpb25fZXBvY2gYBCABKA0inwMKDU1ldGFkYXRhRXZlbnQSOAoOYnJva2VyX2NoYW5nZWQYASABKAsyHi5ydXN0bXEuY29udHJvbGxlci5Ccm9rZXJTdGF0ZUgAEhgKDmJyb2tlcl9yZW1vdmVkGAIgASgNSAASNgoNdG9waWNfY2hhbmdlZBgDIAEoCzIdLnJ1c3RtcS5jb250cm9sbGVyLlRvcGljU3RhdGVIABIXCg10b3BpY19yZW1vdmVkGAQgASgJSAASPgoRcGFydGl0aW9uX2NoYW5nZWQYBSABKAsyIS5ydXN0bXEuY29udHJvbGxlci5QYXJ0aXRpb25TdGF0ZUgAEjoKD2NsdXN0ZXJfY2hhbmdlZBgGIAEoCzIfLnJ1c3RtcS5jb250cm9sbGVyLkNsdXN0ZXJTdGF0ZUgAEkQKFHJlYXNzaWdubWVudF9jaGFuZ2VkGAcgASgLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVhc3NpZ25tZW50U3RhdGVIABIeChRyZWFzc2lnbm1lbnRfcmVtb3ZlZBgIIAEoCUgAQgcKBWV2ZW50IvACCgtCcm9rZXJTdGF0ZRIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhYKDmluY2FybmF0aW9uX2lkGAMgASgJEg8KB3JhY2tfaWQYBCABKAkSKgoJZW5kcG9pbnRzGAUgAygLMhcucnVzdG1xLmNvbW1vbi5FbmRwb2ludBIpCgVzdGF0ZRgGIAEoDjIaLnJ1c3RtcS5jb21tb24uQnJva2VyU3RhdGUSDwoHZGlza19pZBgHIAEoCRI+CghmZWF0dXJlcxgIIAMoCzIsLnJ1c3RtcS5jb250cm9sbGVyLkJyb2tlclN0YXRlLkZlYXR1cmVzRW50cnkSEwoLY2xlYW5fc3RhcnQYCSABKAgSDwoHZHJhaW5lZBgKIAEoCBIQCghzdG9wcGluZxgLIAEoCBovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEiwQEKClRvcGljU3RhdGUSEAoIdG9waWNfaWQYASABKAkSDAoEbmFtZRgCIAEoCRI5CgZjb25maWcYAyADKAsyKS5ydXN0bXEuY29udHJvbGxlci5Ub3BpY1N0YXRlLkNvbmZpZ0VudHJ5EhAKCGludGVybmFsGAQgASgIEhcKD3BhcnRpdGlvbl9jb3VudBgFIAEoDRotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIocBCg5QYXJ0aXRpb25TdGF0ZRIQCgh0b3BpY19pZBgBIAEoCRIzCglwYXJ0aXRpb24YAiABKAsyIC5ydXN0bXEuY29tbW9uLlBhcnRpdGlvbk1ldGFkYXRhEi4KBG1vdmUYAyABKAsyIC5ydXN0bXEuY29udHJvbGxlci5QYXJ0aXRpb25Nb3ZlIloKDVBhcnRpdGlvbk1vdmUSFwoPcmVhc3NpZ25tZW50X2lkGAEgASgJEhcKD3NvdXJjZV9yZXBsaWNhcxgCIAMoDRIXCg90YXJnZXRfcmVwbGljYXMYAyADKA0ixwEKEVJlYXNzaWdubWVudFN0YXRlEhcKD3JlYXNzaWdubWVudF9pZBgBIAEoCRIVCg1zdGFydGVkX2F0X21zGAIgASgEEhgKEHRvdGFsX3BhcnRpdGlvbnMYAyABKA0SFwoPZG9uZV9wYXJ0aXRpb25zGAQgASgNEhwKFGNhbmNlbGxlZF9wYXJ0aXRpb25zGAUgASgNEhMKC2VuZGVkX2F0X21zGAYgASgEEhwKFGJ5dGVzX3Blcl9zZWNvbmRfbWF4GAcgASgEIrICCgxDbHVzdGVyU3RhdGUSEgoKY2x1c3Rlcl9pZBgBIAEoCRI7CgZjb25maWcYAiADKAsyKy5ydXN0bXEuY29udHJvbGxlci5DbHVzdGVyU3RhdGUuQ29uZmlnRW50cnkSGAoQbmV4dF9wcm9kdWNlcl9pZBgDIAEoBBI/CghmZWF0dXJlcxgEIAMoCzItLnJ1c3RtcS5jb250cm9sbGVyLkNsdXN0ZXJTdGF0ZS5GZWF0dXJlc0VudHJ5EhYKDmNvbmZpZ192ZXJzaW9uGAUgASgEGi0KC0NvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEaLwoNRmVhdHVyZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKA06AjgBIuACChBNZXRhZGF0YVNuYXBzaG90Eg8KB3ZlcnNpb24YASABKAQSMAoHY2x1c3RlchgCIAEoCzIfLnJ1c3RtcS5jb250cm9sbGVyLkNsdXN0ZXJTdGF0ZRIvCgdicm9rZXJzGAMgAygLMh4ucnVzdG1xLmNvbnRyb2xsZXIuQnJva2VyU3RhdGUSLQoGdG9waWNzGAQgAygLMh0ucnVzdG1xLmNvbnRyb2xsZXIuVG9waWNTdGF0ZRI1CgpwYXJ0aXRpb25zGAUgAygLMiEucnVzdG1xLmNvbnRyb2xsZXIuUGFydGl0aW9uU3RhdGUSNQoKbWVtYmVyc2hpcBgGIAEoCzIhLnJ1c3RtcS5jb250cm9sbGVyLlJhZnRNZW1iZXJzaGlwEjsKDXJlYXNzaWdubWVudHMYByADKAsyJC5ydXN0bXEuY29udHJvbGxlci5SZWFzc2lnbm1lbnRTdGF0ZWIGcHJvdG8z", [file_common_metadata, file_controller_raft]);
 
 /**
- * A command to the metadata state machine. Its clock is LogEntry.timestamp alone.
+ * A command for the metadata state machine, whose only clock is LogEntry.timestamp.
  *
  * @generated from message rustmq.controller.MetadataCommand
  */
@@ -30,7 +30,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
    */
   command: {
     /**
-     * A broker begins a new life.
+     * Starts a new incarnation of a broker.
      *
      * @generated from field: rustmq.controller.RegisterBrokerCommand register_broker = 1;
      */
@@ -38,7 +38,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "registerBroker";
   } | {
     /**
-     * A broker has not been heard of.
+     * Fences a broker that has missed its heartbeats.
      *
      * @generated from field: rustmq.controller.FenceBrokerCommand fence_broker = 2;
      */
@@ -46,7 +46,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "fenceBroker";
   } | {
     /**
-     * A broker has caught up.
+     * Unfences a broker that has caught up.
      *
      * @generated from field: rustmq.controller.UnfenceBrokerCommand unfence_broker = 3;
      */
@@ -54,7 +54,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "unfenceBroker";
   } | {
     /**
-     * A broker is gone for good.
+     * Removes a broker permanently.
      *
      * @generated from field: rustmq.controller.UnregisterBrokerCommand unregister_broker = 4;
      */
@@ -62,7 +62,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "unregisterBroker";
   } | {
     /**
-     * A broker hands over its leaderships.
+     * Transfers a broker's leaderships.
      *
      * @generated from field: rustmq.controller.DrainBrokerCommand drain_broker = 5;
      */
@@ -70,7 +70,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "drainBroker";
   } | {
     /**
-     * A new topic.
+     * Creates a topic.
      *
      * @generated from field: rustmq.controller.CreateTopicCommand create_topic = 6;
      */
@@ -78,7 +78,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "createTopic";
   } | {
     /**
-     * A topic goes.
+     * Deletes a topic.
      *
      * @generated from field: rustmq.controller.DeleteTopicCommand delete_topic = 7;
      */
@@ -86,7 +86,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "deleteTopic";
   } | {
     /**
-     * A topic grows.
+     * Adds partitions to a topic.
      *
      * @generated from field: rustmq.controller.AddPartitionsCommand add_partitions = 8;
      */
@@ -94,7 +94,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "addPartitions";
   } | {
     /**
-     * Settings change.
+     * Changes settings.
      *
      * @generated from field: rustmq.controller.AlterConfigCommand alter_config = 9;
      */
@@ -102,7 +102,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "alterConfig";
   } | {
     /**
-     * A leader changes its ISR.
+     * Changes an ISR at its leader's request.
      *
      * @generated from field: rustmq.controller.ChangeIsrCommand change_isr = 10;
      */
@@ -110,7 +110,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "changeIsr";
   } | {
     /**
-     * A leadership is handed over.
+     * Transfers a partition's leadership.
      *
      * @generated from field: rustmq.controller.ElectLeaderCommand elect_leader = 11;
      */
@@ -118,7 +118,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "electLeader";
   } | {
     /**
-     * A block of producer ids is given out.
+     * Reserves a block of producer IDs.
      *
      * @generated from field: rustmq.controller.AllocateProducerIdsCommand allocate_producer_ids = 12;
      */
@@ -126,7 +126,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "allocateProducerIds";
   } | {
     /**
-     * The first command of a cluster.
+     * Initializes the cluster. This is its first command.
      *
      * @generated from field: rustmq.controller.SetClusterIdCommand set_cluster_id = 13;
      */
@@ -134,7 +134,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "setClusterId";
   } | {
     /**
-     * Replicas move to other brokers. From metadata.version 2 on.
+     * Starts moving replicas to other brokers. Requires metadata.version 2.
      *
      * @generated from field: rustmq.controller.StartReassignmentCommand start_reassignment = 14;
      */
@@ -142,7 +142,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "startReassignment";
   } | {
     /**
-     * What has not moved yet goes back. From metadata.version 2 on.
+     * Reverts the moves that have not finished. Requires metadata.version 2.
      *
      * @generated from field: rustmq.controller.CancelReassignmentCommand cancel_reassignment = 15;
      */
@@ -150,7 +150,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "cancelReassignment";
   } | {
     /**
-     * Formats that every node knows come into use.
+     * Enables feature levels that every node supports.
      *
      * @generated from field: rustmq.controller.SetFeaturesCommand set_features = 16;
      */
@@ -158,7 +158,8 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "setFeatures";
   } | {
     /**
-     * Replicas that came back unclean lead, proven by the ends of their logs. From metadata.version 3 on.
+     * Elects replicas that restarted uncleanly but whose log ends show them to be complete. Requires metadata.version
+     * 3.
      *
      * @generated from field: rustmq.controller.ElectProvenCommand elect_proven = 17;
      */
@@ -166,7 +167,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "electProven";
   } | {
     /**
-     * A replica's log is closed after an error. From metadata.version 3 on.
+     * Records that a replica's log was closed after an error. Requires metadata.version 3.
      *
      * @generated from field: rustmq.controller.FailReplicaCommand fail_replica = 18;
      */
@@ -174,7 +175,7 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "failReplica";
   } | {
     /**
-     * An operator lets a replica lead that may lack committed records. From metadata.version 5 on.
+     * Elects, at an operator's request, a replica that may lack committed records. Requires metadata.version 5.
      *
      * @generated from field: rustmq.controller.ElectUncleanCommand elect_unclean = 19;
      */
@@ -191,62 +192,62 @@ export const MetadataCommandSchema: GenMessage<MetadataCommand> = /*@__PURE__*/
   messageDesc(file_controller_metadata_log, 0);
 
 /**
- * A broker registers.
+ * Registers a broker.
  *
  * @generated from message rustmq.controller.RegisterBrokerCommand
  */
 export type RegisterBrokerCommand = Message<"rustmq.controller.RegisterBrokerCommand"> & {
   /**
-   * Who.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 1;
    */
   brokerId: number;
 
   /**
-   * Random id of the process; the same one again changes nothing.
+   * A random ID of the process. Registering again with the same one changes nothing.
    *
    * @generated from field: string incarnation_id = 2;
    */
   incarnationId: string;
 
   /**
-   * Its rack.
+   * The broker's rack.
    *
    * @generated from field: string rack_id = 3;
    */
   rackId: string;
 
   /**
-   * Its listeners.
+   * The broker's listeners.
    *
    * @generated from field: repeated rustmq.common.Endpoint endpoints = 4;
    */
   endpoints: Endpoint[];
 
   /**
-   * Its data folder.
+   * The ID of the broker's data directory.
    *
    * @generated from field: string disk_id = 5;
    */
   diskId: string;
 
   /**
-   * It stopped cleanly before.
+   * Whether the previous incarnation shut down cleanly.
    *
    * @generated from field: bool clean_shutdown = 6;
    */
   cleanShutdown: boolean;
 
   /**
-   * Highest level of each feature that it knows.
+   * The highest level of each feature that the broker supports.
    *
    * @generated from field: map<string, uint32> features = 7;
    */
   features: { [key: string]: number };
 
   /**
-   * Of the life that stopped cleanly; 0: not known. Counts from metadata.version 4 on.
+   * The epoch of the incarnation that shut down cleanly, or 0 if unknown. Used from metadata.version 4.
    *
    * @generated from field: uint64 previous_broker_epoch = 8;
    */
@@ -261,20 +262,20 @@ export const RegisterBrokerCommandSchema: GenMessage<RegisterBrokerCommand> = /*
   messageDesc(file_controller_metadata_log, 1);
 
 /**
- * A broker is fenced.
+ * Fences a broker.
  *
  * @generated from message rustmq.controller.FenceBrokerCommand
  */
 export type FenceBrokerCommand = Message<"rustmq.controller.FenceBrokerCommand"> & {
   /**
-   * Who.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 1;
    */
   brokerId: number;
 
   /**
-   * Only this registration.
+   * The command applies only to this broker epoch.
    *
    * @generated from field: uint64 broker_epoch = 2;
    */
@@ -289,27 +290,27 @@ export const FenceBrokerCommandSchema: GenMessage<FenceBrokerCommand> = /*@__PUR
   messageDesc(file_controller_metadata_log, 2);
 
 /**
- * A broker is unfenced.
+ * Unfences a broker.
  *
  * @generated from message rustmq.controller.UnfenceBrokerCommand
  */
 export type UnfenceBrokerCommand = Message<"rustmq.controller.UnfenceBrokerCommand"> & {
   /**
-   * Who.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 1;
    */
   brokerId: number;
 
   /**
-   * Only this registration.
+   * The command applies only to this broker epoch.
    *
    * @generated from field: uint64 broker_epoch = 2;
    */
   brokerEpoch: bigint;
 
   /**
-   * It is drained no more; a fenced one stays fenced. From metadata.version 3 on.
+   * Ends the broker's drain; a fenced broker stays fenced. Requires metadata.version 3.
    *
    * @generated from field: bool cancel_drain = 3;
    */
@@ -324,13 +325,13 @@ export const UnfenceBrokerCommandSchema: GenMessage<UnfenceBrokerCommand> = /*@_
   messageDesc(file_controller_metadata_log, 3);
 
 /**
- * A broker is removed.
+ * Removes a broker.
  *
  * @generated from message rustmq.controller.UnregisterBrokerCommand
  */
 export type UnregisterBrokerCommand = Message<"rustmq.controller.UnregisterBrokerCommand"> & {
   /**
-   * Who.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 1;
    */
@@ -345,34 +346,34 @@ export const UnregisterBrokerCommandSchema: GenMessage<UnregisterBrokerCommand> 
   messageDesc(file_controller_metadata_log, 4);
 
 /**
- * A broker hands over its leaderships.
+ * Transfers a broker's leaderships.
  *
  * @generated from message rustmq.controller.DrainBrokerCommand
  */
 export type DrainBrokerCommand = Message<"rustmq.controller.DrainBrokerCommand"> & {
   /**
-   * Who.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 1;
    */
   brokerId: number;
 
   /**
-   * Only this registration.
+   * The command applies only to this broker epoch.
    *
    * @generated from field: uint64 broker_epoch = 2;
    */
   brokerEpoch: bigint;
 
   /**
-   * It is about to stop, and leaves each ISR that is large enough without it. From metadata.version 3 on.
+   * The broker is about to stop, and leaves every ISR that is large enough without it. Requires metadata.version 3.
    *
    * @generated from field: bool stopping = 3;
    */
   stopping: boolean;
 
   /**
-   * It stays drained, over restarts, until that is cancelled. From metadata.version 3 on.
+   * The broker stays drained across restarts until the drain is canceled. Requires metadata.version 3.
    *
    * @generated from field: bool keep = 4;
    */
@@ -387,41 +388,42 @@ export const DrainBrokerCommandSchema: GenMessage<DrainBrokerCommand> = /*@__PUR
   messageDesc(file_controller_metadata_log, 5);
 
 /**
- * A topic is created.
+ * Creates a topic.
  *
  * @generated from message rustmq.controller.CreateTopicCommand
  */
 export type CreateTopicCommand = Message<"rustmq.controller.CreateTopicCommand"> & {
   /**
-   * Its name.
+   * The topic name.
    *
    * @generated from field: string name = 1;
    */
   name: string;
 
   /**
-   * Chosen by the proposer; random.
+   * A random ID that the proposer chooses.
    *
    * @generated from field: string topic_id = 2;
    */
   topicId: string;
 
   /**
-   * One per partition, chosen by the proposer and checked again when applied.
+   * The replicas of each partition. The proposer chooses them, and they are validated again when the command is
+   * applied.
    *
    * @generated from field: repeated rustmq.controller.ReplicaAssignment assignments = 3;
    */
   assignments: ReplicaAssignment[];
 
   /**
-   * Its settings.
+   * The topic's settings.
    *
    * @generated from field: map<string, string> config = 4;
    */
   config: { [key: string]: string };
 
   /**
-   * The cluster's own.
+   * Whether the topic is internal.
    *
    * @generated from field: bool internal = 5;
    */
@@ -436,13 +438,13 @@ export const CreateTopicCommandSchema: GenMessage<CreateTopicCommand> = /*@__PUR
   messageDesc(file_controller_metadata_log, 6);
 
 /**
- * Brokers of one partition.
+ * The replicas of one partition.
  *
  * @generated from message rustmq.controller.ReplicaAssignment
  */
 export type ReplicaAssignment = Message<"rustmq.controller.ReplicaAssignment"> & {
   /**
-   * The first is the preferred leader.
+   * Broker IDs. The first is the preferred leader.
    *
    * @generated from field: repeated uint32 replicas = 1;
    */
@@ -457,13 +459,13 @@ export const ReplicaAssignmentSchema: GenMessage<ReplicaAssignment> = /*@__PURE_
   messageDesc(file_controller_metadata_log, 7);
 
 /**
- * A topic is deleted.
+ * Deletes a topic.
  *
  * @generated from message rustmq.controller.DeleteTopicCommand
  */
 export type DeleteTopicCommand = Message<"rustmq.controller.DeleteTopicCommand"> & {
   /**
-   * Which.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 1;
    */
@@ -478,27 +480,27 @@ export const DeleteTopicCommandSchema: GenMessage<DeleteTopicCommand> = /*@__PUR
   messageDesc(file_controller_metadata_log, 8);
 
 /**
- * A topic grows.
+ * Adds partitions to a topic.
  *
  * @generated from message rustmq.controller.AddPartitionsCommand
  */
 export type AddPartitionsCommand = Message<"rustmq.controller.AddPartitionsCommand"> & {
   /**
-   * Which.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 1;
    */
   topicId: string;
 
   /**
-   * Compare-and-set: how many it has.
+   * The expected number of partitions, for compare-and-set.
    *
    * @generated from field: uint32 current_count = 2;
    */
   currentCount: number;
 
   /**
-   * One per new partition.
+   * The replicas of each new partition.
    *
    * @generated from field: repeated rustmq.controller.ReplicaAssignment assignments = 3;
    */
@@ -513,34 +515,35 @@ export const AddPartitionsCommandSchema: GenMessage<AddPartitionsCommand> = /*@_
   messageDesc(file_controller_metadata_log, 9);
 
 /**
- * Settings change.
+ * Changes settings.
  *
  * @generated from message rustmq.controller.AlterConfigCommand
  */
 export type AlterConfigCommand = Message<"rustmq.controller.AlterConfigCommand"> & {
   /**
-   * Empty: the cluster's defaults.
+   * The topic ID, or empty for the cluster-wide defaults.
    *
    * @generated from field: string topic_id = 1;
    */
   topicId: string;
 
   /**
-   * New values.
+   * The settings to set.
    *
    * @generated from field: map<string, string> set = 2;
    */
   set: { [key: string]: string };
 
   /**
-   * Back to the default.
+   * The settings to reset to their defaults.
    *
    * @generated from field: repeated string remove = 3;
    */
   remove: string[];
 
   /**
-   * Compare: the cluster's defaults have not changed after this version. 0: do not. From metadata.version 2 on.
+   * The command applies only if the cluster-wide defaults have not changed after this metadata version. 0 skips the
+   * check. Requires metadata.version 2.
    *
    * @generated from field: uint64 expected_version = 4;
    */
@@ -555,55 +558,55 @@ export const AlterConfigCommandSchema: GenMessage<AlterConfigCommand> = /*@__PUR
   messageDesc(file_controller_metadata_log, 10);
 
 /**
- * An ISR changes.
+ * Changes an ISR.
  *
  * @generated from message rustmq.controller.ChangeIsrCommand
  */
 export type ChangeIsrCommand = Message<"rustmq.controller.ChangeIsrCommand"> & {
   /**
-   * The leader that asks.
+   * The broker ID of the requesting leader.
    *
    * @generated from field: uint32 broker_id = 1;
    */
   brokerId: number;
 
   /**
-   * Its registration.
+   * The broker's current epoch.
    *
    * @generated from field: uint64 broker_epoch = 2;
    */
   brokerEpoch: bigint;
 
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 3;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 4;
    */
   partition: number;
 
   /**
-   * Compare.
+   * The expected leader epoch.
    *
    * @generated from field: uint32 leader_epoch = 5;
    */
   leaderEpoch: number;
 
   /**
-   * Compare.
+   * The expected partition epoch.
    *
    * @generated from field: uint32 partition_epoch = 6;
    */
   partitionEpoch: number;
 
   /**
-   * Set.
+   * The new ISR.
    *
    * @generated from field: repeated rustmq.controller.IsrMemberState in_sync_replicas = 7;
    */
@@ -624,14 +627,14 @@ export const ChangeIsrCommandSchema: GenMessage<ChangeIsrCommand> = /*@__PURE__*
  */
 export type IsrMemberState = Message<"rustmq.controller.IsrMemberState"> & {
   /**
-   * Who.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 1;
    */
   brokerId: number;
 
   /**
-   * Its registration; another is refused.
+   * The member's broker epoch. The change is rejected unless it is the current one.
    *
    * @generated from field: uint64 broker_epoch = 2;
    */
@@ -646,34 +649,34 @@ export const IsrMemberStateSchema: GenMessage<IsrMemberState> = /*@__PURE__*/
   messageDesc(file_controller_metadata_log, 12);
 
 /**
- * A leadership moves.
+ * Transfers a partition's leadership.
  *
  * @generated from message rustmq.controller.ElectLeaderCommand
  */
 export type ElectLeaderCommand = Message<"rustmq.controller.ElectLeaderCommand"> & {
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 1;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 2;
    */
   partition: number;
 
   /**
-   * New leader, in the ISR. 0: the preferred one.
+   * The new leader, which must be in the ISR. 0 selects the preferred leader.
    *
    * @generated from field: uint32 target_id = 3;
    */
   targetId: number;
 
   /**
-   * Compare; 0: do not.
+   * The expected leader epoch. 0 skips the check.
    *
    * @generated from field: uint32 leader_epoch = 4;
    */
@@ -688,27 +691,27 @@ export const ElectLeaderCommandSchema: GenMessage<ElectLeaderCommand> = /*@__PUR
   messageDesc(file_controller_metadata_log, 13);
 
 /**
- * A block of producer ids.
+ * Reserves a block of producer IDs.
  *
  * @generated from message rustmq.controller.AllocateProducerIdsCommand
  */
 export type AllocateProducerIdsCommand = Message<"rustmq.controller.AllocateProducerIdsCommand"> & {
   /**
-   * Who asks.
+   * The ID of the requesting broker.
    *
    * @generated from field: uint32 broker_id = 1;
    */
   brokerId: number;
 
   /**
-   * Its registration.
+   * The broker's current epoch.
    *
    * @generated from field: uint64 broker_epoch = 2;
    */
   brokerEpoch: bigint;
 
   /**
-   * How many; at most 100,000.
+   * The number of IDs. At most 100,000.
    *
    * @generated from field: uint32 count = 3;
    */
@@ -723,27 +726,28 @@ export const AllocateProducerIdsCommandSchema: GenMessage<AllocateProducerIdsCom
   messageDesc(file_controller_metadata_log, 14);
 
 /**
- * Names the cluster.
+ * Initializes the cluster.
  *
  * @generated from message rustmq.controller.SetClusterIdCommand
  */
 export type SetClusterIdCommand = Message<"rustmq.controller.SetClusterIdCommand"> & {
   /**
-   * For ever.
+   * The cluster ID, which never changes.
    *
    * @generated from field: string cluster_id = 1;
    */
   clusterId: string;
 
   /**
-   * Levels that the new cluster begins with.
+   * The feature levels that the cluster starts with.
    *
    * @generated from field: map<string, uint32> features = 2;
    */
   features: { [key: string]: number };
 
   /**
-   * Where its producer ids begin: elsewhere than those of other clusters, of which a producer may come here. 0: at 1.
+   * The first producer ID. It differs between clusters, so that a producer from another cluster does not collide with a
+   * local one. 0 starts at 1.
    *
    * @generated from field: uint64 first_producer_id = 3;
    */
@@ -758,27 +762,27 @@ export const SetClusterIdCommandSchema: GenMessage<SetClusterIdCommand> = /*@__P
   messageDesc(file_controller_metadata_log, 15);
 
 /**
- * Replicas move.
+ * Starts a reassignment.
  *
  * @generated from message rustmq.controller.StartReassignmentCommand
  */
 export type StartReassignmentCommand = Message<"rustmq.controller.StartReassignmentCommand"> & {
   /**
-   * Chosen by the proposer; random.
+   * A random ID that the proposer chooses.
    *
    * @generated from field: string reassignment_id = 1;
    */
   reassignmentId: string;
 
   /**
-   * 1 to 10,000, each of another partition.
+   * 1 to 10,000 moves of distinct partitions.
    *
    * @generated from field: repeated rustmq.controller.ReplicaMove moves = 2;
    */
   moves: ReplicaMove[];
 
   /**
-   * See ReassignmentState. From metadata.version 3 on.
+   * See ReassignmentState.bytes_per_second_max. Requires metadata.version 3.
    *
    * @generated from field: uint64 bytes_per_second_max = 3;
    */
@@ -793,34 +797,34 @@ export const StartReassignmentCommandSchema: GenMessage<StartReassignmentCommand
   messageDesc(file_controller_metadata_log, 16);
 
 /**
- * New replicas of one partition.
+ * The new replicas of one partition.
  *
  * @generated from message rustmq.controller.ReplicaMove
  */
 export type ReplicaMove = Message<"rustmq.controller.ReplicaMove"> & {
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 1;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 2;
    */
   partition: number;
 
   /**
-   * The first is the preferred leader.
+   * Broker IDs. The first is the preferred leader.
    *
    * @generated from field: repeated uint32 target_replicas = 3;
    */
   targetReplicas: number[];
 
   /**
-   * Compare: the replicas that the plan was made for.
+   * The expected current replicas, on which the plan was based.
    *
    * @generated from field: repeated uint32 source_replicas = 4;
    */
@@ -835,13 +839,13 @@ export const ReplicaMoveSchema: GenMessage<ReplicaMove> = /*@__PURE__*/
   messageDesc(file_controller_metadata_log, 17);
 
 /**
- * A reassignment is cancelled.
+ * Cancels a reassignment.
  *
  * @generated from message rustmq.controller.CancelReassignmentCommand
  */
 export type CancelReassignmentCommand = Message<"rustmq.controller.CancelReassignmentCommand"> & {
   /**
-   * Which.
+   * The reassignment ID.
    *
    * @generated from field: string reassignment_id = 1;
    */
@@ -856,13 +860,13 @@ export const CancelReassignmentCommandSchema: GenMessage<CancelReassignmentComma
   messageDesc(file_controller_metadata_log, 18);
 
 /**
- * Levels of features rise.
+ * Raises feature levels.
  *
  * @generated from message rustmq.controller.SetFeaturesCommand
  */
 export type SetFeaturesCommand = Message<"rustmq.controller.SetFeaturesCommand"> & {
   /**
-   * New levels by name; none below the present one.
+   * The new levels by feature name. None may be below the current level.
    *
    * @generated from field: map<string, uint32> levels = 1;
    */
@@ -877,13 +881,13 @@ export const SetFeaturesCommandSchema: GenMessage<SetFeaturesCommand> = /*@__PUR
   messageDesc(file_controller_metadata_log, 19);
 
 /**
- * Leaders for partitions that have none.
+ * Elects leaders for partitions that have none.
  *
  * @generated from message rustmq.controller.ElectProvenCommand
  */
 export type ElectProvenCommand = Message<"rustmq.controller.ElectProvenCommand"> & {
   /**
-   * 1 to 1,000. One whose compare fails is left out.
+   * 1 to 1,000 replicas. An entry whose expected epochs do not match is skipped.
    *
    * @generated from field: repeated rustmq.controller.ProvenReplica replicas = 1;
    */
@@ -898,41 +902,41 @@ export const ElectProvenCommandSchema: GenMessage<ElectProvenCommand> = /*@__PUR
   messageDesc(file_controller_metadata_log, 20);
 
 /**
- * A replica that is in sync or eligible, and whose log was found whole.
+ * An in-sync or eligible replica whose log was found to be intact.
  *
  * @generated from message rustmq.controller.ProvenReplica
  */
 export type ProvenReplica = Message<"rustmq.controller.ProvenReplica"> & {
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 1;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 2;
    */
   partition: number;
 
   /**
-   * Compare.
+   * The expected leader epoch.
    *
    * @generated from field: uint32 leader_epoch = 3;
    */
   leaderEpoch: number;
 
   /**
-   * Who.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 4;
    */
   brokerId: number;
 
   /**
-   * Compare: the registration under which the log was opened.
+   * The expected broker epoch, which is the one in which the log was opened.
    *
    * @generated from field: uint64 broker_epoch = 5;
    */
@@ -947,48 +951,49 @@ export const ProvenReplicaSchema: GenMessage<ProvenReplica> = /*@__PURE__*/
   messageDesc(file_controller_metadata_log, 21);
 
 /**
- * A replica can do nothing for its partition: it leads no more if another one can, and is not eligible while there is a leader.
+ * Marks a replica as failed. It stops leading if another replica can take over, and is not eligible while the partition
+ * has a leader.
  *
  * @generated from message rustmq.controller.FailReplicaCommand
  */
 export type FailReplicaCommand = Message<"rustmq.controller.FailReplicaCommand"> & {
   /**
-   * Who.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 1;
    */
   brokerId: number;
 
   /**
-   * Only this registration.
+   * The command applies only to this broker epoch.
    *
    * @generated from field: uint64 broker_epoch = 2;
    */
   brokerEpoch: bigint;
 
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 3;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 4;
    */
   partition: number;
 
   /**
-   * Its log is whole and can go on in a new leader epoch.
+   * Whether the log is intact and can continue in a new leader epoch.
    *
    * @generated from field: bool needs_new_epoch = 5;
    */
   needsNewEpoch: boolean;
 
   /**
-   * Other replicas whose logs are known to have failed: none of them takes over. From metadata.version 5 on.
+   * Other replicas whose logs are known to have failed, none of which may take over. Requires metadata.version 5.
    *
    * @generated from field: repeated uint32 also_failed = 6;
    */
@@ -1003,34 +1008,34 @@ export const FailReplicaCommandSchema: GenMessage<FailReplicaCommand> = /*@__PUR
   messageDesc(file_controller_metadata_log, 22);
 
 /**
- * An unclean election.
+ * Performs an unclean election.
  *
  * @generated from message rustmq.controller.ElectUncleanCommand
  */
 export type ElectUncleanCommand = Message<"rustmq.controller.ElectUncleanCommand"> & {
   /**
-   * Which topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 1;
    */
   topicId: string;
 
   /**
-   * Which partition.
+   * The partition number.
    *
    * @generated from field: uint32 partition = 2;
    */
   partition: number;
 
   /**
-   * New leader, and the only in-sync replica.
+   * The new leader, which becomes the only in-sync replica.
    *
    * @generated from field: uint32 target_id = 3;
    */
   targetId: number;
 
   /**
-   * Compare.
+   * The expected partition epoch.
    *
    * @generated from field: uint32 partition_epoch = 4;
    */
@@ -1045,7 +1050,7 @@ export const ElectUncleanCommandSchema: GenMessage<ElectUncleanCommand> = /*@__P
   messageDesc(file_controller_metadata_log, 23);
 
 /**
- * A change of the metadata: the new whole value of one thing.
+ * A metadata change, which carries the complete new value of one entity.
  *
  * @generated from message rustmq.controller.MetadataEvent
  */
@@ -1055,7 +1060,7 @@ export type MetadataEvent = Message<"rustmq.controller.MetadataEvent"> & {
    */
   event: {
     /**
-     * New or changed.
+     * A new or changed broker.
      *
      * @generated from field: rustmq.controller.BrokerState broker_changed = 1;
      */
@@ -1063,7 +1068,7 @@ export type MetadataEvent = Message<"rustmq.controller.MetadataEvent"> & {
     case: "brokerChanged";
   } | {
     /**
-     * Gone.
+     * The ID of a removed broker.
      *
      * @generated from field: uint32 broker_removed = 2;
      */
@@ -1071,7 +1076,7 @@ export type MetadataEvent = Message<"rustmq.controller.MetadataEvent"> & {
     case: "brokerRemoved";
   } | {
     /**
-     * New or changed; without its partitions.
+     * A new or changed topic, without its partitions.
      *
      * @generated from field: rustmq.controller.TopicState topic_changed = 3;
      */
@@ -1079,7 +1084,7 @@ export type MetadataEvent = Message<"rustmq.controller.MetadataEvent"> & {
     case: "topicChanged";
   } | {
     /**
-     * Its id; its partitions are gone with it.
+     * The ID of a deleted topic, whose partitions are deleted with it.
      *
      * @generated from field: string topic_removed = 4;
      */
@@ -1087,7 +1092,7 @@ export type MetadataEvent = Message<"rustmq.controller.MetadataEvent"> & {
     case: "topicRemoved";
   } | {
     /**
-     * New or changed.
+     * A new or changed partition.
      *
      * @generated from field: rustmq.controller.PartitionState partition_changed = 5;
      */
@@ -1095,7 +1100,7 @@ export type MetadataEvent = Message<"rustmq.controller.MetadataEvent"> & {
     case: "partitionChanged";
   } | {
     /**
-     * Cluster-wide values.
+     * The new cluster-wide values.
      *
      * @generated from field: rustmq.controller.ClusterState cluster_changed = 6;
      */
@@ -1103,7 +1108,7 @@ export type MetadataEvent = Message<"rustmq.controller.MetadataEvent"> & {
     case: "clusterChanged";
   } | {
     /**
-     * New or changed.
+     * A new or changed reassignment.
      *
      * @generated from field: rustmq.controller.ReassignmentState reassignment_changed = 7;
      */
@@ -1111,7 +1116,7 @@ export type MetadataEvent = Message<"rustmq.controller.MetadataEvent"> & {
     case: "reassignmentChanged";
   } | {
     /**
-     * Its id; it ended some time ago.
+     * The ID of a finished reassignment that is no longer kept.
      *
      * @generated from field: string reassignment_removed = 8;
      */
@@ -1128,83 +1133,84 @@ export const MetadataEventSchema: GenMessage<MetadataEvent> = /*@__PURE__*/
   messageDesc(file_controller_metadata_log, 24);
 
 /**
- * A broker in the metadata.
+ * A broker's metadata.
  *
  * @generated from message rustmq.controller.BrokerState
  */
 export type BrokerState = Message<"rustmq.controller.BrokerState"> & {
   /**
-   * Who.
+   * The broker ID.
    *
    * @generated from field: uint32 broker_id = 1;
    */
   brokerId: number;
 
   /**
-   * Raft index of its registration.
+   * The Raft index of the broker's registration.
    *
    * @generated from field: uint64 broker_epoch = 2;
    */
   brokerEpoch: bigint;
 
   /**
-   * Its process.
+   * The random ID of the broker's process.
    *
    * @generated from field: string incarnation_id = 3;
    */
   incarnationId: string;
 
   /**
-   * Its rack.
+   * The broker's rack.
    *
    * @generated from field: string rack_id = 4;
    */
   rackId: string;
 
   /**
-   * Its listeners.
+   * The broker's listeners.
    *
    * @generated from field: repeated rustmq.common.Endpoint endpoints = 5;
    */
   endpoints: Endpoint[];
 
   /**
-   * What it may do.
+   * The broker's current state.
    *
    * @generated from field: rustmq.common.BrokerState state = 6;
    */
   state: BrokerState$1;
 
   /**
-   * Its data folder.
+   * The ID of the broker's data directory.
    *
    * @generated from field: string disk_id = 7;
    */
   diskId: string;
 
   /**
-   * What it knows.
+   * The highest level of each feature that the broker supports.
    *
    * @generated from field: map<string, uint32> features = 8;
    */
   features: { [key: string]: number };
 
   /**
-   * It began this life with logs that were closed in order, or with none. From metadata.version 3 on.
+   * Whether this incarnation started with cleanly closed logs, or with none. Requires metadata.version 3.
    *
    * @generated from field: bool clean_start = 9;
    */
   cleanStart: boolean;
 
   /**
-   * An operator has drained it: it leads nothing that another one could lead. From metadata.version 3 on.
+   * Whether an operator has drained the broker, so that it leads no partition that another could lead. Requires
+   * metadata.version 3.
    *
    * @generated from field: bool drained = 10;
    */
   drained: boolean;
 
   /**
-   * It is about to stop: it joins no ISR. From metadata.version 3 on.
+   * Whether the broker is about to stop, so that it joins no ISR. Requires metadata.version 3.
    *
    * @generated from field: bool stopping = 11;
    */
@@ -1219,41 +1225,41 @@ export const BrokerStateSchema: GenMessage<BrokerState> = /*@__PURE__*/
   messageDesc(file_controller_metadata_log, 25);
 
 /**
- * A topic in the metadata.
+ * A topic's metadata.
  *
  * @generated from message rustmq.controller.TopicState
  */
 export type TopicState = Message<"rustmq.controller.TopicState"> & {
   /**
-   * Its id.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 1;
    */
   topicId: string;
 
   /**
-   * Its name.
+   * The topic name.
    *
    * @generated from field: string name = 2;
    */
   name: string;
 
   /**
-   * Settings that differ from the defaults.
+   * The settings that differ from the defaults.
    *
    * @generated from field: map<string, string> config = 3;
    */
   config: { [key: string]: string };
 
   /**
-   * The cluster's own.
+   * Whether the topic is internal.
    *
    * @generated from field: bool internal = 4;
    */
   internal: boolean;
 
   /**
-   * How many partitions it has.
+   * The number of partitions.
    *
    * @generated from field: uint32 partition_count = 5;
    */
@@ -1268,27 +1274,27 @@ export const TopicStateSchema: GenMessage<TopicState> = /*@__PURE__*/
   messageDesc(file_controller_metadata_log, 26);
 
 /**
- * A partition in the metadata.
+ * A partition's metadata.
  *
  * @generated from message rustmq.controller.PartitionState
  */
 export type PartitionState = Message<"rustmq.controller.PartitionState"> & {
   /**
-   * Its topic.
+   * The topic ID.
    *
    * @generated from field: string topic_id = 1;
    */
   topicId: string;
 
   /**
-   * Everything else.
+   * The partition's number, replicas, leader and epochs.
    *
    * @generated from field: rustmq.common.PartitionMetadata partition = 2;
    */
   partition?: PartitionMetadata | undefined;
 
   /**
-   * Absent: its replicas stay where they are.
+   * The partition's reassignment, if one is running.
    *
    * @generated from field: rustmq.controller.PartitionMove move = 3;
    */
@@ -1303,27 +1309,27 @@ export const PartitionStateSchema: GenMessage<PartitionState> = /*@__PURE__*/
   messageDesc(file_controller_metadata_log, 27);
 
 /**
- * A partition on its way to other brokers. Meanwhile its replicas are the new ones and behind them the old ones.
+ * A partition's running reassignment. Meanwhile, its replicas are the new ones followed by the old ones.
  *
  * @generated from message rustmq.controller.PartitionMove
  */
 export type PartitionMove = Message<"rustmq.controller.PartitionMove"> & {
   /**
-   * The reassignment that it is part of.
+   * The reassignment that the move belongs to.
    *
    * @generated from field: string reassignment_id = 1;
    */
   reassignmentId: string;
 
   /**
-   * Replicas as before.
+   * The original replicas.
    *
    * @generated from field: repeated uint32 source_replicas = 2;
    */
   sourceReplicas: number[];
 
   /**
-   * Replicas once all of these are in sync.
+   * The new replicas, which take over once all of them are in sync.
    *
    * @generated from field: repeated uint32 target_replicas = 3;
    */
@@ -1338,7 +1344,7 @@ export const PartitionMoveSchema: GenMessage<PartitionMove> = /*@__PURE__*/
   messageDesc(file_controller_metadata_log, 28);
 
 /**
- * Moves of replicas that were asked for together.
+ * A set of replica moves that were requested together.
  *
  * @generated from message rustmq.controller.ReassignmentState
  */
@@ -1351,43 +1357,43 @@ export type ReassignmentState = Message<"rustmq.controller.ReassignmentState"> &
   reassignmentId: string;
 
   /**
-   * When it began, in ms since 1970.
+   * The start time, in milliseconds since the Unix epoch.
    *
    * @generated from field: uint64 started_at_ms = 2;
    */
   startedAtMs: bigint;
 
   /**
-   * Partitions that it began with.
+   * The number of partitions that the reassignment started with.
    *
    * @generated from field: uint32 total_partitions = 3;
    */
   totalPartitions: number;
 
   /**
-   * Of these, on their new replicas.
+   * The number of partitions that are on their new replicas.
    *
    * @generated from field: uint32 done_partitions = 4;
    */
   donePartitions: number;
 
   /**
-   * Of these, back on their old replicas, or deleted with their topic.
+   * The number of partitions that are back on their original replicas or were deleted with their topic.
    *
    * @generated from field: uint32 cancelled_partitions = 5;
    */
   cancelledPartitions: number;
 
   /**
-   * When the last of them was done or cancelled, in ms since 1970. 0: it runs. Ended ones are kept, at most 100.
+   * When the last partition finished or was canceled, in milliseconds since the Unix epoch, or 0 while running. At most
+   * 100 finished reassignments are kept.
    *
    * @generated from field: uint64 ended_at_ms = 6;
    */
   endedAtMs: bigint;
 
   /**
-   * Each broker sends at most so many bytes a second to the replicas that it brings. 0: as many as it can. From metadata.version
-   * 3 on.
+   * The rate at which each broker may send to the new replicas. 0 means unlimited. Requires metadata.version 3.
    *
    * @generated from field: uint64 bytes_per_second_max = 7;
    */
@@ -1408,35 +1414,35 @@ export const ReassignmentStateSchema: GenMessage<ReassignmentState> = /*@__PURE_
  */
 export type ClusterState = Message<"rustmq.controller.ClusterState"> & {
   /**
-   * For ever.
+   * The cluster ID, which never changes.
    *
    * @generated from field: string cluster_id = 1;
    */
   clusterId: string;
 
   /**
-   * Defaults that differ from the built-in ones.
+   * The defaults that differ from the built-in ones.
    *
    * @generated from field: map<string, string> config = 2;
    */
   config: { [key: string]: string };
 
   /**
-   * First producer id that was not given out.
+   * The first producer ID that has not been reserved.
    *
    * @generated from field: uint64 next_producer_id = 3;
    */
   nextProducerId: bigint;
 
   /**
-   * Levels in use.
+   * The feature levels in use.
    *
    * @generated from field: map<string, uint32> features = 4;
    */
   features: { [key: string]: number };
 
   /**
-   * Version of the last change of config. From metadata.version 2 on; 0 before.
+   * The metadata version of the last change to config. 0 below metadata.version 2.
    *
    * @generated from field: uint64 config_version = 5;
    */
@@ -1451,55 +1457,55 @@ export const ClusterStateSchema: GenMessage<ClusterState> = /*@__PURE__*/
   messageDesc(file_controller_metadata_log, 30);
 
 /**
- * All of the metadata as of one version.
+ * All metadata as of one version.
  *
  * @generated from message rustmq.controller.MetadataSnapshot
  */
 export type MetadataSnapshot = Message<"rustmq.controller.MetadataSnapshot"> & {
   /**
-   * Raft index of the last command that it contains.
+   * The Raft index of the last command that the snapshot includes.
    *
    * @generated from field: uint64 version = 1;
    */
   version: bigint;
 
   /**
-   * Cluster-wide values.
+   * The cluster-wide values.
    *
    * @generated from field: rustmq.controller.ClusterState cluster = 2;
    */
   cluster?: ClusterState | undefined;
 
   /**
-   * By id.
+   * All registered brokers, ordered by ID.
    *
    * @generated from field: repeated rustmq.controller.BrokerState brokers = 3;
    */
   brokers: BrokerState[];
 
   /**
-   * By id.
+   * All topics, ordered by ID.
    *
    * @generated from field: repeated rustmq.controller.TopicState topics = 4;
    */
   topics: TopicState[];
 
   /**
-   * By topic id, then number.
+   * All partitions, ordered by topic ID and then by number.
    *
    * @generated from field: repeated rustmq.controller.PartitionState partitions = 5;
    */
   partitions: PartitionState[];
 
   /**
-   * Members of the quorum; in the controllers' own snapshots only, and only once they have changed.
+   * The quorum's members. Present only in the controllers' own snapshots, and only after a membership change.
    *
    * @generated from field: rustmq.controller.RaftMembership membership = 6;
    */
   membership?: RaftMembership | undefined;
 
   /**
-   * By start, then id.
+   * The reassignments, ordered by start time and then by ID.
    *
    * @generated from field: repeated rustmq.controller.ReassignmentState reassignments = 7;
    */

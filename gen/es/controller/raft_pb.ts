@@ -2,7 +2,7 @@
 // @generated from file controller/raft.proto (package rustmq.controller, syntax proto3)
 /* eslint-disable */
 
-// Consensus between controllers. docs/internals/raft.md maps each call to the Raft core.
+// Consensus among the controllers. docs/internals/raft.md maps each call to the Raft core.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -21,41 +21,41 @@ export const file_controller_raft: GenFile = /*@__PURE__*/
   fileDesc("ChVjb250cm9sbGVyL3JhZnQucHJvdG8SEXJ1c3RtcS5jb250cm9sbGVyIngKDFJhZnRFbnZlbG9wZRISCgpjbHVzdGVyX2lkGAEgASgJEhEKCXNlbmRlcl9pZBgCIAEoDRIRCgl0YXJnZXRfaWQYAyABKA0SFgoOc2VuZGVyX2Rpc2tfaWQYBCABKAkSFgoOdGFyZ2V0X2Rpc2tfaWQYBSABKAki7gEKC1ZvdGVSZXF1ZXN0EgwKBHRlcm0YASABKAQSFAoMY2FuZGlkYXRlX2lkGAIgASgJEhYKDmxhc3RfbG9nX2luZGV4GAMgASgEEhUKDWxhc3RfbG9nX3Rlcm0YBCABKAQSEAoIcHJlX3ZvdGUYBSABKAgSMQoIZW52ZWxvcGUYBiABKAsyHy5ydXN0bXEuY29udHJvbGxlci5SYWZ0RW52ZWxvcGUSGwoTbGVhZGVyc2hpcF90cmFuc2ZlchgHIAEoCBIqCgd2ZXJzaW9uGAggASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uIrcBCgxWb3RlUmVzcG9uc2USDAoEdGVybRgBIAEoBBIUCgx2b3RlX2dyYW50ZWQYAiABKAgSDgoGcmVhc29uGAMgASgJEjEKCGVudmVsb3BlGAQgASgLMh8ucnVzdG1xLmNvbnRyb2xsZXIuUmFmdEVudmVsb3BlEhcKD2NvbW1pdHRlZF9pbmRleBgFIAEoBBIWCg5jb21taXR0ZWRfdGVybRgGIAEoBBIPCgdyZW1vdmVkGAcgASgIIrMCChRBcHBlbmRFbnRyaWVzUmVxdWVzdBIMCgR0ZXJtGAEgASgEEhEKCWxlYWRlcl9pZBgCIAEoCRIWCg5wcmV2X2xvZ19pbmRleBgDIAEoBBIVCg1wcmV2X2xvZ190ZXJtGAQgASgEEiwKB2VudHJpZXMYBSADKAsyGy5ydXN0bXEuY29udHJvbGxlci5Mb2dFbnRyeRIVCg1sZWFkZXJfY29tbWl0GAYgASgEEjEKCGVudmVsb3BlGAcgASgLMh8ucnVzdG1xLmNvbnRyb2xsZXIuUmFmdEVudmVsb3BlEhEKCWhlYXJ0YmVhdBgIIAEoCBIUCgxyZWFkX2NvbnRleHQYCSABKAwSKgoHdmVyc2lvbhgKIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbiLeAQoVQXBwZW5kRW50cmllc1Jlc3BvbnNlEgwKBHRlcm0YASABKAQSDwoHc3VjY2VzcxgCIAEoCBITCgttYXRjaF9pbmRleBgDIAEoBBISCgpuZXh0X2luZGV4GAQgASgEEg4KBnJlYXNvbhgFIAEoCRIxCghlbnZlbG9wZRgGIAEoCzIfLnJ1c3RtcS5jb250cm9sbGVyLlJhZnRFbnZlbG9wZRIRCgloaW50X3Rlcm0YByABKAQSEQoJaGVhcnRiZWF0GAggASgIEhQKDHJlYWRfY29udGV4dBgJIAEoDCKTAQoITG9nRW50cnkSDAoEdGVybRgBIAEoBBINCgVpbmRleBgCIAEoBBItCgR0eXBlGAMgASgOMh8ucnVzdG1xLmNvbnRyb2xsZXIuTG9nRW50cnlUeXBlEgwKBGRhdGEYBCABKAwSLQoJdGltZXN0YW1wGAUgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCKlAQoRUmFmdENvbmZpZ3VyYXRpb24SKgoFcGVlcnMYASADKAsyGy5ydXN0bXEuY29udHJvbGxlci5SYWZ0UGVlchIOCgZ2b3RlcnMYAiADKA0SFwoPdm90ZXJzX291dGdvaW5nGAMgAygNEhAKCGxlYXJuZXJzGAQgAygNEhUKDWxlYXJuZXJzX25leHQYBSADKA0SEgoKYXV0b19sZWF2ZRgGIAEoCCJOCghSYWZ0UGVlchIVCg1jb250cm9sbGVyX2lkGAEgASgNEg8KB2Rpc2tfaWQYAiABKAkSDAoEaG9zdBgDIAEoCRIMCgRwb3J0GAQgASgNIrQBCg5SYWZ0TWVtYmVyc2hpcBIqCgVwZWVycxgBIAMoCzIbLnJ1c3RtcS5jb250cm9sbGVyLlJhZnRQZWVyEhEKCXByb21vdGluZxgCIAMoDRIsCgdyZXRpcmVkGAMgAygLMhsucnVzdG1xLmNvbnRyb2xsZXIuUmFmdFBlZXISNQoJcmVwbGFjaW5nGAQgAygLMiIucnVzdG1xLmNvbnRyb2xsZXIuUmFmdFJlcGxhY2VtZW50Ij0KD1JhZnRSZXBsYWNlbWVudBIVCg1jb250cm9sbGVyX2lkGAEgASgNEhMKC3JlcGxhY2VkX2lkGAIgASgNIokBChdSYWZ0Q29uZmlndXJhdGlvbkNoYW5nZRI0CgdjaGFuZ2VzGAEgAygLMiMucnVzdG1xLmNvbnRyb2xsZXIuUmFmdFNpbmdsZUNoYW5nZRISCgp0cmFuc2l0aW9uGAIgASgJEg8KB2NvbnRleHQYAyABKAwSEwoLc2luZ2xlX3N0ZXAYBCABKAgiYgoQUmFmdFNpbmdsZUNoYW5nZRIMCgRraW5kGAEgASgJEhUKDWNvbnRyb2xsZXJfaWQYAiABKA0SKQoEcGVlchgDIAEoCzIbLnJ1c3RtcS5jb250cm9sbGVyLlJhZnRQZWVyIpYBChZJbnN0YWxsU25hcHNob3RSZXF1ZXN0EjoKBmhlYWRlchgBIAEoCzIoLnJ1c3RtcS5jb250cm9sbGVyLkluc3RhbGxTbmFwc2hvdEhlYWRlckgAEjgKBWNodW5rGAIgASgLMicucnVzdG1xLmNvbnRyb2xsZXIuSW5zdGFsbFNuYXBzaG90Q2h1bmtIAEIGCgRwYXJ0IqYCChVJbnN0YWxsU25hcHNob3RIZWFkZXISMQoIZW52ZWxvcGUYASABKAsyHy5ydXN0bXEuY29udHJvbGxlci5SYWZ0RW52ZWxvcGUSDAoEdGVybRgCIAEoBBIRCglsZWFkZXJfaWQYAyABKAkSFgoOc25hcHNob3RfaW5kZXgYBCABKAQSFQoNc25hcHNob3RfdGVybRgFIAEoBBI7Cg1jb25maWd1cmF0aW9uGAYgASgLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmFmdENvbmZpZ3VyYXRpb24SEgoKc2l6ZV9ieXRlcxgHIAEoBBINCgVjcmMzMhgIIAEoBxIqCgd2ZXJzaW9uGAkgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uIkUKFEluc3RhbGxTbmFwc2hvdENodW5rEhAKCHBvc2l0aW9uGAEgASgEEgwKBGRhdGEYAiABKAwSDQoFY3JjMzIYAyABKAciqAEKF0luc3RhbGxTbmFwc2hvdFJlc3BvbnNlEgwKBHRlcm0YASABKAQSDwoHc3VjY2VzcxgCIAEoCBITCgttYXRjaF9pbmRleBgDIAEoBBIOCgZyZWFzb24YBCABKAkSMQoIZW52ZWxvcGUYBSABKAsyHy5ydXN0bXEuY29udHJvbGxlci5SYWZ0RW52ZWxvcGUSFgoOcmVjZWl2ZWRfYnl0ZXMYBiABKAQi3wEKDlByZVZvdGVSZXF1ZXN0EgwKBHRlcm0YASABKAQSFAoMY2FuZGlkYXRlX2lkGAIgASgJEhYKDmxhc3RfbG9nX2luZGV4GAMgASgEEhUKDWxhc3RfbG9nX3Rlcm0YBCABKAQSMQoIZW52ZWxvcGUYBSABKAsyHy5ydXN0bXEuY29udHJvbGxlci5SYWZ0RW52ZWxvcGUSGwoTbGVhZGVyc2hpcF90cmFuc2ZlchgGIAEoCBIqCgd2ZXJzaW9uGAcgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uIroBCg9QcmVWb3RlUmVzcG9uc2USDAoEdGVybRgBIAEoBBIUCgx2b3RlX2dyYW50ZWQYAiABKAgSDgoGcmVhc29uGAMgASgJEjEKCGVudmVsb3BlGAQgASgLMh8ucnVzdG1xLmNvbnRyb2xsZXIuUmFmdEVudmVsb3BlEhcKD2NvbW1pdHRlZF9pbmRleBgFIAEoBBIWCg5jb21taXR0ZWRfdGVybRgGIAEoBBIPCgdyZW1vdmVkGAcgASgIIpMBChFUaW1lb3V0Tm93UmVxdWVzdBIMCgR0ZXJtGAEgASgEEhEKCWxlYWRlcl9pZBgCIAEoCRIxCghlbnZlbG9wZRgDIAEoCzIfLnJ1c3RtcS5jb250cm9sbGVyLlJhZnRFbnZlbG9wZRIqCgd2ZXJzaW9uGAQgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uIlUKElRpbWVvdXROb3dSZXNwb25zZRIMCgR0ZXJtGAEgASgEEjEKCGVudmVsb3BlGAIgASgLMh8ucnVzdG1xLmNvbnRyb2xsZXIuUmFmdEVudmVsb3BlIn0KDkFkZFBlZXJSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SKQoEcGVlchgCIAEoCzIbLnJ1c3RtcS5jb250cm9sbGVyLlJhZnRQZWVyEhQKDGxlYXJuZXJfb25seRgDIAEoCCKTAQoPQWRkUGVlclJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEjsKDWNvbmZpZ3VyYXRpb24YAyABKAsyJC5ydXN0bXEuY29udHJvbGxlci5SYWZ0Q29uZmlndXJhdGlvbiJlChFSZW1vdmVQZWVyUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhUKDWNvbnRyb2xsZXJfaWQYAiABKA0SDQoFZm9yY2UYAyABKAgilgEKElJlbW92ZVBlZXJSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRI7Cg1jb25maWd1cmF0aW9uGAMgASgLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmFmdENvbmZpZ3VyYXRpb24iWwoXR2V0Q29uZmlndXJhdGlvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIUCgxsaW5lYXJpemFibGUYAiABKAgiogEKDlJhZnRQZWVyU3RhdHVzEhUKDWNvbnRyb2xsZXJfaWQYASABKA0SEAoIcHJvZ3Jlc3MYAiABKAkSEwoLbWF0Y2hfaW5kZXgYAyABKAQSDgoGYWN0aXZlGAQgASgIEi8KDGxhc3RfY29udGFjdBgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCglwcm9tb3RpbmcYBiABKAgijgQKGEdldENvbmZpZ3VyYXRpb25SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRI7Cg1jb25maWd1cmF0aW9uGAMgASgLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmFmdENvbmZpZ3VyYXRpb24SEQoJbGVhZGVyX2lkGAQgASgNEgwKBHRlcm0YBSABKAQSFAoMY29tbWl0X2luZGV4GAYgASgEEhUKDWFwcGxpZWRfaW5kZXgYByABKAQSEgoKbGFzdF9pbmRleBgIIAEoBBITCgtmaXJzdF9pbmRleBgJIAEoBBIwCgVwZWVycxgKIAMoCzIhLnJ1c3RtcS5jb250cm9sbGVyLlJhZnRQZWVyU3RhdHVzEhUKDWNvbnRyb2xsZXJfaWQYCyABKA0SDwoHZGlza19pZBgMIAEoCRINCgVzdGF0ZRgNIAEoCRISCgpjbHVzdGVyX2lkGA4gASgJEksKCGZlYXR1cmVzGA8gAygLMjkucnVzdG1xLmNvbnRyb2xsZXIuR2V0Q29uZmlndXJhdGlvblJlc3BvbnNlLkZlYXR1cmVzRW50cnkaLwoNRmVhdHVyZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKA06AjgBInEKEFJlYWRJbmRleFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIxCghlbnZlbG9wZRgCIAEoCzIfLnJ1c3RtcS5jb250cm9sbGVyLlJhZnRFbnZlbG9wZSKIAQoRUmVhZEluZGV4UmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDQoFaW5kZXgYAyABKAQSDAoEdGVybRgEIAEoBBIRCglsZWFkZXJfaWQYBSABKA0iZAojVHJhbnNmZXJDb250cm9sbGVyTGVhZGVyc2hpcFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgl0YXJnZXRfaWQYAiABKA0ijAEKJFRyYW5zZmVyQ29udHJvbGxlckxlYWRlcnNoaXBSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIRCglsZWFkZXJfaWQYAyABKA0SDAoEdGVybRgEIAEoBCpECgxMb2dFbnRyeVR5cGUSDwoLTE9HX0NPTU1BTkQQABIVChFMT0dfQ09ORklHVVJBVElPThABEgwKCExPR19OT09QEAIy6AcKFUNvbnRyb2xsZXJSYWZ0U2VydmljZRJOCgtSZXF1ZXN0Vm90ZRIeLnJ1c3RtcS5jb250cm9sbGVyLlZvdGVSZXF1ZXN0Gh8ucnVzdG1xLmNvbnRyb2xsZXIuVm90ZVJlc3BvbnNlEmIKDUFwcGVuZEVudHJpZXMSJy5ydXN0bXEuY29udHJvbGxlci5BcHBlbmRFbnRyaWVzUmVxdWVzdBooLnJ1c3RtcS5jb250cm9sbGVyLkFwcGVuZEVudHJpZXNSZXNwb25zZRJqCg9JbnN0YWxsU25hcHNob3QSKS5ydXN0bXEuY29udHJvbGxlci5JbnN0YWxsU25hcHNob3RSZXF1ZXN0GioucnVzdG1xLmNvbnRyb2xsZXIuSW5zdGFsbFNuYXBzaG90UmVzcG9uc2UoARJQCgdQcmVWb3RlEiEucnVzdG1xLmNvbnRyb2xsZXIuUHJlVm90ZVJlcXVlc3QaIi5ydXN0bXEuY29udHJvbGxlci5QcmVWb3RlUmVzcG9uc2USWQoKVGltZW91dE5vdxIkLnJ1c3RtcS5jb250cm9sbGVyLlRpbWVvdXROb3dSZXF1ZXN0GiUucnVzdG1xLmNvbnRyb2xsZXIuVGltZW91dE5vd1Jlc3BvbnNlElAKB0FkZFBlZXISIS5ydXN0bXEuY29udHJvbGxlci5BZGRQZWVyUmVxdWVzdBoiLnJ1c3RtcS5jb250cm9sbGVyLkFkZFBlZXJSZXNwb25zZRJZCgpSZW1vdmVQZWVyEiQucnVzdG1xLmNvbnRyb2xsZXIuUmVtb3ZlUGVlclJlcXVlc3QaJS5ydXN0bXEuY29udHJvbGxlci5SZW1vdmVQZWVyUmVzcG9uc2USawoQR2V0Q29uZmlndXJhdGlvbhIqLnJ1c3RtcS5jb250cm9sbGVyLkdldENvbmZpZ3VyYXRpb25SZXF1ZXN0GisucnVzdG1xLmNvbnRyb2xsZXIuR2V0Q29uZmlndXJhdGlvblJlc3BvbnNlElYKCVJlYWRJbmRleBIjLnJ1c3RtcS5jb250cm9sbGVyLlJlYWRJbmRleFJlcXVlc3QaJC5ydXN0bXEuY29udHJvbGxlci5SZWFkSW5kZXhSZXNwb25zZRKPAQocVHJhbnNmZXJDb250cm9sbGVyTGVhZGVyc2hpcBI2LnJ1c3RtcS5jb250cm9sbGVyLlRyYW5zZmVyQ29udHJvbGxlckxlYWRlcnNoaXBSZXF1ZXN0GjcucnVzdG1xLmNvbnRyb2xsZXIuVHJhbnNmZXJDb250cm9sbGVyTGVhZGVyc2hpcFJlc3BvbnNlYgZwcm90bzM", [file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
- * Identity of a message; in every request and answer between controllers.
+ * The sender and receiver of a message. Every request and response between controllers has one.
  *
  * @generated from message rustmq.controller.RaftEnvelope
  */
 export type RaftEnvelope = Message<"rustmq.controller.RaftEnvelope"> & {
   /**
-   * WRONG_CLUSTER if it is another.
+   * The sender's cluster ID. A mismatch fails with WRONG_CLUSTER.
    *
    * @generated from field: string cluster_id = 1;
    */
   clusterId: string;
 
   /**
-   * Controller that sends.
+   * The sender's controller ID.
    *
    * @generated from field: uint32 sender_id = 2;
    */
   senderId: number;
 
   /**
-   * Controller that is meant; WRONG_TARGET if it is another.
+   * The receiver's controller ID. A mismatch fails with WRONG_TARGET.
    *
    * @generated from field: uint32 target_id = 3;
    */
   targetId: number;
 
   /**
-   * Disk of the sender: a wiped disk is a stranger.
+   * The sender's disk ID. A controller whose disk was wiped counts as a different node.
    *
    * @generated from field: string sender_disk_id = 4;
    */
   senderDiskId: string;
 
   /**
-   * Disk of the target as the sender knows it; WRONG_TARGET if it is another. Empty: not known.
+   * The receiver's disk ID as the sender knows it, or empty if unknown. A mismatch fails with WRONG_TARGET.
    *
    * @generated from field: string target_disk_id = 5;
    */
@@ -70,62 +70,62 @@ export const RaftEnvelopeSchema: GenMessage<RaftEnvelope> = /*@__PURE__*/
   messageDesc(file_controller_raft, 0);
 
 /**
- * Asks for a vote.
+ * The request of RequestVote.
  *
  * @generated from message rustmq.controller.VoteRequest
  */
 export type VoteRequest = Message<"rustmq.controller.VoteRequest"> & {
   /**
-   * Candidate's term.
+   * The candidate's term.
    *
    * @generated from field: uint64 term = 1;
    */
   term: bigint;
 
   /**
-   * Decimal id of the candidate.
+   * The candidate's ID as a decimal string.
    *
    * @generated from field: string candidate_id = 2;
    */
   candidateId: string;
 
   /**
-   * Index of the candidate's last entry.
+   * The index of the candidate's last entry.
    *
    * @generated from field: uint64 last_log_index = 3;
    */
   lastLogIndex: bigint;
 
   /**
-   * Its term.
+   * The term of that entry.
    *
    * @generated from field: uint64 last_log_term = 4;
    */
   lastLogTerm: bigint;
 
   /**
-   * Pre-vote: the same check as PreVote; term is the one that the candidate would have.
+   * Makes this request equivalent to PreVote, so term is the one that the candidate would have.
    *
    * @generated from field: bool pre_vote = 5;
    */
   preVote: boolean;
 
   /**
-   * Identity.
+   * Identifies the sender and the receiver.
    *
    * @generated from field: rustmq.controller.RaftEnvelope envelope = 6;
    */
   envelope?: RaftEnvelope | undefined;
 
   /**
-   * The election stems from a transfer, which overrides the check-quorum lease.
+   * Whether a leadership transfer started the election, which overrides the check-quorum lease.
    *
    * @generated from field: bool leadership_transfer = 7;
    */
   leadershipTransfer: boolean;
 
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 8;
    */
@@ -140,55 +140,56 @@ export const VoteRequestSchema: GenMessage<VoteRequest> = /*@__PURE__*/
   messageDesc(file_controller_raft, 1);
 
 /**
- * A vote.
+ * The response of RequestVote.
  *
  * @generated from message rustmq.controller.VoteResponse
  */
 export type VoteResponse = Message<"rustmq.controller.VoteResponse"> & {
   /**
-   * Voter's term.
+   * The voter's term.
    *
    * @generated from field: uint64 term = 1;
    */
   term: bigint;
 
   /**
-   * Whether it votes for the candidate.
+   * Whether the voter votes for the candidate.
    *
    * @generated from field: bool vote_granted = 2;
    */
   voteGranted: boolean;
 
   /**
-   * For people.
+   * A human-readable explanation.
    *
    * @generated from field: string reason = 3;
    */
   reason: string;
 
   /**
-   * Identity.
+   * Identifies the sender and the receiver.
    *
    * @generated from field: rustmq.controller.RaftEnvelope envelope = 4;
    */
   envelope?: RaftEnvelope | undefined;
 
   /**
-   * A refusal by a controller that has no vote any more: newest entry that it knows to be committed; 0: none is named.
+   * In a rejection from a controller that is no longer a voter: the last index that it knows to be committed. Otherwise
+   * 0.
    *
    * @generated from field: uint64 committed_index = 5;
    */
   committedIndex: bigint;
 
   /**
-   * Term of that entry.
+   * The term of the entry at committed_index.
    *
    * @generated from field: uint64 committed_term = 6;
    */
   committedTerm: bigint;
 
   /**
-   * The asker was removed from the quorum, and that is committed: it stays quiet from here on.
+   * Whether the candidate's removal from the quorum is committed, in which case it stops campaigning.
    *
    * @generated from field: bool removed = 7;
    */
@@ -203,76 +204,76 @@ export const VoteResponseSchema: GenMessage<VoteResponse> = /*@__PURE__*/
   messageDesc(file_controller_raft, 2);
 
 /**
- * Entries, or a heartbeat.
+ * Log entries, or a heartbeat.
  *
  * @generated from message rustmq.controller.AppendEntriesRequest
  */
 export type AppendEntriesRequest = Message<"rustmq.controller.AppendEntriesRequest"> & {
   /**
-   * Leader's term.
+   * The leader's term.
    *
    * @generated from field: uint64 term = 1;
    */
   term: bigint;
 
   /**
-   * Decimal id of the leader.
+   * The leader's ID as a decimal string.
    *
    * @generated from field: string leader_id = 2;
    */
   leaderId: string;
 
   /**
-   * Index of the entry before entries.
+   * The index of the entry that precedes entries.
    *
    * @generated from field: uint64 prev_log_index = 3;
    */
   prevLogIndex: bigint;
 
   /**
-   * Its term.
+   * The term of that entry.
    *
    * @generated from field: uint64 prev_log_term = 4;
    */
   prevLogTerm: bigint;
 
   /**
-   * At most 1 MiB together, but at least one if there is any.
+   * At most 1 MiB of entries, but at least one entry if there is any to send.
    *
    * @generated from field: repeated rustmq.controller.LogEntry entries = 5;
    */
   entries: LogEntry[];
 
   /**
-   * Leader's commit index; in a heartbeat not above what the follower has.
+   * The leader's commit index. In a heartbeat, it never exceeds what the follower has.
    *
    * @generated from field: uint64 leader_commit = 6;
    */
   leaderCommit: bigint;
 
   /**
-   * Identity.
+   * Identifies the sender and the receiver.
    *
    * @generated from field: rustmq.controller.RaftEnvelope envelope = 7;
    */
   envelope?: RaftEnvelope | undefined;
 
   /**
-   * No log check.
+   * Whether this is a heartbeat, which skips the log consistency check.
    *
    * @generated from field: bool heartbeat = 8;
    */
   heartbeat: boolean;
 
   /**
-   * Heartbeat: names the linearizable read that it confirms.
+   * In a heartbeat: identifies the linearizable read that it confirms.
    *
    * @generated from field: bytes read_context = 9;
    */
   readContext: Uint8Array;
 
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 10;
    */
@@ -287,13 +288,13 @@ export const AppendEntriesRequestSchema: GenMessage<AppendEntriesRequest> = /*@_
   messageDesc(file_controller_raft, 3);
 
 /**
- * Answer to entries or a heartbeat.
+ * The response of AppendEntries.
  *
  * @generated from message rustmq.controller.AppendEntriesResponse
  */
 export type AppendEntriesResponse = Message<"rustmq.controller.AppendEntriesResponse"> & {
   /**
-   * Follower's term.
+   * The follower's term.
    *
    * @generated from field: uint64 term = 1;
    */
@@ -307,49 +308,49 @@ export type AppendEntriesResponse = Message<"rustmq.controller.AppendEntriesResp
   success: boolean;
 
   /**
-   * On success: index up to which the logs are equal and durable. On refusal: the index that was refused.
+   * On success: the index up to which the logs match and are durable. On rejection: the rejected index.
    *
    * @generated from field: uint64 match_index = 3;
    */
   matchIndex: bigint;
 
   /**
-   * On refusal: where the leader may try next (hint + 1).
+   * On rejection: the index that the leader should try next (the hint plus 1).
    *
    * @generated from field: uint64 next_index = 4;
    */
   nextIndex: bigint;
 
   /**
-   * For people.
+   * A human-readable explanation.
    *
    * @generated from field: string reason = 5;
    */
   reason: string;
 
   /**
-   * Identity.
+   * Identifies the sender and the receiver.
    *
    * @generated from field: rustmq.controller.RaftEnvelope envelope = 6;
    */
   envelope?: RaftEnvelope | undefined;
 
   /**
-   * On refusal: term of the follower's entry at next_index - 1.
+   * On rejection: the term of the follower's entry at next_index - 1.
    *
    * @generated from field: uint64 hint_term = 7;
    */
   hintTerm: bigint;
 
   /**
-   * Answers a heartbeat.
+   * Whether this responds to a heartbeat.
    *
    * @generated from field: bool heartbeat = 8;
    */
   heartbeat: boolean;
 
   /**
-   * The request's.
+   * The request's read_context.
    *
    * @generated from field: bytes read_context = 9;
    */
@@ -364,41 +365,41 @@ export const AppendEntriesResponseSchema: GenMessage<AppendEntriesResponse> = /*
   messageDesc(file_controller_raft, 4);
 
 /**
- * An entry of the log.
+ * An entry of the Raft log.
  *
  * @generated from message rustmq.controller.LogEntry
  */
 export type LogEntry = Message<"rustmq.controller.LogEntry"> & {
   /**
-   * Term of the leader that made it.
+   * The term of the leader that created the entry.
    *
    * @generated from field: uint64 term = 1;
    */
   term: bigint;
 
   /**
-   * Its place, from 1.
+   * The entry's position in the log, starting at 1.
    *
    * @generated from field: uint64 index = 2;
    */
   index: bigint;
 
   /**
-   * What data is.
+   * Determines how data is interpreted.
    *
    * @generated from field: rustmq.controller.LogEntryType type = 3;
    */
   type: LogEntryType;
 
   /**
-   * LOG_COMMAND: a MetadataCommand. LOG_CONFIGURATION: a RaftConfigurationChange. LOG_NOOP: empty.
+   * A MetadataCommand for LOG_COMMAND, a RaftConfigurationChange for LOG_CONFIGURATION, and empty for LOG_NOOP.
    *
    * @generated from field: bytes data = 4;
    */
   data: Uint8Array;
 
   /**
-   * Set by the leader; the only clock that commands see.
+   * The time that the leader assigned, which is the only clock that commands see.
    *
    * @generated from field: google.protobuf.Timestamp timestamp = 5;
    */
@@ -413,48 +414,48 @@ export const LogEntrySchema: GenMessage<LogEntry> = /*@__PURE__*/
   messageDesc(file_controller_raft, 5);
 
 /**
- * Who takes part in the quorum.
+ * The members of the quorum and their roles.
  *
  * @generated from message rustmq.controller.RaftConfiguration
  */
 export type RaftConfiguration = Message<"rustmq.controller.RaftConfiguration"> & {
   /**
-   * Everybody, with addresses.
+   * All members, with their addresses.
    *
    * @generated from field: repeated rustmq.controller.RaftPeer peers = 1;
    */
   peers: RaftPeer[];
 
   /**
-   * Voters (the incoming half while joint).
+   * The voters. In a joint configuration, these are the incoming voters.
    *
    * @generated from field: repeated uint32 voters = 2;
    */
   voters: number[];
 
   /**
-   * Outgoing voters while joint.
+   * The outgoing voters of a joint configuration.
    *
    * @generated from field: repeated uint32 voters_outgoing = 3;
    */
   votersOutgoing: number[];
 
   /**
-   * Get entries, do not count.
+   * The members that receive entries but do not count toward a majority.
    *
    * @generated from field: repeated uint32 learners = 4;
    */
   learners: number[];
 
   /**
-   * Voters that become learners when the joint configuration is left.
+   * The voters that become learners when the joint configuration ends.
    *
    * @generated from field: repeated uint32 learners_next = 5;
    */
   learnersNext: number[];
 
   /**
-   * The joint configuration is left by itself.
+   * Whether the joint configuration ends automatically.
    *
    * @generated from field: bool auto_leave = 6;
    */
@@ -469,34 +470,34 @@ export const RaftConfigurationSchema: GenMessage<RaftConfiguration> = /*@__PURE_
   messageDesc(file_controller_raft, 6);
 
 /**
- * A controller of the quorum.
+ * A member of the quorum.
  *
  * @generated from message rustmq.controller.RaftPeer
  */
 export type RaftPeer = Message<"rustmq.controller.RaftPeer"> & {
   /**
-   * Its id.
+   * The controller ID.
    *
    * @generated from field: uint32 controller_id = 1;
    */
   controllerId: number;
 
   /**
-   * Its disk.
+   * The controller's disk ID.
    *
    * @generated from field: string disk_id = 2;
    */
   diskId: string;
 
   /**
-   * Of its internal listener.
+   * The host of the controller's internal listener.
    *
    * @generated from field: string host = 3;
    */
   host: string;
 
   /**
-   * Of its internal listener.
+   * The port of the controller's internal listener.
    *
    * @generated from field: uint32 port = 4;
    */
@@ -511,34 +512,35 @@ export const RaftPeerSchema: GenMessage<RaftPeer> = /*@__PURE__*/
   messageDesc(file_controller_raft, 7);
 
 /**
- * What the controllers agree on beside the ids of a configuration. Each change carries the whole of it as its context.
+ * The membership state that the controllers replicate in addition to a configuration's IDs. Each configuration change
+ * carries all of it as its context.
  *
  * @generated from message rustmq.controller.RaftMembership
  */
 export type RaftMembership = Message<"rustmq.controller.RaftMembership"> & {
   /**
-   * Everybody, by id. Empty until the first change: quorum.peers holds until then.
+   * All members, ordered by ID. Empty until the first change, before which the quorum.peers setting applies.
    *
    * @generated from field: repeated rustmq.controller.RaftPeer peers = 1;
    */
   peers: RaftPeer[];
 
   /**
-   * Learners that the leader promotes once they have caught up.
+   * The learners that the leader promotes once they have caught up.
    *
    * @generated from field: repeated uint32 promoting = 2;
    */
   promoting: number[];
 
   /**
-   * Controllers that were removed, oldest first, at most 1,000: these disks never come back.
+   * Up to 1,000 removed controllers, oldest first. Their disks can never rejoin.
    *
    * @generated from field: repeated rustmq.controller.RaftPeer retired = 3;
    */
   retired: RaftPeer[];
 
   /**
-   * Voters that leave in the step in which a learner takes their place.
+   * The voters that leave in the same step in which a learner replaces them.
    *
    * @generated from field: repeated rustmq.controller.RaftReplacement replacing = 4;
    */
@@ -553,20 +555,20 @@ export const RaftMembershipSchema: GenMessage<RaftMembership> = /*@__PURE__*/
   messageDesc(file_controller_raft, 8);
 
 /**
- * A learner that is to take the place of a voter once it has caught up.
+ * A learner that replaces a voter once it has caught up.
  *
  * @generated from message rustmq.controller.RaftReplacement
  */
 export type RaftReplacement = Message<"rustmq.controller.RaftReplacement"> & {
   /**
-   * The learner.
+   * The learner's ID.
    *
    * @generated from field: uint32 controller_id = 1;
    */
   controllerId: number;
 
   /**
-   * The voter.
+   * The voter's ID.
    *
    * @generated from field: uint32 replaced_id = 2;
    */
@@ -581,34 +583,34 @@ export const RaftReplacementSchema: GenMessage<RaftReplacement> = /*@__PURE__*/
   messageDesc(file_controller_raft, 9);
 
 /**
- * A change of the configuration.
+ * A configuration change.
  *
  * @generated from message rustmq.controller.RaftConfigurationChange
  */
 export type RaftConfigurationChange = Message<"rustmq.controller.RaftConfigurationChange"> & {
   /**
-   * Empty: leave the joint configuration.
+   * The steps of the change. Empty ends the joint configuration.
    *
    * @generated from field: repeated rustmq.controller.RaftSingleChange changes = 1;
    */
   changes: RaftSingleChange[];
 
   /**
-   * "auto", "implicit" or "explicit"; empty: auto.
+   * "auto", "implicit" or "explicit". Default: "auto".
    *
    * @generated from field: string transition = 2;
    */
   transition: string;
 
   /**
-   * A RaftMembership: as of this change.
+   * The encoded RaftMembership as of this change.
    *
    * @generated from field: bytes context = 3;
    */
   context: Uint8Array;
 
   /**
-   * The form that changes one voter at a time (Raft thesis section 4.1).
+   * Whether this is a change of one voter at a time (Raft thesis section 4.1).
    *
    * @generated from field: bool single_step = 4;
    */
@@ -623,7 +625,7 @@ export const RaftConfigurationChangeSchema: GenMessage<RaftConfigurationChange> 
   messageDesc(file_controller_raft, 10);
 
 /**
- * One step of a change.
+ * One step of a configuration change.
  *
  * @generated from message rustmq.controller.RaftSingleChange
  */
@@ -636,14 +638,14 @@ export type RaftSingleChange = Message<"rustmq.controller.RaftSingleChange"> & {
   kind: string;
 
   /**
-   * Who.
+   * The controller ID.
    *
    * @generated from field: uint32 controller_id = 2;
    */
   controllerId: number;
 
   /**
-   * Its address and disk, when it is added or updated.
+   * The controller's address and disk ID, if it is added or updated.
    *
    * @generated from field: rustmq.controller.RaftPeer peer = 3;
    */
@@ -658,8 +660,8 @@ export const RaftSingleChangeSchema: GenMessage<RaftSingleChange> = /*@__PURE__*
   messageDesc(file_controller_raft, 11);
 
 /**
- * A snapshot in parts: first a header, then chunks. A header alone asks how much of this very snapshot has arrived already
- * (received_bytes); the chunks of the next call may begin there.
+ * One part of a snapshot: first a header, then chunks. A call with only a header returns how much of that snapshot has
+ * already arrived (received_bytes), and the next call's chunks can resume there.
  *
  * @generated from message rustmq.controller.InstallSnapshotRequest
  */
@@ -669,7 +671,7 @@ export type InstallSnapshotRequest = Message<"rustmq.controller.InstallSnapshotR
    */
   part: {
     /**
-     * First message.
+     * The first message.
      *
      * @generated from field: rustmq.controller.InstallSnapshotHeader header = 1;
      */
@@ -677,7 +679,7 @@ export type InstallSnapshotRequest = Message<"rustmq.controller.InstallSnapshotR
     case: "header";
   } | {
     /**
-     * All others.
+     * Every later message.
      *
      * @generated from field: rustmq.controller.InstallSnapshotChunk chunk = 2;
      */
@@ -694,69 +696,69 @@ export const InstallSnapshotRequestSchema: GenMessage<InstallSnapshotRequest> = 
   messageDesc(file_controller_raft, 12);
 
 /**
- * What the snapshot is.
+ * Describes a snapshot.
  *
  * @generated from message rustmq.controller.InstallSnapshotHeader
  */
 export type InstallSnapshotHeader = Message<"rustmq.controller.InstallSnapshotHeader"> & {
   /**
-   * Identity.
+   * Identifies the sender and the receiver.
    *
    * @generated from field: rustmq.controller.RaftEnvelope envelope = 1;
    */
   envelope?: RaftEnvelope | undefined;
 
   /**
-   * Leader's term.
+   * The leader's term.
    *
    * @generated from field: uint64 term = 2;
    */
   term: bigint;
 
   /**
-   * Decimal id of the leader.
+   * The leader's ID as a decimal string.
    *
    * @generated from field: string leader_id = 3;
    */
   leaderId: string;
 
   /**
-   * Last entry that it contains.
+   * The index of the last entry that the snapshot includes.
    *
    * @generated from field: uint64 snapshot_index = 4;
    */
   snapshotIndex: bigint;
 
   /**
-   * Term of that entry.
+   * The term of that entry.
    *
    * @generated from field: uint64 snapshot_term = 5;
    */
   snapshotTerm: bigint;
 
   /**
-   * Configuration as of that entry.
+   * The configuration as of that entry.
    *
    * @generated from field: rustmq.controller.RaftConfiguration configuration = 6;
    */
   configuration?: RaftConfiguration | undefined;
 
   /**
-   * Of the snapshot.
+   * The size of the snapshot.
    *
    * @generated from field: uint64 size_bytes = 7;
    */
   sizeBytes: bigint;
 
   /**
-   * CRC-32 of the whole snapshot.
+   * The CRC-32 of the whole snapshot.
    *
    * @generated from field: fixed32 crc32 = 8;
    */
   crc32: number;
 
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 9;
    */
@@ -771,13 +773,13 @@ export const InstallSnapshotHeaderSchema: GenMessage<InstallSnapshotHeader> = /*
   messageDesc(file_controller_raft, 13);
 
 /**
- * A piece of the snapshot.
+ * A chunk of a snapshot.
  *
  * @generated from message rustmq.controller.InstallSnapshotChunk
  */
 export type InstallSnapshotChunk = Message<"rustmq.controller.InstallSnapshotChunk"> & {
   /**
-   * Where it begins, in bytes.
+   * The chunk's byte offset in the snapshot.
    *
    * @generated from field: uint64 position = 1;
    */
@@ -791,7 +793,7 @@ export type InstallSnapshotChunk = Message<"rustmq.controller.InstallSnapshotChu
   data: Uint8Array;
 
   /**
-   * CRC-32 of data.
+   * The CRC-32 of data.
    *
    * @generated from field: fixed32 crc32 = 3;
    */
@@ -806,13 +808,13 @@ export const InstallSnapshotChunkSchema: GenMessage<InstallSnapshotChunk> = /*@_
   messageDesc(file_controller_raft, 14);
 
 /**
- * Result of a snapshot.
+ * The response of InstallSnapshot.
  *
  * @generated from message rustmq.controller.InstallSnapshotResponse
  */
 export type InstallSnapshotResponse = Message<"rustmq.controller.InstallSnapshotResponse"> & {
   /**
-   * Follower's term.
+   * The follower's term.
    *
    * @generated from field: uint64 term = 1;
    */
@@ -826,28 +828,28 @@ export type InstallSnapshotResponse = Message<"rustmq.controller.InstallSnapshot
   success: boolean;
 
   /**
-   * Index up to which the follower's log is known to match.
+   * The index up to which the follower's log is known to match.
    *
    * @generated from field: uint64 match_index = 3;
    */
   matchIndex: bigint;
 
   /**
-   * For people.
+   * A human-readable explanation.
    *
    * @generated from field: string reason = 4;
    */
   reason: string;
 
   /**
-   * Identity.
+   * Identifies the sender and the receiver.
    *
    * @generated from field: rustmq.controller.RaftEnvelope envelope = 5;
    */
   envelope?: RaftEnvelope | undefined;
 
   /**
-   * So much of it has arrived and is kept: an interrupted transfer can go on from here.
+   * The number of bytes received and kept, from which an interrupted transfer can resume.
    *
    * @generated from field: uint64 received_bytes = 6;
    */
@@ -862,55 +864,55 @@ export const InstallSnapshotResponseSchema: GenMessage<InstallSnapshotResponse> 
   messageDesc(file_controller_raft, 15);
 
 /**
- * Asks whether a vote would be granted.
+ * The request of PreVote.
  *
  * @generated from message rustmq.controller.PreVoteRequest
  */
 export type PreVoteRequest = Message<"rustmq.controller.PreVoteRequest"> & {
   /**
-   * Term that the candidate would have.
+   * The term that the candidate would have.
    *
    * @generated from field: uint64 term = 1;
    */
   term: bigint;
 
   /**
-   * Decimal id of the candidate.
+   * The candidate's ID as a decimal string.
    *
    * @generated from field: string candidate_id = 2;
    */
   candidateId: string;
 
   /**
-   * Index of the candidate's last entry.
+   * The index of the candidate's last entry.
    *
    * @generated from field: uint64 last_log_index = 3;
    */
   lastLogIndex: bigint;
 
   /**
-   * Its term.
+   * The term of that entry.
    *
    * @generated from field: uint64 last_log_term = 4;
    */
   lastLogTerm: bigint;
 
   /**
-   * Identity.
+   * Identifies the sender and the receiver.
    *
    * @generated from field: rustmq.controller.RaftEnvelope envelope = 5;
    */
   envelope?: RaftEnvelope | undefined;
 
   /**
-   * As in VoteRequest.
+   * See VoteRequest.leadership_transfer.
    *
    * @generated from field: bool leadership_transfer = 6;
    */
   leadershipTransfer: boolean;
 
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 7;
    */
@@ -925,55 +927,55 @@ export const PreVoteRequestSchema: GenMessage<PreVoteRequest> = /*@__PURE__*/
   messageDesc(file_controller_raft, 16);
 
 /**
- * Answer to a pre-vote.
+ * The response of PreVote.
  *
  * @generated from message rustmq.controller.PreVoteResponse
  */
 export type PreVoteResponse = Message<"rustmq.controller.PreVoteResponse"> & {
   /**
-   * If granted: the term that was asked for; otherwise the voter's.
+   * The requested term if the vote is granted, and otherwise the voter's term.
    *
    * @generated from field: uint64 term = 1;
    */
   term: bigint;
 
   /**
-   * Whether it would vote for the candidate.
+   * Whether the voter would vote for the candidate.
    *
    * @generated from field: bool vote_granted = 2;
    */
   voteGranted: boolean;
 
   /**
-   * For people.
+   * A human-readable explanation.
    *
    * @generated from field: string reason = 3;
    */
   reason: string;
 
   /**
-   * Identity.
+   * Identifies the sender and the receiver.
    *
    * @generated from field: rustmq.controller.RaftEnvelope envelope = 4;
    */
   envelope?: RaftEnvelope | undefined;
 
   /**
-   * A refusal by a controller that has no vote any more: newest entry that it knows to be committed; 0: none is named.
+   * See VoteResponse.committed_index.
    *
    * @generated from field: uint64 committed_index = 5;
    */
   committedIndex: bigint;
 
   /**
-   * Term of that entry.
+   * The term of the entry at committed_index.
    *
    * @generated from field: uint64 committed_term = 6;
    */
   committedTerm: bigint;
 
   /**
-   * The asker was removed from the quorum, and that is committed: it stays quiet from here on.
+   * See VoteResponse.removed.
    *
    * @generated from field: bool removed = 7;
    */
@@ -988,34 +990,34 @@ export const PreVoteResponseSchema: GenMessage<PreVoteResponse> = /*@__PURE__*/
   messageDesc(file_controller_raft, 17);
 
 /**
- * Campaign at once.
+ * The request of TimeoutNow.
  *
  * @generated from message rustmq.controller.TimeoutNowRequest
  */
 export type TimeoutNowRequest = Message<"rustmq.controller.TimeoutNowRequest"> & {
   /**
-   * Leader's term; another than the current one is ignored.
+   * The leader's term. The request is ignored unless this is the current term.
    *
    * @generated from field: uint64 term = 1;
    */
   term: bigint;
 
   /**
-   * Decimal id of the leader.
+   * The leader's ID as a decimal string.
    *
    * @generated from field: string leader_id = 2;
    */
   leaderId: string;
 
   /**
-   * Identity.
+   * Identifies the sender and the receiver.
    *
    * @generated from field: rustmq.controller.RaftEnvelope envelope = 3;
    */
   envelope?: RaftEnvelope | undefined;
 
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 4;
    */
@@ -1030,20 +1032,20 @@ export const TimeoutNowRequestSchema: GenMessage<TimeoutNowRequest> = /*@__PURE_
   messageDesc(file_controller_raft, 18);
 
 /**
- * The message has arrived.
+ * Acknowledges TimeoutNow.
  *
  * @generated from message rustmq.controller.TimeoutNowResponse
  */
 export type TimeoutNowResponse = Message<"rustmq.controller.TimeoutNowResponse"> & {
   /**
-   * Target's term.
+   * The target's term.
    *
    * @generated from field: uint64 term = 1;
    */
   term: bigint;
 
   /**
-   * Identity.
+   * Identifies the sender and the receiver.
    *
    * @generated from field: rustmq.controller.RaftEnvelope envelope = 2;
    */
@@ -1058,28 +1060,28 @@ export const TimeoutNowResponseSchema: GenMessage<TimeoutNowResponse> = /*@__PUR
   messageDesc(file_controller_raft, 19);
 
 /**
- * Adds a controller.
+ * The request of AddPeer.
  *
  * @generated from message rustmq.controller.AddPeerRequest
  */
 export type AddPeerRequest = Message<"rustmq.controller.AddPeerRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Who. Its disk id must be one that the quorum has never seen; without one the leader asks at the address, where the new
-   * controller must be running then.
+   * The new controller, whose disk ID must be new to the quorum. If the disk ID is empty, the leader queries the
+   * controller, which must then be running.
    *
    * @generated from field: rustmq.controller.RaftPeer peer = 2;
    */
   peer?: RaftPeer | undefined;
 
   /**
-   * Do not promote it.
+   * Keeps the controller a learner instead of promoting it.
    *
    * @generated from field: bool learner_only = 3;
    */
@@ -1094,27 +1096,27 @@ export const AddPeerRequestSchema: GenMessage<AddPeerRequest> = /*@__PURE__*/
   messageDesc(file_controller_raft, 20);
 
 /**
- * The configuration after the learner was added.
+ * The response of AddPeer.
  *
  * @generated from message rustmq.controller.AddPeerResponse
  */
 export type AddPeerResponse = Message<"rustmq.controller.AddPeerResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * As committed.
+   * The committed configuration that includes the learner.
    *
    * @generated from field: rustmq.controller.RaftConfiguration configuration = 3;
    */
@@ -1129,27 +1131,27 @@ export const AddPeerResponseSchema: GenMessage<AddPeerResponse> = /*@__PURE__*/
   messageDesc(file_controller_raft, 21);
 
 /**
- * Removes a controller.
+ * The request of RemovePeer.
  *
  * @generated from message rustmq.controller.RemovePeerRequest
  */
 export type RemovePeerRequest = Message<"rustmq.controller.RemovePeerRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Who.
+   * The controller ID.
    *
    * @generated from field: uint32 controller_id = 2;
    */
   controllerId: number;
 
   /**
-   * Even if the rest would have no active majority now.
+   * Removes the controller even if the remaining voters would have no active majority.
    *
    * @generated from field: bool force = 3;
    */
@@ -1164,27 +1166,27 @@ export const RemovePeerRequestSchema: GenMessage<RemovePeerRequest> = /*@__PURE_
   messageDesc(file_controller_raft, 22);
 
 /**
- * The configuration after the removal.
+ * The response of RemovePeer.
  *
  * @generated from message rustmq.controller.RemovePeerResponse
  */
 export type RemovePeerResponse = Message<"rustmq.controller.RemovePeerResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * As committed.
+   * The committed configuration after the removal.
    *
    * @generated from field: rustmq.controller.RaftConfiguration configuration = 3;
    */
@@ -1199,20 +1201,21 @@ export const RemovePeerResponseSchema: GenMessage<RemovePeerResponse> = /*@__PUR
   messageDesc(file_controller_raft, 23);
 
 /**
- * Asks for the configuration.
+ * The request of GetConfiguration.
  *
  * @generated from message rustmq.controller.GetConfigurationRequest
  */
 export type GetConfigurationRequest = Message<"rustmq.controller.GetConfigurationRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Confirm with a majority first; answered by the leader only (NOT_LEADER with a hint).
+   * Confirms the result with a majority first. Only the leader can do so; other controllers return NOT_LEADER with a
+   * hint.
    *
    * @generated from field: bool linearizable = 2;
    */
@@ -1227,48 +1230,48 @@ export const GetConfigurationRequestSchema: GenMessage<GetConfigurationRequest> 
   messageDesc(file_controller_raft, 24);
 
 /**
- * How far a controller has come.
+ * A controller's replication progress.
  *
  * @generated from message rustmq.controller.RaftPeerStatus
  */
 export type RaftPeerStatus = Message<"rustmq.controller.RaftPeerStatus"> & {
   /**
-   * Who.
+   * The controller ID.
    *
    * @generated from field: uint32 controller_id = 1;
    */
   controllerId: number;
 
   /**
-   * "probe", "replicate" or "snapshot"; known to the leader only.
+   * "probe", "replicate" or "snapshot". Only the leader reports this.
    *
    * @generated from field: string progress = 2;
    */
   progress: string;
 
   /**
-   * Durable up to here; known to the leader only.
+   * The last log index that is durable on the controller. Only the leader reports this.
    *
    * @generated from field: uint64 match_index = 3;
    */
   matchIndex: bigint;
 
   /**
-   * Heard of within an election timeout; known to the leader only.
+   * Whether a message has arrived from the controller within the election timeout. Only the leader reports this.
    *
    * @generated from field: bool active = 4;
    */
   active: boolean;
 
   /**
-   * Since it was heard of; known to the leader only.
+   * The time since the controller's last message. Only the leader reports this.
    *
    * @generated from field: google.protobuf.Duration last_contact = 5;
    */
   lastContact?: Duration | undefined;
 
   /**
-   * A learner that is promoted once it has caught up.
+   * Whether it is a learner that will be promoted once it has caught up.
    *
    * @generated from field: bool promoting = 6;
    */
@@ -1283,111 +1286,111 @@ export const RaftPeerStatusSchema: GenMessage<RaftPeerStatus> = /*@__PURE__*/
   messageDesc(file_controller_raft, 25);
 
 /**
- * The configuration and how the quorum is doing.
+ * The quorum's configuration and the state of the responding node.
  *
  * @generated from message rustmq.controller.GetConfigurationResponse
  */
 export type GetConfigurationResponse = Message<"rustmq.controller.GetConfigurationResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * As applied by this node.
+   * The configuration that this node has applied.
    *
    * @generated from field: rustmq.controller.RaftConfiguration configuration = 3;
    */
   configuration?: RaftConfiguration | undefined;
 
   /**
-   * 0: not known.
+   * The leader's ID, or 0 if unknown.
    *
    * @generated from field: uint32 leader_id = 4;
    */
   leaderId: number;
 
   /**
-   * Of this node.
+   * This node's term.
    *
    * @generated from field: uint64 term = 5;
    */
   term: bigint;
 
   /**
-   * Of this node.
+   * This node's commit index.
    *
    * @generated from field: uint64 commit_index = 6;
    */
   commitIndex: bigint;
 
   /**
-   * Of this node.
+   * The last index that this node has applied.
    *
    * @generated from field: uint64 applied_index = 7;
    */
   appliedIndex: bigint;
 
   /**
-   * Of this node's log.
+   * The last index in this node's log.
    *
    * @generated from field: uint64 last_index = 8;
    */
   lastIndex: bigint;
 
   /**
-   * Oldest entry that this node still has.
+   * The oldest index still in this node's log.
    *
    * @generated from field: uint64 first_index = 9;
    */
   firstIndex: bigint;
 
   /**
-   * By id.
+   * Each member's progress, ordered by ID.
    *
    * @generated from field: repeated rustmq.controller.RaftPeerStatus peers = 10;
    */
   peers: RaftPeerStatus[];
 
   /**
-   * This node.
+   * This node's controller ID.
    *
    * @generated from field: uint32 controller_id = 11;
    */
   controllerId: number;
 
   /**
-   * Disk of this node.
+   * This node's disk ID.
    *
    * @generated from field: string disk_id = 12;
    */
   diskId: string;
 
   /**
-   * "member", "joining" (waits to be added) or "removed".
+   * "member", "joining" (waiting to be added) or "removed".
    *
    * @generated from field: string state = 13;
    */
   state: string;
 
   /**
-   * Of this node; empty while it is not known.
+   * This node's cluster ID. Empty while unknown.
    *
    * @generated from field: string cluster_id = 14;
    */
   clusterId: string;
 
   /**
-   * Highest level of each feature that this node knows; absent means 1.
+   * The highest level of each feature that this node supports; an absent feature means 1.
    *
    * @generated from field: map<string, uint32> features = 15;
    */
@@ -1402,20 +1405,20 @@ export const GetConfigurationResponseSchema: GenMessage<GetConfigurationResponse
   messageDesc(file_controller_raft, 26);
 
 /**
- * Asks for a read index.
+ * The request of ReadIndex.
  *
  * @generated from message rustmq.controller.ReadIndexRequest
  */
 export type ReadIndexRequest = Message<"rustmq.controller.ReadIndexRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Identity, if a controller asks.
+   * Identifies the sender and the receiver, if the caller is a controller.
    *
    * @generated from field: rustmq.controller.RaftEnvelope envelope = 2;
    */
@@ -1430,41 +1433,41 @@ export const ReadIndexRequestSchema: GenMessage<ReadIndexRequest> = /*@__PURE__*
   messageDesc(file_controller_raft, 27);
 
 /**
- * A read index.
+ * The response of ReadIndex.
  *
  * @generated from message rustmq.controller.ReadIndexResponse
  */
 export type ReadIndexResponse = Message<"rustmq.controller.ReadIndexResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * A read that has applied this index sees every write finished before the call.
+   * Once this index is applied, a read sees every write that finished before the call.
    *
    * @generated from field: uint64 index = 3;
    */
   index: bigint;
 
   /**
-   * Term in which it holds.
+   * The term in which the index was confirmed.
    *
    * @generated from field: uint64 term = 4;
    */
   term: bigint;
 
   /**
-   * Who confirmed it.
+   * The leader that confirmed it.
    *
    * @generated from field: uint32 leader_id = 5;
    */
@@ -1479,20 +1482,20 @@ export const ReadIndexResponseSchema: GenMessage<ReadIndexResponse> = /*@__PURE_
   messageDesc(file_controller_raft, 28);
 
 /**
- * Moves the leadership.
+ * The request of TransferControllerLeadership.
  *
  * @generated from message rustmq.controller.TransferControllerLeadershipRequest
  */
 export type TransferControllerLeadershipRequest = Message<"rustmq.controller.TransferControllerLeadershipRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * A voter. 0: the most advanced one.
+   * The voter to transfer leadership to. 0 selects the most up-to-date one.
    *
    * @generated from field: uint32 target_id = 2;
    */
@@ -1507,34 +1510,34 @@ export const TransferControllerLeadershipRequestSchema: GenMessage<TransferContr
   messageDesc(file_controller_raft, 29);
 
 /**
- * Result of the transfer.
+ * The response of TransferControllerLeadership.
  *
  * @generated from message rustmq.controller.TransferControllerLeadershipResponse
  */
 export type TransferControllerLeadershipResponse = Message<"rustmq.controller.TransferControllerLeadershipResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Leader after the call.
+   * The leader after the call.
    *
    * @generated from field: uint32 leader_id = 3;
    */
   leaderId: number;
 
   /**
-   * Its term.
+   * That leader's Raft term.
    *
    * @generated from field: uint64 term = 4;
    */
@@ -1549,27 +1552,27 @@ export const TransferControllerLeadershipResponseSchema: GenMessage<TransferCont
   messageDesc(file_controller_raft, 30);
 
 /**
- * Kinds of entries.
+ * The kinds of log entry.
  *
  * @generated from enum rustmq.controller.LogEntryType
  */
 export const LogEntryType = {
   /**
-   * A command to the metadata state machine.
+   * A command for the metadata state machine.
    *
    * @generated from enum value: LOG_COMMAND = 0;
    */
   LOG_COMMAND: 0,
 
   /**
-   * A change of the quorum's configuration.
+   * A change to the quorum's configuration.
    *
    * @generated from enum value: LOG_CONFIGURATION = 1;
    */
   LOG_CONFIGURATION: 1,
 
   /**
-   * Nothing; the first entry of each term.
+   * The empty entry that starts each term.
    *
    * @generated from enum value: LOG_NOOP = 2;
    */
@@ -1577,7 +1580,7 @@ export const LogEntryType = {
 } as const;
 
 /**
- * Kinds of entries.
+ * The kinds of log entry.
  *
  * @generated from enum rustmq.controller.LogEntryType
  */
@@ -1590,14 +1593,14 @@ export const LogEntryTypeSchema: GenEnum<LogEntryType> = /*@__PURE__*/
   enumDesc(file_controller_raft, 0);
 
 /**
- * Internal listeners only. A call without an answer from the core ends with ABORTED, which its sender takes as a lost
- * message.
+ * Served on internal listeners only. If the Raft core produces no response, the call ends with ABORTED, which the
+ * sender treats as a lost message.
  *
  * @generated from service rustmq.controller.ControllerRaftService
  */
 export const ControllerRaftService: GenService<{
   /**
-   * Asks for a vote (Raft section 5.2).
+   * Requests a vote (Raft section 5.2).
    *
    * @generated from rpc rustmq.controller.ControllerRaftService.RequestVote
    */
@@ -1607,7 +1610,7 @@ export const ControllerRaftService: GenService<{
     output: typeof VoteResponseSchema;
   },
   /**
-   * Replicates entries (Raft section 5.3); an answer means that they are durable.
+   * Replicates entries (Raft section 5.3). A successful response means that they are durable.
    *
    * @generated from rpc rustmq.controller.ControllerRaftService.AppendEntries
    */
@@ -1617,7 +1620,7 @@ export const ControllerRaftService: GenService<{
     output: typeof AppendEntriesResponseSchema;
   },
   /**
-   * Brings a follower up to date whose next entry is compacted (Raft section 7).
+   * Sends a snapshot to a follower whose next entry has been compacted away (Raft section 7).
    *
    * @generated from rpc rustmq.controller.ControllerRaftService.InstallSnapshot
    */
@@ -1627,7 +1630,7 @@ export const ControllerRaftService: GenService<{
     output: typeof InstallSnapshotResponseSchema;
   },
   /**
-   * Asks whether a vote would be granted, without touching any term (Raft thesis section 9.6).
+   * Checks whether a vote would be granted, without changing any term (Raft thesis section 9.6).
    *
    * @generated from rpc rustmq.controller.ControllerRaftService.PreVote
    */
@@ -1637,7 +1640,7 @@ export const ControllerRaftService: GenService<{
     output: typeof PreVoteResponseSchema;
   },
   /**
-   * Tells the target of a leadership transfer to campaign at once (Raft thesis section 3.10).
+   * Tells the target of a leadership transfer to start an election immediately (Raft thesis section 3.10).
    *
    * @generated from rpc rustmq.controller.ControllerRaftService.TimeoutNow
    */
@@ -1647,7 +1650,7 @@ export const ControllerRaftService: GenService<{
     output: typeof TimeoutNowResponseSchema;
   },
   /**
-   * Adds a controller as a learner; it is promoted to voter once it has caught up.
+   * Adds a controller as a learner, which is promoted to voter once it has caught up.
    *
    * @generated from rpc rustmq.controller.ControllerRaftService.AddPeer
    */
@@ -1667,7 +1670,7 @@ export const ControllerRaftService: GenService<{
     output: typeof RemovePeerResponseSchema;
   },
   /**
-   * Who votes, who learns, how far each has come.
+   * Returns the voters, the learners and their replication progress.
    *
    * @generated from rpc rustmq.controller.ControllerRaftService.GetConfiguration
    */
@@ -1677,7 +1680,7 @@ export const ControllerRaftService: GenService<{
     output: typeof GetConfigurationResponseSchema;
   },
   /**
-   * The commit index that a linearizable read must have applied (Raft thesis section 6.4).
+   * Returns the commit index that must be applied before a linearizable read (Raft thesis section 6.4).
    *
    * @generated from rpc rustmq.controller.ControllerRaftService.ReadIndex
    */
@@ -1687,7 +1690,7 @@ export const ControllerRaftService: GenService<{
     output: typeof ReadIndexResponseSchema;
   },
   /**
-   * Moves the leadership of the quorum to another voter.
+   * Transfers the leadership of the quorum to another voter.
    *
    * @generated from rpc rustmq.controller.ControllerRaftService.TransferControllerLeadership
    */
