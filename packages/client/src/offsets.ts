@@ -1,6 +1,6 @@
 /**
- * Finds offsets and deletes old records: calls that name many partitions, split by the server that leads them and put
- * together again in the caller's order. Partitions whose leader has moved are asked again until the deadline.
+ * ListOffsets and DeleteRecords. Each call is split by partition leader, and the results are returned in the caller's
+ * order. Partitions whose leader has moved are retried until the deadline.
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import {
@@ -20,7 +20,7 @@ export interface PartitionRef {
   readonly partition: number;
 }
 
-/** A place in a partition: one of its ends, an offset, or the first record at or after a time. */
+/** A position in a partition: its start, its end, an offset, or the first record at or after a time. */
 export type Position = 'earliest' | 'latest' | number | Date;
 
 /** Most entries that one call takes. */
@@ -54,7 +54,7 @@ interface Bounds {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What a reader sees of transactions: whole, committed ones, or also those that are open or were aborted. */
+/** Whether a consumer reads only committed transactions, or open and aborted ones too. Kafka: `isolation.level`. */
 export type Isolation = 'committed' | 'uncommitted';
 
 /** `isolation_level` of requests. */
@@ -164,7 +164,7 @@ async function askLeaders<Extra, Result extends WireResult>(
             const result = results[at];
             const error =
               result === undefined
-                ? new DomainError('UNKNOWN_ERROR', `${channel.address} left out an answer`)
+                ? new DomainError('UNKNOWN_ERROR', `${channel.address} returned no result for a partition`)
                 : errorOfResult(result, formatTopicPartition(topic, partition));
             if (error === undefined) answers[index] = result;
             else failures.push(reasons.explain(error));
@@ -216,7 +216,7 @@ export function unroutable(metadata: Metadata, topic: string, partition: number)
   if (known !== undefined && known.partitions[partition] === undefined) {
     return new DomainError(
       'PARTITION_NOT_FOUND',
-      `topic ${topic} has ${known.partitions.length} partitions, not number ${partition}`,
+      `topic ${topic} has no partition ${partition} (it has ${known.partitions.length} partitions)`,
     );
   }
   return new DomainError('NOT_AVAILABLE', `${formatTopicPartition(topic, partition)} has no leader at the moment`);

@@ -1,7 +1,7 @@
 /**
- * Messages that many others contain, and the error fields of a body, read and written field by field: Duration, Timestamp,
- * `rustmq.common.TopicPartition`. Times are whole milliseconds: a wait is rounded up, so that one that was named is never
- * none; a point in time is rounded down.
+ * Field-level readers and writers for widely used messages (Duration, Timestamp and `rustmq.common.TopicPartition`) and
+ * for the error fields of a response. Times are whole milliseconds. Durations are rounded up, so that a positive one
+ * never becomes 0, and timestamps are rounded down.
  */
 import { type WireReader, WireWriter } from './bytes.ts';
 import { DomainError, type ErrorName, errorName } from './errors.ts';

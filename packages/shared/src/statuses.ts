@@ -1,7 +1,7 @@
 /**
- * How errors travel, for both ends: the number of each gRPC status, the error that a bare status stands for (a foreign
- * server, a proxy, the transport itself), and the error in a `rustmq.common.ErrorResponse`. Never matches on texts.
- * Statuses: https://grpc.io/docs/guides/status-codes
+ * How errors cross the wire: the number of each gRPC status, the error that a bare status stands for (from another
+ * server, a proxy or the transport), the error fields of a result, and `rustmq.common.ErrorResponse`. Errors are never
+ * identified by their text. Statuses: https://grpc.io/docs/guides/status-codes
  */
 import {
   boundText,

@@ -1,4 +1,4 @@
-/** Consumer groups from outside: which there are, who reads what, how far they are, and where they go on. Through a gateway or brokers. */
+/** Consumer group administration, which works through a gateway or directly with brokers. */
 import { ConsumerService, type GroupLag, type GroupMember, type GroupSummary } from '@fleetmq/gen/client/consumer';
 import { type CommitResult, resultOf } from '../consumer/group/calls.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
@@ -10,7 +10,7 @@ import { type AdminCalls, allPages, orDone } from './calls.ts';
 export interface GroupDescription {
   readonly group: GroupSummary;
   readonly members: readonly GroupMember[];
-  /** Of each partition that the group has an offset of. */
+  /** The committed offset and high watermark of each partition in which the group has committed. */
   readonly lags: readonly GroupLag[];
 }
 
@@ -26,9 +26,9 @@ export interface ListGroupsOptions extends CallBounds {
 }
 
 export interface ResetOptions extends CallBounds {
-  /** Default: all that the group has an offset of. */
+  /** The partitions to reset. Default: all in which the group has committed. */
   readonly partitions?: readonly PartitionRef[];
-  /** Only say what would be done. */
+  /** Returns the new offsets without storing them. Default: false. */
   readonly dryRun?: boolean;
 }
 
@@ -60,7 +60,11 @@ export class Groups {
     return pages.flatMap(({ groups }) => groups);
   }
 
-  /** GROUP_NOT_FOUND. */
+  /**
+   * Returns a group's state, members and progress in each partition. Kafka: `describeConsumerGroups`.
+   *
+   * @throws GROUP_NOT_FOUND if the group has no members and no offsets.
+   */
   async describe(groupId: string, options: CallBounds = {}): Promise<GroupDescription> {
     const request = { clientId: this.#calls.clientId, groupId };
     const answer = await this.#coordinator.call(this.#calls.bounds(options), async (channel, call) =>
@@ -69,7 +73,11 @@ export class Groups {
     return { group: answer.group as GroupSummary, members: answer.members, lags: answer.lags };
   }
 
-  /** With its offsets. GROUP_NOT_FOUND, GROUP_NOT_EMPTY. */
+  /**
+   * Deletes a group and its committed offsets. Kafka: `deleteConsumerGroups`.
+   *
+   * @throws GROUP_NOT_EMPTY if the group has members, or GROUP_NOT_FOUND if it does not exist.
+   */
   async delete(groupId: string, options: CallBounds = {}): Promise<void> {
     const request = { clientId: this.#calls.clientId, groupId };
     await this.#coordinator.call(
@@ -80,7 +88,12 @@ export class Groups {
     );
   }
 
-  /** Moves an empty group to another place; answers its offsets then, one for each partition. GROUP_NOT_FOUND, GROUP_NOT_EMPTY. */
+  /**
+   * Moves a group's committed offsets to `position`, and returns each partition's new offset or error. Kafka:
+   * `alterConsumerGroupOffsets`.
+   *
+   * @throws GROUP_NOT_EMPTY if the group has members, or GROUP_NOT_FOUND if it does not exist and `partitions` is not given.
+   */
   async reset(groupId: string, position: Position, options: ResetOptions = {}): Promise<readonly CommitResult[]> {
     const request = {
       clientId: this.#calls.clientId,
@@ -95,7 +108,7 @@ export class Groups {
     return answer.offsets.map(resultOf);
   }
 
-  /** Each group may have another one. */
+  /** A new instance for each call, because groups have different coordinators. */
   get #coordinator(): CoordinatorCalls {
     return new CoordinatorCalls(this.#metadata);
   }

@@ -1,4 +1,6 @@
-/** ConsumerService: the reading calls as raw bytes, the others typed; those of groups are in groups.ts. */
+/**
+ * ConsumerService. The fetch calls work on raw bytes and the others on decoded messages. Group calls are in groups.ts.
+ */
 import { create } from '@bufbuild/protobuf';
 import { ConsumerService, DeleteRecordsResponseSchema, ListOffsetsResponseSchema } from '@fleetmq/gen/client/consumer';
 import { durationFromProto } from '@fleetmq/metadata/wire';
@@ -49,9 +51,13 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
         const request = decodeSubscribe(bytes, assertCount);
         if (request.groupId !== '') throw membersElsewhere();
         if (subscriptions.count >= streams.subscriptionsMax) {
-          throw new DomainError('LIMIT_EXCEEDED', `${subscriptions.count} subscriptions are open`, {
-            retryAfterMs: 1_000,
-          });
+          throw new DomainError(
+            'LIMIT_EXCEEDED',
+            `too many open subscriptions (${subscriptions.count}; see limits.subscriptions)`,
+            {
+              retryAfterMs: 1_000,
+            },
+          );
         }
         subscriptions.count++;
         try {

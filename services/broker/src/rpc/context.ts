@@ -1,4 +1,4 @@
-/** What the services of a broker are made of; one value per listener. */
+/** The dependencies of a broker's RPC handlers. Each listener has its own context. */
 
 import type { ListenerName, MetadataImage } from '@fleetmq/metadata';
 import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';

@@ -1,4 +1,4 @@
-/** The calls of consumer groups, part of ConsumerService: each goes to the coordinator of its group. */
+/** The consumer group calls of ConsumerService, each of which is handled by the group's coordinator. */
 import { create } from '@bufbuild/protobuf';
 import type { ServiceImpl } from '@connectrpc/connect';
 import {

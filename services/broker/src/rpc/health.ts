@@ -20,8 +20,8 @@ export function healthRoutes(context: RpcContext): ServiceRoutes {
       const problems = failed.map(({ topicId, partition, reason }) => {
         return `${formatTopicPartition(image.topicById(topicId as TopicId)?.name ?? topicId, partition)}: ${reason}`;
       });
-      if (link.state === 'fenced') problems.unshift('the controllers keep this broker out of service');
-      if (lacking > 0) problems.push(`${lacking} partitions that it leads lack an in-sync replica`);
+      if (link.state === 'fenced') problems.unshift('the controllers have fenced this broker');
+      if (lacking > 0) problems.push(`this broker leads ${lacking} under-replicated partitions`);
       // The link drains when this process stops; that an operator has drained the broker is in the metadata.
       const isDrained = link.state === 'active' && image.broker(localId as BrokerId)?.state === 'draining';
       const linkState = isDrained ? 'draining' : link.state;

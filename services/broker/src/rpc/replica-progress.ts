@@ -1,4 +1,4 @@
-/** How far the replicas of a partition have come, as its leader knows it: the same answer for GetISR and GetPartitionState. */
+/** Reports a replica's progress as its leader sees it, for GetISR and GetPartitionState. */
 import type { Replica } from '../shell/partitions/replica.ts';
 import type { Replicator } from '../shell/replication/replicator.ts';
 

@@ -1,6 +1,6 @@
 /**
- * BrokerReplicationService, on internal listeners only. Replication itself is raw; what the controllers decide is passed on
- * to them.
+ * BrokerReplicationService, on internal listeners only. Replication works on raw bytes. Calls that the controllers
+ * decide are forwarded to them.
  */
 import { create } from '@bufbuild/protobuf';
 import {
@@ -42,7 +42,7 @@ export function replicationRoutes(context: RpcContext): ServiceRoutes {
         requireAddressee(request, image.cluster.clusterId, localId);
         const known = image.broker(request.brokerId as BrokerId)?.brokerEpoch ?? 0;
         if (request.brokerEpoch < BigInt(known)) {
-          const text = `broker ${request.brokerId} is known under registration ${known}`;
+          const text = `broker ${request.brokerId} has registered again with epoch ${known}`;
           throw new DomainError('STALE_BROKER_EPOCH', text);
         }
         const answer = { brokerEpoch: BigInt(link.brokerEpoch), metadataVersion: BigInt(watch.version) };
@@ -56,7 +56,10 @@ export function replicationRoutes(context: RpcContext): ServiceRoutes {
         }
         const { leaderEpoch: known } = replica.state;
         if (request.currentLeaderEpoch !== 0 && request.currentLeaderEpoch < known) {
-          throw new DomainError('STALE_EPOCH', `leader epoch ${known} is known, not ${request.currentLeaderEpoch}`);
+          throw new DomainError(
+            'STALE_EPOCH',
+            `leader epoch ${request.currentLeaderEpoch} is stale; the current one is ${known}`,
+          );
         }
         const end = replica.openLog().endOffsetForEpoch(request.leaderEpoch as LeaderEpoch);
         const answer = { leaderEpoch: end.epoch, endOffset: BigInt(end.endOffset) };

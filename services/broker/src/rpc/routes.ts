@@ -1,6 +1,6 @@
 /**
- * Which services a listener mounts. Clients get what is theirs; gateways and other brokers also get it on the internal
- * listener, with internal addresses in hints and metadata.
+ * The services that each listener mounts. The internal listener also serves the producer, consumer and metadata
+ * services to gateways and other brokers, with internal addresses in leader hints and metadata.
  */
 import { AuthService } from '@fleetmq/gen/client/auth';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
@@ -77,7 +77,7 @@ function streamingRoutes(): ServiceRoutes {
 
 function authRoutes(): ServiceRoutes {
   return typedRoutes(AuthService, {
-    authenticate: () => unimplemented('Authenticate: this cluster runs in open mode, and logging in'),
-    logout: () => unimplemented('Logout: this cluster runs in open mode, and logging in'),
+    authenticate: () => unimplemented('Authenticate'),
+    logout: () => unimplemented('Logout'),
   });
 }

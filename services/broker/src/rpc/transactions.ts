@@ -1,4 +1,4 @@
-/** The calls of transactions: those of producers and operators, part of ProducerService, and TransactionService between brokers. */
+/** The transaction calls of ProducerService, and the TransactionService that brokers use among themselves. */
 import { create } from '@bufbuild/protobuf';
 import type { ServiceImpl } from '@connectrpc/connect';
 import {
@@ -90,7 +90,7 @@ export function transactionRoutes({ transactions, participants, image }: RpcCont
       });
       if (unknown !== undefined) {
         const name = formatTopicPartition(unknown.topic, unknown.partition);
-        throw new DomainError('NOT_AVAILABLE', `this broker has not heard of ${name} yet`);
+        throw new DomainError('NOT_AVAILABLE', `${name} is not in this broker's metadata yet`);
       }
       await transactions.enlist(enlisted);
       return create(EnlistInTransactionResponseSchema);

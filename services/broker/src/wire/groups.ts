@@ -1,4 +1,4 @@
-/** The calls of consumer groups: requests in, answers out. */
+/** Converts the requests and responses of consumer group calls. */
 import { create } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type {
@@ -107,7 +107,7 @@ export function resetFromProto(request: ResetOffsetsRequest, wallMs: number): Of
   const { groupId, partitions, dryRun } = request;
   const backMs = durationFromProto(request.back, 'back');
   if ((backMs === undefined) === (request.position === undefined)) {
-    throw new DomainError('INVALID_REQUEST', 'exactly one of position and back says where to');
+    throw new DomainError('INVALID_REQUEST', 'set exactly one of position and back');
   }
   const position =
     request.position ??
@@ -119,5 +119,5 @@ export function resetFromProto(request: ResetOffsetsRequest, wallMs: number): Of
 
 function assertPartitionsMax(count: number): void {
   if (count <= partitionsMax) return;
-  throw new DomainError('INVALID_REQUEST', `${count} partitions in one call; at most ${partitionsMax} are allowed`);
+  throw new DomainError('INVALID_REQUEST', `the request has ${count} partitions; at most ${partitionsMax} are allowed`);
 }

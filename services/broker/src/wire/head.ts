@@ -1,4 +1,4 @@
-/** What all requests of clients begin with: the version of the contract (field 1) and the client's id (field 2). */
+/** The fields that every client request starts with: the API version (field 1) and the client ID (field 2). */
 import { readVersion } from '@fleetmq/metadata';
 import { type FieldTable, readText } from '@fleetmq/shared';
 

@@ -1,4 +1,4 @@
-/** ListOffsets and DeleteRecords: positions in, answers out. */
+/** Converts the positions and results of ListOffsets and DeleteRecords. */
 import { create } from '@bufbuild/protobuf';
 import {
   type DeleteRecordsPartitionResponse,

@@ -1,4 +1,4 @@
-/** The calls of transactions: requests in, answers out. */
+/** Converts the requests and responses of transaction calls. */
 import { create } from '@bufbuild/protobuf';
 import type { EndRequest, EnlistRequest, InitRequest, TransactionalProducer } from '@fleetmq/coordinator';
 import type { EndTransactionRequest, EnlistInTransactionRequest } from '@fleetmq/gen/broker/transaction';
@@ -61,5 +61,8 @@ export function summaryToProto({ producer, ageMs }: ProducerView): TransactionSu
 
 function assertParticipants(count: number): void {
   if (count <= participantsMax) return;
-  throw new DomainError('INVALID_REQUEST', `${count} partitions and groups; at most ${participantsMax} are allowed`);
+  throw new DomainError(
+    'INVALID_REQUEST',
+    `the request has ${count} partitions and groups; at most ${participantsMax} are allowed`,
+  );
 }

@@ -1,6 +1,6 @@
 /**
- * AdminService: every call goes to the leader of the controllers. After a change the answer waits until this gateway knows
- * it too, so that whoever made a topic here can write to it here at once.
+ * AdminService: forwards every call to the controllers' leader. After a change, the response waits until this gateway's
+ * metadata includes it, so that a client can write to a topic immediately after creating it.
  */
 import type { DescMessage, DescMethodUnary, MessageShape } from '@bufbuild/protobuf';
 import type { HandlerContext, ServiceImpl } from '@connectrpc/connect';
@@ -61,7 +61,7 @@ const methodKinds: Readonly<Record<AdminMethod, 'read' | 'write'>> = {
 
 export function adminRoutes(deps: AdminDeps): ServiceRoutes {
   const handlers = AdminService.methods.map((method) => {
-    assert(method.methodKind === 'unary', `${method.name} is not unary: it needs a way of its own`);
+    assert(method.methodKind === 'unary', `${method.name} is not unary and needs its own handler`);
     return [method.localName, forward(method as DescMethodUnary, deps)];
   });
   return typedRoutes(AdminService, Object.fromEntries(handlers) as ServiceImpl<typeof AdminService>);

@@ -1,4 +1,4 @@
-/** ConsumerService: reads go to the partitions' leaders, calls of a group to its coordinator. */
+/** ConsumerService: routes reads to the partitions' leaders, and group calls to the group's coordinator. */
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import type { AnswerMemory, Checksum, Random } from '@fleetmq/shared';

@@ -1,4 +1,7 @@
-/** ProducerService: writes go to the partitions' leaders, producer ids come from any broker, calls of transactions go to their coordinators. */
+/**
+ * ProducerService: routes writes to the partitions' leaders, requests for a producer ID to any broker, and transaction
+ * calls to their coordinator.
+ */
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import type { Random } from '@fleetmq/shared';

@@ -1,4 +1,4 @@
-/** Everything that the client listener of a gateway mounts, besides health and reflection. */
+/** The services that a gateway's client listener mounts, apart from health and reflection. */
 import { AuthService } from '@fleetmq/gen/client/auth';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';

@@ -1,4 +1,4 @@
-/** Calls of the contract that are not built yet: each answers UNIMPLEMENTED and says what is missing. */
+/** Handlers for services that are in the contract but not implemented. Every call fails with UNIMPLEMENTED. */
 import type { DescService } from '@bufbuild/protobuf';
 import type { ServiceImpl } from '@connectrpc/connect';
 import { DomainError } from '@fleetmq/shared';
@@ -7,7 +7,9 @@ import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 /** A handler for any unary method. */
 function unimplemented(what: string): () => Promise<never> {
   return () =>
-    Promise.reject(new DomainError('UNIMPLEMENTED', `${what} not built yet; docs/reference/rpcs.md lists what works`));
+    Promise.reject(
+      new DomainError('UNIMPLEMENTED', `${what} not built yet; docs/reference/rpcs.md lists the supported calls`),
+    );
 }
 
 /** A handler for any method with a response stream. */

@@ -1,7 +1,7 @@
 /**
- * The calls of consumer groups and of transactions: passed on as bytes to the coordinator, which is the leader of the partition that the id
- * belongs to. All of them may be repeated: so that a second JoinGroup makes no second member, new members get their id here, and what a repeated farewell does not find
- * any more was ended by the first.
+ * Forwards group and transaction calls as bytes to the coordinator, which is the leader of the partition that the ID
+ * maps to. All of them are safe to retry. The gateway assigns a new member's ID, so a retried JoinGroup cannot create a
+ * second member, and a retried LeaveGroup or DeleteGroup that finds nothing counts as a success.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
@@ -52,7 +52,7 @@ export async function callCoordinator(
     request: message,
     choose: () => coordinatorOf(upstreams, place),
     isCurrent: (broker) => isLedBy(locationOf(upstreams, place), broker),
-    noBrokerText: 'nobody coordinates it at the moment',
+    noBrokerText: 'the coordinator partition has no leader',
     doneCode: endedCodes.get(method),
   };
   return await callBroker(upstreams, call, context);
@@ -85,7 +85,7 @@ function locationOf(upstreams: Upstreams, { topic, id }: CoordinatorKey): Locati
 function readId(request: Uint8Array, wanted: number): string {
   let id = '';
   visitFields(new WireReader(request), (field, reader) => {
-    if (field === wanted) id = readText(reader, 'an id', idBytesMax);
+    if (field === wanted) id = readText(reader, 'an ID', idBytesMax);
   });
   return id;
 }

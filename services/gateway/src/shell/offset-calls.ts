@@ -1,4 +1,4 @@
-/** ListOffsets and DeleteRecords: one question per partition, answered by its leader. Both may be repeated without harm. */
+/** ListOffsets and DeleteRecords: sends each entry to its partition's leader. Both calls are safe to retry. */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import {
   ConsumerService,

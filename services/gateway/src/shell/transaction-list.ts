@@ -1,4 +1,7 @@
-/** ListTransactions: every coordinator is asked for its ids, and their pages become one. Who cannot be asked fails the call: a list with holes would mislead. */
+/**
+ * ListTransactions: queries every coordinator and merges their pages. The call fails if a coordinator is unreachable,
+ * because an incomplete list would be misleading.
+ */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import {
   ListTransactionsRequestSchema,
@@ -52,7 +55,7 @@ function coordinatorsOf(upstreams: Upstreams): readonly Leader[] {
   for (let partition = 0; partition < (topic?.partitionCount ?? 0); partition++) {
     const location = upstreams.locate({ topic: transactionsTopic, partition });
     if (location.kind !== 'leader') {
-      const text = `${transactionsTopic}-${partition} has no leader at the moment, which knows a part of them`;
+      const text = `cannot list all transactions: ${transactionsTopic}-${partition} has no leader`;
       throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 100 });
     }
     const { leader } = location;

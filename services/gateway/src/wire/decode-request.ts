@@ -12,7 +12,7 @@ export function decodeRequest<Request extends Message & { readonly version?: { r
   try {
     request = fromBinary(schema, bytes);
   } catch (error) {
-    throw new DomainError('INVALID_REQUEST', `this is no ${schema.name}`, { cause: error });
+    throw new DomainError('INVALID_REQUEST', `the request is not a valid ${schema.name}`, { cause: error });
   }
   assertMajor(request.version?.major ?? 0);
   return request;

@@ -1,10 +1,10 @@
 /**
- * Calls that name many partitions, as bytes: a request is cut into its entries and what is common to them, put together
- * again for each leader, and the answers are merged in the order of the request. Nothing is copied: the pieces are views of
- * the request and of the answers.
+ * Splits and merges multi-partition calls as bytes. A request is split into its entries and its common fields and
+ * reassembled for each leader, and the responses are merged in request order. Nothing is copied: the pieces are views
+ * of the original messages.
  *
- * Invariant: the parts of a request, joined, are the same message again as far as its fields are known here (fields that
- * the caller asked to drop excepted); each entry has exactly one result.
+ * Invariants: joining the parts of a request gives an equivalent message, apart from fields that the caller chose to
+ * drop, and each entry has exactly one result.
  */
 import { readVersion } from '@fleetmq/metadata';
 import {
@@ -95,7 +95,7 @@ export function splitRequest(request: Uint8Array, layout: CallLayout, options: S
 }
 
 function tooMany(count: number, max: number): DomainError {
-  const text = count === 0 ? 'the request names no partition' : `the request names more than ${max} partitions`;
+  const text = count === 0 ? 'the request has no partitions' : `the request has more than ${max} partitions`;
   return new DomainError('INVALID_REQUEST', `${text}; 1 to ${max} are allowed`);
 }
 

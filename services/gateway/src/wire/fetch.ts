@@ -1,9 +1,10 @@
 /**
- * Fetches over many leaders, as bytes: the bounds of a request, each leader's share of them, and one answer out of several
- * within the asked size. Batches are never looked at; whole partitions are left out of an answer when it gets too large.
+ * Handles fetches that span several leaders, as bytes: applies the request's limits, divides them among the leaders,
+ * and merges the responses within the requested size. Batches are never inspected; if the response would be too large,
+ * whole partitions are returned without their batches.
  *
- * Invariants: the answer has one result per entry, in order; a result that was emptied says so by its next offset, which is
- * the asked one; the first partition with data, in the order of the turn, is never emptied, however large it is.
+ * Invariants: the response has one result per entry, in order. An emptied result has the requested offset as its next
+ * offset. The first partition with data, in the current rotation, is never emptied, however large it is.
  */
 import {
   DomainError,
@@ -62,7 +63,7 @@ export function readFetch(request: Uint8Array, bounds: FetchBounds): FetchParams
     },
   });
   if (replicaId !== 0) {
-    throw new DomainError('UNAUTHORIZED', `replica_id ${replicaId}: only consumers fetch here; leave it 0`);
+    throw new DomainError('UNAUTHORIZED', `replica_id must be 0, not ${replicaId}: Fetch is only for consumers`);
   }
   return { ...split, ...clampBudget(budget, bounds) };
 }

@@ -1,6 +1,6 @@
 /**
- * What a gateway has to know of produce requests: where they go, how long they may take, and whether repeating them is safe.
- * Repeating is safe when the broker can tell a batch that it already has: by producer id and sequence, or by idempotency key.
+ * Reads what a gateway needs from a produce request: its destination, its timeout, and whether it is safe to retry. A
+ * retry is safe if the broker can detect a duplicate, by producer ID and sequence number or by idempotency key.
  */
 import { readVersion } from '@fleetmq/metadata';
 import {

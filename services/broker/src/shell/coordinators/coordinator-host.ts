@@ -1,9 +1,10 @@
 /**
- * The coordinator of one partition of groups or transactions, for as long as this broker leads it in one leader epoch. Its state is what the
- * partition's log says: read once in full, then kept up by the records that it appends itself, since nobody else may write there.
+ * Runs the coordinator of one group or transaction partition while this broker leads it in one leader epoch. The host
+ * replays the partition's log once and then applies the records that it appends, since nothing else may write there.
  *
- * Invariants: a decision is applied when its records are in the log, and in their order; no answer leaves before everything that
- * it rests on is committed. After an append that was not acknowledged the host is over: what counts then is the log, read again.
+ * Invariants: decisions are applied in log order, once their records are in the log, and no response is sent before
+ * everything that it depends on is committed. After an unacknowledged append the host is discarded, and the state is
+ * reloaded from the log.
  */
 import { barrierRecord, type CallMoment, type Decision, type StoredRecord } from '@fleetmq/coordinator';
 import type { PartitionLog } from '@fleetmq/log';
@@ -197,7 +198,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
       stored.push(this.#append(batch, apply));
       if (this.#endOffset !== before) continue;
       // Refused: what comes behind it would do harm without it, and half a decision is for a coordinator that starts anew.
-      if (stored.length > 1) this.#end('a part of a change was refused');
+      if (stored.length > 1) this.#end('part of a change could not be appended');
       break;
     }
     await Promise.all(stored);
@@ -212,7 +213,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     for (const { key, value } of records) builder.append(key, value);
     const log = replica.openLog();
     const before = this.#endOffset;
-    if (!this.isCurrent || log.endOffset !== before) throw this.#end('leadership has moved');
+    if (!this.isCurrent || log.endOffset !== before) throw this.#end('its leader has changed');
     const ask = {
       target: { topic, partition },
       acks: ackLevel.all,
@@ -238,7 +239,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
 
   async #untilCommitted(): Promise<void> {
     const { replica, moment } = this.#options;
-    if (!this.isCurrent) throw this.#end('leadership has moved');
+    if (!this.isCurrent) throw this.#end('its leader has changed');
     const deadlineMs = moment().nowMs + commitTimeoutMs;
     await new Promise<void>((resolve, reject) => {
       const done = (error: DomainError | undefined): void => {
@@ -251,7 +252,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
 
   #end(reason: string): DomainError {
     this.#isOver = true;
-    const text = `the coordinator of ${this.#options.replica.name} has to start anew: ${reason}`;
+    const text = `the coordinator of ${this.#options.replica.name} must reload its state: ${reason}`;
     return new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 50, outcomeUnknown: true });
   }
 }
@@ -278,8 +279,8 @@ async function replay(log: PartitionLog, checksum: Checksum, show: (record: Stor
   while (from < log.endOffset) {
     const read = await log.read({ from: from as Offset, upTo: log.endOffset, maxBytes: readBytesMax });
     if (read.nextOffset <= from) {
-      assert(log.endOffset <= from, `nothing is at ${from}, and the log ends at ${log.endOffset}`);
-      throw new DomainError('NOT_AVAILABLE', 'the log of the coordinator was cut while it was read');
+      assert(log.endOffset <= from, `no batch at offset ${from}, although the log ends at ${log.endOffset}`);
+      throw new DomainError('NOT_AVAILABLE', 'the coordinator log was truncated while it was being loaded');
     }
     const cursor = new FrameCursor(read.bytes);
     while (nextValidFrame(cursor, checksum)) {

@@ -1,7 +1,7 @@
 /**
- * The coordinators of one kind on this broker: of consumer groups, or of transactions. Their topic is made when it is first needed. An id
- * belongs to one of its partitions, and who leads that one coordinates what has the id: the first call after a change of leader reads the
- * partition, the others wait for it.
+ * Manages this broker's coordinators of one kind, either for consumer groups or for transactions, and creates their
+ * topic on first use. Each ID maps to one partition of that topic, whose leader is its coordinator. The first call
+ * after a leader change loads the partition, and later calls wait for it.
  */
 import { assertId, type CallMoment } from '@fleetmq/coordinator';
 import { AdminService } from '@fleetmq/gen/controller/admin';
@@ -126,7 +126,10 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     this.#options.assertServing();
     const replica = this.#options.partitions.leading(topic, partition, listener);
     if (!replica.config.compacts || replica.config.deletes) {
-      throw new DomainError('INVALID_CONFIG', `${topic} loses its state unless its cleanup.policy is compact`);
+      throw new DomainError(
+        'INVALID_CONFIG',
+        `${topic} must have cleanup.policy=compact, or it would lose coordinator state`,
+      );
     }
     const hosting = this.#hostingOf(replica);
     try {
@@ -178,10 +181,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     loading.then(
       (host) => {
         hosting.host = host;
-        logger.info(
-          { partition: replica.name, leaderEpoch },
-          'this broker coordinates what has its state in a partition',
-        );
+        logger.info({ partition: replica.name, leaderEpoch }, 'coordinator state loaded');
       },
       () => undefined,
     );
@@ -221,7 +221,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     if (replicationFactor < wanted) {
       logger.warn(
         { topic: name, replicationFactor, wanted },
-        'the state of coordinators gets fewer replicas: there are no more brokers',
+        'too few brokers; creating the coordinator topic with a lower replication factor',
       );
     }
     const late = new AbortController();
@@ -250,7 +250,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
   #onFailure(partition: number, error: unknown): void {
     if (!isDomainError(error)) throw error;
     const fields = { topic: this.#kind.topic, partition, reason: error.message };
-    this.#options.logger.warn(fields, 'a coordinator could not do what was due');
+    this.#options.logger.warn(fields, 'coordinator maintenance failed');
   }
 }
 

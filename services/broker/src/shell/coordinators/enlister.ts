@@ -1,10 +1,10 @@
 /**
- * Tells the coordinator of a transaction who takes part in it, before anything is written there (KIP-890). One call for each partition and
- * epoch of a producer is under way; whoever asks meanwhile waits for its answer, in the order of the asking. Partitions that a producer begins to
- * write to in one request go together.
+ * Enlists a participant with the transaction coordinator before anything is written to it (KIP-890). At most one call
+ * is in flight per partition and producer epoch; later writes wait for its response in arrival order. Partitions that a
+ * producer first writes to in the same request are enlisted in one call.
  *
- * What the coordinator refuses the producer is told. That its place is not known or has moved is NOT_AVAILABLE: its address is no hint for
- * producers.
+ * The coordinator's rejections are passed on to the producer. An unknown or moved coordinator becomes NOT_AVAILABLE,
+ * because its address would be the wrong leader hint for the producer.
  */
 import type { EnlistedPartition, EnlistRequest, TransactionCaller } from '@fleetmq/coordinator';
 import { partitionOfId, transactionsTopic } from '@fleetmq/metadata';
@@ -84,10 +84,10 @@ export class Enlister {
 
   #refusalOf({ transactionalId }: TransactionCaller, bytes: number): DomainError | undefined {
     if (transactionalId === '') {
-      return new DomainError('INVALID_REQUEST', 'a transactional batch needs the transactional_id of its producer');
+      return new DomainError('INVALID_REQUEST', 'a transactional batch requires a transactional_id');
     }
     if (this.#waitingBytes + bytes <= waitingBytesMax) return undefined;
-    const text = `${this.#waitingBytes} bytes wait for coordinators of transactions already`;
+    const text = `too many batches are waiting for transaction coordinators (${this.#waitingBytes} bytes)`;
     return new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 50 });
   }
 
@@ -98,14 +98,14 @@ export class Enlister {
   ): Promise<void> {
     const topic = this.#brokers.image.topicByName(transactionsTopic);
     if (topic === undefined) {
-      throw new DomainError('UNKNOWN_PRODUCER', 'there are no transactional ids yet: call InitTransaction first');
+      throw new DomainError('UNKNOWN_PRODUCER', 'no transactional ID exists yet; call InitTransaction first');
     }
     const coordinator = partitionOfId(caller.transactionalId, topic.partitionCount);
     try {
       await this.#peers.enlist(this.#brokers.leaderOf(topic.topicId, coordinator), { ...caller, partitions, groups });
     } catch (error) {
       if (!isDomainError(error) || !error.retriable || error.code === 'LIMIT_EXCEEDED') throw error;
-      const text = `the coordinator of the transaction cannot be asked at the moment: ${error.message}`;
+      const text = `the transaction coordinator is unavailable: ${error.message}`;
       throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 50, cause: error });
     }
   }

@@ -1,7 +1,8 @@
 /**
- * Offsets of groups that are committed inside transactions, at the coordinator of the group. The coordinator of the transaction is asked before
- * they are kept. While it is asked the transaction may end, and the group may be told so: then nothing may be kept any more, since nobody would
- * ever tell again. Who would have to know has left with this broker's leadership, if it goes meanwhile: what is kept then is not stored.
+ * Handles transactional offset commits at the group coordinator. The group is enlisted with the transaction coordinator
+ * before the offsets are staged. If the transaction ends during that call, the offsets must not be staged, because
+ * nothing would ever resolve them. If this broker loses its leadership meanwhile, it may miss the end, but then it
+ * cannot store the offsets either.
  */
 import type { CommitRequest, GroupCoordinator, GroupRecord, OffsetAnswer, TransactionEnd } from '@fleetmq/coordinator';
 import { DomainError } from '@fleetmq/shared';
@@ -39,7 +40,7 @@ export class GroupTransactions {
     try {
       await this.#enlister.enlist({ transactionalId, ...transaction }, { groups: [groupId] });
       if (open.isOver) {
-        const text = `the transaction of ${transactionalId} in epoch ${transaction.producerEpoch} has ended meanwhile`;
+        const text = `the transaction of ${transactionalId} in epoch ${transaction.producerEpoch} has already ended`;
         throw new DomainError('PRODUCER_FENCED', text);
       }
       // Decided before anything else can happen.

@@ -1,4 +1,4 @@
-/** Consumer groups on this broker: their coordinators. */
+/** Sets up this broker's consumer group coordinators. */
 import {
   decodeGroupRecord,
   encodeGroupRecord,

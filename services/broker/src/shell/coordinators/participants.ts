@@ -1,4 +1,4 @@
-/** What a broker does when it hears that a transaction has ended: in the partitions that it leads, and for the groups that it coordinates. */
+/** Applies a transaction's outcome to the partitions that this broker leads and the groups that it coordinates. */
 import { type MetadataImage, transactionsTopic } from '@fleetmq/metadata';
 import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
 import type { Partitions } from '../partitions/partitions.ts';
@@ -37,7 +37,7 @@ export class Participants {
     const topic = image.topicByName(transactionsTopic);
     const known = topic && image.partition(topic.topicId, coordinatorPartition);
     if (known === undefined || known.leaderEpoch <= coordinatorEpoch) return;
-    const text = `${transactionsTopic}-${coordinatorPartition} has leader epoch ${known.leaderEpoch}, the call comes with ${coordinatorEpoch}`;
+    const text = `${transactionsTopic}-${coordinatorPartition} has leader epoch ${known.leaderEpoch}, but the request has ${coordinatorEpoch}`;
     throw new DomainError('STALE_EPOCH', text);
   }
 

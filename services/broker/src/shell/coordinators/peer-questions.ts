@@ -88,7 +88,7 @@ export class PeerQuestions {
         return message.groups;
       } catch (error) {
         if (!isDomainError(error) || signal.aborted) throw error;
-        const text = `the coordinator of ${groupsTopic}-${partition} could not be asked: ${error.message}`;
+        const text = `the coordinator of ${groupsTopic}-${partition} is unavailable: ${error.message}`;
         throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 100 });
       }
     };
@@ -133,5 +133,5 @@ async function askOffsets(
 }
 
 function unanswered({ topic, partition }: TopicPartitionName): DomainError {
-  return new DomainError('NOT_AVAILABLE', `the leader of ${topic}-${partition} said nothing about it`);
+  return new DomainError('NOT_AVAILABLE', `the leader of ${topic}-${partition} returned no result for it`);
 }

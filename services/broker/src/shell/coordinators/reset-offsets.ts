@@ -1,4 +1,6 @@
-/** ResetOffsets: finds the place in each partition at its leader, then has the coordinator of the group store it. */
+/**
+ * ResetOffsets: resolves the position at each partition's leader, then has the group's coordinator store the offsets.
+ */
 import type { OffsetAnswer, OffsetToCommit } from '@fleetmq/coordinator';
 import { DomainError } from '@fleetmq/shared';
 import type { OffsetReset } from '../../wire/groups.ts';

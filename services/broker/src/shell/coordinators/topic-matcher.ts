@@ -1,6 +1,6 @@
 /**
- * Which topics the patterns of group members match now. A pattern that is new, or new to this broker, is looked at in slices before it is
- * asked for, so that a dear one holds up nobody else.
+ * Matches group members' topic patterns against the current topics. A pattern that is new to this broker is evaluated
+ * in slices before it is needed, so that an expensive one does not block other calls.
  */
 import { type Group, TopicPatterns } from '@fleetmq/coordinator';
 import type { MetadataImage, TopicImage } from '@fleetmq/metadata';

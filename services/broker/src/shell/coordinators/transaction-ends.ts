@@ -1,7 +1,7 @@
 /**
- * Carries out what was decided: tells every partition and group of a transaction how it has ended, as often as it takes, and then lets its
- * producer go on. Begins only when the decision is committed; from then on any coordinator would tell the same, so telling it twice, or by two
- * of them, does no harm. Ends when its coordinator is over: the next one goes on.
+ * Completes transactions: reports the outcome to every partition and group, retrying as long as necessary, and then
+ * lets the producer continue. It starts only once the decision is committed. From then on every coordinator would
+ * report the same outcome, so duplicates are harmless. If this coordinator is replaced, its successor resumes the work.
  */
 import type {
   EnlistedPartition,
@@ -77,7 +77,8 @@ export class TransactionEnds {
     for (let attempt = 1; ; attempt++) {
       left = await this.#tellAll(host, producer, left);
       if (left.length === 0) break;
-      if (!host.isCurrent) throw new DomainError('NOT_AVAILABLE', 'another broker coordinates the transaction now');
+      if (!host.isCurrent)
+        throw new DomainError('NOT_AVAILABLE', 'the transaction coordinator has moved to another broker');
       if (attempt === attemptsToTell) this.#tellOperators(producer, left);
       await this.#pause(attempt);
     }
@@ -149,7 +150,10 @@ export class TransactionEnds {
     const waitsFor = left
       .slice(0, 5)
       .map((each) => ('groupId' in each ? each.groupId : `${each.topic}-${each.partition}`));
-    this.#options.logger.warn({ transactionalId, phase, waitsFor }, 'a transaction cannot be ended yet');
+    this.#options.logger.warn(
+      { transactionalId, phase, waitsFor },
+      'transaction completion is waiting for participants',
+    );
   }
 
   #pause(attempt: number): Promise<void> {

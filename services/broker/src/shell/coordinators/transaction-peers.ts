@@ -1,6 +1,6 @@
 /**
- * What brokers ask each other about transactions. A broker that would ask itself does so without the network: each way between two event loops is
- * time that the producer waits.
+ * The transaction calls between brokers. A broker calls itself directly instead of over the network, because every
+ * round trip adds to the producer's latency.
  */
 import type { EnlistedPartition, EnlistRequest, TransactionEnd } from '@fleetmq/coordinator';
 import { TransactionService } from '@fleetmq/gen/broker/transaction';

@@ -1,6 +1,6 @@
 /**
- * Transactions on this broker: the coordinators of the transactional ids that it has, and what producers, operators and partition leaders ask
- * of them. A call that has to wait until a transaction has ended is decided anew after that, as if it had been repeated by its caller.
+ * This broker's transaction coordinators, and the calls that producers, operators and partition leaders make to them. A
+ * call that has to wait for a transaction to end is evaluated again afterward, as if its caller had retried it.
  */
 import {
   type Decision,
@@ -129,7 +129,7 @@ export class Transactions implements Disposable {
       this.#options.ends.finish(host, transactionalId).catch((error: unknown) => {
         assertDomainError(error);
         const fields = { transactionalId, reason: error.message };
-        this.#options.logger.info(fields, 'the end of a transaction is left to its next coordinator');
+        this.#options.logger.info(fields, 'transaction completion deferred to the next coordinator');
       });
     }
   }
