@@ -1,18 +1,27 @@
 /**
  * The Checksum port for Node: CRC-32 (IEEE 802.3), in one piece or in parts.
  *
- * The zlib of Node goes byte by byte through tables, 1.3 to 2 GB/s. @node-rs/crc32 multiplies carrylessly where the processor can,
- * 4 to 8 GB/s, but a call of it costs half a microsecond: it takes what is long.
+ * Node's zlib uses lookup tables and reaches 1.3 to 2 GB/s. @node-rs/crc32 uses carry-less multiplication where the CPU
+ * has it and reaches 4 to 8 GB/s, but each call costs half a microsecond, so it gets only long inputs.
  */
+import { createRequire } from 'node:module';
 import { crc32 as crc32ByZlib } from 'node:zlib';
 import type { Checksum } from '@fleetmq/shared';
 
-/** From here on the faster one is faster with its call. */
+/** The length from which the addon is faster despite its call overhead. */
 const longBytes = 1_024;
 
-/** Undefined on platforms that it has no binary for. */
-const addon = await import('@node-rs/crc32').catch(() => undefined);
-const crc32OfLong = addon?.crc32 ?? crc32ByZlib;
+/** Returns undefined on a platform without a binary, and in a bundle: bundlers do not follow this `require`. */
+function loadAddon(): typeof import('@node-rs/crc32') | undefined {
+  try {
+    // `import.meta` is empty in a CommonJS bundle.
+    return createRequire(import.meta.url ?? __filename)('@node-rs/crc32');
+  } catch {
+    return undefined;
+  }
+}
+
+const crc32OfLong = loadAddon()?.crc32 ?? crc32ByZlib;
 
 export const nodeChecksum: Checksum = {
   crc32: (bytes, seed = 0) => (bytes.length < longBytes ? crc32ByZlib(bytes, seed) : crc32OfLong(bytes, seed)),

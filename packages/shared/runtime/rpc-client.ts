@@ -1,9 +1,11 @@
 /**
- * A pool of client transports, one per address, for callers that talk to many nodes. A transport without calls is closed
- * after a while; one that is asked for again is opened anew.
+ * A pool of client transports, one per address, for callers that talk to many nodes. An idle transport is closed after
+ * a while and reopened on demand.
  *
- * Bounded in addresses: beyond the bound the one that was idle longest makes room, and if none is idle the call is refused.
+ * The number of addresses is limited. At the limit, the transport that has been idle longest is evicted; if none is
+ * idle, the call is refused.
  */
+import { clearInterval, setInterval } from 'node:timers';
 import { DomainError } from '@fleetmq/shared';
 import { createLaneTransport, type LaneTransport, type LaneTransportOptions } from './lane/client.ts';
 
@@ -49,7 +51,7 @@ export function createRpcPool(options: RpcPoolOptions = {}): RpcPool {
       if (candidate[1].transport.openCalls === 0 && isOlder) oldest = candidate;
     }
     if (oldest === undefined) {
-      throw new DomainError('LIMIT_EXCEEDED', `calls to ${entries.size} addresses are open, the most there may be`);
+      throw new DomainError('LIMIT_EXCEEDED', `calls to ${entries.size} addresses are open, which is the limit`);
     }
     drop(...oldest);
   }
@@ -71,7 +73,7 @@ export function createRpcPool(options: RpcPoolOptions = {}): RpcPool {
   };
   return {
     get(baseUrl) {
-      if (isClosed) throw new DomainError('CANCELLED', 'the pool of connections is closed');
+      if (isClosed) throw new DomainError('CANCELLED', 'the connection pool is closed');
       let entry = entries.get(baseUrl);
       if (entry === undefined) {
         if (entries.size >= transportsMax) makeRoom();

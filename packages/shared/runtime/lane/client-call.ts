@@ -1,11 +1,12 @@
 /**
- * One call on the client's lane, from the request headers to the status. What comes back goes to a receiver: the message of
- * a unary call, or the queue of a stream.
+ * One call on the lane's client, from the request headers to the status. The response goes to a receiver: the message
+ * of a unary call, or the queue of a stream.
  *
- * States: waiting for a session (outgoing messages are held, within the same bound) -> open -> over. Over comes once, with
- * the peer's status, the local deadline, the caller's signal, a broken connection or `cancel`; after it nothing is sent and
- * the receiver has had exactly one `finish` or `fail`. Errors are DomainErrors. A timeout or a lost connection never says
- * that the peer did not act; only `unprocessed` does (RFC 9113, sections 6.8 and 8.7), and then the call may be repeated.
+ * A call waits for a session (holding outgoing messages, within the same limit), is open, and then is over. It ends
+ * once, through the peer's status, the local deadline, the caller's signal, a broken connection or `fail`. After that
+ * nothing is sent, and the receiver has had exactly one `finish` or `fail`. Errors are DomainErrors. A timeout or a
+ * lost connection never means that the peer did not act; only `unprocessed` does (RFC 9113, sections 6.8 and 8.7), and
+ * then the call may be retried.
  */
 import { type ClientHttp2Stream, constants, type IncomingHttpHeaders } from 'node:http2';
 import { addAbortSignal } from 'node:stream';

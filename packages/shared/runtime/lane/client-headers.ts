@@ -1,6 +1,6 @@
 /**
- * Request headers of the client lane, as callers may set them, and response headers as generated clients want to see them.
- * What could break out of a header, or belongs to HTTP/2, gRPC or the transport, is refused before it reaches Node.
+ * Validates the request headers that callers set, and converts response headers for generated clients. A header that
+ * could inject another one, or that belongs to HTTP/2, gRPC or the transport, is refused before it reaches Node.
  */
 import type { IncomingHttpHeaders } from 'node:http2';
 import { DomainError } from '@fleetmq/shared';

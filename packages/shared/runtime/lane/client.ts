@@ -1,11 +1,12 @@
 /**
- * The client's lane: plain gRPC over one HTTP/2 connection to one address. It is a Connect `Transport`, so every generated
- * client runs on it, and it calls the hot RPCs with raw bytes, without a message class.
+ * The client half of the lane: plain gRPC over HTTP/2 to one address. It is a Connect `Transport`, so every generated
+ * client runs on it, and it also makes the hot calls with raw bytes.
  *
- * Both ways of calling throw DomainErrors (Connect's `createClient` passes them through unchanged): with the code that the
- * server's ErrorResponse names, else by the status. A unary call that the peer has certainly not begun is repeated once on
- * a new connection; nothing else is ever repeated here, retries belong to the callers.
- * Bounds: open calls, bytes per direction and call, message sizes, and for unary calls a deadline even if none is named.
+ * Both kinds of call throw DomainErrors, which Connect's `createClient` passes through unchanged. The code comes from
+ * the server's ErrorResponse, or else from the gRPC status. A unary call that the peer has certainly not started is
+ * retried once on a new connection; all other retries belong to the callers.
+ *
+ * Open calls, buffered bytes and message sizes are limited, and a unary call always has a deadline.
  */
 import type { ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
 import {
@@ -47,7 +48,7 @@ export interface LaneClientLimits {
 }
 
 export interface LaneTransportOptions {
-  /** `http://host:port` or `https://host:port`. */
+  /** `http://host:port` or `https://host:port`. A path is put before the path of every call. */
   readonly baseUrl: string;
   readonly tls?: ClientTls | undefined;
   readonly limits?: Partial<LaneClientLimits>;
@@ -59,6 +60,8 @@ export interface LaneTransportOptions {
   readonly connectTimeoutMs?: number;
   /** Memory that Node lets one HTTP/2 session use, in MiB. Default 64. */
   readonly sessionMemoryMiB?: number;
+  /** Opens more connections when calls exceed the peer's stream limit, instead of queueing them. Default false. */
+  readonly spreadCalls?: boolean;
   /** Where long answers are put together. Who has done with one releases its lease (`buffers.leaseOf(answer)`); none has to. Default: memory of their own. */
   readonly buffers?: BufferPool | undefined;
   /** Headers for each call, asked for when the call starts, such as `authorization`. */
@@ -92,6 +95,8 @@ export interface LaneTransport extends Transport, AsyncDisposable {
   readonly baseUrl: string;
   /** Calls that are not over. */
   readonly openCalls: number;
+  /** False once open calls take half of the peer's stream limit: another long call might starve the short ones. */
+  readonly hasRoomForStream?: boolean;
   /** One message each way. The answer is a view of receive buffers: copy what is kept for long. */
   rawUnary(method: DescMethod, message: RawMessage, options?: RawCallOptions): Promise<Uint8Array>;
   /** One message, many answers. Starts when it is called, not when it is iterated; leaving the loop cancels the call. */
@@ -120,6 +125,7 @@ class LaneClient implements LaneTransport {
   readonly #limits: LaneClientLimits;
   readonly #session: LaneSession;
   readonly #host: string;
+  readonly #pathPrefix: string;
   readonly #callHeaders: LaneTransportOptions['headers'];
   readonly #baseHeaders: readonly string[];
   readonly #buffers: BufferPool | undefined;
@@ -138,10 +144,12 @@ class LaneClient implements LaneTransport {
       streamWindowBytes: options.windows?.streamBytes ?? 1024 * 1024,
       connectionWindowBytes: options.windows?.connectionBytes ?? 16 * 1024 * 1024,
       sessionMemoryMiB: options.sessionMemoryMiB ?? 64,
+      spreadCalls: options.spreadCalls ?? false,
     });
     this.#callHeaders = options.headers;
     this.#buffers = options.buffers;
-    const { protocol, host } = new URL(options.baseUrl);
+    const { protocol, host, pathname } = new URL(options.baseUrl);
+    this.#pathPrefix = pathname.replace(/\/+$/, '');
     this.#host = host;
     this.#baseHeaders = [
       ':method',
@@ -161,6 +169,10 @@ class LaneClient implements LaneTransport {
 
   get openCalls(): number {
     return this.#calls.size;
+  }
+
+  get hasRoomForStream(): boolean {
+    return 2 * (this.#calls.size + 1) <= this.#session.streamsMax;
   }
 
   async rawUnary(method: DescMethod, message: RawMessage, options: RawCallOptions = {}): Promise<Uint8Array> {
@@ -341,7 +353,7 @@ class LaneClient implements LaneTransport {
   }
 
   #headers(method: DescMethod, options: RawCallOptions): string[] {
-    const headers = [...this.#baseHeaders, ':path', methodPath(method)];
+    const headers = [...this.#baseHeaders, ':path', this.#pathPrefix + methodPath(method)];
     if (options.timeoutMs !== undefined) headers.push('grpc-timeout', formatTimeout(options.timeoutMs));
     pushHeaders(headers, { ...this.#callHeaders?.(method), ...options.headers });
     return headers;

@@ -1,15 +1,20 @@
 /**
- * The HTTP/2 connection of a client transport: one at a time, opened when a call needs it, replaced when it is lost or when
- * the peer says GOAWAY. Calls that run on a retired session go on there until they end.
+ * The HTTP/2 connections of a client transport. A connection is opened when a call needs it, and replaced when it is
+ * lost or the peer sends GOAWAY. Calls on a retired connection continue until they end.
  *
- * Never lets a peer end the process: every socket and session has an error listener for life, so a peer that answers HTTP/1,
- * garbage or nothing costs its calls NOT_AVAILABLE and no more. Opening is bounded by `connectTimeoutMs`, which includes
- * the TLS handshake and the peer's first SETTINGS frame; a silent peer under open calls is found by PING within
- * `keepaliveMs + keepaliveTimeoutMs`, and later where that was too soon for a slow line.
- * Invariant: at most one session is being opened or current; all callers that wait share that one attempt.
+ * Normally one connection takes all calls, and those beyond the peer's stream limit wait in it. With `spreadCalls`,
+ * they open further connections instead. At most one connection is being opened, and all waiting callers share that
+ * attempt.
+ *
+ * A peer can never end the process: every socket and session keeps an error listener, so a peer that responds with
+ * HTTP/1, garbage or nothing only fails its calls with NOT_AVAILABLE. `connectTimeoutMs` limits opening, including the
+ * TLS handshake and the peer's first SETTINGS frame. A PING detects a silent peer with open calls within `keepaliveMs +
+ * keepaliveTimeoutMs`, or later once that has proved too short for a slow link.
  */
 import * as http2 from 'node:http2';
 import * as net from 'node:net';
+// Under jsdom the global timers may be a browser's, which have no `unref`.
+import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
 import * as tls from 'node:tls';
 import { DomainError } from '@fleetmq/shared';
 import { PingPatience } from './ping-patience.ts';
@@ -32,10 +37,14 @@ export interface SessionOptions {
   readonly connectionWindowBytes: number;
   /** Memory that Node lets one session use, in MiB. Default 64. */
   readonly sessionMemoryMiB: number;
+  readonly spreadCalls: boolean;
 }
 
 /** Node numbers streams up to 2^31 by two; a session retires long before it runs out. */
 const requestsPerSessionMax = 2 ** 29;
+
+/** Until the peer's SETTINGS arrive. RFC 9113, section 6.5.2, recommends no less. */
+const assumedStreamsMax = 100;
 
 /** After a close, the last frames have this long to leave. */
 const closeMs = 250;
@@ -45,6 +54,8 @@ interface Connection {
   readonly socket: net.Socket;
   readonly opened: Promise<void>;
   isOpen: boolean;
+  /** The peer's SETTINGS_MAX_CONCURRENT_STREAMS. */
+  streamsMax: number;
   failure: Error | undefined;
   requests: number;
   openCalls: number;
@@ -56,7 +67,8 @@ export class LaneSession {
   readonly #connections = new Set<Connection>();
   readonly #owners = new WeakMap<http2.ClientHttp2Stream, Connection>();
   readonly #patience: PingPatience;
-  #current: Connection | undefined;
+  /** The connections that take new calls, oldest first. */
+  readonly #active = new Set<Connection>();
   #closed = false;
 
   constructor(options: SessionOptions) {
@@ -65,10 +77,15 @@ export class LaneSession {
     this.#patience = new PingPatience(options.keepaliveTimeoutMs);
   }
 
+  /** How many streams the peer allows on the connection that the next call would use. */
+  get streamsMax(): number {
+    return this.#available()?.streamsMax ?? assumedStreamsMax;
+  }
+
   /** Opens a stream at once if there is a usable session, else undefined: then `ready` comes first. */
   request(headers: readonly string[]): http2.ClientHttp2Stream | undefined {
-    const connection = this.#current;
-    if (connection === undefined || !connection.isOpen || !isUsable(connection)) return undefined;
+    const connection = this.#available();
+    if (connection === undefined || !connection.isOpen) return undefined;
     connection.requests++;
     connection.openCalls++;
     const stream = connection.session.request(headers, { endStream: false });
@@ -83,12 +100,7 @@ export class LaneSession {
   /** Resolves when a session is open. Rejects with NOT_AVAILABLE when that fails or takes too long. */
   async ready(): Promise<void> {
     if (this.#closed) throw new DomainError('CANCELLED', `the transport to ${this.#url.host} is closed`);
-    let connection = this.#current;
-    if (connection === undefined || !isUsable(connection)) {
-      connection = this.#connect();
-      this.#current = connection;
-    }
-    await connection.opened;
+    await (this.#available() ?? this.#connect()).opened;
   }
 
   /** Why the connection under this stream was lost, for error texts. */
@@ -100,7 +112,7 @@ export class LaneSession {
   /** Ends all sessions and with them their calls. */
   async close(): Promise<void> {
     this.#closed = true;
-    this.#current = undefined;
+    this.#active.clear();
     const closing = [...this.#connections].map(
       (connection) =>
         new Promise<void>((resolve) => {
@@ -112,8 +124,17 @@ export class LaneSession {
     await Promise.all(closing);
   }
 
+  /** The connection for the next call, which may still be opening. */
+  #available(): Connection | undefined {
+    for (const connection of this.#active) {
+      const isFull = this.#options.spreadCalls && connection.openCalls >= connection.streamsMax;
+      if (!isFull && isUsable(connection)) return connection;
+    }
+    return undefined;
+  }
+
   #retire(connection: Connection): void {
-    if (this.#current === connection) this.#current = undefined;
+    this.#active.delete(connection);
     connection.session.close();
   }
 
@@ -132,11 +153,13 @@ export class LaneSession {
       socket,
       opened: opened.promise,
       isOpen: false,
+      streamsMax: assumedStreamsMax,
       failure: undefined,
       requests: 0,
       openCalls: 0,
     };
     this.#connections.add(connection);
+    this.#active.add(connection);
     const noteFailure = (error: Error): void => {
       connection.failure ??= error;
     };
@@ -157,20 +180,21 @@ export class LaneSession {
       }
       session.setLocalWindowSize(this.#options.connectionWindowBytes);
     });
-    session.once('remoteSettings', () => {
+    session.on('remoteSettings', ({ maxConcurrentStreams = assumedStreamsMax }) => {
       clearTimeout(timer);
+      connection.streamsMax = Math.max(1, maxConcurrentStreams);
       connection.isOpen = true;
       opened.resolve();
     });
     session.once('goaway', () => {
-      if (this.#current === connection) this.#current = undefined;
+      this.#active.delete(connection);
     });
     const stopKeepalive = this.#keepAlive(connection);
     session.once('close', () => {
       clearTimeout(timer);
       stopKeepalive();
       this.#connections.delete(connection);
-      if (this.#current === connection) this.#current = undefined;
+      this.#active.delete(connection);
       const text = connection.failure === undefined ? 'the connection was closed' : textOf(connection.failure);
       opened.reject(
         new DomainError('NOT_AVAILABLE', `cannot reach ${this.#url.host}: ${text}`, { cause: connection.failure }),
