@@ -31,7 +31,7 @@ test('what is wrong on the command line is exit code 2, with the value', async (
     [['consume', 't', '--nope'], /unknown option/],
     [['consume', 't', '-o', 'yaml'], /output "yaml" is not one of text, ndjson, json/],
     [['topic', 'list', '--url', 'http://127.0.0.1:1', '--brokers', 'x'], /--url or --brokers/],
-    [['topic', 'list', '--url', 'localhost:7600'], /"localhost:7600" is no address: expected http:\/\/host:port$/m],
+    [['topic', 'list', '--url', 'localhost'], /invalid address "localhost" in url: expected host:port/],
     [['topic', 'delete', 't'], /no terminal to ask on: give --yes/],
     [['produce', 't', '--ndjson', '-k', 'x'], /bring their own keys/],
     [['produce', 't', '-k', 'x', '-K', ':'], /--key or --key-separator/],

@@ -1,116 +1,81 @@
 /**
- * Administration: topics, brokers, offsets. Admin calls go to a gateway, which passes them on to the controllers' leader;
- * a client that was connected to brokers alone gets UNIMPLEMENTED for those, and everything else here works.
- * `admin/calls.ts` says what is repeated.
+ * Administration of topics, offsets, brokers and controllers. Most calls go to a gateway, which forwards them to the
+ * controller leader; a client connected only to brokers gets UNIMPLEMENTED for those. `admin/calls.ts` describes
+ * retries.
  */
-import type { MessageShape } from '@bufbuild/protobuf';
-import {
-  type GetClusterMetadataResponseSchema,
-  MetadataService,
-  type TopicSummary,
-} from '@fleetmq/gen/client/metadata';
+import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata';
 import type { BrokerMetadata, ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
+import { AdminService, type ControllerStatus, type DescribeTopicResponse } from '@fleetmq/gen/controller/admin';
+import { DomainError, isDomainError, type Offset, randomId } from '@fleetmq/shared';
 import {
-  AdminService,
-  type ControllerStatus,
-  type DescribeClusterResponseSchema,
-  type FailedReplica,
-} from '@fleetmq/gen/controller/admin';
-import { isDomainError, type Offset, randomId, toSafeInteger } from '@fleetmq/shared';
-import { AdminCalls, type AdminDeps, allPages } from './admin/calls.ts';
-import { ClusterConfig, type ConfigChanges } from './admin/cluster-config.ts';
+  checkChanges,
+  checkPartitions,
+  countRule,
+  idRule,
+  objectRule,
+  offsetRule,
+  throttleRule,
+  toSettings,
+} from './admin/arguments.ts';
+import { AdminCalls, type AdminDeps, allPages, type Run } from './admin/calls.ts';
+import { ClusterConfig } from './admin/cluster-config.ts';
 import { Features } from './admin/features.ts';
 import { Groups } from './admin/groups.ts';
 import { Leaders } from './admin/leaders.ts';
 import { Reassignments } from './admin/reassignments.ts';
 import { Transactions } from './admin/transactions.ts';
+import type {
+  AddControllerOptions,
+  ClusterDescription,
+  ClusterMetadata,
+  ConfigChanges,
+  ControllerAddress,
+  CreateTopicOptions,
+  DrainedBroker,
+  DrainOptions,
+  ListTopicsOptions,
+  OffsetListing,
+  TopicDescription,
+} from './admin/types.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds } from './call-bounds.ts';
+import { is } from './check-options.ts';
 import type { CallBounds, Metadata } from './metadata.ts';
 import { deleteRecordsBefore, findOffsets, type PartitionRef, type Position } from './offsets.ts';
 import { checkBody } from './rpc/errors.ts';
 
-export interface CreateTopicOptions extends CallBounds {
-  /** Default 1; at most 10,000, unless the controllers are set otherwise (`limits.partitions-per-topic`). */
-  readonly partitions?: number;
-  /** Default: the smaller of 3 and the number of live brokers. */
-  readonly replicationFactor?: number;
-  /** Settings, such as `retention.ms`, as text. */
-  readonly config?: Readonly<Record<string, string>>;
-  /** Brokers per partition, the first being the preferred leader. Default: placed over racks and brokers. */
-  readonly assignments?: readonly (readonly number[])[];
-  /** Only say what would be done. */
-  readonly validateOnly?: boolean;
-  /** A topic that is there already is answered as it is, whatever its settings. Default false. */
-  readonly ifNotExists?: boolean;
-}
-
-export interface TopicDescription {
-  readonly topic: TopicMetadata;
-  /** All settings with their source. */
-  readonly config: readonly ConfigEntry[];
-  /** Logs that are closed after an error or damaged, with what their brokers say of them. */
-  readonly failedReplicas: readonly FailedReplica[];
-}
-
-/** Of an internal listener. */
-export interface ControllerAddress {
-  readonly host: string;
-  readonly port: number;
-}
-
-export interface AddControllerOptions extends CallBounds {
-  /** Must be that of the controller at the address. Default: whichever it is. */
-  readonly id?: number;
-  /** Its disk, if it need not run yet. Default: it is asked. */
-  readonly diskId?: string;
-  /** Default false. */
-  readonly learnerOnly?: boolean;
-}
-
-export interface DrainOptions extends CallBounds {
-  /** Also its replicas. Default false. */
-  readonly moveReplicas?: boolean;
-  /** It serves again. Default false. */
-  readonly cancel?: boolean;
-  /** With `moveReplicas`: what each broker sends a second at most. Default: as much as it can. */
-  readonly bytesPerSecondMax?: number;
-}
-
-export interface DrainedBroker {
-  /** Partitions that it still leads. */
-  readonly remainingLeaders: number;
-  /** What moves its replicas away. Empty: nothing does. */
-  readonly reassignmentId: string;
-}
-
-export type ClusterDescription = MessageShape<typeof DescribeClusterResponseSchema>;
-export type ClusterMetadata = MessageShape<typeof GetClusterMetadataResponseSchema>;
-
-export interface ListTopicsOptions extends CallBounds {
-  readonly prefix?: string;
-  readonly includeInternal?: boolean;
-}
-
-export interface OffsetListing extends PartitionRef {
-  readonly offset: Offset;
-}
-
 const pageSize = 1000;
 
+const createTopicRules = {
+  partitions: countRule,
+  replicationFactor: countRule,
+  config: objectRule,
+  assignments: is.listOf(is.listOf(idRule)),
+  validateOnly: is.boolean,
+  ifNotExists: is.boolean,
+};
+
+/** A program that creates or updates a topic may pass the same `CreateTopicOptions` to each call. */
+const afterCreateTopic = { shared: ['partitions', 'replicationFactor', 'config', 'ifNotExists'] };
+
+/**
+ * Manages a cluster; use it as `client.admin`. Every call throws INVALID_REQUEST for an invalid or unknown argument, and
+ * retries retriable errors until its `timeoutMs` expires. Kafka: `AdminClient`.
+ */
 export class Admin {
   readonly #metadata: Metadata;
   readonly #clientId: string;
   readonly #calls: AdminCalls;
-  /** Moves of replicas to other brokers. */
+  /** Moves replicas between brokers. */
   readonly reassignments: Reassignments;
-  /** Who leads which partition. */
+  /** Elects partition leaders. */
   readonly leaders: Leaders;
-  /** What every topic has that does not say otherwise. */
+  /** The cluster-wide defaults for topic settings. */
   readonly clusterConfig: ClusterConfig;
-  /** Formats and behaviours of the whole cluster that have levels. */
+  /** The cluster's feature levels, such as `metadata.version`. */
   readonly features: Features;
-  /** Transactional producers. */
+  /** Lists, describes and aborts transactions. */
   readonly transactions: Transactions;
-  /** Consumer groups: who reads, how far they are. */
+  /** Lists, describes, resets and deletes consumer groups. */
   readonly groups: Groups;
 
   constructor(deps: AdminDeps) {
@@ -125,8 +90,16 @@ export class Admin {
     this.groups = new Groups(this.#calls, deps.metadata);
   }
 
-  /** TOPIC_ALREADY_EXISTS, INVALID_CONFIG, INVALID_REPLICATION_FACTOR. The topic can be used at once by this client. */
-  async createTopic(name: string, options: CreateTopicOptions = {}): Promise<TopicMetadata> {
+  /**
+   * Creates a topic, which this client can use as soon as the call resolves.
+   *
+   * @throws TOPIC_ALREADY_EXISTS, INVALID_CONFIG or INVALID_REPLICATION_FACTOR.
+   * @example
+   * await client.admin.createTopic('orders', { partitions: 6, config: { 'retention.ms': '86400000' } });
+   */
+  async createTopic(name: string, given: CreateTopicOptions = {}): Promise<TopicMetadata> {
+    checkArgument('name', name, is.string);
+    const options = checkCall('createTopic()', given, createTopicRules);
     try {
       return await this.#createTopic(name, options);
     } catch (error) {
@@ -144,7 +117,7 @@ export class Admin {
       name,
       partitionCount: options.partitions ?? 0,
       replicationFactor: options.replicationFactor ?? 0,
-      config: { ...options.config },
+      config: toSettings(options.config),
       validateOnly: options.validateOnly ?? false,
       assignments: (options.assignments ?? []).map((replicas) => ({ replicas: [...replicas] })),
     };
@@ -155,8 +128,13 @@ export class Admin {
     return done.topic as TopicMetadata;
   }
 
-  /** The topic that has the name now, and none that is made anew under it while answers are lost. TOPIC_NOT_FOUND. */
-  async deleteTopic(name: string, options: CallBounds = {}): Promise<void> {
+  /**
+   * Deletes a topic and its records. A retry never deletes a newer topic of the same name.
+   *
+   * @throws TOPIC_NOT_FOUND.
+   */
+  async deleteTopic(name: string, given: CallBounds = {}): Promise<void> {
+    const options = checkBounds('deleteTopic()', given);
     const { topicId } = (await this.describeTopic(name, options)).topic;
     const done = await this.#calls.change('TOPIC_NOT_FOUND', options, async (channel, call) =>
       checkBody(
@@ -167,30 +145,37 @@ export class Admin {
     if (done !== undefined) this.#metadata.noteVersion(done.metadataVersion);
   }
 
-  /** Linearizable. TOPIC_NOT_FOUND. */
-  async describeTopic(name: string, options: CallBounds = {}): Promise<TopicDescription> {
-    const response = await this.#calls.idempotent(options, async (channel, call) =>
-      checkBody(
-        await channel.unary(AdminService.method.describeTopic, { clientId: this.#clientId, name }, call),
-        `describe topic ${name}`,
-      ),
-    );
+  /**
+   * Returns a topic's partitions, settings and failed replicas. The read is linearizable.
+   *
+   * @throws TOPIC_NOT_FOUND.
+   */
+  async describeTopic(name: string, given: CallBounds = {}): Promise<TopicDescription> {
+    checkArgument('name', name, is.string);
+    const options = checkReadBounds('describeTopic()', given);
+    const response = await this.#calls.idempotent(options, this.#describeTopic(name));
     this.#metadata.noteVersion(response.metadataVersion);
     const { topic, config, failedReplicas } = response;
     return { topic: topic as TopicMetadata, config, failedReplicas };
   }
 
-  /** Sets and removes settings one by one; answers all of them. INVALID_CONFIG, TOPIC_NOT_FOUND. */
+  /**
+   * Sets or removes individual settings of a topic, and returns all its settings. With `validateOnly`, nothing changes.
+   * Kafka: `incrementalAlterConfigs`.
+   *
+   * @throws INVALID_CONFIG or TOPIC_NOT_FOUND.
+   */
   async alterTopicConfig(
     name: string,
     changes: ConfigChanges,
-    options: CallBounds & { readonly validateOnly?: boolean } = {},
+    given: CallBounds & { readonly validateOnly?: boolean } = {},
   ): Promise<readonly ConfigEntry[]> {
+    checkArgument('name', name, is.string);
+    const options = checkCall('alterTopicConfig()', given, { validateOnly: is.boolean }, afterCreateTopic);
     const request = {
       clientId: this.#clientId,
       name,
-      set: { ...changes.set },
-      remove: [...(changes.remove ?? [])],
+      ...checkChanges('alterTopicConfig()', changes),
       validateOnly: options.validateOnly ?? false,
     };
     const response = await this.#calls.idempotent(options, async (channel, call) =>
@@ -200,23 +185,38 @@ export class Admin {
     return response.config;
   }
 
-  /** `total` is how many there shall be, not how many more. INVALID_REQUEST if that is not more than now. */
+  /**
+   * Grows a topic to `total` partitions, which changes the partition of most keys. With `validateOnly`, nothing
+   * changes. Kafka: `createPartitions`.
+   *
+   * @throws INVALID_REQUEST unless `total` exceeds the current count; TOPIC_NOT_FOUND.
+   */
   async addPartitions(
     name: string,
     total: number,
-    options: CallBounds & { readonly validateOnly?: boolean } = {},
+    given: CallBounds & { readonly validateOnly?: boolean } = {},
   ): Promise<TopicMetadata> {
+    checkArgument('name', name, is.string);
+    checkArgument('total', total, idRule);
+    const options = checkCall('addPartitions()', given, { validateOnly: is.boolean }, afterCreateTopic);
     const request = { clientId: this.#clientId, name, totalCount: total, validateOnly: options.validateOnly ?? false };
-    const done = await this.#calls.change('INVALID_REQUEST', options, async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.addPartitions, request, call), `add partitions to ${name}`),
+    const describe = this.#describeTopic(name);
+    const added = await this.#calls.change(
+      'INVALID_REQUEST',
+      options,
+      async (channel, call) =>
+        checkBody(await channel.unary(AdminService.method.addPartitions, request, call), `add partitions to ${name}`),
+      async (channel, call) =>
+        !request.validateOnly && (await describe(channel, call)).topic?.partitions.length === total,
     );
-    if (done === undefined) return (await this.describeTopic(name, options)).topic;
+    const done = added ?? (await this.#calls.idempotent(options, describe));
     if (!request.validateOnly) await this.#settleTopic(name, done.metadataVersion, options);
     return done.topic as TopicMetadata;
   }
 
-  /** Controllers, brokers, and what is wrong; linearizable. */
-  describeCluster(options: CallBounds = {}): Promise<ClusterDescription> {
+  /** Returns the controllers, the brokers and the cluster's health. The read is linearizable. */
+  async describeCluster(given: CallBounds = {}): Promise<ClusterDescription> {
+    const options = checkReadBounds('describeCluster()', given);
     return this.#calls.idempotent(options, async (channel, call) =>
       checkBody(
         await channel.unary(AdminService.method.describeCluster, { clientId: this.#clientId }, call),
@@ -225,22 +225,19 @@ export class Admin {
     );
   }
 
-  /** The controllers and how far each has come, by id; linearizable. */
+  /** Returns the controllers and their replication progress, ordered by ID. The read is linearizable. */
   async listControllers(options: CallBounds = {}): Promise<readonly ControllerStatus[]> {
-    const request = { clientId: this.#clientId };
-    const response = await this.#calls.idempotent(options, async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.listControllers, request, call), 'list controllers'),
-    );
-    return response.controllers;
+    return this.#calls.idempotent(checkReadBounds('listControllers()', options), this.#listControllers);
   }
 
   /**
-   * Adds the controller that runs at an address, and answers its id. It is a learner at first, and is promoted to voter
-   * once it has caught up, unless `learnerOnly`. Repeating the call does no harm. INVALID_REQUEST.
+   * Adds the controller that runs at an address, and returns its ID. It joins as a learner and is promoted to voter
+   * once it has caught up, unless `learnerOnly` is set. The call is idempotent.
    */
-  async addController(address: ControllerAddress, options: AddControllerOptions = {}): Promise<number> {
+  async addController(address: ControllerAddress, given: AddControllerOptions = {}): Promise<number> {
+    const options = checkCall('addController()', given, { id: idRule, diskId: is.string, learnerOnly: is.boolean });
     const { id = 0, diskId = '', learnerOnly = false } = options;
-    const request = { clientId: this.#clientId, controllerId: id, ...address, diskId, learnerOnly };
+    const request = { clientId: this.#clientId, controllerId: id, ...checkAddress(address), diskId, learnerOnly };
     const place = `${address.host}:${address.port}`;
     const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.addController, request, call), `add controller ${place}`),
@@ -249,16 +246,22 @@ export class Admin {
   }
 
   /**
-   * Puts the controller that runs at an address in the place of a voter, in one step once it has caught up, and answers its
-   * id. Repeating the call does no harm. INVALID_REQUEST.
+   * Replaces a voter with the controller that runs at an address, in one step once that has caught up, and returns the
+   * new controller's ID. The call is idempotent.
    */
   async replaceController(
     replacedId: number,
     address: ControllerAddress,
-    options: Omit<AddControllerOptions, 'learnerOnly'> = {},
+    given: Omit<AddControllerOptions, 'learnerOnly'> = {},
   ): Promise<number> {
+    checkArgument('replacedId', replacedId, idRule);
+    const options = checkCall<AddControllerOptions>('replaceController()', given, {
+      id: idRule,
+      diskId: is.string,
+      learnerOnly: is.rule('false, because it replaces a voter', (value) => value === false),
+    });
     const { id = 0, diskId = '' } = options;
-    const request = { clientId: this.#clientId, replacedId, controllerId: id, ...address, diskId };
+    const request = { clientId: this.#clientId, replacedId, controllerId: id, ...checkAddress(address), diskId };
     const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(
         await channel.unary(AdminService.method.replaceController, request, call),
@@ -268,16 +271,31 @@ export class Admin {
     return response.controllerId;
   }
 
-  /** INVALID_REQUEST (no member, or the only voter), NOT_ENOUGH_REPLICAS (the rest would have no active majority). */
-  async removeController(id: number, options: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
+  /**
+   * Removes a controller from the quorum.
+   *
+   * @throws INVALID_REQUEST if it is not a member, or is the only voter.
+   * @throws NOT_ENOUGH_REPLICAS if the others would have no active majority, unless `force` is set.
+   */
+  async removeController(id: number, given: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
+    checkArgument('id', id, idRule);
+    const options = checkCall('removeController()', given, { force: is.boolean });
     const request = { clientId: this.#clientId, controllerId: id, force: options.force ?? false };
-    await this.#calls.change('INVALID_REQUEST', options, async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.removeController, request, call), `remove controller ${id}`),
+    await this.#calls.change(
+      'INVALID_REQUEST',
+      options,
+      async (channel, call) =>
+        checkBody(await channel.unary(AdminService.method.removeController, request, call), `remove controller ${id}`),
+      async (channel, call) => (await this.#listControllers(channel, call)).every((each) => each.controllerId !== id),
     );
   }
 
-  /** `target` 0: the most advanced voter. Answers who leads then. */
-  async transferController(target = 0, options: CallBounds = {}): Promise<number> {
+  /**
+   * Transfers controller leadership to `target`, by default the most up-to-date voter, and returns the new leader's ID.
+   */
+  async transferController(target = 0, given: CallBounds = {}): Promise<number> {
+    checkArgument('target', target, idRule);
+    const options = checkBounds('transferController()', given);
     const request = { clientId: this.#clientId, targetId: target };
     const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.transferController, request, call), 'transfer controllers'),
@@ -286,12 +304,23 @@ export class Admin {
   }
 
   /**
-   * Hands the leaderships of a broker over, and keeps it from leading until that is cancelled; with `moveReplicas` its replicas
-   * move away, too. Repeating it hands over what can be by then. INVALID_REPLICATION_FACTOR when the other brokers have no room.
+   * Moves a broker's leaderships to other brokers, and keeps it from leading until the drain is cancelled. Calling it
+   * again moves the partitions that have become ready since.
+   *
+   * @throws INVALID_REPLICATION_FACTOR if `moveReplicas` is set and the other brokers cannot take the replicas.
    */
-  async drainBroker(id: number, options: DrainOptions = {}): Promise<DrainedBroker> {
+  async drainBroker(id: number, given: DrainOptions = {}): Promise<DrainedBroker> {
+    checkArgument('id', id, idRule);
+    const options = checkCall('drainBroker()', given, {
+      moveReplicas: is.boolean,
+      cancel: is.boolean,
+      bytesPerSecondMax: throttleRule,
+    });
     const { moveReplicas = false, cancel = false } = options;
-    const bytesPerSecondMax = BigInt(toSafeInteger<number>(options.bytesPerSecondMax ?? 0, 'bytesPerSecondMax'));
+    const bytesPerSecondMax = BigInt(options.bytesPerSecondMax ?? 0);
+    if (bytesPerSecondMax > 0n && !moveReplicas) {
+      throw new DomainError('INVALID_REQUEST', 'bytesPerSecondMax has no effect without moveReplicas');
+    }
     const request = { clientId: this.#clientId, brokerId: id, moveReplicas, cancel, bytesPerSecondMax };
     const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.drainBroker, request, call), `drain broker ${id}`),
@@ -300,10 +329,15 @@ export class Admin {
   }
 
   /**
-   * The cluster forgets a broker that does not come back. INVALID_REQUEST while it is in service, is the last in-sync replica of a
-   * partition, or, without `force`, holds replicas; BROKER_NOT_FOUND.
+   * Removes a broker that will not return from the cluster's metadata.
+   *
+   * @throws INVALID_REQUEST if it is in service, is a partition's last in-sync replica or, without `force`, holds
+   * replicas.
+   * @throws BROKER_NOT_FOUND.
    */
-  async unregisterBroker(id: number, options: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
+  async unregisterBroker(id: number, given: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
+    checkArgument('id', id, idRule);
+    const options = checkCall('unregisterBroker()', given, { force: is.boolean });
     const request = { clientId: this.#clientId, brokerId: id, force: options.force ?? false };
     const done = await this.#calls.change('BROKER_NOT_FOUND', options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.unregisterBroker, request, call), `unregister broker ${id}`),
@@ -311,8 +345,9 @@ export class Admin {
     if (done !== undefined) this.#metadata.noteVersion(done.metadataVersion);
   }
 
-  /** The cluster as the server that answers knows it: id, nodes, security mode, versions. */
-  async clusterMetadata(options: CallBounds = {}): Promise<ClusterMetadata> {
+  /** Returns the cluster's ID, nodes, security mode and versions, as the responding server knows them. */
+  async clusterMetadata(given: CallBounds = {}): Promise<ClusterMetadata> {
+    const options = checkReadBounds('clusterMetadata()', given);
     const response = await this.#metadata.call(this.#calls.bounds(options), async (channel, call) =>
       checkBody(
         await channel.unary(MetadataService.method.getClusterMetadata, { clientId: this.#clientId }, call),
@@ -323,8 +358,9 @@ export class Admin {
     return response;
   }
 
-  /** All topics by name, over as many pages as it takes. */
-  async listTopics(options: ListTopicsOptions = {}): Promise<readonly TopicSummary[]> {
+  /** Returns all topics, ordered by name. */
+  async listTopics(given: ListTopicsOptions = {}): Promise<readonly TopicSummary[]> {
+    const options = checkCall('listTopics()', given, { prefix: is.string, includeInternal: is.boolean });
     const { prefix = '', includeInternal = false } = options;
     const pages = await allPages((pageToken) => {
       const request = { clientId: this.#clientId, prefix, includeInternal, pageSize, pageToken };
@@ -335,17 +371,25 @@ export class Admin {
     return pages.flatMap(({ topics }) => topics);
   }
 
-  /** Every registered broker, fenced ones too. */
-  brokers(options: CallBounds = {}): Promise<readonly BrokerMetadata[]> {
+  /** Returns every registered broker, including fenced ones. */
+  async brokers(given: CallBounds = {}): Promise<readonly BrokerMetadata[]> {
+    const options = checkReadBounds('brokers()', given);
     return this.#metadata.brokers(this.#calls.bounds(options));
   }
 
-  /** Offsets of a place in each partition of a topic, or in the given partitions. */
+  /**
+   * Resolves a position to an offset, in every partition of a topic or in the given partitions.
+   *
+   * @throws TOPIC_NOT_FOUND or PARTITION_NOT_FOUND.
+   * @example
+   * const ends = await client.admin.listOffsets('orders', 'latest');
+   */
   async listOffsets(
     target: string | readonly PartitionRef[],
     position: Position,
-    options: CallBounds = {},
+    given: CallBounds = {},
   ): Promise<readonly OffsetListing[]> {
+    const options = checkReadBounds('listOffsets()', given);
     const bounds = this.#calls.bounds(options);
     const partitions: readonly PartitionRef[] =
       typeof target === 'string'
@@ -353,24 +397,48 @@ export class Admin {
             topic: target,
             partition,
           }))
-        : target;
+        : checkPartitions('listOffsets()', target, {});
     const questions = partitions.map((ref) => ({ ...ref, position }));
     const offsets = await findOffsets(this.#metadata, this.#clientId, questions, bounds);
     return partitions.map(({ topic, partition }, index) => ({ topic, partition, offset: offsets[index] as Offset }));
   }
 
-  /** Deletes what lies before the given offsets, for ever; answers the new log starts. OFFSET_OUT_OF_RANGE above the end. */
+  /**
+   * Permanently deletes the records before the given offsets, and returns each partition's new start offset.
+   *
+   * @throws OFFSET_OUT_OF_RANGE for an offset past the end of its partition.
+   */
   async deleteRecords(
     requests: readonly (PartitionRef & { readonly beforeOffset: number })[],
-    options: CallBounds = {},
+    given: CallBounds = {},
   ): Promise<readonly OffsetListing[]> {
-    const offsets = await deleteRecordsBefore(this.#metadata, this.#clientId, requests, this.#calls.bounds(options));
+    const options = checkBounds('deleteRecords()', given);
+    const checked = checkPartitions('deleteRecords()', requests, { beforeOffset: is.anything });
+    for (const { beforeOffset } of checked) checkArgument('beforeOffset', beforeOffset, offsetRule);
+    const offsets = await deleteRecordsBefore(this.#metadata, this.#clientId, checked, this.#calls.bounds(options));
     return requests.map(({ topic, partition }, index) => ({ topic, partition, offset: offsets[index] as Offset }));
   }
 
-  /** Waits until the servers that this client asks know the change. */
+  #describeTopic(name: string): Run<DescribeTopicResponse> {
+    const request = { clientId: this.#clientId, name };
+    return async (channel, call) =>
+      checkBody(await channel.unary(AdminService.method.describeTopic, request, call), `describe topic ${name}`);
+  }
+
+  readonly #listControllers: Run<readonly ControllerStatus[]> = async (channel, call) => {
+    const response = await channel.unary(AdminService.method.listControllers, { clientId: this.#clientId }, call);
+    return checkBody(response, 'list controllers').controllers;
+  };
+
+  /** Waits until the servers that this client uses have seen the change. */
   async #settleTopic(name: string, version: bigint, options: CallBounds): Promise<void> {
     this.#metadata.noteVersion(version);
     await this.#metadata.refresh(name, this.#calls.bounds(options));
   }
+}
+
+function checkAddress(address: ControllerAddress): ControllerAddress {
+  checkArgument('host', address?.host, is.string);
+  checkArgument('port', address.port, idRule);
+  return { host: address.host, port: address.port };
 }

@@ -93,8 +93,8 @@ function checkKeys(call: string, options: unknown, known: readonly string[], set
   }
   for (const [key, value] of Object.entries(options)) {
     if (value === undefined || value === null || known.includes(key) || shared.includes(key)) continue;
+    if (!isPlainObject(options) && !known.map(simplify).includes(simplify(key))) continue;
     const similar = known.find((name) => isSimilar(key, name));
-    if (!isPlainObject(options) && !known.some((name) => simplify(name) === simplify(key))) continue;
     const guess = similar === undefined ? `it accepts ${known.join(', ')}` : `did you mean ${similar}?`;
     const advice = Object.hasOwn(hints, key) ? hints[key] : guess;
     throw new DomainError(code, `${call} does not accept ${show(key)}: ${advice}`);
@@ -102,7 +102,7 @@ function checkKeys(call: string, options: unknown, known: readonly string[], set
 }
 
 /** Whether it was written as a literal, in any realm, or has no prototype. */
-function isPlainObject(value: object): boolean {
+export function isPlainObject(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
@@ -124,7 +124,7 @@ function isSimilar(key: string, name: string): boolean {
 }
 
 /** A caller's value as it appears in a message: short, on one line, and with its type evident. */
-function show(value: unknown): string {
+export function show(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value.length > 300 ? `${value.slice(0, 300)}...` : value);
   if (typeof value === 'bigint') return `${value}n`;
   if (typeof value === 'function') return 'a function';

@@ -1,10 +1,12 @@
 /**
- * The client: one set of connections, one table of metadata, and on them any number of producers and consumers. `connect` of
- * `node.ts` and `web.ts` makes it; there is no second step. Closing it closes what was made with it.
+ * The client: one set of connections and one metadata cache, shared by any number of producers and consumers. `connect`
+ * in `node.ts` and `web.ts` creates it. Closing it closes everything that it created.
  */
 import type { Codecs } from '@fleetmq/record';
 import { type Checksum, type Clock, DomainError, type Timers } from '@fleetmq/shared';
 import { Admin } from './admin.ts';
+import { checkCloseBounds, checkReadBounds } from './call-bounds.ts';
+import { checkOptions, is, type Rules } from './check-options.ts';
 import { type Consumer, createConsumer } from './consumer/consumer.ts';
 import { GroupConsumer } from './consumer/group/group-consumer.ts';
 import type { GroupConsumerOptions } from './consumer/group/options.ts';
@@ -12,55 +14,91 @@ import type { ConsumerOptions } from './consumer/options.ts';
 import { type CallBounds, type Entrance, Metadata } from './metadata.ts';
 import { ambientPorts, type ClientPorts } from './ports.ts';
 import type { Later } from './producer/budget.ts';
-import { inRange, type ProducerOptions, timerMsMax } from './producer/options.ts';
+import type { ProducerOptions } from './producer/options.ts';
 import { Producer, type ProducerDeps } from './producer/producer.ts';
-import { type TransactionalOptions, TransactionalProducer } from './producer/transactional.ts';
+import type { TransactionalOptions } from './producer/transaction-options.ts';
+import { TransactionalProducer } from './producer/transactional.ts';
 import type { ChannelPool } from './rpc/channel.ts';
+import { cancelled } from './rpc/errors.ts';
 import type { Plain } from './serde.ts';
 
-/** What every way of connecting takes. */
+/** The options that every `connect` accepts. */
 export interface ClientOptions {
-  /** Names the caller in logs, metrics and quotas. Default `fleetmq`; at most 249 bytes. */
+  /**
+   * Identifies the application in logs, metrics and quotas. Default `fleetmq`, at most 249 bytes. Kafka: `client.id`.
+   */
   readonly clientId?: string | undefined;
-  /** Bound of a call with all its attempts, where the call names none. Default 30,000 ms, at least 1. */
+  /** The default timeout of a call, including its retries. Default 30,000 ms. Kafka: `default.api.timeout.ms`. */
   readonly timeoutMs?: number | undefined;
-  /** Bounds `connect` itself. */
+  /** Cancels `connect` itself. It has no effect on the client afterwards. */
   readonly signal?: AbortSignal | undefined;
-  /** For tests with a time of their own: records get their times from it. If it has timers, they are used as well. Default: the platform's. */
+  /**
+   * A test's clock, for record timestamps and deadlines. If it has timers, they are used too. Default: the platform's.
+   */
   readonly clock?: Clock | (Clock & Timers) | undefined;
 }
 
+/** The platform's parts of a client, which `connect` supplies. */
 export interface ClientDeps {
   readonly entrance: Entrance;
   readonly pool: ChannelPool;
   readonly codecs: Codecs;
   readonly checksum: Checksum;
-  /** Where sending is done by the caller's own thread: after the present turn of its event loop. */
+  /** Runs a function after pending I/O has been started. */
   readonly later: Later;
-  /** Default of each: the platform's. */
+  /** Each port defaults to the platform's. */
   readonly ports?: Partial<ClientPorts> | undefined;
 }
 
+const clientRules: Rules<ClientOptions> = {
+  clientId: is.rule(
+    'a string of at most 249 bytes',
+    (value) => is.string.accepts(value) && new TextEncoder().encode(value as string).length <= 249,
+  ),
+  timeoutMs: is.number(1),
+  signal: is.signal,
+  clock: is.objectWith('a clock with wallMs() and monotonicMs()', 'wallMs', 'monotonicMs'),
+};
+
+const connectHints = {
+  ssl: 'use an https:// address for TLS',
+  tls: 'use an https:// address for TLS',
+  brokers: 'a browser reaches the cluster through a gateway, so give url',
+  fetch: 'only the web client uses fetch',
+  protocol: 'only the web client has a choice of protocols',
+};
+
+interface Child {
+  close(bounds?: CallBounds): Promise<void>;
+}
+
+/** Each kind may still need the later ones: a handler runs transactions, and both send records. */
+const closingOrder = ['consumer', 'transactional', 'producer'] as const;
+type ChildKind = (typeof closingOrder)[number];
+
+/** The share of a `close` timeout that is reserved for flushing the producers. */
+const flushShare = 0.2;
+
+/** A connection to a cluster. Create one with `connect`, share it within the process, and close it before exiting. */
 export class Client implements AsyncDisposable {
+  /** Manages topics, groups, brokers and controllers. */
   readonly admin: Admin;
   readonly #clientId: string;
   readonly #deps: ClientDeps;
   readonly #metadata: Metadata;
   readonly #ports: ClientPorts;
   readonly #timeoutMs: number;
-  readonly #children = new Set<{ close(): Promise<void> }>();
+  readonly #children = new Map<Child, ChildKind>();
+  /** The kinds that `close` has reached, of which no more may be created. */
+  readonly #closedKinds = new Set<ChildKind>();
   #closed: Promise<void> | undefined;
 
   constructor(options: ClientOptions, deps: ClientDeps) {
-    const { clientId = 'fleetmq', timeoutMs = 30_000, clock = ambientPorts.clock } = options;
-    if (new TextEncoder().encode(clientId).length > 249) {
-      throw new DomainError(
-        'INVALID_CONFIG',
-        `clientId has ${clientId.length} characters, at most 249 bytes are taken`,
-      );
-    }
+    const shared = ['url', 'brokers', 'ping', 'protocol', 'fetch'];
+    const checked = checkOptions('Client', options, clientRules, { shared });
+    const { clientId = 'fleetmq', timeoutMs = 30_000, clock = ambientPorts.clock } = checked;
     this.#clientId = clientId;
-    this.#timeoutMs = inRange('timeoutMs', timeoutMs, 1, timerMsMax);
+    this.#timeoutMs = timeoutMs;
     this.#deps = deps;
     const timers = hasTimers(clock) ? clock : ambientPorts.timers;
     this.#ports = { ...ambientPorts, clock, timers, ...deps.ports };
@@ -74,48 +112,91 @@ export class Client implements AsyncDisposable {
     this.admin = new Admin({ metadata: this.#metadata, clientId, timeoutMs });
   }
 
-  /** Asks the cluster for its id, to see that it is there. NOT_AVAILABLE or TIMEOUT when it is not. */
+  /**
+   * Checks that the cluster responds, and returns its ID and the server's version.
+   *
+   * @throws NOT_AVAILABLE or TIMEOUT if it does not.
+   */
   async ping(bounds: CallBounds = {}): Promise<{ readonly clusterId: string; readonly serverVersion: string }> {
-    const { clusterId, serverVersion } = await this.admin.clusterMetadata(bounds);
+    const { clusterId, serverVersion } = await this.admin.clusterMetadata(checkReadBounds('ping()', bounds));
     return { clusterId, serverVersion };
   }
 
+  /**
+   * Creates a producer, which can write to any topic.
+   *
+   * @throws INVALID_CONFIG, INVALID_ACKS or UNSUPPORTED_CODEC for an invalid or unknown option.
+   * @example
+   * const producer = client.producer({ value: codec.json<Order>(), compression: 'lz4' });
+   * await producer.send('orders', { item: 'coffee' }, { key: 'alice' });
+   */
   producer<Key = Plain, Value = Plain>(options: ProducerOptions<Key, Value> = {}): Producer<Key, Value> {
-    return this.#own((deps) => new Producer<Key, Value>(options, deps));
+    return this.#own('producer', (deps) => new Producer<Key, Value>(options, deps));
   }
 
-  /** A producer whose records count together or not at all. */
+  /**
+   * Creates a producer that writes records in atomic transactions.
+   *
+   * @throws INVALID_CONFIG or UNSUPPORTED_CODEC for an invalid or unknown option.
+   */
   transactionalProducer<Key = Plain, Value = Plain>(
     options: TransactionalOptions<Key, Value>,
   ): TransactionalProducer<Key, Value> {
-    return this.#own((deps) => new TransactionalProducer<Key, Value>(options, deps));
+    return this.#own('transactional', (deps) => new TransactionalProducer<Key, Value>(options, deps));
   }
 
-  /** With `group`: a member of that consumer group. */
+  /**
+   * Creates a member of a consumer group, which shares partitions with the other members and commits its offsets.
+   * Kafka: `subscribe`.
+   *
+   * @throws INVALID_REQUEST or INVALID_CONFIG for an invalid or unknown option.
+   * @example
+   * const consumer = client.consumer({ topic: 'orders', group: 'billing', from: 'earliest', value: codec.string });
+   * for await (const record of consumer) console.log(record.value);
+   */
   consumer<Key = Uint8Array, Value = Uint8Array>(options: GroupConsumerOptions<Key, Value>): GroupConsumer<Key, Value>;
+  /**
+   * Creates a consumer without a group, which reads the given topics or partitions and commits nothing. Kafka:
+   * `assign`.
+   *
+   * @throws INVALID_REQUEST or INVALID_CONFIG for an invalid or unknown option.
+   */
   consumer<Key = Uint8Array, Value = Uint8Array>(options: ConsumerOptions<Key, Value>): Consumer<Key, Value>;
   consumer<Key, Value>(options: ConsumerOptions<Key, Value> | GroupConsumerOptions<Key, Value>): Consumer<Key, Value> {
-    const requestTimeoutMs = options.requestTimeoutMs ?? this.#timeoutMs;
-    return this.#own<Consumer<Key, Value>>((deps) =>
+    const requestTimeoutMs = options?.requestTimeoutMs ?? this.#timeoutMs;
+    return this.#own<Consumer<Key, Value>>('consumer', (deps) =>
       isOfGroup(options)
         ? new GroupConsumer({ ...options, requestTimeoutMs }, deps)
         : createConsumer({ ...options, requestTimeoutMs }, deps),
     );
   }
 
-  /** Closes all consumers, flushes and closes all producers, then the connections. Throws the first failure of a flush. */
-  close(): Promise<void> {
-    this.#closed ??= this.#close();
-    return this.#closed;
+  /**
+   * Shuts down in order: closes the consumers, waits for open transactions, flushes the producers, and disconnects. Handlers
+   * that are still running can therefore send their results.
+   *
+   * By default each step has its own timeout: a consumer's `closeTimeoutMs`, `transactionTimeoutMs`, and each record's
+   * `deliveryTimeoutMs`. `timeoutMs` replaces them with one total, of which the last 20% is reserved for the flush.
+   *
+   * @throws The first failure of a step, such as an undelivered record or TIMEOUT. The client is closed regardless.
+   * @example
+   * process.once('SIGTERM', () => client.close({ timeoutMs: 25_000 }));
+   */
+  async close(bounds: CallBounds = {}): Promise<void> {
+    const checked = checkCloseBounds(bounds);
+    if (this.#closed === undefined) this.#closed = this.#close(checked);
+    // A later call with its own limit cuts the first one short.
+    else if (Object.keys(checked).length > 0) await this.#close(checked);
+    await this.#closed;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  /** Makes something that is closed with the client, unless it is closed before. */
-  #own<Child extends { close(): Promise<void> }>(make: (deps: ProducerDeps) => Child): Child {
-    if (this.#closed !== undefined) throw new DomainError('CANCELLED', 'the client is closed');
+  /** Creates something that is closed with the client, unless it is closed earlier. */
+  #own<Made extends Child>(kind: ChildKind, make: (deps: ProducerDeps) => Made): Made {
+    if (this.#closedKinds.has(kind)) throw new DomainError('CANCELLED', 'the client is closed');
     const { codecs, checksum, later } = this.#deps;
     const child = make({
       metadata: this.#metadata,
@@ -126,30 +207,41 @@ export class Client implements AsyncDisposable {
       ports: this.#ports,
       onClosed: () => this.#children.delete(child),
     });
-    this.#children.add(child);
+    this.#children.set(child, kind);
     return child;
   }
 
-  async #close(): Promise<void> {
-    try {
-      const results = await Promise.allSettled([...this.#children].map((child) => child.close()));
-      const failed = results.find((result) => result.status === 'rejected');
-      if (failed !== undefined) throw failed.reason;
-    } finally {
-      this.#children.clear();
-      await this.#deps.pool.close();
+  async #close({ timeoutMs, signal }: CallBounds): Promise<void> {
+    const { clock } = this.#ports;
+    const startedAtMs = clock.monotonicMs();
+    const results: PromiseSettledResult<void>[] = [];
+    for (const kind of closingOrder) {
+      this.#closedKinds.add(kind);
+      const children = [...this.#children.keys()].filter((child) => this.#children.get(child) === kind);
+      if (children.length === 0) continue;
+      const share = kind === 'producer' ? 1 : 1 - flushShare;
+      const leftMs = timeoutMs && Math.max(1, startedAtMs + timeoutMs * share - clock.monotonicMs());
+      results.push(...(await Promise.allSettled(children.map((child) => child.close({ timeoutMs: leftMs, signal })))));
     }
+    this.#children.clear();
+    await this.#deps.pool.close();
+    const failed = results.find((result) => result.status === 'rejected');
+    if (failed !== undefined) throw failed.reason;
   }
 }
 
-/** The way in through any of these gateways. INVALID_CONFIG when there is none, and what `check` throws for an address. */
-export function throughGateways(url: string | readonly string[], check: (url: string) => string): Entrance {
-  const urls = (typeof url === 'string' ? [url] : url).map((each) => check(each));
-  if (urls.length === 0) throw new DomainError('INVALID_CONFIG', 'url names no gateway');
-  return { kind: 'gateway', urls };
+/** Checks the options of a `connect`; `rules` are for those that its platform adds. */
+export function checkConnectOptions<Options extends ClientOptions>(
+  options: Options,
+  rules: NoInfer<Rules<Omit<Options, keyof ClientOptions>>>,
+): Options {
+  const allRules = { ...rules, ...clientRules } as Rules<Options>;
+  const checked = checkOptions('connect()', options, allRules, { hints: connectHints });
+  if (checked.signal?.aborted === true) throw cancelled(checked.signal.reason);
+  return checked;
 }
 
-/** The client, once the cluster has answered; when it has not, the client is closed and the error thrown. */
+/** Returns the client once the cluster has responded. If it does not, closes the client and throws. */
 export async function whenReached(client: Client, bounds: CallBounds): Promise<Client> {
   try {
     await client.ping(bounds);
@@ -164,7 +256,6 @@ function hasTimers(clock: Clock): clock is Clock & Timers {
   return 'after' in clock;
 }
 
-/** `group: undefined` is none. */
 function isOfGroup<Key, Value>(
   options: ConsumerOptions<Key, Value> | GroupConsumerOptions<Key, Value>,
 ): options is GroupConsumerOptions<Key, Value> {

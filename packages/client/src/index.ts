@@ -8,11 +8,11 @@ export {
   type Offset,
   toOffset,
 } from '@fleetmq/shared';
+export type { Addresses } from './addresses.ts';
 export type {
   AlterClusterConfigOptions,
   ClusterConfig,
   ClusterConfigDescription,
-  ConfigChanges,
 } from './admin/cluster-config.ts';
 export type { Features, UpdateFeaturesOptions } from './admin/features.ts';
 export type { GroupDescription, Groups, ResetOptions } from './admin/groups.ts';
@@ -26,19 +26,20 @@ export type {
   WantedReplicas,
 } from './admin/reassignments.ts';
 export type { ListTransactionsOptions, Transactions } from './admin/transactions.ts';
-export {
-  type AddControllerOptions,
-  Admin,
-  type ClusterDescription,
-  type ClusterMetadata,
-  type ControllerAddress,
-  type CreateTopicOptions,
-  type DrainedBroker,
-  type DrainOptions,
-  type ListTopicsOptions,
-  type OffsetListing,
-  type TopicDescription,
-} from './admin.ts';
+export type {
+  AddControllerOptions,
+  ClusterDescription,
+  ClusterMetadata,
+  ConfigChanges,
+  ControllerAddress,
+  CreateTopicOptions,
+  DrainedBroker,
+  DrainOptions,
+  ListTopicsOptions,
+  OffsetListing,
+  TopicDescription,
+} from './admin/types.ts';
+export { Admin } from './admin.ts';
 export { Client, type ClientDeps, type ClientOptions } from './client.ts';
 export { Consumer } from './consumer/consumer.ts';
 export type { CommitResult, GroupMemberRef, PartitionOffset } from './consumer/group/calls.ts';
@@ -56,13 +57,10 @@ export { murmur2, partitionOfKey } from './producer/murmur2.ts';
 export type { CompressionName, DeliveryReport, ProducerOptions, RetryReport } from './producer/options.ts';
 export type { Partitioner } from './producer/partitioner.ts';
 export { Producer } from './producer/producer.ts';
-export type { HeaderInput, ProducerRecord, Receipt, SendOptions } from './producer/record.ts';
-export {
-  type Transaction,
-  type TransactionalOptions,
-  TransactionalProducer,
-  type TransactionOptions,
-} from './producer/transactional.ts';
+export type { Receipt } from './producer/receipts.ts';
+export type { HeaderInput, ProducerRecord, SendOptions } from './producer/record.ts';
+export type { TransactionalOptions, TransactionOptions } from './producer/transaction-options.ts';
+export { type Transaction, TransactionalProducer } from './producer/transactional.ts';
 export type { Acks } from './producer/wire.ts';
 export { type Channel, type ChannelPool, createChannelPool, type RawMessage, type UnaryCall } from './rpc/channel.ts';
 export { createConnectChannel } from './rpc/connect-channel.ts';

@@ -1,10 +1,10 @@
 /**
- * What the client knows of topics, leaders and brokers, and where a call for a partition goes: to the gateway, or straight to
- * the partition's leader. Both routes are one type, so producer and consumer do not know which of them they use.
+ * Caches topics, leaders and brokers, and routes each call for a partition to the gateway or directly to its leader.
+ * Both routes have the same type, so producers and consumers need not know which they use.
  *
- * Invariants: versions never go back within a cluster (an older answer is dropped, every request names the version that was seen);
- * per topic one refresh runs at a time and no more than one starts per `refreshPauseMs`; the table has at most
- * `topicsMax` topics, the oldest leaves first.
+ * Within one cluster the metadata version never goes back: every request names the last version seen, and an older
+ * response is dropped. Each topic has at most one refresh in flight, and starts at most one per `refreshPauseMs`. The
+ * cache holds `topicsMax` topics and evicts the oldest.
  */
 
 import type { MessageShape } from '@bufbuild/protobuf';
@@ -19,7 +19,7 @@ import { sleep, withDeadline, withRetries } from './rpc/retry.ts';
 
 /** How the cluster is reached. */
 export type Entrance =
-  /** Each of them will do: the first one until it is away, then the next. At least one. */
+  /** At least one. The client uses the first until it is unreachable, and then the next. */
   | { readonly kind: 'gateway'; readonly urls: readonly string[] }
   /** Client listeners of some brokers; the others are learnt from them. */
   | { readonly kind: 'brokers'; readonly urls: readonly string[] };
@@ -53,8 +53,13 @@ export interface TopicView {
   readonly batchBytesMax: number;
 }
 
+/** Limits how long one call may take. */
 export interface CallBounds {
+  /**
+   * The call's timeout in milliseconds, including retries. Unless the call says otherwise, the default is the client's.
+   */
   readonly timeoutMs?: number | undefined;
+  /** Makes the call reject with CANCELLED. A change that was already sent may still take effect. */
   readonly signal?: AbortSignal | undefined;
 }
 

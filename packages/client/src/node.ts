@@ -1,39 +1,70 @@
 /**
- * The client for Node: plain gRPC over the HTTP/2 lane, straight to the partitions' leaders when brokers are given, through
- * the gateway when its URL is given. Native codecs and checksum.
+ * The client for Node. It speaks gRPC over HTTP/2, to a gateway or directly to the partition leaders, and uses native
+ * codecs and checksums where they are installed.
  */
+import { setImmediate } from 'node:timers';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { DomainError } from '@fleetmq/shared';
 import { createRpcPool, nodeChecksum } from '@fleetmq/shared/runtime/client';
-import { Client, type ClientOptions, throughGateways, whenReached } from './client.ts';
-import type { Entrance } from './metadata.ts';
+import { type Addresses, parseAddresses } from './addresses.ts';
+import { is } from './check-options.ts';
+import { Client, type ClientOptions, checkConnectOptions, whenReached } from './client.ts';
 import { laneChannel } from './node/lane-channel.ts';
 import { createChannelPool } from './rpc/channel.ts';
 
-/** Exactly one of `url` and `brokers`. */
+/** Give exactly one of `url` and `brokers`. */
 export interface NodeConnectOptions extends ClientOptions {
-  /** Of a gateway, such as `http://127.0.0.1:7600`. Of several: the next one is used when one is away. */
-  readonly url?: string | readonly string[] | undefined;
-  /** Client listeners of some brokers, as `host:port`: a list, or a text with commas. Admin calls need `url`. */
+  /**
+   * The gateway, as `host:port` or an `http://` or `https://` URL. A path is put before the path of every call. Given
+   * several, as a list or separated by commas, the client fails over from one to the next.
+   */
+  readonly url?: Addresses | undefined;
+  /**
+   * The client listeners of some brokers, each as `host:port`, in a list or separated by commas. Most admin calls need `url`
+   * instead. Kafka: `bootstrap.servers`.
+   */
   readonly brokers?: readonly string[] | string | undefined;
-  /** Default true: sees that the cluster is there before it resolves. */
+  /** Whether `connect` waits until the cluster responds. Default true. */
   readonly ping?: boolean | undefined;
 }
 
-/** Answer bytes of a stream that the transport itself may hold, beyond what the consumer has taken. */
+/** Response bytes that the transport may hold for one stream, beyond what its consumer has taken. */
 const receiveBufferBytes = 2 * 1024 * 1024;
-/** A server that hangs, or is cut off without a word, is found within 8 s; then the calls are repeated elsewhere. */
+/** Detects a hung or disconnected server within 8 s, so that calls can be retried elsewhere. */
 const keepalive = { intervalMs: 3000, timeoutMs: 5000 };
+/** Subscriptions to one server. */
+const subscriptionsMax = 65_536;
 
+/**
+ * Connects to a cluster. One client serves any number of producers and consumers.
+ *
+ * @throws INVALID_CONFIG for an invalid or unknown option.
+ * @throws NOT_AVAILABLE or TIMEOUT if the cluster does not respond within `timeoutMs`.
+ * @example
+ * await using client = await connect({ url: 'localhost:7600' });
+ * await client.producer().send('orders', 'one coffee');
+ */
 export async function connect(options: NodeConnectOptions): Promise<Client> {
-  const { ping = true, timeoutMs, signal } = options;
-  const entrance = toEntrance(options);
-  const rpc = createRpcPool({ limits: { receiveBufferBytes }, keepalive });
+  const checked = checkConnectOptions(options, { url: is.anything, brokers: is.anything, ping: is.boolean });
+  const { url, brokers, ping = true, timeoutMs, signal } = checked;
+  if ((url === undefined) === (brokers === undefined)) {
+    throw new DomainError('INVALID_CONFIG', 'connect() needs exactly one of url (a gateway) and brokers');
+  }
+  const entrance = url === undefined ? parseAddresses('brokers', brokers) : parseAddresses('url', url);
+  const calls = createRpcPool({ limits: { receiveBufferBytes }, keepalive });
+  // Subscriptions have their own connections, so that they never use up the streams or the memory of other calls.
+  const limits = { receiveBufferBytes, callsMax: subscriptionsMax };
+  const subscriptions = createRpcPool({ limits, keepalive, spreadCalls: true });
   const pool = createChannelPool(
-    (baseUrl) => laneChannel(baseUrl, () => rpc.get(baseUrl)),
-    () => rpc.close(),
+    (baseUrl) =>
+      laneChannel(
+        baseUrl,
+        () => calls.get(baseUrl),
+        () => subscriptions.get(baseUrl),
+      ),
+    async () => void (await Promise.all([calls.close(), subscriptions.close()])),
   );
-  const client = new Client(options, {
+  const client = new Client(checked, {
     entrance,
     pool,
     codecs: nodeCodecs,
@@ -41,27 +72,6 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
     later: setImmediate,
   });
   return ping ? await whenReached(client, { timeoutMs, signal }) : client;
-}
-
-function toEntrance({ url, brokers }: NodeConnectOptions): Entrance {
-  if ((url === undefined) === (brokers === undefined)) {
-    throw new DomainError('INVALID_CONFIG', 'connect needs exactly one of url (a gateway) and brokers');
-  }
-  if (url !== undefined) return throughGateways(url, (each) => checkUrl(each, 'http://host:port'));
-  const list = typeof brokers === 'string' ? brokers.split(',') : (brokers as readonly string[]);
-  const urls = list.map((entry) => entry.trim()).filter((entry) => entry !== '');
-  if (urls.length === 0) throw new DomainError('INVALID_CONFIG', 'brokers names no broker');
-  const toUrl = (entry: string): string =>
-    checkUrl(entry.includes('://') ? entry : `http://${entry}`, 'host:port or http://host:port');
-  return { kind: 'brokers', urls: urls.map(toUrl) };
-}
-
-function checkUrl(text: string, expected: string): string {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (url === undefined || (url.protocol !== 'http:' && url.protocol !== 'https:')) {
-    throw new DomainError('INVALID_CONFIG', `"${text}" is no address: expected ${expected}`);
-  }
-  return url.origin;
 }
 
 export * from './index.ts';

@@ -1,6 +1,6 @@
 /**
- * What the client wants from the world: clocks, timers, chance. Users get those of their platform, which are the same in Node
- * and in pages; a simulation brings its own.
+ * The client's ports for time and randomness. Applications get their platform's, which are the same in Node and in
+ * browsers; a simulation supplies its own.
  */
 import { type Clock, type Random, seededRandom, type Timers } from '@fleetmq/shared';
 

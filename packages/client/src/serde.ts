@@ -1,10 +1,13 @@
 /**
- * From values to bytes and back. `null` is not a serde's business: a null value is a tombstone, a null key is no key, and
- * neither reaches a serde. Decoding throws what its format throws; the consumer hands that to the reader of the record.
+ * Converts keys and values to bytes and back. `null` never reaches a codec: a null value is a tombstone, and a null key
+ * is no key. The built-in codecs refuse a value that they could not store as given.
  */
 import { type DescMessage, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import { DomainError } from '@fleetmq/shared';
+import { show } from './check-options.ts';
+import { findJsonFault } from './json-check.ts';
 
+/** A codec for keys or values. An error from `decode` is thrown when the record's field is read. Kafka: `Serde`. */
 export interface Serde<Value> {
   encode(value: Value): Uint8Array;
   decode(bytes: Uint8Array): Value;
@@ -12,54 +15,90 @@ export interface Serde<Value> {
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
+/** Keeps a leading U+FEFF, which is part of the string that was sent. */
+const exactDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
+
+/** Also true for bytes from another realm, such as a Buffer under jsdom, for which `instanceof` fails. */
+export function isBytes(value: unknown): value is Uint8Array {
+  if (value instanceof Uint8Array) return true;
+  return ArrayBuffer.isView(value) && (value as Uint8Array)[Symbol.toStringTag] === 'Uint8Array';
+}
+
+/** Encodes as UTF-8, which would replace a lone surrogate with U+FFFD. `header` names the header that has this value. */
+export function encodeText(text: string, header?: string): Uint8Array {
+  if (text.isWellFormed()) return encoder.encode(text);
+  const what = header === undefined ? 'the string' : `header ${header}`;
+  const index = text.search(/\p{Surrogate}/u);
+  throw new DomainError('INVALID_REQUEST', `${what} has a lone surrogate at index ${index}, which UTF-8 cannot encode`);
+}
 
 const bytes: Serde<Uint8Array> = { encode: (value) => value, decode: (value) => value };
 
 const string: Serde<string> = {
-  encode: (value) => encoder.encode(value),
-  decode: (value) => decoder.decode(value),
+  encode(value) {
+    if (typeof value === 'string') return encodeText(value);
+    throw new DomainError('INVALID_REQUEST', `codec.string was given ${show(value)}, expected a string`);
+  },
+  decode: (value) => exactDecoder.decode(value),
 };
 
-/** JSON text in UTF-8. INVALID_REQUEST for what has none, such as undefined. */
 function json<Value>(): Serde<Value> {
   return {
     encode(value) {
-      const text: string | undefined = JSON.stringify(value);
+      const fault = findJsonFault(value);
+      if (fault !== undefined && fault.path !== '') {
+        throw new DomainError('INVALID_REQUEST', `JSON cannot represent ${fault.path}, which is ${fault.found}`);
+      }
+      const text: string | undefined = fault === undefined ? JSON.stringify(value) : undefined;
       if (text !== undefined) return encoder.encode(text);
-      throw new DomainError(
-        'INVALID_REQUEST',
-        `a value of type ${typeof value} has no JSON: send null for a tombstone`,
-      );
+      const advice = value === undefined ? ': send null for a tombstone' : '';
+      throw new DomainError('INVALID_REQUEST', `JSON cannot represent ${fault?.found ?? show(value)}${advice}`);
     },
     decode: (value) => JSON.parse(decoder.decode(value)) as Value,
   };
 }
 
-/** One protobuf message, in binary. */
 function protobuf<Schema extends DescMessage>(schema: Schema): Serde<MessageShape<Schema>> {
   return {
-    encode: (value) => toBinary(schema, value),
+    encode(value) {
+      const { $typeName = schema.typeName } = value as Partial<MessageShape<Schema>>;
+      if ($typeName === schema.typeName) return toBinary(schema, value);
+      throw new DomainError('INVALID_REQUEST', `the message is a ${$typeName}, expected a ${schema.typeName}`);
+    },
     decode: (value) => fromBinary(schema, value),
   };
 }
 
+/**
+ * The built-in codecs, for the `key` and `value` options of producers and consumers.
+ *
+ * @example
+ * const producer = client.producer({ key: codec.string, value: codec.json<Order>() });
+ */
 export const codec: {
+  /** Passes bytes through unchanged. */
   readonly bytes: Serde<Uint8Array>;
+  /** UTF-8. Encoding throws INVALID_REQUEST for a lone surrogate, and decoding replaces invalid bytes with U+FFFD. */
   readonly string: Serde<string>;
+  /**
+   * JSON in UTF-8. Encoding throws INVALID_REQUEST for what JSON cannot represent, such as NaN, a bigint, a Map or a
+   * Uint8Array. `toJSON` is honored, so a Date becomes a string, and undefined properties are omitted.
+   */
   readonly json: <Value>() => Serde<Value>;
+  /** One binary protobuf message, given its Protobuf-ES schema. */
   readonly protobuf: <Schema extends DescMessage>(schema: Schema) => Serde<MessageShape<Schema>>;
 } = { bytes, string, json, protobuf };
 
-/** What a producer takes without a serde: bytes as they are, strings as UTF-8. */
+/** What a producer accepts without a codec: bytes, or a string that is encoded as UTF-8. */
 export type Plain = Uint8Array | string;
 
 export const plainSerde: Serde<Plain> = {
   encode(value) {
-    if (typeof value === 'string') return encoder.encode(value);
-    if (value instanceof Uint8Array) return value;
+    if (typeof value === 'string') return encodeText(value);
+    if (isBytes(value)) return value;
     throw new DomainError(
       'INVALID_REQUEST',
-      `a value of type ${typeof value} is neither bytes nor a string: give the producer a serde, such as codec.json()`,
+      `${show(value)} is neither a Uint8Array nor a string: give the producer a codec, such as codec.json()`,
     );
   },
   decode: (value) => value,

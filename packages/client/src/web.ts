@@ -1,65 +1,83 @@
 /**
- * The client for browsers (it runs wherever there is fetch): through a gateway, by Connect or gRPC-Web. All its calls are
- * unary or server streams, as pages can make them, in binary. Codecs and checksum are pure JavaScript.
+ * The client for browsers, and for any other platform with `fetch`. It reaches a gateway through binary Connect or
+ * gRPC-Web, using only unary calls and server streams. Its codecs and checksum are pure JavaScript.
  */
 import { createConnectTransport, createGrpcWebTransport } from '@connectrpc/connect-web';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { webCodecs } from '@fleetmq/record/codecs/web';
-import { DomainError, tableChecksum } from '@fleetmq/shared';
-import { Client, type ClientOptions, throughGateways, whenReached } from './client.ts';
+import { tableChecksum } from '@fleetmq/shared';
+import { type Addresses, parseAddresses } from './addresses.ts';
+import { is } from './check-options.ts';
+import { Client, type ClientOptions, checkConnectOptions, whenReached } from './client.ts';
+import { ambientPorts } from './ports.ts';
 import { type Channel, createChannelPool } from './rpc/channel.ts';
 import { createConnectChannel } from './rpc/connect-channel.ts';
+import { StreamSlots } from './rpc/stream-slots.ts';
 
 export interface WebConnectOptions extends ClientOptions {
   /**
-   * Of the gateway, such as `https://mq.example.com`. A page that the gateway serves gives `location.origin`. Of several: the next one is used when one is
-   * away.
+   * The gateway, as `host:port` or an `http://` or `https://` URL, such as `location.origin`. A path is put before the
+   * path of every call. Given several, as a list or separated by commas, the client fails over from one to the next.
    */
-  readonly url: string | readonly string[];
-  /** Default `connect`. */
+  readonly url: Addresses;
+  /** The wire protocol. Default `connect`. */
   readonly protocol?: 'connect' | 'grpc-web' | undefined;
-  /** Default: the global one. */
+  /** Replaces the global `fetch`, for example to add headers for a proxy. */
   readonly fetch?: typeof globalThis.fetch | undefined;
-  /** Default true: sees that the cluster is there before it resolves. */
+  /** Whether `connect` waits until the cluster responds. Default true. */
   readonly ping?: boolean | undefined;
 }
 
-/** INVALID_CONFIG, and NOT_AVAILABLE or TIMEOUT when the gateway cannot be reached. */
+/**
+ * Connects to a cluster through a gateway. One client serves any number of producers and consumers.
+ *
+ * @throws INVALID_CONFIG for an invalid or unknown option.
+ * @throws NOT_AVAILABLE or TIMEOUT if the gateway does not respond within `timeoutMs`, or CORS blocks the call.
+ * @example
+ * const client = await connect({ url: 'https://mq.example.com' });
+ * await client.producer().send('clicks', location.pathname);
+ */
 export async function connect(options: WebConnectOptions): Promise<Client> {
-  const { protocol = 'connect', ping = true, timeoutMs, signal } = options;
-  const entrance = throughGateways(options.url, checkUrl);
+  const checked = checkConnectOptions(options, {
+    url: is.anything,
+    protocol: is.oneOf('connect', 'grpc-web'),
+    fetch: is.function,
+    ping: is.boolean,
+  });
+  const { protocol = 'connect', ping = true, timeoutMs, signal } = checked;
+  const entrance = parseAddresses('url', checked.url);
   const fetch: typeof globalThis.fetch = (input, init) => {
-    const isFarewell = String(input).endsWith(`/${ConsumerService.method.leaveGroup.name}`);
-    // A farewell outlives the page.
-    return (options.fetch ?? globalThis.fetch)(input, isFarewell ? { ...init, keepalive: true } : init);
+    const isLeaveGroup = String(input).endsWith(`/${ConsumerService.method.leaveGroup.name}`);
+    // With `keepalive`, the request outlives the page.
+    return (checked.fetch ?? globalThis.fetch)(input, isLeaveGroup ? { ...init, keepalive: true } : init);
   };
   const pool = createChannelPool((baseUrl) => {
     const open = protocol === 'connect' ? createConnectTransport : createGrpcWebTransport;
     const channelBy = (by: typeof fetch): Channel =>
       createConnectChannel(baseUrl, open({ baseUrl, useBinaryFormat: true, fetch: by }));
+    const slots = slotsOf(baseUrl);
     return {
       ...channelBy(fetch),
-      rawServerStream: (method, request, call) =>
-        channelBy(async (input, init) => watched(await fetch(input, init), call.onData)).rawServerStream(
-          method,
-          request,
-          call,
-        ),
+      rawServerStream(method, request, call) {
+        const channel = channelBy(async (input, init) => watched(await fetch(input, init), call.onData));
+        const subscribe = (signal: AbortSignal) => channel.rawServerStream(method, request, { signal });
+        return slots?.run(call, subscribe) ?? subscribe(call.signal);
+      },
     };
   });
-  const client = new Client(options, {
+  const client = new Client(checked, {
     entrance,
     pool,
     codecs: webCodecs,
     checksum: tableChecksum,
-    // A browser sends beside the page's thread.
+    // A browser sends on another thread, so there is no need to yield to the event loop.
     later: (run) => queueMicrotask(run),
     ports: { onExit: onPageHide },
   });
   return ping ? await whenReached(client, { timeoutMs, signal }) : client;
 }
 
-/** The response; `onData` is told of each piece of its body. */
+/** Returns the response, and calls `onData` for each chunk of its body. */
 function watched(response: Response, onData: () => void = () => undefined): Response {
   const pieces = new TransformStream<Uint8Array, Uint8Array>({
     transform(piece, to) {
@@ -70,19 +88,27 @@ function watched(response: Response, onData: () => void = () => undefined): Resp
   return response.body === null ? response : new Response(response.body.pipeThrough(pieces), response);
 }
 
-/** Also for a page that the browser keeps for a while: if it comes back, its members join again. Only pages have the event. */
+/**
+ * The event also fires for a page that enters the back/forward cache; if it returns, its members rejoin their groups.
+ */
 function onPageHide(listener: () => void): () => void {
   globalThis.addEventListener?.('pagehide', listener);
   return () => globalThis.removeEventListener?.('pagehide', listener);
 }
 
-/** Anything else fetch would look for beside the page. */
-function checkUrl(url: string): string {
-  if (/^https?:\/\//i.test(url) && URL.canParse(url)) return url.replace(/\/+$/, '');
-  throw new DomainError(
-    'INVALID_CONFIG',
-    `"${url}" is no address of a gateway: expected http://host:port or https://host`,
-  );
+/** A browser's connection limit applies to all clients in the page together. */
+const slotsByOrigin = new Map<string, StreamSlots>();
+
+/**
+ * Without TLS a browser uses HTTP/1.1, with six connections per host. With TLS it uses one HTTP/2 connection, with 100 or so
+ * streams. Returns undefined outside browsers, where `fetch` has no such limits.
+ */
+function slotsOf(baseUrl: string): StreamSlots | undefined {
+  if (!('document' in globalThis || 'WorkerNavigator' in globalThis)) return undefined;
+  const { origin, protocol } = new URL(baseUrl);
+  const slots = slotsByOrigin.get(origin) ?? new StreamSlots(protocol === 'http:' ? 4 : 64, ambientPorts.timers);
+  slotsByOrigin.set(origin, slots);
+  return slots;
 }
 
 export * from './index.ts';

@@ -1,8 +1,8 @@
 /**
- * How admin calls are made: through a gateway, within bounds, and repeated where that does no harm.
+ * How admin calls are made: through a gateway, within their timeout, and with retries where those are harmless.
  *
- * Retries: calls that only read, or whose repetition changes nothing more, freely. A deletion or addition whose first attempt
- * has an unknown outcome is repeated too, and an answer that it is done already then counts as success.
+ * Reads and idempotent changes are retried freely. A deletion or addition is retried too. If an earlier attempt had an
+ * unknown outcome, a response that the change has already been made then counts as success.
  */
 import { DomainError, type ErrorName } from '@fleetmq/shared';
 import type { CallBounds, Metadata } from '../metadata.ts';
@@ -48,10 +48,15 @@ export class AdminCalls {
     return this.#metadata.call(this.bounds(options), run);
   }
 
-  /** Undefined: an earlier attempt, whose answer was lost, has done it. */
-  async change<Result>(doneCode: ErrorName, options: CallBounds, run: Run<Result>): Promise<Result | undefined> {
+  /** Makes a change that is not idempotent, as `orDone` describes. */
+  async change<Result>(
+    doneCode: ErrorName,
+    options: CallBounds,
+    run: Run<Result>,
+    isDone?: Run<boolean>,
+  ): Promise<Result | undefined> {
     this.#assertGateway();
-    return await this.#metadata.call(this.bounds(options), orDone(doneCode, run));
+    return await this.#metadata.call(this.bounds(options), orDone(doneCode, run, isDone));
   }
 
   #assertGateway(): void {
@@ -60,15 +65,18 @@ export class AdminCalls {
   }
 }
 
-/** For one call with its repetitions. Undefined: an earlier attempt, whose answer was lost, has done it. */
-export function orDone<Result>(doneCode: ErrorName, run: Run<Result>): Run<Result | undefined> {
+/**
+ * Wraps the attempts of one change. The result is undefined if an earlier attempt, whose response was lost, made the
+ * change: a retry then fails with `doneCode`. If that code has other causes too, `isDone` must confirm the state.
+ */
+export function orDone<Result>(doneCode: ErrorName, run: Run<Result>, isDone?: Run<boolean>): Run<Result | undefined> {
   let mayBeDone = false;
   return async (channel, call) => {
     try {
       return await run(channel, call);
     } catch (thrown) {
       const error = toClientError(thrown);
-      if (mayBeDone && error.code === doneCode) return undefined;
+      if (mayBeDone && error.code === doneCode && (await isDone?.(channel, call)) !== false) return undefined;
       // A server that stops may have passed the call on.
       mayBeDone ||= error.outcomeUnknown || error.code === 'SHUTTING_DOWN';
       throw error;

@@ -1,25 +1,24 @@
-/** The cluster's own settings: what every topic has that does not say otherwise. */
+/** The cluster-wide defaults for topic settings. */
 import { AdminService, type DescribeClusterConfigResponse } from '@fleetmq/gen/controller/admin';
+import { checkCall, checkReadBounds } from '../call-bounds.ts';
+import { is } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import { checkBody } from '../rpc/errors.ts';
+import { checkChanges } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
-
-export interface ConfigChanges {
-  /** New values, as text. */
-  readonly set?: Readonly<Record<string, string>>;
-  /** Settings that are inherited again. */
-  readonly remove?: readonly string[];
-}
+import type { ConfigChanges } from './types.ts';
 
 export interface AlterClusterConfigOptions extends CallBounds {
-  /** Only check. */
+  /** Checks the changes without making them. Default false. */
   readonly validateOnly?: boolean;
-  /** The `metadataVersion` of a description: nothing is changed if the settings have changed since. Default: whatever they are. */
+  /** The `metadataVersion` from `describe`. The call fails if the settings have changed since. Default: no check. */
   readonly expectedVersion?: bigint;
 }
 
-/** All settings with their source, as of a version. */
+/** Every setting with its source, as of a metadata version. */
 export type ClusterConfigDescription = Pick<DescribeClusterConfigResponse, 'config' | 'metadataVersion'>;
+
+const versionRule = is.rule('a metadataVersion', (value) => typeof value === 'bigint' || Number.isInteger(value));
 
 export class ClusterConfig {
   readonly #calls: AdminCalls;
@@ -28,10 +27,10 @@ export class ClusterConfig {
     this.#calls = calls;
   }
 
-  /** Linearizable. */
-  describe(options: CallBounds = {}): Promise<ClusterConfigDescription> {
+  /** Returns the defaults. The read is linearizable. */
+  async describe(options: CallBounds = {}): Promise<ClusterConfigDescription> {
     const request = { clientId: this.#calls.clientId };
-    return this.#calls.idempotent(options, async (channel, call) =>
+    return this.#calls.idempotent(checkReadBounds('clusterConfig.describe()', options), async (channel, call) =>
       checkBody(
         await channel.unary(AdminService.method.describeClusterConfig, request, call),
         'settings of the cluster',
@@ -40,15 +39,21 @@ export class ClusterConfig {
   }
 
   /**
-   * Sets and removes settings one by one; answers all of them. INVALID_CONFIG; STALE_EPOCH: they have changed since
-   * `expectedVersion`, maybe by this very call, if the answer of a first attempt was lost.
+   * Sets or removes individual defaults, and returns all of them.
+   *
+   * @throws INVALID_CONFIG for an unknown setting or invalid value.
+   * @throws STALE_EPOCH if the settings have changed since `expectedVersion`, possibly by an attempt of this call whose
+   * response was lost.
    */
-  async alter(changes: ConfigChanges, options: AlterClusterConfigOptions = {}): Promise<ClusterConfigDescription> {
+  async alter(changes: ConfigChanges, given: AlterClusterConfigOptions = {}): Promise<ClusterConfigDescription> {
+    const options = checkCall('clusterConfig.alter()', given, {
+      validateOnly: is.boolean,
+      expectedVersion: versionRule,
+    });
     const { validateOnly = false, expectedVersion = 0n } = options;
     const request = {
       clientId: this.#calls.clientId,
-      set: { ...changes.set },
-      remove: [...(changes.remove ?? [])],
+      ...checkChanges('clusterConfig.alter()', changes),
       validateOnly,
       expectedVersion,
     };

@@ -1,13 +1,16 @@
-/** Levels of the cluster's formats and behaviours: what is in use, and what every node knows. */
+/** Feature levels, which enable new formats and behavior once every node supports them. */
 import { AdminService, type FeatureLevel } from '@fleetmq/gen/controller/admin';
+import { checkArgument, checkCall, checkReadBounds } from '../call-bounds.ts';
+import { is } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import { checkBody } from '../rpc/errors.ts';
+import { idRule, objectRule } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
 
 export interface UpdateFeaturesOptions extends CallBounds {
-  /** New levels by name. Default: of each feature the highest that every node knows. */
+  /** New levels, by feature name. Default: for each feature, the highest level that every node supports. */
   readonly levels?: Readonly<Record<string, number>>;
-  /** Only check. */
+  /** Checks the update without making it. Default false. */
   readonly validateOnly?: boolean;
 }
 
@@ -18,21 +21,24 @@ export class Features {
     this.#calls = calls;
   }
 
-  /** Linearizable; every node is asked. */
+  /** Returns each feature's level, and the levels that the nodes support. The read is linearizable. */
   async list(options: CallBounds = {}): Promise<readonly FeatureLevel[]> {
     const request = { clientId: this.#calls.clientId };
-    const response = await this.#calls.idempotent(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(checkReadBounds('features.list()', options), async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.listFeatures, request, call), 'list features'),
     );
     return response.features;
   }
 
-  /** There is no way back. UNSUPPORTED_VERSION, NOT_AVAILABLE with the nodes that stand in the way, INVALID_REQUEST. */
-  async update({
-    levels = {},
-    validateOnly = false,
-    ...bounds
-  }: UpdateFeaturesOptions = {}): Promise<readonly FeatureLevel[]> {
+  /**
+   * Raises feature levels, which cannot be undone. Kafka: `updateFeatures`.
+   *
+   * @throws UNSUPPORTED_VERSION or NOT_AVAILABLE, naming the nodes that prevent it.
+   */
+  async update(options: UpdateFeaturesOptions = {}): Promise<readonly FeatureLevel[]> {
+    const rules = { levels: objectRule, validateOnly: is.boolean };
+    const { levels = {}, validateOnly = false, ...bounds } = checkCall('features.update()', options, rules);
+    for (const [name, level] of Object.entries(levels)) checkArgument(`the level of ${name}`, level, idRule);
     const request = { clientId: this.#calls.clientId, levels: { ...levels }, validateOnly };
     const response = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.updateFeatures, request, call), 'update features'),

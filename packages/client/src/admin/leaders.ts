@@ -1,16 +1,20 @@
-/** Who leads partitions: handed over to their preferred replicas, or to others that are in sync. */
+/** Transfers the leadership of partitions to their preferred replicas, or to other in-sync replicas. */
 import { AdminService, type ElectedLeader } from '@fleetmq/gen/controller/admin';
+import { checkBounds } from '../call-bounds.ts';
+import { is } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import type { PartitionRef } from '../offsets.ts';
 import { checkBody } from '../rpc/errors.ts';
+import { checkPartitions, idRule } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
 
 export interface WantedLeader extends PartitionRef {
-  /** In sync and in service. Default: the preferred leader, which is the first of the partition's replicas. */
+  /** A broker that is in sync and in service. Default: the preferred leader, which is the partition's first replica. */
   readonly leaderId?: number;
   /**
-   * An unclean election, if no in-sync or eligible replica is in service with a working log: `leaderId` leads although it is not in sync,
-   * and acknowledged records that it lacks are lost (docs/operating/runbooks.md). Default false.
+   * Allows an unclean election if no in-sync or eligible replica is in service with a working log. `leaderId` then
+   * leads although it is out of sync, and the acknowledged records that it lacks are lost (docs/operating/runbooks.md).
+   * Default false.
    */
   readonly unsafeLoseRecords?: boolean;
 }
@@ -23,19 +27,21 @@ export class Leaders {
   }
 
   /**
-   * One result for each partition, in the order of the request: each is handed over, or not, on its own. An empty request stands
-   * for every partition whose preferred leader could lead and does not. Repeating it does no harm.
+   * Elects leaders, and returns one result per partition in request order; each succeeds or fails independently. An
+   * empty list means every partition whose preferred leader could lead but does not. The call is idempotent. Kafka:
+   * `electLeaders`.
    */
   async elect(wanted: readonly WantedLeader[], options: CallBounds = {}): Promise<readonly ElectedLeader[]> {
+    const checked = checkPartitions('leaders.elect()', wanted, { leaderId: idRule, unsafeLoseRecords: is.boolean });
     const request = {
       clientId: this.#calls.clientId,
-      choices: wanted.map(({ topic, partition, leaderId = 0, unsafeLoseRecords = false }) => ({
+      choices: checked.map(({ topic, partition, leaderId = 0, unsafeLoseRecords = false }) => ({
         topicPartition: { topic, partition },
         targetId: leaderId,
         unsafeLoseRecords,
       })),
     };
-    const response = await this.#calls.idempotent(options, async (channel, call) =>
+    const response = await this.#calls.idempotent(checkBounds('leaders.elect()', options), async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.electLeaders, request, call), 'elect leaders'),
     );
     this.#calls.noteVersion(response.metadataVersion);

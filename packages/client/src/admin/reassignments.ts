@@ -1,4 +1,4 @@
-/** Moves of replicas to other brokers: started, listed with how far they have come, cancelled. */
+/** Starts, lists, watches and cancels reassignments, which move replicas between brokers. */
 import { equals, type MessageShape } from '@bufbuild/protobuf';
 import {
   AdminService,
@@ -8,29 +8,32 @@ import {
   ReassignmentProgressSchema,
 } from '@fleetmq/gen/controller/admin';
 import type { PlannedMove } from '@fleetmq/gen/controller/cluster';
-import { DomainError, toSafeInteger } from '@fleetmq/shared';
+import { DomainError } from '@fleetmq/shared';
+import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
+import { is } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import type { PartitionRef } from '../offsets.ts';
 import { checkBody } from '../rpc/errors.ts';
 import { sleep } from '../rpc/retry.ts';
+import { checkPartitions, countRule, idRule, throttleRule } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
 
 export interface WantedReplicas extends PartitionRef {
-  /** The first is the preferred leader. Default: chosen so that brokers and racks are loaded alike and little moves. */
+  /** Broker IDs, preferred leader first. Default: chosen to balance brokers and racks while moving little data. */
   readonly replicas?: readonly number[];
-  /** Without `replicas`: how many there shall be. Default: as many as now. */
+  /** The number of replicas to choose, if `replicas` is not given. Default: the current number. */
   readonly replicationFactor?: number;
 }
 
 export interface StartReassignmentOptions extends CallBounds {
-  /** Only say what would be done. */
+  /** Returns the plan without starting it. Default false. */
   readonly validateOnly?: boolean;
-  /** What each broker sends a second to the new replicas at most. Default: as much as it can. */
+  /** Throttles what each broker sends to the new replicas. Default: unlimited. */
   readonly bytesPerSecondMax?: number;
 }
 
 export interface StartedReassignment {
-  /** Empty: nothing has to move, or only the plan was asked for. */
+  /** Empty if nothing has to move, or with `validateOnly`. */
   readonly id: string;
   readonly moves: readonly PlannedMove[];
 }
@@ -38,7 +41,7 @@ export interface StartedReassignment {
 export type ReassignmentList = MessageShape<typeof ListReassignmentsResponseSchema>;
 export type CancelledReassignment = MessageShape<typeof CancelReassignmentResponseSchema>;
 
-/** Between two looks of a watch; longer where a look takes longer. */
+/** The polling interval of `watch`, unless a poll takes longer than this. */
 const lookEveryMs = 200;
 
 export class Reassignments {
@@ -49,18 +52,30 @@ export class Reassignments {
   }
 
   /**
-   * Answers once it is decided; all partitions begin to move, or none. When the answer of a first attempt was lost, the second
-   * one gets REASSIGNMENT_IN_PROGRESS: `list` has what runs. BROKER_NOT_FOUND, INVALID_REPLICATION_FACTOR, TOPIC_NOT_FOUND.
+   * Starts moving all the given partitions, or none, and resolves without waiting for them. Kafka:
+   * `alterPartitionReassignments`.
+   *
+   * @throws BROKER_NOT_FOUND, INVALID_REPLICATION_FACTOR or TOPIC_NOT_FOUND.
+   * @throws REASSIGNMENT_IN_PROGRESS, also if an attempt of this call succeeded and its response was lost: check
+   * `list`.
    */
   async start(
     partitions: readonly WantedReplicas[],
-    options: StartReassignmentOptions = {},
+    given: StartReassignmentOptions = {},
   ): Promise<StartedReassignment> {
+    const name = 'reassignments.start()';
+    const options = checkCall(name, given, { validateOnly: is.boolean, bytesPerSecondMax: throttleRule });
+    const checked = checkPartitions(name, partitions, { replicas: is.listOf(idRule), replicationFactor: countRule });
+    for (const { replicas = [], replicationFactor = replicas.length } of checked) {
+      if (replicas.length === 0 || replicas.length === replicationFactor) continue;
+      const text = `replicationFactor is ${replicationFactor}, but replicas lists ${replicas.length} brokers`;
+      throw new DomainError('INVALID_REQUEST', text);
+    }
     const request = {
       clientId: this.#calls.clientId,
       validateOnly: options.validateOnly ?? false,
-      bytesPerSecondMax: BigInt(toSafeInteger<number>(options.bytesPerSecondMax ?? 0, 'bytesPerSecondMax')),
-      partitions: partitions.map(({ topic, partition, replicas = [], replicationFactor = 0 }) => ({
+      bytesPerSecondMax: BigInt(options.bytesPerSecondMax ?? 0),
+      partitions: checked.map(({ topic, partition, replicas = [], replicationFactor = 0 }) => ({
         topicPartition: { topic, partition },
         replicas: [...replicas],
         replicationFactor,
@@ -73,20 +88,24 @@ export class Reassignments {
     return { id: response.reassignmentId, moves: response.moves };
   }
 
-  /** What moves now, and how far each reassignment has come; linearizable. */
-  list(options: CallBounds = {}): Promise<ReassignmentList> {
+  /** Returns the partitions that are moving, and the progress of each reassignment. The read is linearizable. */
+  async list(options: CallBounds = {}): Promise<ReassignmentList> {
     const request = { clientId: this.#calls.clientId };
-    return this.#calls.idempotent(options, async (channel, call) =>
+    return this.#calls.idempotent(checkReadBounds('reassignments.list()', options), async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.listReassignments, request, call), 'list reassignments'),
     );
   }
 
   /**
-   * How far a reassignment has come, now and whenever that has changed, until it has ended. Anybody may attach to it at any time:
-   * nothing is kept for a watch, so that a gateway or controller that goes away only holds it up. REASSIGNMENT_NOT_FOUND. The
-   * bounds are those of one look; the signal ends the watch with CANCELLED, and not the reassignment.
+   * Yields a reassignment's progress, at once and after each change, until it ends. It polls, so any client can start
+   * watching at any time, and a gateway or controller failure only delays it. `timeoutMs` applies to each poll.
+   * `signal` cancels the watch, not the reassignment.
+   *
+   * @throws REASSIGNMENT_NOT_FOUND.
    */
-  async *watch(id: string, bounds: CallBounds = {}): AsyncGenerator<ReassignmentProgress, void> {
+  async *watch(id: string, options: CallBounds = {}): AsyncGenerator<ReassignmentProgress, void> {
+    checkArgument('id', id, is.string);
+    const bounds = checkReadBounds('reassignments.watch()', options);
     const { clock, timers } = this.#calls.ports;
     let told: ReassignmentProgress | undefined;
     for (;;) {
@@ -101,11 +120,18 @@ export class Reassignments {
     }
   }
 
-  /** What has not moved yet goes back. Repeating it does no harm. REASSIGNMENT_NOT_FOUND. */
+  /**
+   * Reverts the partitions that have not finished moving. The call is idempotent.
+   *
+   * @throws REASSIGNMENT_NOT_FOUND.
+   */
   async cancel(id: string, options: CallBounds = {}): Promise<CancelledReassignment> {
+    checkArgument('id', id, is.string);
     const request = { clientId: this.#calls.clientId, reassignmentId: id };
-    const response = await this.#calls.idempotent(options, async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.cancelReassignment, request, call), `cancel ${id}`),
+    const response = await this.#calls.idempotent(
+      checkBounds('reassignments.cancel()', options),
+      async (channel, call) =>
+        checkBody(await channel.unary(AdminService.method.cancelReassignment, request, call), `cancel ${id}`),
     );
     this.#calls.noteVersion(response.metadataVersion);
     return response;

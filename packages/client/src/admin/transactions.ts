@@ -1,18 +1,20 @@
-/** Transactional producers of the cluster: who there is, what hangs, and its end. Through a gateway or brokers. */
+/** Lists, describes and aborts transactions, through a gateway or directly at the brokers. */
 import {
   type DescribeTransactionResponse,
   ProducerService,
   type TransactionSummary,
 } from '@fleetmq/gen/client/producer';
+import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
+import { is } from '../check-options.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody } from '../rpc/errors.ts';
 import { type AdminCalls, allPages } from './calls.ts';
 
 export interface ListTransactionsOptions extends CallBounds {
-  /** Only ids that begin so. */
+  /** Lists only transactional IDs that start with this. */
   readonly prefix?: string;
-  /** Only those with a transaction that is open or being ended. Default false. */
+  /** Lists only IDs whose transaction is open or completing. Default false. */
   readonly openOnly?: boolean;
 }
 
@@ -27,12 +29,13 @@ export class Transactions {
     this.#metadata = metadata;
   }
 
-  /** All of them, in the order of their ids. Who cannot be asked fails the call: a list with holes would mislead. */
-  async list({
-    prefix = '',
-    openOnly = false,
-    ...bounds
-  }: ListTransactionsOptions = {}): Promise<TransactionSummary[]> {
+  /**
+   * Returns the transactional IDs in order. It fails if a coordinator is unreachable, because a partial list would
+   * mislead.
+   */
+  async list(options: ListTransactionsOptions = {}): Promise<TransactionSummary[]> {
+    const rules = { prefix: is.string, openOnly: is.boolean };
+    const { prefix = '', openOnly = false, ...bounds } = checkCall('transactions.list()', options, rules);
     const lists = await this.#metadata.call(this.#calls.bounds(bounds), async (_any, call) => {
       const channels = await this.#metadata.everyPart(call);
       return Promise.all(
@@ -51,16 +54,28 @@ export class Transactions {
     return [...byId.values()].sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1));
   }
 
-  /** UNKNOWN_PRODUCER. */
-  describe(transactionalId: string, bounds: CallBounds = {}): Promise<DescribeTransactionResponse> {
+  /**
+   * Returns the state of an ID's transaction, with its partitions and groups.
+   *
+   * @throws UNKNOWN_PRODUCER.
+   */
+  async describe(transactionalId: string, options: CallBounds = {}): Promise<DescribeTransactionResponse> {
+    checkArgument('transactionalId', transactionalId, is.string);
+    const bounds = checkReadBounds('transactions.describe()', options);
     const request = { clientId: this.#calls.clientId, transactionalId };
     return this.#coordinator.call(this.#calls.bounds(bounds), async (channel, call) =>
       checkBody(await channel.unary(ProducerService.method.describeTransaction, request, call), transactionalId),
     );
   }
 
-  /** Ends the open transaction in the place of its producer, which hears of it with its next call. False: there was none. UNKNOWN_PRODUCER. */
-  async abort(transactionalId: string, bounds: CallBounds = {}): Promise<boolean> {
+  /**
+   * Aborts an ID's open transaction, and returns false if there was none. Its producer's next call fails.
+   *
+   * @throws UNKNOWN_PRODUCER.
+   */
+  async abort(transactionalId: string, options: CallBounds = {}): Promise<boolean> {
+    checkArgument('transactionalId', transactionalId, is.string);
+    const bounds = checkBounds('transactions.abort()', options);
     const request = { clientId: this.#calls.clientId, transactionalId };
     const { aborted } = await this.#coordinator.call(this.#calls.bounds(bounds), async (channel, call) =>
       checkBody(await channel.unary(ProducerService.method.forceAbortTransaction, request, call), transactionalId),
@@ -68,7 +83,7 @@ export class Transactions {
     return aborted;
   }
 
-  /** Each id may have another one. */
+  /** Not cached, because each ID may have a different coordinator. */
   get #coordinator(): CoordinatorCalls {
     return new CoordinatorCalls(this.#metadata);
   }

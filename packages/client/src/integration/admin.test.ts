@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { AdminService, type DeleteTopicRequest, type DescribeTopicRequest } from '@fleetmq/gen/controller/admin';
 import { DomainError } from '@fleetmq/shared';
 import { startRpcServer } from '@fleetmq/shared/runtime';
@@ -25,4 +26,35 @@ test('a deletion whose answer was lost leaves a topic alone that was made anew u
   await using client = await connect({ url: gateway.address.url, ping: false });
   await client.admin.deleteTopic('orders');
   assert.equal(topicId, second);
+});
+
+/** A gateway whose first response to `method` is lost, and which refuses the retry with INVALID_REQUEST. */
+async function afterLostResponse(t, method, reads) {
+  let attempts = 0;
+  const change = () => {
+    throw attempts++ === 0 ? new DomainError('TIMEOUT', 'lost') : new DomainError('INVALID_REQUEST', 'refused');
+  };
+  const metadata = { getTopicMetadata: () => ({ topics: [{ name: 'orders', topic: { name: 'orders' } }] }) };
+  const services = [mount(AdminService, { ...reads, [method]: change }, []), mount(MetadataService, metadata, [])];
+  const gateway = await startRpcServer({ listen: { host: '127.0.0.1', port: 0 }, services, limits: {} });
+  const client = await connect({ url: gateway.address.url, ping: false });
+  t.after(() => client.close().then(() => gateway.close({ drainMs: 0 })));
+  return client.admin;
+}
+
+test('addPartitions succeeds after a lost response only if the topic has the requested count', async (t) => {
+  const reads = { describeTopic: () => ({ topic: { name: 'orders', partitions: [{}, {}, {}] } }) };
+  const add = async (total, options) =>
+    (await afterLostResponse(t, 'addPartitions', reads)).addPartitions('orders', total, options);
+  assert.equal((await add(3)).partitions.length, 3);
+  for (const call of [[2], [20_000], [3, { validateOnly: true }]]) {
+    await assert.rejects(add(...call), { code: 'INVALID_REQUEST', message: /refused/ });
+  }
+});
+
+test('removeController succeeds after a lost response only if the controller is gone', async (t) => {
+  const reads = { listControllers: () => ({ controllers: [{ controllerId: 1 }] }) };
+  const remove = async (id) => (await afterLostResponse(t, 'removeController', reads)).removeController(id);
+  await remove(2);
+  await assert.rejects(remove(1), { code: 'INVALID_REQUEST', message: /refused/ });
 });

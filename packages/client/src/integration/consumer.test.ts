@@ -176,7 +176,7 @@ test('a time that is none is refused at once, and keeps no call waiting', async 
   assert.throws(() => client.transactionalProducer({ transactionalId: 'id', lingerMs: -1 }), refused);
   await cluster.stopBroker(1);
   await using lost = await connect({ brokers: cluster.broker(1), ping: false });
-  await assert.rejects(lost.ping({ timeoutMs: Number.NaN }), { code: 'TIMEOUT' });
+  await assert.rejects(lost.ping({ timeoutMs: Number.NaN }), { code: 'INVALID_REQUEST' });
 });
 
 test('workers that share an iterator get each record once, in turn, and all end with it', async () => {

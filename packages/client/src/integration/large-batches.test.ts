@@ -113,3 +113,16 @@ test('what is left of a batch that is sent in parts is given up with its produce
   assert.deepEqual(codes, ['OK', 'OK', 'TIMEOUT', 'TIMEOUT', 'CANCELLED', 'CANCELLED', 'CANCELLED', 'CANCELLED']);
   assert.deepEqual(producer.buffered, { bytes: 0, records: 0 });
 });
+
+test("requests over a gateway's limit are split, so that only a record over it fails", async (t) => {
+  await using cluster = await FakeCluster.start({ topics: { t: 1, other: 1 } });
+  const gateway = await cluster.startGateway({ readMaxBytes: 65_536 });
+  t.after(() => gateway.close({ drainMs: 0 }));
+  await using client = await connect({ url: gateway.address.url });
+  await using producer = client.producer({ lingerMs: 60_000 });
+  const values = [30_000, 100_000, 30_001, 30_002].map((length) => 'x'.repeat(length));
+  const sent = Promise.allSettled([...values.map((value) => producer.send('t', value)), producer.send('other', 'y')]);
+  await producer.flush();
+  const results = (await sent).map(({ value, reason }) => reason?.code ?? value.offset);
+  assert.deepEqual(results, [0, 'REQUEST_TOO_LARGE', 1, 2, 0]);
+});

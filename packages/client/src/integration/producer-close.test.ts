@@ -79,3 +79,40 @@ test('closing settles those who wait for room or for the metadata of a topic', a
   assert.deepEqual(codes, ['TIMEOUT', 'CANCELLED', 'CANCELLED', 'CANCELLED', 'CANCELLED']);
   assert.deepEqual(producer.buffered, { bytes: 0, records: 0 });
 });
+
+test('client.close() lets a running handler send, even with a new producer', async () => {
+  await using cluster = await FakeCluster.start({ topics: { t: 1, results: 1 } });
+  const client = await connect({ url: cluster.url });
+  const producer = client.producer();
+  await producer.send('t', 'job');
+  const [started, closing] = [Promise.withResolvers(), Promise.withResolvers()];
+  const running = client.consumer({ topics: ['t'], group: 'g', from: 'earliest' }).run({
+    async eachRecord({ topic }) {
+      if (topic !== 't') return;
+      started.resolve();
+      await closing.promise;
+      await producer.send('results', 'first');
+      client.producer({ lingerMs: 60_000 }).trySend('results', 'second');
+    },
+  });
+  await started.promise;
+  const closed = client.close();
+  assert.throws(() => client.consumer({ topic: 't' }), { code: 'CANCELLED' });
+  await turn();
+  closing.resolve();
+  await Promise.all([closed, running]);
+  assert.deepEqual(await valuesOf(cluster.url, 'results'), ['first', 'second']);
+  assert.throws(() => client.producer(), { code: 'CANCELLED' });
+});
+
+test('client.close({ timeoutMs }) cuts an earlier close short', async () => {
+  await using cluster = await FakeCluster.start();
+  const client = await connect({ url: cluster.url });
+  cluster.onProduce = () => ({ hold: new Promise(() => undefined) });
+  client.producer().trySend('t', 'stuck');
+  const patient = client.close();
+  await Promise.all([
+    assert.rejects(patient, { message: /1 records were not delivered/ }),
+    assert.rejects(client.close({ timeoutMs: 20 }), { code: 'TIMEOUT', message: /flush/ }),
+  ]);
+});

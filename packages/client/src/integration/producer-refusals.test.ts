@@ -43,10 +43,10 @@ test('what a serde makes is bytes; else the record is refused', async () => {
   await using careless = client.producer({ key: codec.bytes, value: codec.bytes });
   const text = 'text' as never;
   const bytes = new Uint8Array(1);
-  await assert.rejects(careless.send('t', text), { code: 'INVALID_REQUEST', message: /the value has made a string/ });
+  await assert.rejects(careless.send('t', text), { code: 'INVALID_REQUEST', message: /value codec returned "text"/ });
   await assert.rejects(careless.send('t', bytes, { key: text }), { code: 'INVALID_REQUEST', message: /the key/ });
   await using json = client.producer({ value: codec.json<{ price: number } | undefined>() });
-  await assert.rejects(json.send('t', undefined), { code: 'INVALID_REQUEST', message: /undefined has no JSON/ });
+  await assert.rejects(json.send('t', undefined), { code: 'INVALID_REQUEST', message: /cannot represent undefined/ });
   await json.send('t', { price: 3 });
   assert.deepEqual(await valuesOf(cluster.url, 't'), ['{"price":3}']);
 });
@@ -84,7 +84,7 @@ for (const compression of ['none', 'lz4'] as const) {
     const refused = bad.map((options) =>
       assert.rejects(producer.send('t', 'bad', options), {
         code: 'INVALID_REQUEST',
-        message: /is no time|1001 headers/,
+        message: /years 1 to 9999|1001 headers/,
       }),
     );
     await Promise.all([...refused, ...good.map((options) => producer.send('t', 'good', options))]);

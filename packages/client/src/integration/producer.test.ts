@@ -163,7 +163,7 @@ test('what cannot be sent is refused at once, with the value', async () => {
   await assert.rejects(producer.send('a b', 'x'), { code: 'INVALID_REQUEST', message: /"a b"/ });
   await assert.rejects(producer.send('t', 'x', { partition: 2 }), { code: 'PARTITION_NOT_FOUND' });
   await assert.rejects(producer.send('t', new Uint8Array(4_000_000)), { code: 'RECORD_TOO_LARGE' });
-  await assert.rejects(producer.send('t', { a: 1 } as never), { code: 'INVALID_REQUEST', message: /serde/ });
+  await assert.rejects(producer.send('t', { a: 1 } as never), { code: 'INVALID_REQUEST', message: /codec\.json/ });
   await assert.rejects(producer.send('nope', 'x'), { code: 'TOPIC_NOT_FOUND' });
   assert.throws(() => client.producer({ acks: 0 }), { code: 'INVALID_ACKS' });
   assert.throws(() => client.producer({ lingerMs: -1 }), { code: 'INVALID_CONFIG' });

@@ -61,7 +61,7 @@ test('a missing transactionalId is told as other options are', async () => {
   const options = {} as { transactionalId: string };
   assert.throws(() => client.transactionalProducer(options), {
     code: 'INVALID_CONFIG',
-    message: /transactionalId is 0/,
+    message: /transactionalId is undefined/,
   });
 });
 

@@ -34,7 +34,7 @@ test('admin: create, describe, list, offsets, delete; errors keep their codes', 
     await assert.rejects(admin.createTopic('a'), { code: 'TOPIC_ALREADY_EXISTS' });
     assert.equal((await admin.createTopic('a', { ifNotExists: true })).name, 'a');
     const fraction = admin.createTopic('b', { partitions: 1.5 });
-    await assert.rejects(fraction, { code: 'INVALID_REQUEST', message: /partition_count .*1\.5/ });
+    await assert.rejects(fraction, { code: 'INVALID_REQUEST', message: /partitions is 1\.5/ });
     await assert.rejects(admin.drainBroker(1, { bytesPerSecondMax: 1.5 }), { code: 'INVALID_REQUEST' });
     assert.equal((await admin.describeTopic('a')).config[0]?.name, 'retention.ms');
     assert.deepEqual(
@@ -65,10 +65,10 @@ test('brokers serve no admin calls; a cluster that is not there is NOT_AVAILABLE
   await cluster.stopBroker(2);
   const gone = `http://${cluster.broker(2)}`;
   await assert.rejects(connectNode({ url: gone, timeoutMs: 300 }), { code: 'NOT_AVAILABLE' });
-  await assert.rejects(connect({ url: gone, timeoutMs: 300 }), { code: 'NOT_AVAILABLE', message: /of this origin/ });
+  await assert.rejects(connect({ url: gone, timeoutMs: 300 }), { code: 'NOT_AVAILABLE', message: /cors\.origins/ });
   await assert.rejects(connectNode({ url: 'x', brokers: 'y' }), { code: 'INVALID_CONFIG' });
   await assert.rejects(connectNode({ url: 'nonsense' }), { code: 'INVALID_CONFIG' });
-  for (const url of ['', 'localhost:7600', 'ftp://localhost', 'http://']) {
+  for (const url of ['', '/api', 'ftp://localhost', 'http://']) {
     await assert.rejects(connect({ url }), { code: 'INVALID_CONFIG' });
   }
 });

@@ -1,11 +1,11 @@
-/** A Channel over the lane's transport: typed calls by Connect, hot ones as raw bytes. */
+/** A Channel over the lane's transport: typed calls go through Connect, and hot ones as raw bytes. */
 import type { LaneTransport } from '@fleetmq/shared/runtime/client';
 import type { Channel } from '../rpc/channel.ts';
 import { createConnectChannel } from '../rpc/connect-channel.ts';
 import { toClientError } from '../rpc/errors.ts';
 
-/** Asks for the transport for each call: a pool closes what is idle. */
-export function laneChannel(baseUrl: string, transport: () => LaneTransport): Channel {
+/** Looks up the transport for each call, because a pool closes idle ones. `subscriptions` carries the server streams. */
+export function laneChannel(baseUrl: string, transport: () => LaneTransport, subscriptions = transport): Channel {
   return {
     address: baseUrl,
     unary: (method, request, call) => createConnectChannel(baseUrl, transport()).unary(method, request, call),
@@ -18,11 +18,12 @@ export function laneChannel(baseUrl: string, transport: () => LaneTransport): Ch
     },
     async *rawServerStream(method, request, call) {
       try {
-        yield* transport().rawServerStream(method, request, call);
+        yield* subscriptions().rawServerStream(method, request, call);
       } catch (thrown) {
         throw toClientError(thrown);
       }
     },
     rawBidi: (method, call) => transport().rawBidi(method, call),
+    hasRoomForBidi: () => transport().hasRoomForStream ?? true,
   };
 }

@@ -1,9 +1,10 @@
 /**
- * One batch of a producer on its way: open (records are added), closed (its records are fixed), packed (its bytes are, or it
- * could not be packed), settled (written or failed, once; possible at any time before, too).
- * Packing fixes the bytes and their checksum; the identity is written behind them when the batch is sent, so that a
- * batch can be sent again under another identity without being built again (protobuf takes the last value of a scalar).
- * A packed batch that is too large is halved: its halves take its place, and settle each for itself.
+ * One batch of a producer. It is open (records are added), then closed (its records are fixed), then packed (its bytes
+ * are fixed, or packing failed). It is settled once, as written or failed, which can happen in any of these states.
+ *
+ * The producer identity is appended to the packed bytes on each attempt, so a batch can be resent under another
+ * identity without being rebuilt (protobuf takes the last value of a scalar). A refused batch can be split: its halves
+ * replace it and settle separately.
  */
 import type { BatchBuilder, BuiltBatch, ClosedRecords, RecordHeader } from '@fleetmq/record';
 import { batchField, looseRecords } from '@fleetmq/record';
@@ -55,7 +56,8 @@ export class ProducerBatch {
   #cost = 0;
   #contexts: unknown[] | undefined;
   #settling: PromiseWithResolvers<BatchPosition | Halves> | undefined;
-  #awaitedCount = 0;
+  /** The indexes of the records whose callers hold a promise. */
+  #awaited: number[] = [];
 
   constructor(
     at: { topic: string; partition: number; nowMs: number; deliveryTimeoutMs: number },
@@ -84,7 +86,7 @@ export class ProducerBatch {
 
   /** Records whose callers hold a promise, and so hear of a failure. */
   get awaitedCount(): number {
-    return this.#awaitedCount;
+    return this.#awaited.length;
   }
 
   get byteLength(): number {
@@ -114,7 +116,7 @@ export class ProducerBatch {
     assert(this.#builder !== undefined, 'a record comes to a closed batch');
     this.#builder.append(record.key, record.value, record.headers, record.timestampMs);
     this.#cost += record.cost;
-    if (isAwaited) this.#awaitedCount++;
+    if (isAwaited) this.#awaited.push(this.#recordCount);
     if (record.context !== undefined) {
       this.#contexts ??= [];
       this.#contexts[this.#recordCount] = record.context;
@@ -187,8 +189,7 @@ export class ProducerBatch {
     part.#recordCount = recordCount;
     part.#cost = cost;
     part.#contexts = this.#contexts?.slice(from, from + recordCount);
-    // Whose callers hold promises is known of all or of none: rather tell of a failure twice than never.
-    part.#awaitedCount = this.#awaitedCount === this.#recordCount ? recordCount : 0;
+    part.#awaited = this.#awaited.map((index) => index - from).filter((index) => index >= 0 && index < recordCount);
     return part;
   }
 

@@ -53,7 +53,10 @@ test('waiting ends with its time, its signal, or a full line, and makes way', as
   const abort = new AbortController();
   const late = budget.take({ sizes: [5], timeoutMs: 5 }, () => assert.fail());
   const left = budget.take({ sizes: [5], ...wait, signal: abort.signal }, () => assert.fail());
-  await assert.rejects(budget.take({ sizes: [1], ...wait }), { code: 'LIMIT_EXCEEDED', message: /2 callers wait/ });
+  await assert.rejects(budget.take({ sizes: [1], ...wait }), {
+    code: 'LIMIT_EXCEEDED',
+    message: /2 calls are already waiting/,
+  });
   abort.abort();
   await assert.rejects(left, { code: 'CANCELLED' });
   await assert.rejects(late, { code: 'LIMIT_EXCEEDED', message: /after 5 ms/ });

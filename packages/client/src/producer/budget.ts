@@ -1,8 +1,9 @@
 /**
- * The memory bound of a producer: bytes and records that are accepted and not settled. Who finds no room waits in line, first
- * come first served, so a large record is not overtaken for ever by small ones. The line itself is bounded too. A caller's
- * turn is told to it at once, by a call and not by a promise, so that nobody slips in before it.
- * Invariant: 0 <= used <= max, except that one record may be taken when nothing is in use, whatever its size.
+ * Limits a producer's memory: the bytes and records that are accepted but not settled. Callers that find no space wait
+ * in a bounded FIFO queue, so small records cannot starve a large one. A waiter is served through a callback, not a
+ * promise, so that no other caller can slip in first.
+ *
+ * Invariant: 0 <= used <= max, except that an empty budget accepts one record of any size.
  */
 import { DomainError, Ring, type Timers } from '@fleetmq/shared';
 import { cancelled } from '../rpc/errors.ts';
@@ -99,9 +100,9 @@ export class Budget {
           if (isLast) resolve();
         },
       };
-      const timer = this.#options.timers.after(timeoutMs, () => leave(this.#full(`no room after ${timeoutMs} ms`)));
+      const timer = this.#options.timers.after(timeoutMs, () => leave(this.#full(`no space after ${timeoutMs} ms`)));
       signal?.addEventListener('abort', onAbort, { once: true });
-      if (!this.#waiters.push(waiter)) leave(this.#full(`${this.#waiters.capacity} callers wait already`));
+      if (!this.#waiters.push(waiter)) leave(this.#full(`${this.#waiters.capacity} calls are already waiting`));
     });
   }
 

@@ -1,12 +1,13 @@
 /**
- * What became of each record, told to those who want to hear of it: the caller's promise, `onDelivery`, or else the next `flush`,
- * so that no failure is lost in silence. With the outcome the record gives back its room in the budget.
+ * Reports each record's outcome to its caller's promise, to `onDelivery`, or else to the next `flush`, so that no
+ * failure goes unnoticed. A settled record also returns its space to the budget.
  */
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { BatchPosition, ProducerBatch } from './batch.ts';
 import type { Budget } from './budget.ts';
 import type { DeliveryReport } from './options.ts';
-import type { Accepted, TellPlaced } from './record.ts';
+import type { TellPlaced } from './receipts.ts';
+import type { Accepted } from './record.ts';
 
 export class DeliveryReports {
   readonly #budget: Budget;
@@ -60,9 +61,10 @@ export class DeliveryReports {
     const failed = this.#unreported;
     if (failed === undefined) return;
     this.#unreported = undefined;
-    const { code, message, retriable } = failed.first;
+    const { code, message, retriable, outcomeUnknown } = failed.first;
     throw new DomainError(code, `${failed.records} records were not delivered; the first: ${message}`, {
       retriable,
+      outcomeUnknown,
       cause: failed.first,
     });
   }

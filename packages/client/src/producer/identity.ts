@@ -1,8 +1,9 @@
 /**
- * Producer ids from the cluster. All partitions of a producer begin under one shared identity; a partition whose sequence
- * broke goes on under the next epoch of its own (KIP-360): what was given up and is still on its way is then refused, instead
- * of landing behind what came after it.
- * Ids are asked for without a transactional id: they serve idempotence alone. Asking twice costs an id at most, so it is retried freely.
+ * Obtains producer IDs from the cluster. All partitions of a producer start with one shared identity. A partition whose
+ * sequence breaks continues with its own next epoch (KIP-360), so an abandoned batch that is still in flight is refused
+ * instead of landing after newer ones.
+ *
+ * These IDs serve only idempotence. A duplicate request wastes at most one ID, so requests are retried freely.
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import type { DomainError } from '@fleetmq/shared';

@@ -2,12 +2,14 @@
  * MurmurHash2 as Kafka's clients use it to choose the partition of a key (32 bits, seed 0x9747b28c, over bytes), so that
  * the same key lands in the same partition number as with them. Austin Appleby's hash is in the public domain.
  */
+import { DomainError } from '@fleetmq/shared';
 
 const seed = 0x9747b28c;
 const multiplier = 0x5bd1e995;
 
 /** The hash as a signed 32-bit integer. */
 export function murmur2(bytes: Uint8Array): number {
+  if (typeof bytes === 'string') throw new DomainError('INVALID_REQUEST', 'the key is a string, expected its bytes');
   const length = bytes.length;
   let hash = seed ^ length;
   let at = 0;
@@ -30,7 +32,7 @@ export function murmur2(bytes: Uint8Array): number {
   return hash ^ (hash >>> 15);
 }
 
-/** Partition of a key: Kafka's `toPositive(murmur2(key)) % partitionCount`. */
+/** The partition that a producer chooses for a key: Kafka's `toPositive(murmur2(key)) % partitionCount`. */
 export function partitionOfKey(key: Uint8Array, partitionCount: number): number {
   return (murmur2(key) & 0x7fff_ffff) % partitionCount;
 }

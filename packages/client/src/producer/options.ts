@@ -1,7 +1,7 @@
-/** The options of a producer, with their defaults and bounds; checked once, when the producer is made. */
+/** The options of a producer, with their defaults and limits. They are checked once, when the producer is created. */
 import { type BuildOptions, type Codecs, codecId, requireCodec } from '@fleetmq/record';
 import { DomainError, type Random } from '@fleetmq/shared';
-import { checkValue, is, timerMsMax } from '../check-options.ts';
+import { checkOptions, checkValue, is, type Rules, show, timerMsMax } from '../check-options.ts';
 import type { Serde } from '../serde.ts';
 import type { Partitioner } from './partitioner.ts';
 import { type Acks, checkAcks } from './wire.ts';
@@ -10,21 +10,21 @@ export { timerMsMax };
 
 export type CompressionName = keyof typeof codecId;
 
-/** One settled batch, for producers that hold no promise per record. */
+/** The outcome of one batch, for callers that hold no promise per record. */
 export interface DeliveryReport {
   readonly topic: string;
   readonly partition: number;
   readonly recordCount: number;
-  /** Offset of the first record; the others follow without gaps. Undefined when the batch failed. */
+  /** The offset of the first record; the others follow without gaps. Undefined if the batch failed. */
   readonly baseOffset: number | undefined;
-  /** Append time, milliseconds since 1970-01-01 UTC; undefined when the batch failed. */
+  /** The leader's append time, in milliseconds since 1970-01-01 UTC. Undefined if the batch failed. */
   readonly timestampMs: number | undefined;
   /** The `context` of each record, undefined where none was given. */
   readonly contexts: readonly unknown[];
   readonly error: DomainError | undefined;
 }
 
-/** Why records of a partition are not written yet. */
+/** Why a partition's records are not written yet. */
 export interface RetryReport {
   readonly topic: string;
   readonly partition: number;
@@ -32,45 +32,62 @@ export interface RetryReport {
 }
 
 export interface ProducerOptions<Key, Value> {
-  /** Default: strings as UTF-8, bytes as they are. */
+  /** The codec for keys. By default strings are encoded as UTF-8 and bytes are unchanged. Kafka: `key.serializer`. */
   readonly key?: Serde<Key>;
-  /** Default: strings as UTF-8, bytes as they are. */
+  /** The codec for values, with the same default as `key`. Kafka: `value.serializer`. */
   readonly value?: Serde<Value>;
-  /** When a write counts as done. Default `all`. */
+  /** Which replicas must have a record before it is acknowledged. Default `all`. Kafka: `acks`. */
   readonly acks?: Acks;
-  /** Default `none`. In Node batches from 32 KiB on are compressed on another thread; in browsers all on the page's own. */
+  /**
+   * Default `none`. Node compresses batches of 32 KiB or more on another thread. Browsers use the page's thread, and
+   * cannot compress with zstd. Kafka: `compression.type`.
+   */
   readonly compression?: CompressionName;
-  /** How long a record may wait for others to share its batch, in milliseconds. Default 5, 0 to 60,000. */
+  /** How long a record waits for others to join its batch. Default 5 ms, 0 to 60,000. Kafka: `linger.ms`. */
   readonly lingerMs?: number;
-  /** Record bytes of a batch before compression. Default 768 KiB, which only a backlog fills; 1 KiB to 1 MiB; the topic's max.message.bytes bounds it too. */
+  /**
+   * The uncompressed size at which a batch is sent without lingering. Default 768 KiB, 1 KiB to 1 MiB. The topic's
+   * `max.message.bytes` also limits it. Kafka: `batch.size`.
+   */
   readonly batchBytes?: number;
-  /** Records of a batch. Default 100,000, which is also the bound. */
+  /** The most records in one batch. The default and the maximum are 100,000. */
   readonly batchRecords?: number;
-  /** Batches of one partition that may be under way. Default 5, 1 to 5. */
+  /** Unacknowledged batches per partition. Default 5, 1 to 5. Kafka: `max.in.flight.requests.per.connection`. */
   readonly maxInFlight?: number;
-  /** Open requests per server. Default 16. */
+  /** Requests in flight per server. Default 16, 1 to 1,000. */
   readonly requestsMax?: number;
-  /** Bytes of batches in one request. Default 1 MiB; one larger batch still goes alone. */
+  /**
+   * The combined size of the batches in one request; a larger batch is sent alone. Default 1 MiB, 1 KiB to 3 MiB.
+   * Kafka: `max.request.size`.
+   */
   readonly requestBytes?: number;
-  /** Memory of records that are not settled: estimated bytes. Default 64 MiB. */
+  /**
+   * Memory for unacknowledged records. While it is full, `send` waits and `trySend` returns false. Default 64 MiB, at
+   * least 64 KiB. Kafka: `buffer.memory`.
+   */
   readonly bufferBytes?: number;
-  /** The same in records. Default 1,000,000. */
+  /** Like `bufferBytes`, but counted in records. Default 1,000,000. */
   readonly bufferRecords?: number;
   /**
-   * How long a record is tried once it is in a batch; the answer to its last attempt is awaited 2 s longer. Before that it may wait
-   * as long for memory, and as long for the metadata of its topic. Default 120,000 ms.
+   * How long a record is retried once it is in a batch; the response to its last attempt is awaited 2 s longer. Waiting
+   * for buffer space and for topic metadata can each take as long again. Default 120,000 ms. Kafka:
+   * `delivery.timeout.ms`.
    */
   readonly deliveryTimeoutMs?: number;
-  /** One attempt. Default 30,000 ms. */
+  /** The timeout of one attempt. Default 30,000 ms, at most 600,000. Kafka: `request.timeout.ms`. */
   readonly requestTimeoutMs?: number;
-  /** No doubles and no disorder by retries. Default true. */
+  /** Prevents retries from duplicating or reordering records. Default true. Kafka: `enable.idempotence`. */
   readonly idempotent?: boolean;
+  /** Chooses partitions. Default: the murmur2 hash of the key, or a sticky choice for records without one. */
   readonly partitioner?: Partitioner;
-  /** Hears of every settled batch, before `flush` resolves. What it throws is an uncaught error of the process. */
+  /**
+   * Called for every batch that is written or fails, before `flush` resolves. If it throws, that is an uncaught
+   * exception.
+   */
   readonly onDelivery?: (report: DeliveryReport) => void;
-  /** Hears of each attempt that has failed and is repeated: for logs, and for people who wait. What it throws is an uncaught error of the process. */
+  /** Called for every failed attempt that will be retried. If it throws, that is an uncaught exception. */
   readonly onRetry?: (report: RetryReport) => void;
-  /** For the sticky choice of partitions. Default: seeded by the system. */
+  /** The randomness of the sticky partition choice, for reproducible tests. Default: seeded by the system. */
   readonly random?: Random;
 }
 
@@ -93,23 +110,63 @@ export interface CheckedOptions {
 const kib = 1024;
 const mib = 1024 * kib;
 
-/** INVALID_CONFIG, with the value, for what is out of range; UNSUPPORTED_CODEC for a codec that cannot compress here. */
-export function checkProducerOptions(options: ProducerOptions<never, never>, codecs: Codecs): CheckedOptions {
+const serdeRule = is.objectWith('a codec, such as codec.string or codec.json()', 'encode');
+
+export const producerRules: Rules<ProducerOptions<never, never>> = {
+  key: serdeRule,
+  value: serdeRule,
+  // These two have error codes of their own.
+  acks: is.anything,
+  compression: is.anything,
+  lingerMs: is.number(0, 60_000),
+  batchBytes: is.integer(kib, mib),
+  batchRecords: is.integer(1, 100_000),
+  maxInFlight: is.integer(1, 5),
+  requestsMax: is.integer(1, 1000),
+  requestBytes: is.integer(kib, 3 * mib),
+  bufferBytes: is.integer(64 * kib, 2 ** 40),
+  bufferRecords: is.integer(1, 1e9),
+  deliveryTimeoutMs: is.number(1),
+  requestTimeoutMs: is.number(1, 600_000),
+  idempotent: is.boolean,
+  partitioner: is.function,
+  onDelivery: is.function,
+  onRetry: is.function,
+  random: is.objectWith('an object with next()', 'next'),
+};
+
+const retryHint = 'records are retried until deliveryTimeoutMs expires';
+const hints = {
+  transactionalId: 'use client.transactionalProducer()',
+  transactionTimeoutMs: 'use client.transactionalProducer()',
+  topic: 'each record names its topic, as in send(topic, value)',
+  timeoutMs: 'use deliveryTimeoutMs or requestTimeoutMs',
+  retries: retryHint,
+  retry: retryHint,
+};
+
+/** Returns the options that are present. Throws INVALID_CONFIG for one that is unknown or invalid. */
+export function checkProducerOptions<Key, Value>(options: ProducerOptions<Key, Value>): ProducerOptions<Key, Value> {
+  return checkOptions('producer()', options, producerRules, { hints });
+}
+
+/** Throws INVALID_ACKS, or UNSUPPORTED_CODEC for a codec that cannot compress on this platform. */
+export function withDefaults<Key, Value>(options: ProducerOptions<Key, Value>, codecs: Codecs): CheckedOptions {
   const acks = options.acks ?? 'all';
   checkAcks(acks);
   return {
     acks,
     build: buildOptions(options.compression ?? 'none', codecs),
-    lingerMs: inRange('lingerMs', options.lingerMs ?? 5, 0, 60_000),
-    batchBytes: wholeInRange('batchBytes', options.batchBytes ?? 768 * kib, kib, mib),
-    batchRecords: wholeInRange('batchRecords', options.batchRecords ?? 100_000, 1, 100_000),
-    maxInFlight: wholeInRange('maxInFlight', options.maxInFlight ?? 5, 1, 5),
-    requestsMax: wholeInRange('requestsMax', options.requestsMax ?? 16, 1, 1000),
-    requestBytes: wholeInRange('requestBytes', options.requestBytes ?? mib, kib, 3 * mib),
-    bufferBytes: wholeInRange('bufferBytes', options.bufferBytes ?? 64 * mib, 64 * kib, 2 ** 40),
-    bufferRecords: wholeInRange('bufferRecords', options.bufferRecords ?? 1_000_000, 1, 1e9),
-    deliveryTimeoutMs: inRange('deliveryTimeoutMs', options.deliveryTimeoutMs ?? 120_000, 1, timerMsMax),
-    requestTimeoutMs: inRange('requestTimeoutMs', options.requestTimeoutMs ?? 30_000, 1, 600_000),
+    lingerMs: options.lingerMs ?? 5,
+    batchBytes: options.batchBytes ?? 768 * kib,
+    batchRecords: options.batchRecords ?? 100_000,
+    maxInFlight: options.maxInFlight ?? 5,
+    requestsMax: options.requestsMax ?? 16,
+    requestBytes: options.requestBytes ?? mib,
+    bufferBytes: options.bufferBytes ?? 64 * mib,
+    bufferRecords: options.bufferRecords ?? 1_000_000,
+    deliveryTimeoutMs: options.deliveryTimeoutMs ?? 120_000,
+    requestTimeoutMs: options.requestTimeoutMs ?? 30_000,
     idempotent: options.idempotent ?? true,
   };
 }
@@ -119,18 +176,15 @@ export function inRange(name: string, value: number, min: number, max: number): 
   return value;
 }
 
-/** For what is counted: times may have fractions. */
-function wholeInRange(name: string, value: number, min: number, max: number): number {
-  checkValue(name, value, is.integer(min, max));
-  return value;
-}
-
 function buildOptions(compression: CompressionName, codecs: Codecs): BuildOptions {
-  if (!Object.hasOwn(codecId, compression)) {
-    throw new DomainError('UNSUPPORTED_CODEC', `compression is ${compression}, expected none, lz4, zstd or snappy`);
+  if (typeof compression !== 'string' || !Object.hasOwn(codecId, compression)) {
+    throw new DomainError(
+      'UNSUPPORTED_CODEC',
+      `compression is ${show(compression)}, expected none, lz4, zstd or snappy`,
+    );
   }
   if (compression === 'none') return {};
   const codec = requireCodec(codecs, codecId[compression]);
-  codec.compress(new Uint8Array(1)); // Some can only inflate: better to hear of it now.
+  codec.compress(new Uint8Array(1)); // Fails early for a codec that can only decompress.
   return { codec };
 }

@@ -1,13 +1,15 @@
 /**
- * Makes bytes of closed batches: at once, or on another thread where the codec has one and the batch is long enough to be worth
- * it. Then batches become ready in any order; their queue still sends them in the order in which they were closed.
+ * Compresses and checksums closed batches: immediately, or on another thread if the codec supports that and the batch
+ * is large enough. Batches can therefore become ready in any order, but their queue still sends them in the order they
+ * were closed.
  *
- * A batch that is settled meanwhile (expired, producer closed) is passed over; what is under way for it comes to nothing.
- * A codec that fails costs its own batch and nothing else: UNKNOWN_ERROR, or the DomainError that the codec has thrown.
- * Bounds: `jobsMax` batches under way at a time, for all partitions together; the others wait in the order in which they came,
- * and the producer's budget bounds them. A job that outlives its batch holds memory beyond the budget: `jobsMax` batches at most.
+ * A batch that is settled meanwhile (expired, or its producer closed) is skipped, and the result of its job is
+ * discarded. A codec failure fails only its own batch, with UNKNOWN_ERROR or the codec's DomainError.
+ *
+ * At most `jobsMax` jobs run at once across all partitions. The rest wait in order, limited by the producer's budget. A
+ * job that outlives its batch holds memory beyond that budget.
  */
-import { type BuildOptions, type ClosedRecords, codecsOf, halveBatch } from '@fleetmq/record';
+import { type BuildOptions, type ClosedRecords, codecsOf, halveBatch, openBatch, viewRecords } from '@fleetmq/record';
 import { type Checksum, DomainError, isDomainError, Ring } from '@fleetmq/shared';
 import type { Halves, PackedHalf, ProducerBatch } from './batch.ts';
 
@@ -62,6 +64,18 @@ export class Packer {
     try {
       const halves = halveBatch(batch.bytes, build.codec && codecsOf(build.codec));
       return halves && batch.halve(pack(halves[0]), pack(halves[1]));
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** The timestamp of a packed batch's records, if they all have the same one and the codec does not fail. */
+  commonTimestampMs(batch: ProducerBatch): number | undefined {
+    const { codec } = this.#options.build;
+    try {
+      const records = viewRecords(openBatch(batch.bytes, { codecs: codec ? codecsOf(codec) : codecsOf() }));
+      const times = new Set(Array.from(records, ({ timestampMs }) => timestampMs));
+      return times.size === 1 ? [...times][0] : undefined;
     } catch {
       return undefined;
     }

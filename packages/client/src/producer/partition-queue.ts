@@ -1,9 +1,9 @@
 /**
- * What waits for one partition: the open batch, the closed ones, and the window of those that were sent. Records leave in
- * the order in which they came: a closed batch that is not packed yet holds up those behind it. Decides when the open batch is
- * closed: it is full, its linger is over, somebody flushes, or memory is short; as long as the window takes nothing, the open
- * batch rather grows than closes.
- * Bounds: the producer's budget bounds all queues together; the window has its own.
+ * One partition's open batch, its closed batches, and the window of those in flight. Records leave in arrival order, so
+ * a closed batch that is not packed yet holds up the later ones.
+ *
+ * The open batch is closed when it is full, its linger time is over, a flush is requested, or memory is short. While
+ * the window is full, it keeps growing instead. The producer's budget limits all queues together.
  */
 import { BatchBuilder } from '@fleetmq/record';
 import { type BufferPool, type Clock, DomainError, Ring } from '@fleetmq/shared';
@@ -191,9 +191,16 @@ export class PartitionQueue {
     return this.takeExpired(Number.POSITIVE_INFINITY);
   }
 
-  /** Puts two batches in the place of one that was refused as too large. False: it holds a single record. */
+  /**
+   * Replaces a refused batch with its halves. Returns false if it has one record, or the refusal applies to all of
+   * them.
+   */
   halve(entry: WindowEntry<ProducerBatch>, refusal: DomainError): boolean {
-    const halves = this.#options.packer.halve(entry.batch);
+    const { packer } = this.#options;
+    // A producer with a wrong clock has every record refused, and should not spend two requests on each to learn that.
+    const timestampMs = refusal.code === 'INVALID_REQUEST' ? packer.commonTimestampMs(entry.batch) : undefined;
+    if (timestampMs !== undefined && refusal.message.includes(`timestamp ${timestampMs} `)) return false;
+    const halves = packer.halve(entry.batch);
     if (halves === undefined) return false;
     // What their callers hear if the time is over before they are sent.
     const text = `not sent before the deadline, in smaller batches than before: ${refusal.message}`;

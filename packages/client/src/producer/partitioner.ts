@@ -1,14 +1,17 @@
 /**
- * Chooses partitions. A key decides by Kafka's murmur2, so equal keys meet in one partition, the same one that a Kafka client
- * would take. Records without a key stick to one partition until its batch is closed, then move on (KIP-480): full batches
- * rather than many small ones. Partitions without a leader, and those whose batches do not get away, are left out of that choice, never
- * out of the keyed one.
+ * Chooses partitions. A key is hashed with Kafka's murmur2, so it goes to the same partition as with Kafka's Java
+ * client. Records without a key stick to one partition until its batch is closed (KIP-480), which makes fewer, fuller
+ * batches. That choice avoids partitions that have no leader or are stalled; the keyed choice never does.
  */
 import { DomainError, type Random } from '@fleetmq/shared';
+import { show } from '../check-options.ts';
 import type { TopicView } from '../metadata.ts';
 import { partitionOfKey } from './murmur2.ts';
 
-/** A caller's own rule: answers a partition number, or undefined to leave it to the default. */
+/**
+ * Chooses the partition of a record that names none, or returns undefined for the default choice. If it throws, that
+ * record fails with INVALID_REQUEST. Kafka: `partitioner.class`.
+ */
 export type Partitioner = (record: {
   readonly topic: string;
   readonly key: Uint8Array | undefined;
@@ -71,7 +74,7 @@ export function fixedPartition(
   if (!Number.isInteger(chosen) || chosen < 0 || chosen >= partitionCount) {
     throw new DomainError(
       'PARTITION_NOT_FOUND',
-      `topic ${topic.name} has ${partitionCount} partitions, not number ${chosen}`,
+      `topic ${topic.name} has ${partitionCount} partitions, not number ${show(chosen)}`,
     );
   }
   return chosen;

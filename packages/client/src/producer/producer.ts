@@ -1,14 +1,16 @@
 /**
- * The producer as callers see it. Takes records, finds room for each and hands them to the queues of their topic; the sender does
- * the rest. Order: records of one partition leave in the order in which `send` took them, also while the topic's metadata is
- * still on its way or callers wait for memory.
+ * The producer's public API. It accepts records, reserves buffer space for each and passes them to their topic's
+ * queues. The records of a partition are sent in the order they were accepted, even while metadata is pending or
+ * callers wait for space.
  *
- * `send` answers with a receipt per record. `trySend` and `sendBatch` make no promise per record: their failures are told to
- * `onDelivery`, and else thrown by the next `flush` or `close`, so none is lost in silence.
- * Bounds: the budget (bytes, records, waiting callers) covers everything that was accepted and is not settled.
+ * `send` returns a receipt for each record. `trySend` and `sendBatch` create no promise per record: their failures go
+ * to `onDelivery`, or else are thrown by the next `flush` or `close`, so none goes unnoticed. The budget limits
+ * everything that is accepted but not settled.
  */
 import type { Codecs } from '@fleetmq/record';
 import { type Checksum, DomainError, isTopicName } from '@fleetmq/shared';
+import { checkArgument, checkBounds, checkCloseBounds } from '../call-bounds.ts';
+import { is, show } from '../check-options.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
 import type { ClientPorts } from '../ports.ts';
 import { toClientError } from '../rpc/errors.ts';
@@ -17,17 +19,18 @@ import { type Plain, plainSerde, type Serde } from '../serde.ts';
 import { Budget, type Later } from './budget.ts';
 import { DeliveryReports } from './delivery-reports.ts';
 import { type Identities, IdentitySource } from './identity.ts';
-import { type CheckedOptions, checkProducerOptions, type ProducerOptions } from './options.ts';
+import { type CheckedOptions, checkProducerOptions, type ProducerOptions, withDefaults } from './options.ts';
 import { Packer } from './packer.ts';
+import { allReceipts, awaitPlace, type Receipt } from './receipts.ts';
 import {
   type Accepted,
   acceptRecord,
-  awaitPlace,
   keepRecord,
   type ProducerRecord,
-  type Receipt,
   type SendOptions,
+  withContext,
 } from './record.ts';
+import { checkFieldNames } from './record-fields.ts';
 import { Sender } from './sender.ts';
 import { TopicQueues } from './topic-queues.ts';
 
@@ -44,9 +47,19 @@ export interface ProducerDeps {
   readonly onClosed?: () => void;
 }
 
-/** After a look at the clock so many more records take their time from it: a look for each would be a tenth of what a small record costs. */
+/** This many more records reuse one clock reading, which would otherwise be a tenth of a small record's cost. */
 const recordsPerTime = 63;
 
+const noOptions = {};
+const recordsRule = is.rule(
+  'a list of { topic, value }',
+  (value) => typeof value === 'object' && Symbol.iterator in Object(value),
+);
+
+/**
+ * Batches records and sends them to their partitions. Create one with `client.producer()` and share it. By default it waits
+ * for all in-sync replicas, and its retries neither duplicate nor reorder records.
+ */
 export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   readonly #options: CheckedOptions;
   readonly #deps: ProducerDeps;
@@ -61,8 +74,9 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   /** The last flush, for everybody who closes: from its begin on nothing more is taken. */
   #closing: Promise<void> | undefined;
 
-  constructor(options: ProducerOptions<Key, Value>, deps: ProducerDeps) {
-    this.#options = checkProducerOptions(options as ProducerOptions<never, never>, deps.codecs);
+  constructor(given: ProducerOptions<Key, Value>, deps: ProducerDeps) {
+    const options = checkProducerOptions(given);
+    this.#options = withDefaults(options, deps.codecs);
     this.#deps = deps;
     this.#serdes = {
       key: options.key ?? (plainSerde as unknown as Serde<Key>),
@@ -105,32 +119,58 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     });
   }
 
-  /** Estimated bytes and number of records that are accepted and not settled. */
+  /** The estimated size and the number of the records that are neither acknowledged nor failed yet. */
   get buffered(): { readonly bytes: number; readonly records: number } {
     return { bytes: this.#budget.usedBytes, records: this.#budget.usedRecords };
   }
 
   /**
-   * Sends one record, or many, and resolves with where they lie. Waits for memory when the buffer is full.
-   * Errors: what the record is refused for, or TIMEOUT (not retriable) when its outcome is unknown.
+   * Sends a record, and resolves with its partition and offset once it is acknowledged. It waits while the buffer is
+   * full. A record that the broker refuses fails alone, without the rest of its batch.
+   *
+   * @throws INVALID_REQUEST, RECORD_TOO_LARGE, TOPIC_NOT_FOUND or PARTITION_NOT_FOUND if the record is refused.
+   * @throws LIMIT_EXCEEDED if the buffer stays full for `deliveryTimeoutMs`.
+   * @throws TIMEOUT with `outcomeUnknown` if the record may have been written.
+   * @example
+   * const { partition, offset } = await producer.send('orders', 'one coffee', { key: 'alice' });
    */
   send(topic: string, value: Value | null, options?: SendOptions<Key>): Promise<Receipt>;
+  /**
+   * Sends several records, and resolves with their receipts in the same order. If the client finds one invalid, none is
+   * sent. The write is not atomic: if only some fail later, the error names their indexes and the rest are written.
+   *
+   * @example
+   * await producer.send(orders.map((order) => ({ topic: 'orders', key: order.customer, value: order })));
+   */
   send(records: readonly ProducerRecord<Key, Value>[]): Promise<Receipt[]>;
   send(
     target: string | readonly ProducerRecord<Key, Value>[],
     value?: Value | null,
-    options: SendOptions<Key> = {},
+    options: SendOptions<Key> = noOptions,
   ): Promise<Receipt | Receipt[]> {
     try {
       if (typeof target === 'string') return this.#sendOne(this.#accept(target, value as Value | null, options));
-      return this.#sendMany(target.map((record) => this.#accept(record.topic, record.value, record)));
+      if (!Array.isArray(target)) {
+        const text = `send() was given ${show(target)}, expected a topic and a value, or a list of { topic, value }`;
+        throw new DomainError('INVALID_REQUEST', text);
+      }
+      // As a callback of `map`, `send` is given an index here.
+      if (typeof value === 'object' && value !== null) {
+        throw new DomainError('INVALID_REQUEST', 'send(records) takes no options: put them in each record');
+      }
+      return this.#sendMany(Array.from(target, (record, index) => this.#acceptAt(index, record, this.#wallMs())));
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
-  /** Takes a record if there is room for it now. Makes no promise for it: see `onDelivery` and `flush`. */
-  trySend(topic: string, value: Value | null, options: SendOptions<Key> = {}): boolean {
+  /**
+   * Buffers a record, or returns false if the buffer is full. A delivery failure goes to `onDelivery`, or else is
+   * thrown by the next `flush` or `close`.
+   *
+   * @throws INVALID_REQUEST or RECORD_TOO_LARGE for an invalid record.
+   */
+  trySend(topic: string, value: Value | null, options: SendOptions<Key> = noOptions): boolean {
     const record = this.#accept(topic, value, options);
     if (!this.#budget.tryTake(record.cost)) {
       this.#sender.wake();
@@ -140,8 +180,22 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     return true;
   }
 
-  /** Takes all records, waiting for memory as needed; resolves once they are buffered, not written. See `onDelivery`, `flush`. */
-  async sendBatch(records: Iterable<ProducerRecord<Key, Value>>, bounds: CallBounds = {}): Promise<void> {
+  /**
+   * Buffers records, waiting for space as needed, and resolves before they are written. This is the fastest way to send
+   * many. A delivery failure goes to `onDelivery`, or else is thrown by the next `flush` or `close`. `timeoutMs` limits
+   * each wait for space, and defaults to `deliveryTimeoutMs`.
+   *
+   * @throws INVALID_REQUEST or RECORD_TOO_LARGE with the index of an invalid record. Only the records before it are
+   * sent.
+   * @throws LIMIT_EXCEEDED if the buffer stays full.
+   * @example
+   * await producer.sendBatch(lines.map((value) => ({ topic: 'logs', value })));
+   * await producer.flush();
+   */
+  async sendBatch(records: Iterable<ProducerRecord<Key, Value>>, options: CallBounds = noOptions): Promise<void> {
+    checkArgument('records', records, recordsRule);
+    const bounds = options === noOptions ? options : checkBounds('sendBatch()', options);
+    let index = 0;
     let nowMs = 0;
     let timedRecords = 0;
     for (const input of records) {
@@ -149,7 +203,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
         nowMs = this.#wallMs();
         timedRecords = recordsPerTime;
       }
-      const record = this.#accept(input.topic, input.value, input, nowMs);
+      const record = this.#acceptAt(index++, input, nowMs);
       if (this.#budget.tryTake(record.cost)) {
         this.#queues.enter(record, undefined);
       } else {
@@ -160,20 +214,26 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   }
 
   /**
-   * Resolves when everything that was accepted before is settled. Throws when a record failed whose caller holds no promise
-   * and no `onDelivery` was given; each failure is thrown once.
+   * Sends lingering batches now, and waits until every earlier record is acknowledged or has failed. By default it has
+   * no timeout beyond each record's `deliveryTimeoutMs`.
+   *
+   * @throws The first failure of a record from `trySend` or `sendBatch`, once, unless `onDelivery` is set.
+   * @throws TIMEOUT or CANCELLED if it stops waiting. The records are still sent.
    */
-  async flush(bounds: CallBounds = {}): Promise<void> {
+  async flush(options: CallBounds = {}): Promise<void> {
+    const bounds = checkBounds('flush()', options);
     await withDeadline(this.#settleAll(), 'flush', this.#deps.ports.timers, bounds);
     this.#reports.throwUnreported();
   }
 
   /**
-   * Flushes, then takes nothing more. Throws as `flush` does. Without `timeoutMs` each record has the rest of its own time (see
-   * `deliveryTimeoutMs`), and fails with its own error. Who closes it again meanwhile waits for the same records; whose time is over
-   * first breaks them off.
+   * Stops accepting records, and flushes. If `timeoutMs` expires or `signal` aborts first, the remaining records fail.
+   * Concurrent calls wait for the same records, and the earliest timeout applies.
+   *
+   * @throws What `flush` throws.
    */
-  async close(bounds: CallBounds = {}): Promise<void> {
+  async close(options: CallBounds = {}): Promise<void> {
+    const bounds = checkCloseBounds(options);
     if (this.#queues.isEnded) return;
     if (this.#closing === undefined) {
       this.#closing = this.flush();
@@ -198,10 +258,19 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
 
   #accept(topic: string, value: Value | null, options: SendOptions<Key>, nowMs: number = this.#wallMs()): Accepted {
     if (this.#closing !== undefined) throw new DomainError('CANCELLED', 'the producer is closed');
-    if (!this.#queues.known.has(topic) && !isTopicName(topic)) {
-      throw new DomainError('INVALID_REQUEST', `"${topic}" is no topic name`);
+    checkFieldNames(options);
+    if (!this.#queues.known.has(topic) && !(typeof topic === 'string' && isTopicName(topic))) {
+      throw new DomainError('INVALID_REQUEST', `topic is ${show(topic)}, which is not a valid topic name`);
     }
     return acceptRecord(topic, value, options, this.#serdes, nowMs);
+  }
+
+  #acceptAt(index: number, record: ProducerRecord<Key, Value>, nowMs: number): Accepted {
+    try {
+      return this.#accept(record?.topic, record?.value, record, nowMs);
+    } catch (error) {
+      throw withContext(`records[${index}]`, error);
+    }
   }
 
   #sendOne(record: Accepted): Promise<Receipt> {
@@ -216,7 +285,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
       if (receipt === undefined) break;
       receipts.push(receipt);
     }
-    return Promise.all(receipts.concat(this.#sendInTurn(records.slice(receipts.length))));
+    return allReceipts(receipts.concat(this.#sendInTurn(records.slice(receipts.length))));
   }
 
   /** Undefined: there is no room. */

@@ -1,6 +1,7 @@
 /**
- * Carries requests to their servers and tells what became of each batch: small ones loose, on the server's ProduceStream, all
- * others by a ProduceBatch call, unchanged. Decides only which way a request goes; it never sends anything twice.
+ * Sends requests to their servers and reports the result of each batch. Small requests go as unbatched records on the
+ * server's ProduceStream, and all others unchanged in a ProduceBatch call. It only chooses between the two, and never
+ * retries.
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
@@ -42,7 +43,7 @@ export interface RequestDispatcherOptions {
   readonly closing: AbortSignal;
   /** Told once for each part. */
   readonly onWritten: (part: Part, place: BatchPosition) => void;
-  readonly onFailed: (part: Part, error: DomainError) => void;
+  readonly onFailed: (part: Part, error: DomainError, request: CarriedRequest) => void;
   /** Told when all parts of a request are. */
   readonly onEnd: (request: CarriedRequest) => void;
 }
@@ -78,6 +79,7 @@ export class RequestDispatcher {
   /** The batches as they go by a stream, in the order of the parts; undefined when they have to go by a call. */
   #looseParts({ channel, parts, bytes }: CarriedRequest): LoosePart[] | undefined {
     if (channel.rawBidi === undefined || bytes > looseBytesMax || parts.length > loosePartsMax) return undefined;
+    if (!this.#streamTo(channel as StreamingChannel).isAvailable) return undefined;
     // In one message, so that the server asks once for all of them whether they may take part.
     if (this.#options.transactionalId !== undefined && parts.length > 1) return undefined;
     const loose: LoosePart[] = [];
@@ -102,9 +104,9 @@ export class RequestDispatcher {
           encodeProduce(head, { ...(loose[index] as LoosePart), correlationId });
         try {
           const answer = await stream.send(encode, head.timeoutMs + answerMarginMs);
-          this.#settle(part, { ...answer, logAppendTimeMs: answer.logAppendTime });
+          this.#settle(request, part, { ...answer, logAppendTimeMs: answer.logAppendTime });
         } catch (thrown) {
-          this.#options.onFailed(part, toClientError(thrown));
+          this.#options.onFailed(part, toClientError(thrown), request);
         }
       }),
     );
@@ -129,21 +131,21 @@ export class RequestDispatcher {
       checkBody(response, `produce at ${channel.address}`);
       parts.forEach((part, index) => {
         const result = response.partitions[index];
-        if (result !== undefined) this.#settle(part, result);
-        else this.#options.onFailed(part, leftOut(part, channel));
+        if (result !== undefined) this.#settle(request, part, result);
+        else this.#options.onFailed(part, leftOut(part, channel), request);
       });
     } catch (thrown) {
       const error = toClientError(thrown);
-      for (const part of parts) this.#options.onFailed(part, error);
+      for (const part of parts) this.#options.onFailed(part, error, request);
     }
     this.#countCalls(parts, -1);
     this.#options.onEnd(request);
   }
 
-  #settle(part: Part, result: BatchResult): void {
+  #settle(request: CarriedRequest, part: Part, result: BatchResult): void {
     const error = errorOfResult(result, nameOf(part));
     const { onFailed, onWritten } = this.#options;
-    if (error !== undefined) onFailed(part, error);
+    if (error !== undefined) onFailed(part, error, request);
     else onWritten(part, { baseOffset: Number(result.offset), timestampMs: Number(result.logAppendTimeMs) });
   }
 

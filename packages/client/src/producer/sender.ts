@@ -1,12 +1,13 @@
 /**
- * Brings batches to their leaders: gathers what is due, one request per server at a time and up to `requestsMax` of them
- * open, tells each partition's window what came back, and settles the batches.
+ * Sends batches to their leaders. It groups the batches that are due into requests, reports each response to the
+ * partition's window, and settles the batches. The window alone decides what may be retried.
  *
- * One drain at a time, started by events and by one timer; it never awaits, so it sees a consistent state. A batch is
- * settled exactly once: written, rejected, expired at its deadline, or halved because its topic takes only shorter ones (KIP-126). It never
- * decides what may be sent again: the window does.
- * Bounds: open requests per server, bytes per request, one batch of a partition per request (the server takes the entries
- * of a request as independent).
+ * A drain is started by an event or by the one timer, and never awaits, so it sees a consistent state. A batch is
+ * settled exactly once: written, refused, expired, or split. A broker refuses a whole batch for one bad record, so such
+ * a batch is split until that record fails alone (as KIP-126 does for batches that are too large).
+ *
+ * It limits the open requests per server and the bytes per request. A request carries at most one batch of each
+ * partition, because the server treats its entries as independent.
  */
 import { DomainError, type ErrorName, formatTopicPartition, isGone, type Timer } from '@fleetmq/shared';
 import type { Metadata } from '../metadata.ts';
@@ -68,6 +69,9 @@ const staleMetadataCodes: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'RECORD_TOO_LARGE',
 ]);
 
+/** Refusals for size, which smaller batches may avoid altogether. */
+const sizeCodes: ReadonlySet<ErrorName> = new Set<ErrorName>(['RECORD_TOO_LARGE', 'REQUEST_TOO_LARGE']);
+
 export class Sender {
   readonly #options: SenderOptions;
   readonly #deps: SenderDeps;
@@ -76,6 +80,8 @@ export class Sender {
   readonly #openRequests = new Map<Channel, number>();
   readonly #acquiring = new Set<PartitionQueue>();
   readonly #closing = new AbortController();
+  /** Starts at the `requestBytes` option, and shrinks if a server refuses a request of several batches as too large. */
+  #requestBytes: number;
   #isScheduled = false;
   #timer: Timer | undefined;
   #timerAtMs = Number.POSITIVE_INFINITY;
@@ -83,6 +89,7 @@ export class Sender {
   constructor(options: SenderOptions, deps: SenderDeps) {
     this.#options = options;
     this.#deps = deps;
+    this.#requestBytes = options.requestBytes;
     this.#dispatcher = new RequestDispatcher({
       ...options,
       ports: deps.ports,
@@ -91,8 +98,9 @@ export class Sender {
         this.#written(part, place);
         this.wake();
       },
-      onFailed: (part, error) => {
-        this.#failed(part, error);
+      onFailed: (part, error, request) => {
+        if (error.code === 'REQUEST_TOO_LARGE' && request.parts.length > 1) this.#failedTogether(part, error, request);
+        else this.#failed(part, error);
         this.wake();
       },
       onEnd: (request) => this.#requestEnded(request),
@@ -186,11 +194,11 @@ export class Sender {
 
   /** Index of a request to this server, at or behind `from`, with room for one more batch. */
   #reserve(requests: Request[], channel: Channel, from: number, bytes: number): number | undefined {
-    const { requestBytes, requestsMax } = this.#options;
+    const { requestsMax } = this.#options;
     for (let i = from; i < requests.length; i++) {
       const request = requests[i] as Request;
       if (request.channel !== channel || request.parts.length >= partsMax) continue;
-      if (request.bytes + bytes > requestBytes) continue;
+      if (request.bytes + bytes > this.#requestBytes) continue;
       request.bytes += bytes;
       return i;
     }
@@ -219,7 +227,7 @@ export class Sender {
     const judged = isNewTopic ? new DomainError(error.code, error.message, { retriable: true, cause: error }) : error;
     const hintTaken = metadata.applyHint(queue.topic, queue.partition, error.leaderHint);
     if (!hintTaken && staleMetadataCodes.has(error.code)) this.#refresh(queue.topic);
-    if (error.code === 'RECORD_TOO_LARGE' && !this.#closing.signal.aborted && queue.halve(entry, error)) {
+    if (this.#isWorthSplitting(error) && queue.halve(entry, error)) {
       this.#tellRetry(queue, error);
       return;
     }
@@ -229,6 +237,21 @@ export class Sender {
     const isFinal = retryAtMs >= retriesEndMs(entry, error) || this.#closing.signal.aborted;
     if (queue.window.fail(entry, judged, { retryAtMs, isFinal })) this.#giveUp(entry);
     else this.#tellRetry(queue, error);
+  }
+
+  /** The request was too large, which need not be the fault of this batch: it is retried in a smaller one. */
+  #failedTogether(part: Part, error: DomainError, request: CarriedRequest): void {
+    this.#requestBytes = Math.min(this.#requestBytes, Math.floor(request.bytes / 2));
+    const { code, message, outcomeUnknown } = error;
+    this.#failed(part, new DomainError('LIMIT_EXCEEDED', `${code}: ${message}`, { outcomeUnknown, cause: error }));
+  }
+
+  #isWorthSplitting({ code, outcomeUnknown }: DomainError): boolean {
+    if (outcomeUnknown || this.#closing.signal.aborted) return false;
+    if (sizeCodes.has(code)) return true;
+    // Any other rule that one record can break, such as a topic's timestamp limits, is an INVALID_REQUEST. It aborts a
+    // transaction anyway. CORRUPT_BATCH is never split, because that would give corrupt bytes a valid checksum.
+    return code === 'INVALID_REQUEST' && this.#options.transactionalId === undefined;
   }
 
   #giveUp(entry: Part['entry']): void {

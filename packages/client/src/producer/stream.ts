@@ -1,10 +1,10 @@
 /**
- * One ProduceStream at one server, for small batches: a call of its own costs both sides more than such a batch, in time and
- * above all in objects that live until a full collection. Opened by the first request, closed when it was idle for a while,
- * and opened again after it broke.
+ * One ProduceStream to one server, for small batches. A separate call would cost both sides more than such a batch
+ * does, in time and above all in objects that live until a full garbage collection. The first request opens the stream,
+ * which is closed when idle and reopened after it breaks.
  *
- * A request is settled once: by its answer, by the end of the stream, or at its deadline. What the end of a stream leaves
- * open has an unknown outcome. Bounds: the sender's, for requests and for the bytes of each.
+ * A request is settled once: by its response, by the end of the stream, or at its deadline. The last two leave its
+ * outcome unknown. The sender limits the number and size of requests.
  */
 import { fromBinary } from '@bufbuild/protobuf';
 import { type ProduceResponse, ProduceResponseSchema, ProducerService } from '@fleetmq/gen/client/producer';
@@ -40,6 +40,11 @@ export class ProduceStream {
     this.#ports = ports;
     this.#signal = signal;
     signal.addEventListener('abort', () => this.#close(), { once: true });
+  }
+
+  /** False if the stream would have to be opened and the connection has no room for it. */
+  get isAvailable(): boolean {
+    return this.#call !== undefined || (this.#channel.hasRoomForBidi?.() ?? true);
   }
 
   /** Breaks off only what waits: to a server a connection on which many streams are reset is a flood, and each transaction has a stream. */
@@ -103,7 +108,7 @@ export class ProduceStream {
     for (const [id, { deadlineMs, reject }] of this.#waiters) {
       if (deadlineMs > nowMs) continue;
       this.#waiters.delete(id);
-      reject(new DomainError('TIMEOUT', `no answer of ${this.#channel.address} in time`, { outcomeUnknown: true }));
+      reject(new DomainError('TIMEOUT', `${this.#channel.address} did not respond in time`, { outcomeUnknown: true }));
     }
     if (this.#waiters.size === 0 && nowMs - this.#usedAtMs > idleMs) {
       this.#call?.end();

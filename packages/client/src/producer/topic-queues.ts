@@ -1,8 +1,8 @@
 /**
- * The queues of all partitions that a producer writes to, and each record's way into its own: chooses the partition, and tells the
- * sender when there is something to do. Records of a topic whose metadata is not known, or was renewed, wait for it in
- * line, so that they are queued in the order in which they came.
- * Never refuses a record without a report. Bounds: every record that comes here has its room in the producer's budget.
+ * The queues of all the partitions that a producer writes to. It chooses each record's partition and notifies the
+ * sender when there is work. Records whose topic metadata is missing or has changed wait for it in order.
+ *
+ * Every refused record is reported. Every record that arrives here already has its space in the producer's budget.
  */
 import { BufferPool, DomainError, isDomainError, type Random } from '@fleetmq/shared';
 import type { Metadata, TopicView } from '../metadata.ts';
@@ -15,7 +15,8 @@ import type { CheckedOptions } from './options.ts';
 import type { Packer } from './packer.ts';
 import { PartitionQueue } from './partition-queue.ts';
 import { fixedPartition, type Partitioner, StickyChoice } from './partitioner.ts';
-import { type Accepted, keepRecord, recordBytesMax, type TellPlaced } from './record.ts';
+import type { TellPlaced } from './receipts.ts';
+import { type Accepted, keepRecord, recordBytesMax } from './record.ts';
 import type { Sender } from './sender.ts';
 
 export interface TopicQueuesDeps {
@@ -191,7 +192,7 @@ function unsent(topic: string, cause: DomainError): DomainError {
 }
 
 function unplaced({ topic }: Accepted, cause: unknown): DomainError {
-  return new DomainError('INVALID_REQUEST', `no partition of ${topic} was found for a record: ${String(cause)}`, {
+  return new DomainError('INVALID_REQUEST', `the partitioner failed for a record of ${topic}: ${String(cause)}`, {
     cause,
   });
 }

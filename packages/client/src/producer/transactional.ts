@@ -1,14 +1,15 @@
 /**
- * A producer whose records count together or not at all, with the offsets of what was read for them. `transaction` runs its caller's work,
- * and commits when that and everything that was sent in it has succeeded; else it aborts, and throws what went wrong.
+ * The transactional producer. `transaction` runs its caller's work, and commits if that and all its sends succeed.
+ * Otherwise it aborts and throws.
  *
- * Each transaction is a producer of its own under the one identity that the coordinator gave for it, so that nothing that is left of an earlier
- * one can get into it. One transaction at a time. A producer that was fenced stays so.
+ * Each transaction uses its own `Producer`, under the identity that the coordinator issued for it, so nothing left over
+ * from an earlier transaction can get into it. One transaction runs at a time, and a fenced producer stays fenced.
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, isDomainError, randomId } from '@fleetmq/shared';
+import { checkArgument, checkCloseBounds } from '../call-bounds.ts';
+import { is } from '../check-options.ts';
 import { checkNextOffsets, GroupCalls, type GroupMemberRef, type PartitionOffset } from '../consumer/group/calls.ts';
-import type { GroupConsumer } from '../consumer/group/group-consumer.ts';
 import type { TransactedPosition, TransactionOutcome } from '../consumer/group/transacted.ts';
 import type { CallBounds } from '../metadata.ts';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
@@ -17,17 +18,15 @@ import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import type { Plain } from '../serde.ts';
 import type { Identities } from './identity.ts';
-import { checkProducerOptions, inRange, type ProducerOptions, timerMsMax } from './options.ts';
+import { type ProducerOptions, withDefaults } from './options.ts';
 import { Producer, type ProducerDeps } from './producer.ts';
+import {
+  checkTransactionalOptions,
+  checkTransactionOptions,
+  type TransactionalOptions,
+  type TransactionOptions,
+} from './transaction-options.ts';
 import type { ProducerIdentity } from './window.ts';
-
-export interface TransactionalOptions<Key, Value>
-  extends Omit<ProducerOptions<Key, Value>, 'acks' | 'idempotent' | 'onDelivery'> {
-  /** The same after each restart of the program: who comes with it fences who had it before. 1 to 249 characters. */
-  readonly transactionalId: string;
-  /** So long a transaction may be open; then the cluster aborts it. Default 60,000 ms, at most what the brokers allow (15 min). */
-  readonly transactionTimeoutMs?: number;
-}
 
 /**
  * After so long without a transaction the cluster is asked whether it still knows the producer: it forgets those that rest for days
@@ -35,28 +34,23 @@ export interface TransactionalOptions<Key, Value>
  */
 const restMaxMs = 3_600_000;
 
-/** What a transaction may do. Not to be used after it. */
+/** The calls that a transaction's work can make. They need not be awaited: any failure aborts the transaction. */
 export interface Transaction<Key = Plain, Value = Plain> {
-  /** As those of a producer. None of these calls needs to be awaited: a failure aborts the transaction. */
+  /** Like a producer's `send`. Consumers see the records once the transaction commits. */
   readonly send: Producer<Key, Value>['send'];
+  /** Like a producer's `sendBatch`. */
   readonly sendBatch: Producer<Key, Value>['sendBatch'];
   /**
-   * The next offsets that the group is to read, which count when the transaction is committed. For those of a group consumer use the option
-   * `consumer`. `member`: who commits; absent for a group without members.
+   * Commits, with the transaction, the next offsets that a group should read. Omit `member` for a group without members.
+   * For a group consumer, use the `consumer` option instead.
    */
   commitOffsets(groupId: string, offsets: readonly PartitionOffset[], member?: GroupMemberRef): Promise<void>;
 }
 
-export interface TransactionOptions {
-  /**
-   * All that this consumer has handed over by the end of the work counts with the transaction. If that fails, the consumer hands it over
-   * again, or another member of its group does: do not repeat the work with records that you have kept. Needs `commit: 'manual'`.
-   */
-  readonly consumer?: Pick<GroupConsumer, 'beginTransaction'>;
-}
-
+/** Writes records, and optionally a group's offsets, atomically. Create one with `client.transactionalProducer()`. */
 export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncDisposable {
-  readonly #options: TransactionalOptions<Key, Value>;
+  readonly #transactionalId: string;
+  readonly #options: ProducerOptions<Key, Value>;
   readonly #timeoutMs: number;
   readonly #deps: ProducerDeps;
   readonly #coordinator: CoordinatorCalls;
@@ -72,28 +66,37 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
   #running: Promise<unknown> | undefined;
   #isClosed = false;
 
-  /** INVALID_CONFIG, UNSUPPORTED_CODEC. */
-  constructor(options: TransactionalOptions<Key, Value>, deps: ProducerDeps) {
-    // Callers without types may leave it out.
-    const { transactionalId = '', transactionTimeoutMs = 60_000 } = options;
-    inRange('the length of transactionalId', transactionalId.length, 1, 249);
-    checkProducerOptions(options as TransactionalOptions<never, never>, deps.codecs);
-    this.#timeoutMs = inRange('transactionTimeoutMs', transactionTimeoutMs, 1, timerMsMax);
+  constructor(given: TransactionalOptions<Key, Value>, deps: ProducerDeps) {
+    const { transactionalId, transactionTimeoutMs = 60_000, ...options } = checkTransactionalOptions(given);
+    withDefaults(options, deps.codecs); // Refuses an unsupported codec now, rather than in the first transaction.
+    this.#transactionalId = transactionalId;
+    this.#timeoutMs = transactionTimeoutMs;
     this.#options = options;
     this.#deps = deps;
     this.#coordinator = new CoordinatorCalls(deps.metadata);
   }
 
   /**
-   * Runs `work`, commits, and resolves with its result: then readers can see all of it. When it rejects nothing counts, unless the error has
-   * `outcomeUnknown`: then all of it may count, and a `consumer` ends. PRODUCER_FENCED: another producer has the id.
-   * TRANSACTION_ABORTED: it took too long. STALE_EPOCH: the group has given partitions of the `consumer` to other members.
+   * Runs `work` in a transaction, commits it, and resolves with the work's result. If it rejects, nothing was
+   * committed, unless the error has `outcomeUnknown`: then everything may have been, and a `consumer` ends.
+   *
+   * @throws PRODUCER_FENCED if another producer has taken the `transactionalId`.
+   * @throws TRANSACTION_ABORTED if the transaction timed out or an operator aborted it.
+   * @throws STALE_EPOCH if the group has moved partitions of the `consumer` to other members.
+   * @throws Whatever `work` or one of its sends throws.
+   * @example
+   * await producer.transaction(async (transaction) => {
+   *   await transaction.send('debits', 'alice 5');
+   *   await transaction.send('credits', 'bob 5');
+   * });
    */
-  async transaction<Result>(work: Work<Key, Value, Result>, { consumer }: TransactionOptions = {}): Promise<Result> {
+  async transaction<Result>(work: Work<Key, Value, Result>, options: TransactionOptions = {}): Promise<Result> {
+    checkArgument('work', work, is.function);
+    const { consumer } = checkTransactionOptions(options);
     if (this.#running !== undefined) {
       throw new DomainError(
         'INVALID_REQUEST',
-        `${this.#options.transactionalId} has an open transaction: one at a time`,
+        `${this.#transactionalId} has an open transaction: a producer runs one at a time`,
       );
     }
     const position = consumer?.beginTransaction();
@@ -109,10 +112,13 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
   }
 
   /**
-   * Takes no other transaction, and waits for the open one, bounded by `timeoutMs`, default `transactionTimeoutMs`: then the cluster aborts it.
-   * TIMEOUT: it is still open, as it always is for its own work: close the producer behind it.
+   * Stops accepting transactions, and waits for the open one. `timeoutMs` defaults to `transactionTimeoutMs`, after
+   * which the cluster aborts it.
+   *
+   * @throws TIMEOUT if the transaction is still open, as it always is when `close` is awaited inside its own work.
    */
-  async close(bounds: CallBounds = {}): Promise<void> {
+  async close(options: CallBounds = {}): Promise<void> {
+    const bounds = checkCloseBounds(options);
     this.#isClosed = true;
     const ended = Promise.resolve(this.#running?.catch(() => undefined));
     try {
@@ -129,7 +135,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
   async #run<Result>(work: Work<Key, Value, Result>, position: TransactedPosition | undefined): Promise<Result> {
     if (this.#isClosed) throw new DomainError('CANCELLED', 'the producer is closed');
     if (this.#fenced !== undefined) {
-      const text = `another producer has ${this.#options.transactionalId} now: stop this one`;
+      const text = `another producer has taken the transactional ID ${this.#transactionalId}: stop this one`;
       throw new DomainError('PRODUCER_FENCED', text, { cause: this.#fenced });
     }
     const identity = await this.#begin();
@@ -179,10 +185,12 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
     work: Work<Key, Value, Result>,
     position: TransactedPosition | undefined,
   ): Promise<Result> {
-    const { transactionalId } = this.#options;
+    const transactionalId = this.#transactionalId;
     const calls = new CallsOfWork();
-    const onDelivery: ProducerOptions<Key, Value>['onDelivery'] = ({ error }) => {
-      calls.failure ??= error;
+    const lists: Promise<void>[] = [];
+    const onDelivery: ProducerOptions<Key, Value>['onDelivery'] = (report) => {
+      calls.failure ??= report.error;
+      this.#options.onDelivery?.(report);
     };
     const producer = new Producer<Key, Value>(
       { ...this.#options, acks: 'all', idempotent: true, onDelivery },
@@ -190,8 +198,9 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
     );
     const send = (...record: Parameters<typeof producer.send>): ReturnType<typeof producer.send> => {
       const receipt = producer.send(...record);
-      // Some records never get as far as a delivery. The others are waited for when the producer is closed.
-      void calls.note(receipt);
+      // Some records never get as far as a delivery. Closing the producer waits for the others, and a list fails a moment later.
+      const noted = calls.note(receipt);
+      if (Array.isArray(record[0])) lists.push(noted);
       return receipt;
     };
     try {
@@ -202,7 +211,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
       });
       await calls.ended();
       const transaction = { transactionalId, ...identity };
-      await Promise.all([producer.close(), position?.commitIn(transaction, this.#bounds)]);
+      await Promise.all([producer.close(), ...lists, position?.commitIn(transaction, this.#bounds)]);
       if (calls.failure !== undefined) throw calls.failure;
       return result;
     } catch (error) {
@@ -257,7 +266,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
   }
 
   async #init(known?: ProducerIdentity): Promise<ProducerIdentity> {
-    const { transactionalId } = this.#options;
+    const transactionalId = this.#transactionalId;
     const timeout = toDuration(this.#timeoutMs);
     this.#incarnationId ??= randomId(this.#deps.ports.random);
     const who = known ?? { incarnationId: this.#incarnationId };
@@ -282,7 +291,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
   }
 
   async #end(method: 'commitTransaction' | 'abortTransaction'): Promise<void> {
-    const { transactionalId } = this.#options;
+    const transactionalId = this.#transactionalId;
     const request = { clientId: this.#deps.clientId, transactionalId, ...this.#identity };
     await this.#identify(async (channel, call) =>
       checkBody(
@@ -299,8 +308,9 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
     identity: ProducerIdentity,
     ...[groupId, offsets, member]: Parameters<Transaction['commitOffsets']>
   ): Promise<void> {
+    checkArgument('groupId', groupId, is.string);
     checkNextOffsets(offsets);
-    const transaction = { transactionalId: this.#options.transactionalId, ...identity };
+    const transaction = { transactionalId: this.#transactionalId, ...identity };
     const results = await new GroupCalls(this.#deps, groupId).commit(member, offsets, this.#bounds, transaction);
     for (const { error } of results) if (error !== undefined) throw error;
   }
@@ -352,7 +362,7 @@ function unsure(reason: unknown): unknown {
 function told(reason: unknown, mayCount: boolean): unknown {
   if (!isDomainError(reason) || !(mayCount || reason.outcomeUnknown)) return reason;
   const { code, message } = reason;
-  const what = mayCount ? 'the transaction may have been committed' : 'nothing of the transaction counts';
+  const what = mayCount ? 'the transaction may have been committed' : 'the transaction was not committed';
   const options = { outcomeUnknown: mayCount, cause: reason, ...(mayCount && { retriable: false }) };
   return new DomainError(code, `${what}: ${message}`, options);
 }

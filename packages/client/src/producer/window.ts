@@ -1,26 +1,26 @@
 /**
- * The batches of one partition that have been sent and are not settled, and what an idempotent producer may do with them.
- * Pure: no clock, no promise; the sender tells it what happened and asks what may be sent.
+ * Tracks one partition's batches that are sent but not settled, and decides what an idempotent producer may do with
+ * them. It is pure: the sender reports events and asks what may be sent.
  *
- * An entry is `sent` (a request is under way) or `waiting` (to be sent again). Sequences are given out when a batch is first
- * sent. While an entry waits, nothing new is sent, and waiting entries go out one by one from the front: so order is kept
- * over retries, and the broker always sees the next sequence (Kafka's KIP-98 and its client's Sender).
+ * An entry is `sent` (in flight) or `waiting` (for a retry). A batch gets its sequence numbers when it is first sent.
+ * While any entry waits, nothing new is sent and retries go out one at a time from the front. That preserves order, and
+ * the broker always sees the next sequence (as in Kafka's KIP-98 and its client's Sender).
  *
- * The identity (producer id and epoch) BREAKS when its sequence cannot go on: a batch was refused for good and those behind it have
- * numbers already, or the broker misses what came before the first one. Then nothing is sent until every request has come back, the
- * waiting batches get sequences from 0 under the next identity, and work goes on.
+ * The identity (producer ID and epoch) breaks when its sequence cannot continue: either a batch was permanently refused
+ * after later ones were numbered, or the broker lacks what preceded the first entry. Once every request has returned,
+ * the waiting batches are renumbered from 0 under the next identity.
  *
- * Only what can never be stored under the broken identity is sent anew: a batch of which each attempt was refused, and all behind it,
- * for the broker takes no gaps. What is before it and has an unknown outcome may be in the log, or still get there together with a batch
- * that was given up, at any moment before the next identity has written: it is rejected rather than doubled. (Kafka's producer sends it
- * anew, and trusts that nothing is so late.)
+ * Only batches that can never be stored under the broken identity are sent again: one whose every attempt was refused,
+ * and all later ones, since the broker accepts no gaps. An earlier batch with an unknown outcome may be in the log, or
+ * may still get there along with an abandoned batch until the next identity has written. It is failed rather than
+ * duplicated. (Kafka's producer resends it, and trusts that no request is that late.)
  *
- * A batch that is refused as too large goes on as two, which have its sequences between them: to the broker they are what it expects, and those
- * behind keep their numbers. What is still on its way of the whole one is refused from then on, or the halves are.
+ * A batch that is split continues as two that share its sequence numbers, so they are what the broker expects and later
+ * batches keep their numbers. If an attempt of the whole batch is still in flight, either it or the halves are refused.
  *
- * Invariants: entries are in sequence order without holes while the identity is whole; the newest batch is less than
- * `maxInFlight` batches ahead of the oldest that is not settled, also when those between have settled: a broker knows only the
- * last five again, so a retry of the oldest must never find five newer ones stored.
+ * Invariants: while the identity is intact, entries are in sequence order without gaps. No batch is first sent
+ * `maxInFlight` or more batches ahead of the oldest unsettled one, even if those between have settled: a broker
+ * recognizes only its last five, so a retry of the oldest must never find five newer ones stored.
  */
 import { assert, DomainError } from '@fleetmq/shared';
 import { isOutcomeUnknown } from '../rpc/errors.ts';

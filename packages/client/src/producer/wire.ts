@@ -1,13 +1,14 @@
 /**
- * ProduceBatch, and Produce on a stream, as bytes. Batches go into the request as pieces, uncopied; results are read with the generated message, since
- * there is one per batch and not one per record.
+ * Encodes ProduceBatch and streamed Produce requests. Batches go into a request as pieces, without a copy. Responses
+ * are decoded with the generated code, since they have one result per batch rather than per record.
  */
 import { fromBinary } from '@bufbuild/protobuf';
 import { type ProduceBatchResponse, ProduceBatchResponseSchema } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { DomainError, encodeMs, encodeTopicPartition, varintSize, WireWriter, writeText } from '@fleetmq/shared';
+import { show } from '../check-options.ts';
 
-/** When a write counts as done. A number: durable on so many replicas, the leader among them. */
+/** When a write is acknowledged. A number means durable on that many replicas, including the leader. */
 export type Acks = 'none' | 'leader' | 'majority' | 'all' | number;
 
 const ackLevels = {
@@ -23,7 +24,7 @@ export function checkAcks(acks: Acks): void {
   if (!isCount && !(typeof acks === 'string' && Object.hasOwn(ackLevels, acks))) {
     throw new DomainError(
       'INVALID_ACKS',
-      `acks is ${acks}, expected none, leader, majority, all or a count of 1 or more`,
+      `acks is ${show(acks)}, expected none, leader, majority, all or a count of 1 or more`,
     );
   }
 }

@@ -1,9 +1,9 @@
 /**
- * The transport port of the client: one `Channel` per server. The portable core knows nothing of HTTP; `node.ts` implements
- * it over the HTTP/2 lane, `web.ts` (and tests) over any Connect transport.
+ * The client's transport port: one `Channel` per server. The portable core knows nothing about HTTP. `node.ts`
+ * implements the port over the HTTP/2 lane, and `web.ts` over a Connect transport.
  *
- * The hot calls travel as bytes: the core writes and reads their protobuf itself and decodes no record that it need not.
- * A channel throws DomainErrors only. Every call has a deadline; a stream has none but its signal.
+ * The hot calls travel as bytes, so that the core encodes them itself and decodes no record unnecessarily. A channel
+ * throws only DomainErrors. Every unary call has a deadline; a stream has only its signal.
  */
 import type {
   DescMessage,
@@ -14,18 +14,18 @@ import type {
   MessageShape,
 } from '@bufbuild/protobuf';
 
-/** One encoded protobuf message, whole or as pieces that follow each other. Not to be changed before the call has ended. */
+/** One encoded protobuf message, whole or in consecutive pieces. It must not be changed until the call has ended. */
 export type RawMessage = Uint8Array | readonly Uint8Array[];
 
 export interface UnaryCall {
-  /** Milliseconds, at least 1. TIMEOUT when they are over: the outcome is then unknown. */
+  /** At least 1 ms. When it expires, the call fails with TIMEOUT and its outcome is unknown. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface ServerStreamCall {
   readonly signal: AbortSignal;
-  /** Told whenever bytes have come, those of a message that is not whole yet, too: over a slow line one may take a minute. */
+  /** Called whenever bytes arrive, even part of a message: on a slow link, one message can take a minute. */
   readonly onData?: (() => void) | undefined;
 }
 
@@ -38,22 +38,24 @@ export interface Channel {
     call: UnaryCall,
   ): Promise<MessageShape<O>>;
   rawUnary(method: DescMethodUnary, request: RawMessage, call: UnaryCall): Promise<Uint8Array>;
-  /** Pulls: what is not asked for stays in the transport's window. Ends by itself, by `signal`, or by `return()`. */
+  /** Unread messages stay in the transport's window. The server, `signal` or `return()` ends the stream. */
   rawServerStream(
     method: DescMethodServerStreaming,
     request: RawMessage,
     call: ServerStreamCall,
   ): AsyncIterable<Uint8Array>;
-  /** Both directions at once. Absent where the transport cannot do that, as in a page. */
+  /** Opens a bidirectional stream. Absent if the transport has none, as in a browser. */
   rawBidi?(method: DescMethodBiDiStreaming, call: { readonly signal: AbortSignal }): BidiCall;
+  /** False if another `rawBidi` stream might starve unary calls. Absent means true. */
+  hasRoomForBidi?(): boolean;
 }
 
 export type StreamingChannel = Channel & Required<Pick<Channel, 'rawBidi'>>;
 
 export interface BidiCall {
-  /** Throws when the call is over, or when too much waits to be sent. */
+  /** Throws if the call has ended or its send buffer is full. */
   send(message: RawMessage): void;
-  /** No more requests; answers still come. */
+  /** Ends the request stream. Responses still arrive. */
   end(): void;
   readonly responses: AsyncIterable<Uint8Array>;
 }
@@ -64,7 +66,7 @@ export interface ChannelPool {
   close(): Promise<void>;
 }
 
-/** A pool that makes each channel once. `closeAll` runs when the pool is closed. */
+/** Creates a pool that opens each channel once. `closeAll` runs when the pool is closed. */
 export function createChannelPool(
   open: (address: string) => Channel,
   closeAll: () => Promise<void> = () => Promise.resolve(),

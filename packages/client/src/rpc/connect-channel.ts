@@ -1,9 +1,9 @@
 /**
- * A Channel over any Connect transport (connect-web in pages, the router transport in tests), in binary format.
+ * A Channel over any Connect transport (connect-web in browsers, the router transport in tests), in binary format.
  *
- * Raw calls go through without a decode of their fields: the call is made with a message type that has no fields at all, so
- * that protobuf keeps everything as unknown fields, in order, and writes it back as it came
- * (https://protobuf.dev/programming-guides/proto3/#unknowns). Only the outermost tags are looked at.
+ * Raw calls are not decoded. They use a message type without fields, so protobuf keeps everything as unknown fields, in
+ * order, and writes it back unchanged (https://protobuf.dev/programming-guides/proto3/#unknowns). Only the outermost
+ * tags are read.
  */
 import {
   create,
@@ -70,7 +70,7 @@ function assertEncodes<Schema extends DescMessage>(schema: Schema, request: Mess
 }
 
 function wrap(request: RawMessage): Empty {
-  return fromBinary(EmptySchema, request instanceof Uint8Array ? request : concatBytes(request));
+  return fromBinary(EmptySchema, ArrayBuffer.isView(request) ? request : concatBytes(request));
 }
 
 function unwrap(message: Message): Uint8Array {

@@ -1,6 +1,6 @@
 /**
- * Calls to whoever coordinates an id: through a gateway to the gateway; else to any broker, which names the right one, and that one from
- * then on. All of them may be repeated.
+ * Calls the coordinator of a group or transactional ID. Without a gateway, the first call goes to any broker, which
+ * names the coordinator for the later ones. All these calls are safe to retry.
  */
 import type { CallBounds, Metadata } from '../metadata.ts';
 import type { Channel, UnaryCall } from './channel.ts';

@@ -1,8 +1,8 @@
 /**
- * What the wire says, as DomainErrors. Two levels, one class: a failed call brings a status with an ErrorResponse, a failed
- * partition brings codes in the body. Statuses without an ErrorResponse come from foreign servers, proxies and the transport.
+ * Converts wire errors to DomainErrors. A failed call carries a status with an ErrorResponse, and a failed partition
+ * carries a code in the body. A status without an ErrorResponse comes from another server, a proxy or the transport.
  *
- * `isOutcomeUnknown` is the client's one judgement on writes: only an answer that says "not written" means not written.
+ * `isOutcomeUnknown` is the only place that decides whether a failed write may have happened.
  */
 import { Code, ConnectError } from '@connectrpc/connect';
 import { DomainError, type DomainErrorOptions, type ErrorName, errorName, isDomainError } from '@fleetmq/shared';
@@ -29,19 +29,26 @@ export function toClientError(thrown: unknown): DomainError {
   if (isDomainError(thrown)) return thrown;
   if (thrown instanceof ConnectError) {
     // fetch reports every network error as a TypeError, even if the request was sent (https://fetch.spec.whatwg.org).
-    if (thrown.code === Code.Unknown && thrown.cause instanceof TypeError) {
-      const text = `no answer (${thrown.rawMessage}): the server is away, or does not let pages of this origin in`;
+    if (thrown.code === Code.Unknown && nameOf(thrown.cause) === 'TypeError') {
+      const text = `no response (${thrown.rawMessage}): the gateway is unreachable, or its cors.origins does not include this origin`;
       return new DomainError('NOT_AVAILABLE', text, { cause: thrown, outcomeUnknown: true });
     }
     return fromConnectError(thrown);
   }
-  if (thrown instanceof Error && thrown.name === 'AbortError') return cancelled(thrown);
+  if (nameOf(thrown) === 'AbortError') return cancelled(thrown);
   return new DomainError('UNKNOWN_ERROR', `unexpected failure of the transport: ${String(thrown)}`, { cause: thrown });
+}
+
+/** Errors are recognized by name, because `instanceof` fails across realms. */
+function nameOf(error: unknown): unknown {
+  return (error as Partial<Error> | null | undefined)?.name;
 }
 
 /** CANCELLED: the caller's own signal. */
 export function cancelled(reason: unknown): DomainError {
-  return isDomainError(reason) ? reason : new DomainError('CANCELLED', 'the caller gave up', { cause: reason });
+  return isDomainError(reason)
+    ? reason
+    : new DomainError('CANCELLED', 'the call was cancelled by its signal', { cause: reason });
 }
 
 /** The error fields that responses and their partition results have in common. */

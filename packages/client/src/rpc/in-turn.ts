@@ -1,12 +1,12 @@
 /**
- * Servers of which each will do, as one channel: all calls go to the same one until it is away, then to the next. It repeats nothing: whoever repeats a
- * call that has failed, or opens a stream that has broken, comes to the next one.
+ * Presents interchangeable servers as one channel. All calls go to the same server until it is unreachable, and then to
+ * the next. Nothing is retried here: the caller's retry, or its reopened stream, reaches the next server.
  */
 import type { ErrorName } from '@fleetmq/shared';
 import type { Channel, StreamingChannel } from './channel.ts';
 import { toClientError } from './errors.ts';
 
-/** What is heard of a server that is away, or about to be. */
+/** Errors from a server that is down or about to be. */
 const awayCodes: ReadonlySet<ErrorName> = new Set<ErrorName>(['NOT_AVAILABLE', 'SHUTTING_DOWN', 'TIMEOUT']);
 
 /** `channels`: one or more, all of one kind of transport. */
@@ -54,6 +54,7 @@ export function inTurn(channels: readonly Channel[]): Channel {
       const channel = current();
       return watched(channel, channel.rawServerStream(method, request, options));
     },
+    hasRoomForBidi: () => current().hasRoomForBidi?.() ?? true,
     ...(channels[0]?.rawBidi !== undefined && { rawBidi }),
   };
 }

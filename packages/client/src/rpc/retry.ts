@@ -1,7 +1,7 @@
 /**
- * Repeats a call while its error is retriable and its time is not over. Decides nothing about what may be repeated: only
- * calls without side effects, or with a guard against doubles, come here.
- * Bounds: the deadline; delays grow from `baseMs` to `maxMs` and are never shorter than the server's `retry_after`.
+ * Retries a call while its error is retriable and its deadline has not passed. It does not decide what is safe to
+ * retry: only calls without side effects, or with protection against duplicates, come here. Delays grow from `baseMs`
+ * to `maxMs`, and are never shorter than the server's `retry_after`.
  */
 import { type BackoffOptions, backoffMs, DomainError, type Random, type Timers } from '@fleetmq/shared';
 import type { ClientPorts } from '../ports.ts';
@@ -118,7 +118,9 @@ export function withDeadline<Result>(
       timeoutMs === undefined
         ? undefined
         : timers.after(timeoutMs, () =>
-            finish(() => reject(new DomainError('TIMEOUT', `${what}: not done after ${Math.round(timeoutMs)} ms`))),
+            finish(() =>
+              reject(new DomainError('TIMEOUT', `${what} did not finish within ${Math.round(timeoutMs)} ms`)),
+            ),
           );
     const onAbort = (): void => finish(() => reject(cancelled(signal?.reason)));
     const finish = (settle: () => void): void => {

@@ -142,8 +142,8 @@ export class FakeCluster implements FakeMetadata, AsyncDisposable {
   }
 
   /** One more; whoever starts it closes it. */
-  startGateway(): Promise<RpcServer> {
-    return startRpcServer({ listen: { host: '127.0.0.1', port: 0 }, services: this.#routes(0), limits: {} });
+  startGateway(limits: Parameters<typeof startRpcServer>[0]['limits'] = {}): Promise<RpcServer> {
+    return startRpcServer({ listen: { host: '127.0.0.1', port: 0 }, services: this.#routes(0), limits });
   }
 
   async stopBroker(id: number): Promise<void> {

@@ -1,0 +1,62 @@
+/** Validation rules for the arguments of admin calls. The client checks types, and the cluster checks limits and state. */
+import { checkArgument } from '../call-bounds.ts';
+import { checkOptions, is, type Rules } from '../check-options.ts';
+import type { PartitionRef } from '../offsets.ts';
+import type { ConfigChanges } from './types.ts';
+
+const uint32Max = 2 ** 32 - 1;
+
+export const idRule = is.integer(0, uint32Max);
+/** Zero means "default" on the wire, so a caller's zero would be replaced silently. */
+export const countRule = is.integer(1, uint32Max);
+export const throttleRule = is.integer(0, Number.MAX_SAFE_INTEGER);
+/** Offsets in protobuf results are bigints. */
+export const offsetRule = is.rule('an offset', (value) => typeof value === 'bigint' || Number.isInteger(value));
+export const objectRule = is.rule('an object', (value) => Object.prototype.toString.call(value) === '[object Object]');
+
+const settingRule = is.rule(
+  'a string',
+  (value) => is.string.accepts(value) || Number.isFinite(value) || ['boolean', 'bigint'].includes(typeof value),
+);
+
+/** Converts numbers and booleans, which JavaScript callers pass, to the strings that the cluster expects. */
+export function toSettings(settings: Readonly<Record<string, string>> = {}): Record<string, string> {
+  const entries = Object.entries(settings);
+  for (const [name, value] of entries) checkArgument(`setting ${name}`, value, settingRule);
+  return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]));
+}
+
+export function checkChanges(call: string, changes: ConfigChanges): { set: Record<string, string>; remove: string[] } {
+  const rules = { set: objectRule, remove: is.listOf(is.string) };
+  const { set, remove = [] } = checkOptions(call, changes, rules, { code: 'INVALID_REQUEST' });
+  return { set: toSettings(set), remove: [...remove] };
+}
+
+/** The other fields of the client's results that name a partition, which callers pass back as they are. */
+const resultKeys = [
+  'offset',
+  'timestampMs',
+  'nextOffset',
+  'highWatermark',
+  'records',
+  'lag',
+  'error',
+  'from',
+  'metadata',
+];
+
+/** Checks a list of partitions, each with further fields that follow `rules`. */
+export function checkPartitions<Entry extends PartitionRef>(
+  call: string,
+  entries: readonly Entry[],
+  rules: NoInfer<Rules<Omit<Entry, keyof PartitionRef>>>,
+): Entry[] {
+  checkArgument('partitions', entries, is.rule('a list of { topic, partition }', Array.isArray));
+  const allRules = { topic: is.anything, partition: is.anything, ...rules } as Rules<Entry>;
+  return Array.from(entries, (entry) => {
+    const checked = checkOptions(call, entry, allRules, { code: 'INVALID_REQUEST', shared: resultKeys });
+    checkArgument('topic', checked.topic, is.string);
+    checkArgument('partition', checked.partition, idRule);
+    return checked;
+  });
+}

@@ -1,0 +1,92 @@
+/**
+ * Validates and converts the optional fields of a record. This runs for every record, so valid input takes the shortest
+ * path and messages are built only for failures. Mistakes are INVALID_REQUEST.
+ */
+import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
+import { DomainError } from '@fleetmq/shared';
+import { checkOptions, is, show } from '../check-options.ts';
+import { encodeText, isBytes } from '../serde.ts';
+
+/** Brokers do not look into compressed batches, and a reader refuses a whole batch for one record with more. */
+const { headersMax } = defaultBatchLimits;
+/** The years 1 to 9999. Any other time also makes a batch unreadable. */
+const timestampMsMin = -62_135_596_800_000;
+const timestampMsMax = 253_402_300_799_999;
+
+const { anything } = is;
+const fieldRules = { key: anything, headers: anything, partition: anything, timestamp: anything, context: anything };
+const hints = { messages: 'pass a list of { topic, key, value }, or call send(topic, value)' };
+
+/** Throws for an unknown field. `topic` and `value` are known, so that a whole record can serve as options. */
+export function checkFieldNames(fields: object): void {
+  if (typeof fields === 'object' && fields !== null && hasKnownNames(fields)) return;
+  checkOptions(
+    'the producer',
+    fields,
+    { ...fieldRules, topic: anything, value: anything },
+    { code: 'INVALID_REQUEST', hints },
+  );
+}
+
+function hasKnownNames(fields: object): boolean {
+  for (const name in fields) {
+    const isRequired = name === 'topic' || name === 'value';
+    const isCommon = isRequired || name === 'key' || name === 'headers';
+    if (!(isCommon || name === 'partition' || name === 'timestamp' || name === 'context')) return false;
+  }
+  return !(Symbol.iterator in fields);
+}
+
+/** The topic's metadata decides later whether the partition exists. */
+export function toPartition(partition: unknown): number | undefined {
+  if (partition === undefined || partition === null) return undefined;
+  if (typeof partition === 'number') return partition;
+  throw invalid(`partition is ${show(partition)}, expected a number`);
+}
+
+export function toTimestampMs(timestamp: unknown): number {
+  const timestampMs = Math.floor(typeof timestamp === 'number' ? timestamp : millisecondsOf(timestamp));
+  // Written so that NaN fails too.
+  if (timestampMs >= timestampMsMin && timestampMs <= timestampMsMax) return timestampMs;
+  throw invalid(`timestamp is ${show(timestamp)}, expected milliseconds or a Date in the years 1 to 9999`);
+}
+
+/** KafkaJS users pass a string of digits. `Number` alone would also make times of '', true and []. */
+function millisecondsOf(timestamp: unknown): number {
+  const isNumeric = typeof timestamp === 'string' ? /^-?\d+$/.test(timestamp) : !Array.isArray(timestamp);
+  return isNumeric && ['string', 'bigint', 'object'].includes(typeof timestamp) ? Number(timestamp) : Number.NaN;
+}
+
+export function toHeaders(input: unknown): RecordHeader[] {
+  const entries = entriesOf(input);
+  if (entries.length > headersMax) throw invalid(`a record has ${entries.length} headers, the limit is ${headersMax}`);
+  return Array.from(entries, toHeader);
+}
+
+function entriesOf(input: unknown): readonly unknown[] {
+  if (Array.isArray(input)) return input;
+  if (Object.prototype.toString.call(input) === '[object Object]' && !(Symbol.iterator in (input as object))) {
+    return Object.entries(input as object);
+  }
+  if (typeof input === 'object' && input !== null && Symbol.iterator in input) return [...(input as Iterable<unknown>)];
+  throw invalid(`headers is ${show(input)}, expected an object or a list of [name, value] pairs`);
+}
+
+function toHeader(entry: unknown): RecordHeader {
+  const isPair = Array.isArray(entry);
+  if (isPair ? entry.length !== 2 : typeof entry !== 'object' || entry === null) {
+    throw invalid(`a header is ${show(entry)}, expected a [name, value] pair`);
+  }
+  const key: unknown = isPair ? entry[0] : (entry as RecordHeader).key;
+  const value: unknown = isPair ? entry[1] : (entry as RecordHeader).value;
+  if (typeof key !== 'string' || !key.isWellFormed()) {
+    throw invalid(`header name ${show(key)} is not a well-formed string`);
+  }
+  if (typeof value === 'string') return { key, value: encodeText(value, key) };
+  if (isBytes(value)) return { key, value };
+  throw invalid(`header ${key} is ${show(value)}, expected a string or bytes`);
+}
+
+function invalid(message: string): DomainError {
+  return new DomainError('INVALID_REQUEST', message);
+}

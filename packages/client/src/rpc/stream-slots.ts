@@ -1,0 +1,83 @@
+/**
+ * Shares a limited number of connections among any number of subscriptions. A browser opens at most six HTTP/1.1
+ * connections per host and queues further requests, so six subscriptions would block every other call.
+ *
+ * While there are more subscriptions than slots, they take turns in arrival order. A subscription whose turn is over ends
+ * as if the server had ended it, and its consumer subscribes again at its next offsets.
+ */
+import type { Timer, Timers } from '@fleetmq/shared';
+import type { ServerStreamCall } from './channel.ts';
+import { cancelled } from './errors.ts';
+
+/** A turn lasts until the first response, and then at least this long. */
+const turnMs = 200;
+
+export class StreamSlots {
+  readonly #timers: Timers;
+  readonly #waiting = new Set<() => void>();
+  #free: number;
+
+  constructor(slots: number, timers: Timers) {
+    this.#free = slots;
+    this.#timers = timers;
+  }
+
+  async *run(
+    call: ServerStreamCall,
+    open: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
+  ): AsyncGenerator<Uint8Array> {
+    await this.#acquire(call);
+    const turn = new AbortController();
+    let timer: Timer | undefined;
+    // This must not depend on the generator being resumed: a consumer with a full buffer leaves it suspended.
+    const release = (): void => {
+      if (turn.signal.aborted) return;
+      timer?.cancel();
+      call.signal.removeEventListener('abort', release);
+      turn.abort(call.signal.reason);
+      this.#release();
+    };
+    call.signal.addEventListener('abort', release);
+    try {
+      if (call.signal.aborted) throw cancelled(call.signal.reason);
+      for await (const message of open(turn.signal)) {
+        if (turn.signal.aborted) break;
+        timer ??= this.#timers.every(turnMs, () => {
+          if (this.#waiting.size > 0) release();
+        });
+        yield message;
+      }
+    } catch (error) {
+      if (call.signal.aborted || !turn.signal.aborted) throw error;
+    } finally {
+      release();
+    }
+  }
+
+  #acquire({ signal, onData }: ServerStreamCall): Promise<void> {
+    if (signal.aborted) return Promise.reject(cancelled(signal.reason));
+    if (this.#free > 0) {
+      this.#free--;
+      return Promise.resolve();
+    }
+    return new Promise((resolve, reject) => {
+      // Waiting for a turn must not look like a silent server.
+      const heartbeat = this.#timers.every(turnMs, () => onData?.());
+      const leave = (): void => {
+        heartbeat.cancel();
+        this.#waiting.delete(leave);
+        signal.removeEventListener('abort', leave);
+        if (signal.aborted) reject(cancelled(signal.reason));
+        else resolve();
+      };
+      this.#waiting.add(leave);
+      signal.addEventListener('abort', leave);
+    });
+  }
+
+  #release(): void {
+    const [next] = this.#waiting;
+    if (next === undefined) this.#free++;
+    else next();
+  }
+}
