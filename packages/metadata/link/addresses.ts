@@ -1,4 +1,4 @@
-/** Where controllers are: `id@host:port` or `host:port`, in configuration and in leader hints. */
+/** Parses controller addresses, `id@host:port` or `host:port`, in configuration and in leader hints. */
 import { DomainError } from '@fleetmq/shared';
 
 export interface ControllerAddress {
@@ -25,7 +25,10 @@ export function parseControllers(text: string): readonly ControllerAddress[] {
   const addresses = text.split(',').map((item) => {
     const address = parseAddress(item);
     if (address === undefined) {
-      throw new DomainError('INVALID_CONFIG', `"${item.trim()}" is not host:port or id@host:port of a controller`);
+      throw new DomainError(
+        'INVALID_CONFIG',
+        `invalid controller address "${item.trim()}": expected host:port or id@host:port`,
+      );
     }
     return address;
   });

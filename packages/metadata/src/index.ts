@@ -21,13 +21,14 @@ export {
   describeTopicConfig,
   effectiveTopicConfig,
   isTopicSettingName,
+  normalizeTopicConfig,
   type TopicConfig,
   type TopicConfigEntry,
   type TopicSetting,
   type TopicSettingName,
   topicSettingNames,
   topicSettings,
-  validateClusterConfig,
+  unknownTopicSetting,
   validateTopicConfig,
 } from './settings.ts';
 export {

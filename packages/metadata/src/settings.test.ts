@@ -3,10 +3,10 @@ import { describe, test } from 'node:test';
 import {
   describeTopicConfig,
   effectiveTopicConfig,
+  normalizeTopicConfig,
   type TopicSetting,
   topicSettingNames,
   topicSettings,
-  validateClusterConfig,
   validateTopicConfig,
 } from './index.ts';
 
@@ -15,7 +15,24 @@ const config = (entries: Record<string, string>): { config: Map<string, string> 
   config: new Map(Object.entries(entries)),
 });
 
+const normalized = (name, value) => normalizeTopicConfig(new Map([[name, value]])).get(name);
+
 describe('topic settings', () => {
+  test('are stored as plain numbers and exact choices, however they were written', () => {
+    for (const [name, typed, stored] of [
+      ['retention.ms', '7d', '604800000'],
+      ['retention.ms', ' 1h 30m ', '5400000'],
+      ['retention.ms', '1e3', '1000'],
+      ['retention.bytes', 'Unlimited', '-1'],
+      ['segment.bytes', '64 MiB', '67108864'],
+      ['flush.interval.ms', '3,600,000', '3600000'],
+      ['min.insync.replicas', '02', '2'],
+      ['cleanup.policy', '[Delete, compact]', 'compact,delete'],
+    ]) {
+      assert.equal(normalized(name, typed), stored, typed);
+    }
+  });
+
   const accepted: readonly (readonly [string, string])[] = [
     ['retention.ms', '-1'],
     ['retention.ms', '1'],
@@ -37,21 +54,21 @@ describe('topic settings', () => {
   }
 
   const refused: readonly (readonly [string, string, RegExp])[] = [
-    ['cleanup.policy', 'compact,compact', /is none of delete, compact, compact,delete/],
-    ['retention.ms', '0', /no whole number of 1/],
-    ['retention.ms', '-2', /nor -1 \(no limit\)/],
-    ['retention.ms', '1e3', /no whole number/],
-    ['retention.ms', '07', /no whole number/],
-    ['retention.ms', ' 7', /no whole number/],
-    ['retention.ms', '', /no whole number/],
-    ['retention.ms', '9007199254740992', /no whole number/],
-    ['segment.bytes', '4095', /4096 to 1073741824$/],
-    ['segment.bytes', '-1', /no whole number/],
-    ['max.message.bytes', '3145729', /no whole number/],
-    ['min.insync.replicas', '0', /no whole number/],
+    ['cleanup.policy', 'compact,compact', /must be one of "delete", "compact", "compact,delete"/],
+    ['retention.ms', '0', /must be at least 1 ms/],
+    ['retention.ms', '-2', /or -1 for no limit/],
+    ['retention.ms', '1 month', /^retention.ms: invalid duration "1 month": months and years vary/],
+    ['retention.ms', '1 GiB', /unknown unit "GiB"/],
+    ['retention.ms', '', /invalid duration/],
+    ['retention.ms', '9007199254740992', /too large/],
+    ['segment.bytes', '4095', /between 4096 and 1073741824 bytes$/],
+    ['segment.bytes', '-1', /must be between/],
+    ['segment.bytes', '64M', /binary or decimal/],
+    ['max.message.bytes', '4 MiB', /must be between/],
+    ['min.insync.replicas', '0', /between 1 and 100$/],
     ['min.insync.replicas', '4', /above the replication factor 3/],
-    ['flush.policy', 'never', /none of fsync, unsafe-interval, unsafe-os-cache/],
-    ['retention.msec', '1', /there is no setting retention.msec; there are cleanup.policy, delete/],
+    ['flush.policy', 'never', /one of "fsync", "unsafe-interval", "unsafe-os-cache"/],
+    ['retention.msec', '1', /there is no setting retention.msec; expected one of cleanup.policy, delete/],
     ['__proto__', '1', /there is no setting/],
     ['toString', '1', /there is no setting/],
   ];
@@ -62,13 +79,13 @@ describe('topic settings', () => {
   }
 
   test('a cluster-wide default knows no replication factor', () => {
-    validateClusterConfig(new Map([['min.insync.replicas', '4']]));
+    assert.equal(normalized('min.insync.replicas', '4'), '4');
   });
 
   test('every default is valid, and described in the order of names', () => {
     for (const name of topicSettingNames) {
       const { defaultValue }: TopicSetting = topicSettings[name];
-      validateClusterConfig(new Map([[name, defaultValue]]));
+      assert.equal(normalized(name, defaultValue), defaultValue);
     }
     const described = describeTopicConfig(none, none, 3);
     assert.deepEqual(

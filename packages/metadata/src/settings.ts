@@ -1,17 +1,23 @@
 /**
- * The settings of topics: one table with kind, default, bounds and description. A value comes from the topic, else from
- * the cluster's defaults, else from this table. Controllers check with it before they accept a change; brokers and
- * describe calls read through it; `docs` are printed from it.
+ * The topic settings, as one table of kinds, defaults, ranges and descriptions. A value comes from the topic, then the
+ * cluster-wide defaults, then this table. Controllers normalize and validate changes with it; brokers and describe calls read
+ * through it. Names follow Kafka's topic configs where the meaning is the same.
  *
- * Invariants: whatever `validateTopicConfig` accepted can be read by `effectiveTopicConfig`; a topic's own
- * min.insync.replicas is not above its replication factor, and a cluster-wide one counts for no more than that
- * (a topic of one replica stays writable). Names follow Kafka's topic configs where they mean the same.
+ * Invariants: values are stored only in normal form (plain decimal numbers and exact choices), which every release can read.
+ * A topic's own min.insync.replicas never exceeds its replication factor, and a cluster-wide one is capped at it, so that a
+ * topic with one replica stays writable.
  */
-import { DomainError } from '@fleetmq/shared';
+import { DomainError, isDomainError, parseByteSize, parseCount, parseDuration } from '@fleetmq/shared';
 import type { ClusterImage, TopicImage } from './values.ts';
 
+const quantities = {
+  duration: { parse: parseDuration, unit: ' ms' },
+  size: { parse: parseByteSize, unit: ' bytes' },
+  count: { parse: parseCount, unit: '' },
+};
+
 interface IntegerSetting {
-  readonly kind: 'integer';
+  readonly kind: keyof typeof quantities;
   readonly min: number;
   readonly max: number;
   /** Stands for "no limit", where the setting has such a value. */
@@ -25,7 +31,7 @@ interface ChoiceSetting {
 
 export type TopicSetting = (IntegerSetting | ChoiceSetting) & {
   readonly defaultValue: string;
-  /** What it does, its unit and its bounds, as one sentence for people. */
+  /** The effect, unit and range, as shown to users. */
   readonly description: string;
 };
 
@@ -40,101 +46,101 @@ export const topicSettings = {
     choices: ['delete', 'compact', 'compact,delete'],
     defaultValue: 'delete',
     description:
-      'delete: old segments go by retention.ms and retention.bytes. compact: of each key the newest record stays. compact,delete: both.',
+      'delete removes old segments by retention.ms and retention.bytes, compact keeps the newest record per key, and compact,delete does both.',
   },
   'delete.retention.ms': {
-    kind: 'integer',
+    kind: 'duration',
     min: 0,
     max: safeMax,
     defaultValue: String(dayMs),
-    description:
-      'With compaction a tombstone stays for this many milliseconds after the records that it deletes are gone (at least 0).',
+    description: 'How long compaction keeps a tombstone after the records it deletes are gone, in milliseconds.',
   },
   'min.compaction.lag.ms': {
-    kind: 'integer',
+    kind: 'duration',
     min: 0,
     max: safeMax,
     defaultValue: '0',
-    description: 'Compaction leaves records alone for this many milliseconds after they were appended (at least 0).',
+    description: 'Minimum time between appending a record and compacting it, in milliseconds.',
   },
   'retention.ms': {
-    kind: 'integer',
+    kind: 'duration',
     min: 1,
     max: safeMax,
     unlimited: -1,
     defaultValue: String(7 * dayMs),
     description:
-      'Segments go, the last one too, when their newest record is older than this many milliseconds; -1: never.',
+      'Deletes a segment, even the active one, when its newest record is older than this many milliseconds. -1 is unlimited.',
   },
   'retention.bytes': {
-    kind: 'integer',
+    kind: 'size',
     min: 1,
     max: safeMax,
     unlimited: -1,
     defaultValue: '-1',
-    description: 'The oldest closed segments go while a partition is larger than this many bytes; -1: never.',
+    description:
+      'Deletes the oldest sealed segments while a partition is larger than this many bytes. -1 is unlimited.',
   },
   'segment.bytes': {
-    kind: 'integer',
+    kind: 'size',
     min: 4 * kib,
     max: 1024 * mib,
     defaultValue: String(256 * mib),
-    description: 'A segment file is closed before it exceeds this many bytes (4 KiB to 1 GiB).',
+    description: 'Maximum size of a segment in bytes, from 4 KiB to 1 GiB.',
   },
   'segment.ms': {
-    kind: 'integer',
+    kind: 'duration',
     min: 1_000,
     max: safeMax,
     defaultValue: String(7 * dayMs),
-    description: 'A segment file is closed this many milliseconds after its first record (at least 1,000).',
+    description: 'Rolls a segment this many milliseconds after its first record. At least 1,000.',
   },
   'max.message.bytes': {
-    kind: 'integer',
+    kind: 'size',
     min: kib,
     max: 3 * mib,
     defaultValue: String(mib),
-    description: 'Largest batch that is accepted, in bytes as it is carried (1 KiB to 3 MiB).',
+    description: 'Largest accepted batch in bytes, after compression, from 1 KiB to 3 MiB.',
   },
   'min.insync.replicas': {
-    kind: 'integer',
+    kind: 'count',
     min: 1,
     max: 100,
     defaultValue: '2',
     description:
-      'With fewer in-sync replicas ACK_MAJORITY, ACK_ALL and ACK_CUSTOM are refused (1 to the replication factor).',
+      'With fewer in-sync replicas, ACK_MAJORITY, ACK_ALL and ACK_CUSTOM writes are rejected. From 1 to the replication factor.',
   },
   'flush.policy': {
     kind: 'choice',
     choices: ['fsync', 'unsafe-interval', 'unsafe-os-cache'],
     defaultValue: 'fsync',
     description:
-      'fsync: an ack follows fdatasync. The others void that, and acked records can go with the power: unsafe-interval those of the last flush.interval.ms, unsafe-os-cache any that the operating system has not written yet.',
+      'fsync syncs to disk before acknowledging. The others can lose acknowledged records in a power failure: unsafe-interval those of the last flush.interval.ms, and unsafe-os-cache any that the operating system has not written.',
   },
   'flush.interval.ms': {
-    kind: 'integer',
+    kind: 'duration',
     min: 10,
     max: 3_600_000,
     defaultValue: '1000',
     description:
-      'With flush.policy=unsafe-interval a write is flushed within this many milliseconds (10 to 3,600,000); no other policy looks at it.',
+      'Sync interval in milliseconds for flush.policy=unsafe-interval, from 10 to 3,600,000. Other policies ignore it.',
   },
   'message.timestamp.before.max.ms': {
-    kind: 'integer',
+    kind: 'duration',
     min: 1_000,
     max: safeMax,
     unlimited: -1,
     defaultValue: '-1',
     description:
-      "A batch is refused when its largest timestamp is this many milliseconds behind the broker's clock; -1: never.",
+      "Rejects a batch whose newest timestamp is this many milliseconds behind the broker's clock. -1 is unlimited.",
   },
   'message.timestamp.after.max.ms': {
-    kind: 'integer',
+    kind: 'duration',
     min: 1_000,
     max: safeMax,
     unlimited: -1,
     defaultValue: String(60 * 60_000),
     description:
-      "A batch is refused when its largest timestamp is this many milliseconds ahead of the broker's clock; -1: never.",
+      "Rejects a batch whose newest timestamp is this many milliseconds ahead of the broker's clock. -1 is unlimited.",
   },
 } as const satisfies Record<string, TopicSetting>;
 
@@ -176,23 +182,25 @@ export function isTopicSettingName(name: string): name is TopicSettingName {
   return Object.hasOwn(topicSettings, name);
 }
 
-/** INVALID_CONFIG, for the first of a topic's own settings that is unknown, out of range, or above the replication factor. */
+/**
+ * Converts settings as people write them (`7d`, `64 MiB`, `delete, compact`) to the form in which they are stored.
+ * Throws INVALID_CONFIG for the first one that is unknown, malformed or out of range.
+ */
+export function normalizeTopicConfig(config: ReadonlyMap<string, string>): Map<string, string> {
+  return new Map([...config].map(([name, value]) => [name, normalizeValue(name, value)]));
+}
+
+/** Throws INVALID_CONFIG if a topic's own settings are invalid, or its min.insync.replicas exceeds its replication factor. */
 export function validateTopicConfig(config: ReadonlyMap<string, string>, replicationFactor: number): void {
-  validateClusterConfig(config);
-  const minInsync = config.get('min.insync.replicas');
+  const minInsync = normalizeTopicConfig(config).get('min.insync.replicas');
   if (minInsync !== undefined && Number(minInsync) > replicationFactor) {
     throw invalid('min.insync.replicas', minInsync, `is above the replication factor ${replicationFactor}`);
   }
 }
 
-/** INVALID_CONFIG, for the first of the cluster-wide defaults that is unknown or out of range. */
-export function validateClusterConfig(config: ReadonlyMap<string, string>): void {
-  for (const [name, value] of config) {
-    if (!isTopicSettingName(name)) {
-      throw new DomainError('INVALID_CONFIG', `there is no setting ${name}; there are ${topicSettingNames.join(', ')}`);
-    }
-    checkValue(name, value);
-  }
+export function unknownTopicSetting(name: string): DomainError {
+  const text = `there is no setting ${name.slice(0, 100)}; expected one of ${topicSettingNames.join(', ')}`;
+  return new DomainError('INVALID_CONFIG', text);
 }
 
 /** All settings of a topic, typed. `config` values have been validated before. */
@@ -253,19 +261,31 @@ function lookUp(
   return { value: capped ? String(replicationFactor) : value, source: shared === undefined ? 'default' : 'cluster' };
 }
 
-const decimal = /^(-1|0|[1-9][0-9]{0,15})$/;
-
-function checkValue(name: TopicSettingName, value: string): void {
+function normalizeValue(name: string, value: string): string {
+  if (!isTopicSettingName(name)) throw unknownTopicSetting(name);
   const setting: TopicSetting = topicSettings[name];
-  if (setting.kind === 'choice') {
-    if (!setting.choices.includes(value)) throw invalid(name, value, `is none of ${setting.choices.join(', ')}`);
-    return;
+  return setting.kind === 'choice' ? parseChoice(name, value, setting) : String(parseInteger(name, value, setting));
+}
+
+/** A choice of several words is a list, in any order and with or without the brackets that Kafka's tools require. */
+function parseChoice(name: string, value: string, { choices }: ChoiceSetting): string {
+  const words = value.toLowerCase().match(/[^\s,"'[\]]+/g) ?? [];
+  const choice = words.sort().join(',');
+  if (choices.includes(choice)) return choice;
+  throw invalid(name, value, `must be one of ${choices.map((each) => `"${each}"`).join(', ')}`);
+}
+
+function parseInteger(name: string, value: string, { kind, min, max, unlimited }: IntegerSetting): number {
+  if (unlimited !== undefined && /^(-1|unlimited|infinite)$/i.test(value.trim())) return unlimited;
+  const { parse, unit } = quantities[kind];
+  try {
+    const number = value.trim().startsWith('-') ? Number.NaN : parse(value);
+    if (number >= min && number <= max) return number;
+  } catch (error) {
+    throw isDomainError(error) ? new DomainError('INVALID_CONFIG', `${name}: ${error.message}`) : error;
   }
-  const number = decimal.test(value) ? Number(value) : Number.NaN;
-  if (setting.unlimited !== undefined && number === setting.unlimited) return;
-  if (number >= setting.min && number <= setting.max) return;
-  const orUnlimited = setting.unlimited === undefined ? '' : `, nor ${setting.unlimited} (no limit)`;
-  throw invalid(name, value, `is no whole number of ${setting.min} to ${setting.max}${orUnlimited}`);
+  const range = max === safeMax ? `at least ${min}${unit}` : `between ${min} and ${max}${unit}`;
+  throw invalid(name, value, `must be ${range}${unlimited === undefined ? '' : `, or ${unlimited} for no limit`}`);
 }
 
 function limitOf(text: string): number | undefined {
@@ -275,5 +295,5 @@ function limitOf(text: string): number | undefined {
 
 function invalid(name: string, value: string, why: string): DomainError {
   const shown = value.length > 100 ? `${value.slice(0, 100)}...` : value;
-  return new DomainError('INVALID_CONFIG', `${name} = "${shown}" ${why}`);
+  return new DomainError('INVALID_CONFIG', `${name} = ${JSON.stringify(shown)} ${why}`);
 }

@@ -3,6 +3,7 @@ export { type ConfigSchema, type Setting, secret } from './config/config-schema.
 export type { Origin } from './config/config-sources.ts';
 export { listenerLimitsOf, listenerSettings } from './config/listener-settings.ts';
 export { requireOpenMode, securitySettings } from './config/security-settings.ts';
+export { listenAddress, setting } from './config/setting-types.ts';
 export { type DataFolder, type DataFolderOptions, openDataFolder } from './disk/data-folder.ts';
 export { checkedFolder, checkedPath } from './disk/disk-path.ts';
 export { type NodeDiskOptions, openNodeDisk } from './disk/node-disk.ts';

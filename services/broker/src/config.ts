@@ -1,198 +1,130 @@
 /**
- * Settings of a broker: names, types, ranges, defaults. Read once, by `main.ts`; tests make the value themselves.
+ * The broker's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own.
  *
- * Memory. Beside Node's own (about 90 MB) a broker holds at most: records that wait for its disk (`pending-bytes`), answers
- * that readers have not taken (`answer-bytes`), what is read or inflated at the moment (up to 33 answers), what followers have
- * sent (one link window per leader), and what HTTP/2 buffers per connection. docs/operating/deployment.md says what that comes to.
+ * Besides Node's own memory (about 90 MB), a broker holds at most its write buffer (`pending-bytes`), unread responses
+ * (`answer-bytes`), up to 33 responses that are being read or decompressed, one link window of replicated data per leader,
+ * and the HTTP/2 buffers of each connection. docs/operating/deployment.md gives the totals.
  */
-import { listenerSettings, logLevels, securitySettings } from '@fleetmq/shared/runtime';
+import { listenAddress, listenerSettings, logLevels, securitySettings, setting } from '@fleetmq/shared/runtime';
 import { z } from 'zod';
 
-const host = z.string().min(1);
-const port = z.number().int().min(0).max(65_535);
-const idMax = 2 ** 31 - 1;
-const kibibyte = 1024;
-const mebibyte = 1024 * kibibyte;
-/** A log takes no less than its largest frame. */
-const frameBytesMax = 16 * mebibyte;
+const { count, duration, rate, size } = setting;
 
-/** Where others reach a listener; what is absent is as it listens. */
-const advertised = z.strictObject({ host: host.optional(), port: port.optional() });
+/** A write buffer must hold the log's largest frame. */
+const frameSizeMax = '16 MiB';
+
+/** The address that others connect to. The host and the port default to those of the listener. */
+const advertised = z.strictObject({ host: setting.host.optional(), port: setting.port.optional() });
 
 export const brokerSchema = z.strictObject({
   node: z.strictObject({
-    /** Number of this broker in its cluster. */
-    id: z.number().int().min(1).max(idMax),
-    /** Failure domain: replicas of a partition are spread over racks. Empty: none. */
+    id: setting.nodeId,
+    /** Failure domain. A partition's replicas are spread across racks. */
     rack: z.string().max(256).default(''),
   }),
   data: z.strictObject({
     folder: z.string().min(1).default('./data/broker'),
   }),
   security: securitySettings,
-  listen: z.strictObject({
-    client: z.strictObject({ host: host.default('127.0.0.1'), port: port.default(7610) }),
-    internal: z.strictObject({ host: host.default('127.0.0.1'), port: port.default(7611) }),
-    ops: z.strictObject({ host: host.default('127.0.0.1'), port: port.default(7619) }),
-  }),
+  listen: z.strictObject({ client: listenAddress(7610), internal: listenAddress(7611), ops: listenAddress(7619) }),
   advertise: z.strictObject({ client: advertised, internal: advertised }),
-  /** "host:port,host:port": internal listeners of the controllers. */
-  controllers: z.string().min(1),
+  /** The controllers' internal listeners, each as `host:port`. */
+  controllers: setting.addresses,
   broker: z.strictObject({
-    /** Between heartbeats, until the controllers say otherwise. */
-    'heartbeat-ms': z.number().int().min(10).max(60_000).default(500),
-    /** How long a stop waits until the leaderships are handed over. */
-    'drain-ms': z.number().int().min(0).max(600_000).default(10_000),
-    /** Retention is applied this often. */
-    'retention-check-ms': z.number().int().min(100).max(3_600_000).default(30_000),
-    /** So much of the logs is read again, to find damage before it is needed; 0: none. */
-    'scrub-bytes-per-second': z
-      .number()
-      .int()
-      .min(0)
-      .max(1_024 * mebibyte)
-      .default(4 * mebibyte),
-    /** At most once in this time every log is read. */
-    'scrub-round-ms': z.number().int().min(1_000).max(2_147_483_647).default(86_400_000),
-    /** Logs of compacted topics are looked at this often. */
-    'compaction-check-ms': z.number().int().min(100).max(3_600_000).default(15_000),
-    /** Compaction reads so much of the logs at most, and writes no more than that; 0: it does not take place. */
-    'compaction-bytes-per-second': z
-      .number()
-      .int()
-      .min(0)
-      .max(1_024 * mebibyte)
-      .default(16 * mebibyte),
-    /** Memory for the keys of the log that is compacted; what has more keys takes several passes. */
-    'compaction-key-bytes': z
-      .number()
-      .int()
-      .min(16 * mebibyte)
-      .max(1_024 * mebibyte)
-      .default(16 * mebibyte),
-    /** High watermarks are written down this often. */
-    'watermark-checkpoint-ms': z.number().int().min(100).max(600_000).default(5_000),
+    /** Heartbeat interval until the controllers send their own. */
+    'heartbeat-ms': duration({ default: '500ms', min: '10ms', max: '1min' }),
+    /** How long shutdown waits for leadership transfers. */
+    'drain-ms': duration({ default: '10s', min: 0, max: '10min' }),
+    /** Retention check interval. */
+    'retention-check-ms': duration({ default: '30s', min: '100ms', max: '1h' }),
+    /** Rate of the background scan for corruption. 0 disables it. */
+    'scrub-bytes-per-second': rate({ default: '4 MiB', min: 0, max: '1 GiB' }),
+    /** Minimum interval between scans of the same log. */
+    'scrub-round-ms': duration({ default: '24h', min: '1s', max: 2 ** 31 - 1 }),
+    /** How often the logs of compacted topics are checked. */
+    'compaction-check-ms': duration({ default: '15s', min: '100ms', max: '1h' }),
+    /** Limits compaction's reads, and thereby its writes. 0 disables compaction. */
+    'compaction-bytes-per-second': rate({ default: '16 MiB', min: 0, max: '1 GiB' }),
+    /** Memory for compaction's key map. A log with more keys needs several passes. */
+    'compaction-key-bytes': size({ default: '16 MiB', min: '16 MiB', max: '1 GiB' }),
+    /** How often high watermarks are saved. */
+    'watermark-checkpoint-ms': duration({ default: '5s', min: '100ms', max: '10min' }),
   }),
   replica: z.strictObject({
-    /** A follower that was not caught up for this long leaves the in-sync replicas. */
-    'lag-time-max-ms': z.number().int().min(100).max(600_000).default(5_000),
-    /** A follower broker that has said nothing for this long is asked whether it is there. */
-    'heartbeat-ms': z.number().int().min(10).max(60_000).default(1_000),
-    /** It has this long to answer; then its stream is opened anew, and it does not count as caught up. */
-    'heartbeat-timeout-ms': z.number().int().min(10).max(60_000).default(2_000),
-    /** Batch bytes that may be unanswered per partition and follower. */
-    'window-bytes': z
-      .number()
-      .int()
-      .min(64 * kibibyte)
-      .max(64 * mebibyte)
-      .default(4 * mebibyte),
-    /** What this broker sends to followers that are not in sync, all together. They never get in sync if more is written. 0: no bound. */
-    'catch-up-bytes-per-second': z.number().int().min(0).max(Number.MAX_SAFE_INTEGER).default(0),
-    /** Batch bytes that may be unanswered per follower broker that is in sync; a 32nd of it per one that catches up. */
-    'link-window-bytes': z
-      .number()
-      .int()
-      .min(64 * kibibyte)
-      .max(256 * mebibyte)
-      .default(16 * mebibyte),
+    /** A follower that has not caught up for this long leaves the ISR. */
+    'lag-time-max-ms': duration({ default: '5s', min: '100ms', max: '10min' }),
+    /** A leader probes a follower that has been silent for this long. */
+    'heartbeat-ms': duration({ default: '1s', min: '10ms', max: '1min' }),
+    /** Without a response in this time, the leader reopens the stream and the follower no longer counts as caught up. */
+    'heartbeat-timeout-ms': duration({ default: '2s', min: '10ms', max: '1min' }),
+    /** Unacknowledged batch bytes per partition and follower. */
+    'window-bytes': size({ default: '4 MiB', min: '64 KiB', max: '64 MiB' }),
+    /** Total rate to out-of-sync followers; 0 is unlimited. They never catch up if the write rate is higher. */
+    'catch-up-bytes-per-second': rate({ default: 0, min: 0 }),
+    /** Unacknowledged batch bytes per in-sync follower broker. One that is catching up gets 1/32 of this. */
+    'link-window-bytes': size({ default: '16 MiB', min: '64 KiB', max: '256 MiB' }),
   }),
   groups: z.strictObject({
-    /** Of the topic that consumer groups live in, when it is made: for good. So many brokers can coordinate groups at once. */
-    partitions: z.number().int().min(1).max(1_000).default(16),
-    /** Of the same topic; with fewer brokers there are fewer replicas. */
-    'replication-factor': z.number().int().min(1).max(16).default(3),
-    /** A member that has not been heard of for so long is removed. */
-    'session-timeout-ms': z.number().int().min(1_000).max(3_600_000).default(45_000),
-    /** How often members are to call; a fifth of it while partitions change hands. */
-    'heartbeat-ms': z.number().int().min(50).max(60_000).default(1_000),
-    /** Members may take at most so long to give up a partition. */
-    'rebalance-timeout-max-ms': z.number().int().min(1_000).max(3_600_000).default(600_000),
-    /** Groups of one partition of the topic. */
-    'per-partition': z.number().int().min(1).max(1_000_000).default(10_000),
-    /** Members of one group. */
-    members: z.number().int().min(1).max(10_000).default(1_000),
-    /** Partitions of which one group keeps offsets. */
-    offsets: z.number().int().min(1).max(1_000_000).default(100_000),
-    /** Memory of the offsets of all groups of one partition of the topic, with their metadata. */
-    'offset-bytes': z.number().int().min(1_048_576).max(Number.MAX_SAFE_INTEGER).default(67_108_864),
-    /** Offsets that are as old, and that no member of the group has needed for so long, are removed. */
-    'offsets-retention-ms': z
-      .number()
-      .int()
-      .min(60_000)
-      .max(Number.MAX_SAFE_INTEGER)
-      .default(7 * 86_400_000),
+    /** Partitions of `__groups`, fixed when it is created. At most this many brokers coordinate groups. */
+    partitions: count({ default: 16, min: 1, max: 1_000 }),
+    /** Replicas of `__groups`, capped at the number of brokers. */
+    'replication-factor': count({ default: 3, min: 1, max: 16 }),
+    /** A member that is silent for this long is removed. */
+    'session-timeout-ms': duration({ default: '45s', min: '1s', max: '1h' }),
+    /** Members' heartbeat interval. During a rebalance they use a fifth of it. */
+    'heartbeat-ms': duration({ default: '1s', min: '50ms', max: '1min' }),
+    /** The longest that a member may take to revoke a partition. */
+    'rebalance-timeout-max-ms': duration({ default: '10min', min: '1s', max: '1h' }),
+    /** Groups per partition of `__groups`. */
+    'per-partition': count({ default: 10_000, min: 1, max: 1_000_000 }),
+    /** Members per group. */
+    members: count({ default: 1_000, min: 1, max: 10_000 }),
+    /** Committed offsets per group. */
+    offsets: count({ default: 100_000, min: 1, max: 1_000_000 }),
+    /** Memory for offsets and their metadata, per partition of `__groups`. */
+    'offset-bytes': size({ default: '64 MiB', min: '1 MiB' }),
+    /** An offset is removed once it is this old and no member has needed it for as long. */
+    'offsets-retention-ms': duration({ default: '7d', min: '1min' }),
   }),
   transactions: z.strictObject({
-    /** Of the topic that transactional producers live in, when it is made: for good. So many brokers can coordinate transactions at once. */
-    partitions: z.number().int().min(1).max(1_000).default(16),
-    /** Of the same topic; with fewer brokers there are fewer replicas. */
-    'replication-factor': z.number().int().min(1).max(16).default(3),
-    /** The longest time that a producer may ask for; after it an open transaction is aborted. */
-    'timeout-max-ms': z.number().int().min(1_000).max(86_400_000).default(900_000),
-    /** Transactional ids of one partition of the topic. */
-    'per-partition': z.number().int().min(1).max(1_000_000).default(10_000),
-    /** A transactional id that is not used for so long is forgotten. */
-    'idle-max-ms': z.number().int().min(60_000).max(31_536_000_000).default(604_800_000),
+    /** Partitions of `__transactions`, fixed when it is created. At most this many brokers coordinate transactions. */
+    partitions: count({ default: 16, min: 1, max: 1_000 }),
+    /** Replicas of `__transactions`, capped at the number of brokers. */
+    'replication-factor': count({ default: 3, min: 1, max: 16 }),
+    /** The longest transaction timeout that a producer can request. A transaction that exceeds its timeout is aborted. */
+    'timeout-max-ms': duration({ default: '15min', min: '1s', max: '24h' }),
+    /** Transactional IDs per partition of `__transactions`. */
+    'per-partition': count({ default: 10_000, min: 1, max: 1_000_000 }),
+    /** How long an unused transactional ID is kept. */
+    'idle-max-ms': duration({ default: '7d', min: '1min', max: '365d' }),
   }),
   limits: z.strictObject({
-    /** Replicas that this broker holds. */
-    partitions: z.number().int().min(1).max(100_000).default(10_000),
-    /** Sealed segments of all logs whose file is open; each log that was written to has one open file more. */
-    'open-segments': z.number().int().min(16).max(1_000_000).default(2_000),
-    /** Memory of the newest records of all partitions that are led here: who keeps up reads them from there. 0: from the disk alone. */
-    'tail-bytes': z
-      .number()
-      .int()
-      .min(0)
-      .max(4_096 * mebibyte)
-      .default(16 * mebibyte),
-    /** Bytes of all logs that wait for the disk; produce requests beyond are LIMIT_EXCEEDED. */
-    'pending-bytes': z
-      .number()
-      .int()
-      .min(frameBytesMax)
-      .max(4_096 * mebibyte)
-      .default(64 * mebibyte),
-    /** The same for one log. */
-    'pending-bytes-per-log': z
-      .number()
-      .int()
-      .min(frameBytesMax)
-      .max(1_024 * mebibyte)
-      .default(32 * mebibyte),
-    /** What a restart after a crash has to read of one log to find its end. */
-    'recovery-bytes-per-log': z
-      .number()
-      .int()
-      .min(4 * kibibyte)
-      .max(1_024 * mebibyte)
-      .default(32 * mebibyte),
-    /** Reads that wait to be inflated, for readers that do not take the codec; further ones are LIMIT_EXCEEDED. */
-    'inflations-waiting': z.number().int().min(1).max(1_000).default(16),
-    /** Memory of messages that is kept for the next ones; beyond it is left to the garbage collector. */
-    'idle-buffer-bytes': z
-      .number()
-      .int()
-      .min(0)
-      .max(1_024 * mebibyte)
-      .default(32 * mebibyte),
-    /** Requests of one partition that wait for acknowledgments, per ack rule. */
-    'ack-waiters': z.number().int().min(1).max(1_000_000).default(10_000),
+    /** Replicas on this broker. */
+    partitions: count({ default: 10_000, min: 1, max: 100_000 }),
+    /** Sealed segments that are kept open. Each log that has been written to holds one more open file. */
+    'open-segments': count({ default: 2_000, min: 16, max: 1_000_000 }),
+    /** Cache of the newest records of the partitions led here. With 0, every read goes to the disk. */
+    'tail-bytes': size({ default: '16 MiB', min: 0, max: '4 GiB' }),
+    /** Write buffer of all logs. When it is full, produce requests fail with LIMIT_EXCEEDED. */
+    'pending-bytes': size({ default: '64 MiB', min: frameSizeMax, max: '4 GiB' }),
+    /** Write buffer of one log. */
+    'pending-bytes-per-log': size({ default: '32 MiB', min: frameSizeMax, max: '1 GiB' }),
+    /** The most that crash recovery scans to find the end of one log. */
+    'recovery-bytes-per-log': size({ default: '32 MiB', min: '4 KiB', max: '1 GiB' }),
+    /** Fetches queued for decompression on behalf of consumers that lack the codec. More fail with LIMIT_EXCEEDED. */
+    'inflations-waiting': count({ default: 16, min: 1, max: 1_000 }),
+    /** Message buffers kept for reuse. The rest are left to the garbage collector. */
+    'idle-buffer-bytes': size({ default: '32 MiB', min: 0, max: '1 GiB' }),
+    /** Produce requests waiting for acknowledgments, per partition and ack level. */
+    'ack-waiters': count({ default: 10_000, min: 1, max: 1_000_000 }),
     /** Open subscriptions. */
-    subscriptions: z.number().int().min(1).max(1_000_000).default(10_000),
-    /** Readers that are parked at one partition. */
-    'parked-readers': z.number().int().min(1).max(1_000_000).default(10_000),
-    /** Unanswered requests of one ProduceStream. */
-    'stream-requests': z.number().int().min(1).max(100_000).default(1_024),
-    /** Unanswered bytes of one ProduceStream. */
-    'stream-bytes': z
-      .number()
-      .int()
-      .min(64 * kibibyte)
-      .max(64 * mebibyte)
-      .default(8 * mebibyte),
+    subscriptions: count({ default: 10_000, min: 1, max: 1_000_000 }),
+    /** Fetches waiting for new records, per partition. */
+    'parked-readers': count({ default: 10_000, min: 1, max: 1_000_000 }),
+    /** Requests in flight on one ProduceStream. */
+    'stream-requests': count({ default: 1_024, min: 1, max: 100_000 }),
+    /** Bytes in flight on one ProduceStream. */
+    'stream-bytes': size({ default: '8 MiB', min: '64 KiB', max: '64 MiB' }),
     ...listenerSettings,
   }),
   log: z.strictObject({

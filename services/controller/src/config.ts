@@ -1,96 +1,69 @@
-/** Settings of a controller: names, types, ranges, defaults. Read once, by `main.ts`; tests make the value themselves. */
-import { logLevels, securitySettings } from '@fleetmq/shared/runtime';
+/** The controller's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own. */
+import { listenAddress, logLevels, securitySettings, setting } from '@fleetmq/shared/runtime';
 import { z } from 'zod';
 
-const host = z.string().min(1);
-const port = z.number().int().min(0).max(65_535);
-const idMax = 2 ** 31 - 1;
-const mebibyte = 1024 * 1024;
+const { count, duration, rate, size } = setting;
 
 export const controllerSchema = z.strictObject({
   node: z.strictObject({
-    /** Of this controller; one of quorum.peers. */
-    id: z.number().int().min(1).max(idMax),
+    /** Must appear in `quorum.peers`. */
+    id: setting.nodeId,
   }),
   data: z.strictObject({
     folder: z.string().min(1).default('./data/controller'),
   }),
   security: securitySettings,
-  listen: z.strictObject({
-    internal: z.strictObject({ host: host.default('127.0.0.1'), port: port.default(7621) }),
-    ops: z.strictObject({ host: host.default('127.0.0.1'), port: port.default(7629) }),
-  }),
+  listen: z.strictObject({ internal: listenAddress(7621), ops: listenAddress(7629) }),
   quorum: z.strictObject({
     /**
-     * "1@host:port,2@host:port,3@host:port": every first voter, this one included, as the others reach it. Once members were
-     * added or removed, what the controllers have agreed on takes its place. With quorum.join: members to be added to.
+     * The initial voters, including this one, each as `id@host:port`. After the first membership change, the replicated
+     * membership replaces this list. With `quorum.join`, it lists the members of the quorum to join.
      */
-    peers: z.string().min(1),
-    /** This controller, with an empty data folder, waits to be added to a quorum; later starts ignore it. */
+    peers: setting.addresses,
+    /** With an empty data directory, waits to be added to an existing quorum. Later starts ignore it. */
     join: z.boolean().default(false),
-    /** Instead of a start: makes this controller, with its folder, the only one, since most of the others are lost for good. */
+    /** Makes this the only controller and exits. For use when most of the others are permanently lost. */
     recover: z.boolean().default(false),
   }),
   raft: z.strictObject({
-    /** A follower that hears nothing for this long (up to twice as long, at random) starts an election. */
-    'election-timeout-ms': z.number().int().min(50).max(60_000).default(1_000),
-    /** Between heartbeats of the leader; at most half of the election timeout. */
-    'heartbeat-ms': z.number().int().min(5).max(10_000).default(100),
-    /** A snapshot of the metadata replaces the log every so many entries. */
-    'snapshot-entries': z.number().int().min(10).max(10_000_000).default(10_000),
-    /** Size at which a file of the log is closed and a new one begun. A start reads each whole: with the last write behind it, too. */
-    'segment-bytes': z
-      .number()
-      .int()
-      .min(4_096)
-      .max(128 * mebibyte)
-      .default(16 * mebibyte),
-    /** At most so many bytes of a snapshot go to one other controller. */
-    'snapshot-bytes-per-second': z
-      .number()
-      .int()
-      .min(64 * 1024)
-      .max(2 ** 40)
-      .default(64 * 1024 * 1024),
-    /** Largest snapshot that is taken from a leader. A start reads it whole, and a disk gives no more than 256 MiB at once. */
-    'snapshot-bytes-max': z
-      .number()
-      .int()
-      .min(mebibyte)
-      .max(240 * mebibyte)
-      .default(240 * mebibyte),
+    /** A follower starts an election after one to two timeouts, chosen at random, without a message from a leader. */
+    'election-timeout-ms': duration({ default: '1s', min: '50ms', max: '1min' }),
+    /** The leader's heartbeat interval, at most half the election timeout. */
+    'heartbeat-ms': duration({ default: '100ms', min: '5ms', max: '10s' }),
+    /** Log entries between metadata snapshots. */
+    'snapshot-entries': count({ default: 10_000, min: 10, max: 10_000_000 }),
+    /** Size at which a log file is rolled. Startup reads each file at once, including the write that overshot this size. */
+    'segment-bytes': size({ default: '16 MiB', min: '4 KiB', max: '128 MiB' }),
+    /** Snapshot transfer rate to each peer. */
+    'snapshot-bytes-per-second': rate({ default: '64 MiB', min: '64 KiB', max: '1 TiB' }),
+    /** Largest snapshot accepted from a leader. Startup reads it at once, and one disk read is limited to 256 MiB. */
+    'snapshot-bytes-max': size({ default: '240 MiB', min: '1 MiB', max: '240 MiB' }),
   }),
   broker: z.strictObject({
-    /** A broker without a heartbeat for this long is fenced. */
-    'session-timeout-ms': z.number().int().min(100).max(600_000).default(3_000),
-    /** What brokers are told to send heartbeats by. */
-    'heartbeat-ms': z.number().int().min(10).max(60_000).default(500),
+    /** A broker that sends no heartbeat for this long is fenced. */
+    'session-timeout-ms': duration({ default: '3s', min: '100ms', max: '10min' }),
+    /** The heartbeat interval that brokers are told to use. */
+    'heartbeat-ms': duration({ default: '500ms', min: '10ms', max: '1min' }),
   }),
   balance: z.strictObject({
-    /** Leaderships go back to their preferred replicas this often, where these are in sync; 0: only when an operator wants it. */
-    'interval-ms': z.number().int().min(0).max(86_400_000).default(300_000),
-    /** Only those of brokers that miss more than so many percent of the leaderships that are their own. */
-    'imbalance-percent': z.number().int().min(0).max(100).default(10),
+    /** How often leadership returns to preferred replicas that are in sync. With 0, only an operator triggers it. */
+    'interval-ms': duration({ default: '5min', min: 0, max: '24h' }),
+    /** A broker is rebalanced only if it is missing more than this share of its preferred partitions. */
+    'imbalance-percent': count({ default: 10, min: 0, max: 100 }),
   }),
   limits: z.strictObject({
-    /** Partitions of one topic. */
-    'partitions-per-topic': z.number().int().min(1).max(100_000).default(10_000),
-    /** Partitions of all topics together. */
-    partitions: z.number().int().min(1).max(2_000_000).default(200_000),
-    /** Topics. */
-    topics: z.number().int().min(1).max(1_000_000).default(20_000),
-    /** Commands that wait for the quorum. */
-    proposals: z.number().int().min(1).max(100_000).default(1_000),
-    /** Open watches of the metadata. */
-    watches: z.number().int().min(1).max(100_000).default(1_000),
-    /** Events that are kept for watchers that come back. */
-    'watch-history-events': z.number().int().min(100).max(10_000_000).default(100_000),
-    /** Below this much free space ordinary commands are refused, so that votes and hand-overs go on. */
-    'disk-reserve-bytes': z
-      .number()
-      .int()
-      .min(0)
-      .default(64 * mebibyte),
+    'partitions-per-topic': count({ default: 10_000, min: 1, max: 100_000 }),
+    /** Partitions across all topics. */
+    partitions: count({ default: 200_000, min: 1, max: 2_000_000 }),
+    topics: count({ default: 20_000, min: 1, max: 1_000_000 }),
+    /** Metadata changes waiting for the quorum. */
+    proposals: count({ default: 1_000, min: 1, max: 100_000 }),
+    /** Open metadata watches. */
+    watches: count({ default: 1_000, min: 1, max: 100_000 }),
+    /** Events kept for watchers that reconnect. */
+    'watch-history-events': count({ default: 100_000, min: 100, max: 10_000_000 }),
+    /** Below this much free space, ordinary changes are rejected so that elections and failover keep working. */
+    'disk-reserve-bytes': size({ default: '64 MiB', min: 0 }),
   }),
   log: z.strictObject({
     level: z.enum(logLevels).default('info'),

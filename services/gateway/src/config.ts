@@ -1,89 +1,71 @@
-/** Settings of a gateway: names, types, ranges, defaults. Read once, by `main.ts`; tests make the value themselves. */
-import { listenerSettings, logLevels, securitySettings } from '@fleetmq/shared/runtime';
+/** The gateway's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own. */
+import { listenAddress, listenerSettings, logLevels, securitySettings, setting } from '@fleetmq/shared/runtime';
 import { z } from 'zod';
 
-const host = z.string().min(1);
-const port = z.number().int().min(0).max(65_535);
-const mebibyte = 1024 * 1024;
+const { count, duration, size } = setting;
+
+/** Browsers send an origin in lower case, without a trailing slash and without the scheme's default port. */
+const origin = z
+  .string()
+  .toLowerCase()
+  .overwrite((text) => text.replace(/\/$/, '').replace(/^(http:.*):80$|^(https:.*):443$/, '$1$2'));
+
+/** A token, as defined in RFC 9110, section 5.6.2. */
+const headerName = z.string().regex(/^[\w!#$%&'*+.^`|~-]+$/, 'expected a header name, such as x-request-id');
 
 export const gatewaySchema = z.strictObject({
-  /** "host:port,host:port" of the controllers' internal listeners; "id@host:port" names their ids too. */
-  controllers: z.string().min(1),
+  /** The controllers' internal listeners, each as `host:port` or `id@host:port`. */
+  controllers: setting.addresses,
   security: securitySettings,
   listen: z.strictObject({
-    client: z.strictObject({
-      host: host.default('127.0.0.1'),
-      port: port.default(7600),
-      /** PEM files; both or none. With them the listener speaks TLS alone. */
+    client: listenAddress(7600).extend({
+      /** PEM files; set both or neither. With them, the listener serves only TLS. */
       'tls-cert': z.string().min(1).optional(),
       'tls-key': z.string().min(1).optional(),
     }),
-    ops: z.strictObject({ host: host.default('127.0.0.1'), port: port.default(7609) }),
+    ops: listenAddress(7609),
   }),
   cors: z.strictObject({
-    /** Origins of pages that may call: "https://console.example,http://localhost:*". Default: pages of this machine. */
-    origins: z.array(z.string()).optional(),
+    /** Allowed browser origins, such as `https://console.example` or `http://localhost:*`. Defaults to localhost. */
+    origins: setting.list(origin).optional(),
+    /** Request headers that browsers may send in addition to the built-in ones. */
+    headers: setting.list(headerName).default([]),
   }),
   reflection: z.strictObject({
-    /** Whether the client listener describes its services to grpcurl and its like. */
+    /** Serves gRPC reflection for tools such as grpcurl. */
     enabled: z.boolean().default(true),
   }),
   limits: z.strictObject({
-    /** Bytes of one message, in either direction. */
-    'message-bytes': z
-      .number()
-      .int()
-      .min(mebibyte)
-      .max(64 * mebibyte)
-      .default(4 * mebibyte),
-    /** Partitions named by one call. */
-    'partitions-per-call': z.number().int().min(1).max(10_000).default(1_000),
-    /** Bytes of one fetch answer; must fit a message. */
-    'fetch-bytes': z
-      .number()
-      .int()
-      .min(65_536)
-      .max(48 * mebibyte)
-      .default(3 * mebibyte),
-    /** Longest wait of a fetch for min_bytes. */
-    'fetch-wait-ms': z.number().int().min(0).max(300_000).default(30_000),
-    /** Requests on one ProduceStream that are not answered yet. */
-    'stream-requests': z.number().int().min(1).max(16_384).default(1_024),
-    /** Their bytes. */
-    'stream-bytes': z
-      .number()
-      .int()
-      .min(65_536)
-      .max(256 * mebibyte)
-      .default(8 * mebibyte),
-    /** Answer bytes of one broker that may wait in one subscription. */
-    'subscription-buffer-bytes': z
-      .number()
-      .int()
-      .min(16_384)
-      .max(64 * mebibyte)
-      .default(262_144),
+    /** Size of one message, in either direction. */
+    'message-bytes': size({ default: '4 MiB', min: '1 MiB', max: '64 MiB' }),
+    /** Partitions per request. */
+    'partitions-per-call': count({ default: 1_000, min: 1, max: 10_000 }),
+    /** Size of one fetch response, which must fit in a message. */
+    'fetch-bytes': size({ default: '3 MiB', min: '64 KiB', max: '48 MiB' }),
+    /** The longest that a fetch waits for `min_bytes`. */
+    'fetch-wait-ms': duration({ default: '30s', min: 0, max: '5min' }),
+    /** Requests in flight on one ProduceStream. */
+    'stream-requests': count({ default: 1_024, min: 1, max: 16_384 }),
+    /** Bytes in flight on one ProduceStream. */
+    'stream-bytes': size({ default: '8 MiB', min: '64 KiB', max: '256 MiB' }),
+    /** Read-ahead per subscription and broker. */
+    'subscription-buffer-bytes': size({ default: '256 KiB', min: '16 KiB', max: '64 MiB' }),
     /**
-     * Age of a group member's subscription over HTTP/1.1, where nothing shows that a reader stands still: who does not subscribe again
-     * is removed when its session is over.
+     * Lifetime of a group subscription over HTTP/1.1, which cannot detect a stalled consumer. A member that does not
+     * resubscribe is removed when its session expires.
      */
-    'http1-member-ms': z.number().int().min(1_000).max(1_800_000).default(45_000),
-    /** Memory of long answers that is kept for the next ones; beyond it is left to the garbage collector. */
-    'idle-buffer-bytes': z
-      .number()
-      .int()
-      .min(0)
-      .max(1_024 * mebibyte)
-      .default(32 * mebibyte),
-    /** Calls to one broker that are open. */
-    'calls-per-broker': z.number().int().min(1).max(65_536).default(4_096),
-    /** Connections of clients. */
-    connections: z.number().int().min(1).max(1_000_000).default(10_000),
-    /** Streams of one connection. */
-    'streams-per-connection': z.number().int().min(1).max(10_000).default(128),
+    'http1-member-ms': duration({ default: '45s', min: '1s', max: '30min' }),
+    /** Buffers of large responses kept for reuse. The rest are left to the garbage collector. */
+    'idle-buffer-bytes': size({ default: '32 MiB', min: 0, max: '1 GiB' }),
+    /** Open calls to each broker. */
+    'calls-per-broker': count({ default: 4_096, min: 1, max: 65_536 }),
+    /** Client connections. */
+    connections: count({ default: 10_000, min: 1, max: 1_000_000 }),
+    /** Concurrent calls per connection. */
+    'streams-per-connection': count({ default: 128, min: 1, max: 10_000 }),
     ...listenerSettings,
-    /** How long a stop waits for open calls. */
-    'drain-ms': z.number().int().min(0).max(600_000).default(10_000),
+    /** How long shutdown waits for open calls. */
+    'drain-ms': duration({ default: '10s', min: 0, max: '10min' }),
   }),
   log: z.strictObject({ level: z.enum(logLevels).default('info') }),
 });

@@ -1,7 +1,7 @@
 /**
- * What a configuration schema says about its keys: a Zod object of sections (objects) whose leaves are settings. From here
- * come the three names of a setting (`listen.clientPort` in the file, `FLEETMQ_LISTEN_CLIENT_PORT` in the environment,
- * `--listen.clientPort` as a flag), which settings are secret, and how the text of an environment variable becomes a value.
+ * Lists the settings of a configuration schema, which is a Zod object of sections whose leaves are settings. It derives each
+ * setting's three names (`listen.client.port` in the file, `FLEETMQ_LISTEN_CLIENT_PORT` in the environment and
+ * `--listen.client.port` as a flag), whether it is secret, and how text is converted to its type.
  */
 import { assert } from '@fleetmq/shared';
 import { parse as parseYaml } from 'yaml';
@@ -16,8 +16,9 @@ export interface Setting {
   /** `FLEETMQ_LISTEN_CLIENT_PORT`. */
   readonly variable: string;
   readonly secret: boolean;
-  /** Turns text into a value of the setting's type; text that does not fit is returned as it is, for the schema to refuse. */
-  readonly parse: (text: string) => unknown;
+  readonly isBoolean: boolean;
+  /** Converts text to the setting's type. Anything that does not fit is returned unchanged, for the schema to judge. */
+  readonly parse: (value: unknown) => unknown;
 }
 
 /** Marks a setting as secret: it is never printed, and may be read from a file named by `<VARIABLE>_FILE`. */
@@ -52,7 +53,8 @@ function* walk(schema: ConfigSchema, path: readonly string[], prefix: string): G
         path: here,
         variable: [prefix, ...here.map(toVariablePart)].join('_'),
         secret: isSecret(type as z.ZodType),
-        parse: (text) => parseText(inner, text),
+        isBoolean: inner instanceof z.ZodBoolean,
+        parse: (value) => parseValue(inner, value),
       };
     }
   }
@@ -65,7 +67,7 @@ function toVariablePart(name: string): string {
     .toUpperCase();
 }
 
-/** The type below defaults, optionality and their like. */
+/** Removes wrappers such as `default` and `optional`. */
 function unwrap(type: z.ZodType): z.ZodType {
   const inner = innerOf(type);
   return inner === undefined ? type : unwrap(inner);
@@ -84,10 +86,22 @@ function isSecret(type: z.ZodType): boolean {
   return false;
 }
 
+const booleans = new Map([
+  ...['true', 'yes', 'on', '1'].map((word) => [word, true] as const),
+  ...['false', 'no', 'off', '0'].map((word) => [word, false] as const),
+]);
+
+function parseValue(type: z.ZodType, value: unknown): unknown {
+  if (type instanceof z.ZodArray && Array.isArray(value))
+    return value.map((item) => parseValue(unwrap(type.element as z.ZodType), item));
+  return typeof value === 'string' ? parseText(type, value) : value;
+}
+
 function parseText(type: z.ZodType, text: string): unknown {
   if (type instanceof z.ZodNumber)
     return /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text.trim()) ? Number(text) : text;
-  if (type instanceof z.ZodBoolean) return text === 'true' ? true : text === 'false' ? false : text;
+  if (type instanceof z.ZodBoolean) return booleans.get(text.trim().toLowerCase()) ?? text;
+  if (type instanceof z.ZodEnum) return type.options.find((option) => option === text.trim().toLowerCase()) ?? text;
   if (type instanceof z.ZodArray && !text.trimStart().startsWith('[')) return parseList(type, text);
   if (type instanceof z.ZodArray || type instanceof z.ZodRecord) return parseYamlText(text);
   return text;

@@ -1,9 +1,8 @@
 /**
- * The three places where settings are written: a YAML file, the environment, flags. Each source gives values with the
- * place they came from, and reports every key that it does not know, with the nearest one that exists.
+ * Reads settings from environment variables and flags; config-file.ts reads the file. Each source returns its values with
+ * their origin, and reports every unknown key together with the closest known one.
  */
 import { readFileSync } from 'node:fs';
-import { isMap, isScalar, LineCounter, parseDocument, type YAMLMap } from 'yaml';
 import type { Setting } from './config-schema.ts';
 
 export interface Origin {
@@ -23,58 +22,7 @@ export interface SourceResult {
   readonly problems: readonly string[];
 }
 
-/** Reads the file at `path`. A file that cannot be read or parsed is a problem, too. */
-export function readFileSource(path: string, settings: readonly Setting[]): SourceResult {
-  const text = readText(path);
-  if (text.problem !== undefined) return { found: [], problems: [`the file ${path} cannot be read: ${text.problem}`] };
-  const lines = new LineCounter();
-  const document = parseDocument(text.content, { lineCounter: lines });
-  if (document.errors.length > 0)
-    return { found: [], problems: document.errors.map((error) => `${path}: ${error.message}`) };
-  const root = document.contents;
-  if (root === null) return { found: [], problems: [] };
-  if (!isMap(root)) return { found: [], problems: [`${path}: a configuration is a map of sections`] };
-  const place = (offset: number | undefined): string => `${path}:${lines.linePos(offset ?? 0).line}`;
-  const result = { found: [] as Found[], problems: [] as string[] };
-  collectFromMap(root, [], { settings, place, ...result });
-  return result;
-}
-
-interface FileWalk {
-  readonly settings: readonly Setting[];
-  readonly place: (offset: number | undefined) => string;
-  readonly found: Found[];
-  readonly problems: string[];
-}
-
-function collectFromMap(map: YAMLMap, path: readonly string[], walk: FileWalk): void {
-  for (const { key, value } of map.items) {
-    const name = isScalar(key) ? String(key.value) : String(key);
-    const here = [...path, name].join('.');
-    const at = walk.place(isScalar(key) ? key.range?.[0] : undefined);
-    const setting = walk.settings.find((each) => each.key === here);
-    const isSection = walk.settings.some((each) => each.key.startsWith(`${here}.`));
-    if (setting !== undefined) {
-      const plain = value === null ? null : ((value as { toJSON(): unknown }).toJSON() as unknown);
-      walk.found.push({ setting, value: plain, origin: { kind: 'file', place: at } });
-    } else if (isSection && isMap(value)) collectFromMap(value, [...path, name], walk);
-    else if (isSection) walk.problems.push(...emptySection(here, value, at));
-    else
-      walk.problems.push(
-        `unknown key ${here} in ${at}${nearest(
-          here,
-          walk.settings.map((each) => each.key),
-        )}`,
-      );
-  }
-}
-
-function emptySection(key: string, value: unknown, at: string): readonly string[] {
-  const empty = value === null || (isScalar(value) && value.value === null);
-  return empty ? [] : [`${key} in ${at} is a section with keys of its own, not a value`];
-}
-
-/** Variables that begin with `<prefix>_`; others are not looked at. `ignored` names those that belong to other programs. */
+/** Reads the variables that start with `<prefix>_`, except the `ignored` ones, which belong to other programs. */
 export function readEnvironmentSource(
   environment: Readonly<Record<string, string | undefined>>,
   settings: readonly Setting[],
@@ -92,13 +40,13 @@ export function readEnvironmentSource(
     if (setting !== undefined) found.push({ setting, value: setting.parse(text), origin });
     else if (fromFile?.secret) addSecret(fromFile, text);
     else if (fromFile !== undefined)
-      problems.push(`${variable}: only secrets are read from files, ${fromFile.key} is none`);
-    else problems.push(`unknown key ${variable} in the environment${nearest(variable, [...known.keys()])}`);
+      problems.push(`${variable}: only secrets are read from files, and ${fromFile.key} is not a secret`);
+    else problems.push(`unknown key ${variable} in the environment${suggestion(variable, [...known.keys()])}`);
 
     function addSecret(target: Setting, path: string): void {
       const read = readText(path);
       if (environment[target.variable] !== undefined)
-        problems.push(`${target.variable} and ${variable} are both set: take one`);
+        problems.push(`${target.variable} and ${variable} are both set: remove one`);
       else if (read.problem !== undefined) problems.push(`${variable}: ${path} cannot be read: ${read.problem}`);
       // Editors and secret stores end a file with a line break that is not part of the secret.
       else found.push({ setting: target, value: target.parse(read.content.replace(/\r?\n$/, '')), origin });
@@ -107,44 +55,61 @@ export function readEnvironmentSource(
   return { found, problems };
 }
 
-/** `--section.key=value`, and `--section.key` alone for true. Anything else is a problem. */
+interface Flag {
+  /** `--section.key`, or an argument that is not a flag. */
+  readonly name: string;
+  readonly text: string | undefined;
+}
+
+/** Pairs each flag with its value, which follows `=` or is the next argument. */
+export function splitFlags(flags: readonly string[]): Flag[] {
+  const result: Flag[] = [];
+  for (let index = 0; index < flags.length; index++) {
+    const argument = flags[index] as string;
+    const [, name, text] = /^(--[^=]+)(?:=(.*))?$/s.exec(argument) ?? [];
+    const takesNext = name !== undefined && text === undefined && flags[index + 1]?.startsWith('--') === false;
+    result.push({ name: name ?? argument, text: takesNext ? flags[++index] : text });
+  }
+  return result;
+}
+
+/** Reads `--section.key=value` and `--section.key value`. A boolean setting without a value is true. */
 export function readFlagSource(flags: readonly string[], settings: readonly Setting[]): SourceResult {
   const found: Found[] = [];
   const problems: string[] = [];
-  for (const flag of flags) {
-    const [, key, text] = /^--([^=]+)(?:=(.*))?$/s.exec(flag) ?? [];
-    const setting = settings.find((each) => each.key === key);
-    if (key === undefined)
-      problems.push(`unexpected argument ${JSON.stringify(flag)}: flags look like --section.key=value`);
-    else if (setting === undefined) {
-      problems.push(
-        `unknown key --${key} in the flags${nearest(
-          key,
-          settings.map((each) => each.key),
-          '--',
-        )}`,
-      );
-    } else found.push({ setting, value: setting.parse(text ?? 'true'), origin: { kind: 'flag', place: `--${key}` } });
+  const known = new Map(settings.map((setting) => [`--${setting.key}`, setting]));
+  for (const { name, text } of splitFlags(flags)) {
+    const setting = known.get(name);
+    if (!name.startsWith('--'))
+      problems.push(`unexpected argument ${JSON.stringify(name)}: flags look like --section.key=value`);
+    else if (setting === undefined)
+      problems.push(`unknown key ${name} in the flags${suggestion(name, [...known.keys()])}`);
+    else if (text === undefined && !setting.isBoolean) problems.push(`${name} needs a value`);
+    else found.push({ setting, value: setting.parse(text ?? 'true'), origin: { kind: 'flag', place: name } });
   }
   return { found, problems };
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }
 
 function readText(path: string): { content: string; problem?: undefined } | { content?: undefined; problem: string } {
   try {
     return { content: readFileSync(path, 'utf8') };
   } catch (error) {
-    return { problem: error instanceof Error ? error.message : String(error) };
+    return { problem: messageOf(error) };
   }
 }
 
-/** ` (did you mean X?)` for the candidate with the fewest edits, if it is near enough to be meant. */
-function nearest(name: string, candidates: readonly string[], prefix = ''): string {
+/** Returns ` (did you mean X?)` for the closest candidate, or nothing if none is close. */
+export function suggestion(name: string, candidates: readonly string[]): string {
   let best = { candidate: '', distance: Number.POSITIVE_INFINITY };
   for (const candidate of candidates) {
     const distance = editDistance(name.toLowerCase(), candidate.toLowerCase());
     if (distance < best.distance) best = { candidate, distance };
   }
-  return best.distance <= Math.max(2, name.length / 3) ? ` (did you mean ${prefix}${best.candidate}?)` : '';
+  return best.distance <= Math.max(2, name.length / 3) ? ` (did you mean ${best.candidate}?)` : '';
 }
 
 /** Levenshtein's distance, row by row. */

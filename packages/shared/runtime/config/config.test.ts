@@ -145,12 +145,14 @@ describe('problems', () => {
 
   test('one that has to be chosen says what there is', () => {
     const schema = z.strictObject({ security: z.strictObject({ mode: z.enum(['open', 'secured']) }) });
-    const message = /^security\.mode has no value \(there are open, secured\): set it by --security\.mode, /;
+    const message = /^security\.mode has no value \(expected one of open, secured\): set it with --security\.mode, /;
     assert.throws(() => loadConfig({ schema }), { code: 'INVALID_CONFIG', message });
   });
 
   test('a required setting that nobody sets says how to set it', () => {
-    assert.deepEqual(problemsOf({}), ['node.id has no value: set it by --node.id, FLEETMQ_NODE_ID, or in the file']);
+    assert.deepEqual(problemsOf({}), [
+      'node.id has no value: set it with --node.id, with FLEETMQ_NODE_ID or in the config file',
+    ]);
   });
 
   test('a file that is absent, malformed or no map of sections', () => {
@@ -158,7 +160,10 @@ describe('problems', () => {
       problemsOf({ file: join(folder, 'absent.yaml'), flags: ['--node.id=1'] })[0] ?? '',
       /cannot be read: ENOENT/,
     );
-    assert.match(problemsOf({ file: newFile('a: [1'), flags: ['--node.id=1'] }).join(' '), /\.yaml: .*line 1/);
+    assert.match(
+      problemsOf({ file: newFile('a: [1'), flags: ['--node.id=1'] }).join(' '),
+      /\.yaml cannot be read: .*line 1/,
+    );
     assert.match(problemsOf({ file: newFile('a: 1\na: 2'), flags: ['--node.id=1'] })[0] ?? '', /must be unique/);
     assert.match(problemsOf({ file: newFile('- a'), flags: ['--node.id=1'] })[0] ?? '', /a map of sections/);
     assert.match(problemsOf({ file: newFile('node: 3') })[0] ?? '', /node in .*:1 is a section/);

@@ -1,19 +1,20 @@
 /**
- * Configuration of a service, read once at its start: defaults < YAML file < environment < flags. The schema (Zod) knows
- * types, ranges and defaults; this file decides which value wins and remembers where it came from. An unknown key is an
- * error wherever it stands, because a setting that is misspelt and silently ignored is found out in the worst hour.
- * All problems are reported at once, in one INVALID_CONFIG. Nobody else reads the environment.
+ * Loads a service's configuration once, at startup: defaults < YAML file < environment < flags. The Zod schema defines types,
+ * ranges and defaults; this file picks the value that wins and records its origin. An unknown key is an error in every source,
+ * because a misspelled setting that is silently ignored tends to be discovered during an outage.
+ * All problems are reported together in one INVALID_CONFIG. No other code reads the environment.
  */
 import { DomainError } from '@fleetmq/shared';
 import { z } from 'zod';
+import { readFileSource } from './config-file.ts';
 import { type ConfigSchema, listSections, listSettings, type Setting } from './config-schema.ts';
-import { type Found, type Origin, readEnvironmentSource, readFileSource, readFlagSource } from './config-sources.ts';
+import { type Found, type Origin, readEnvironmentSource, readFlagSource } from './config-sources.ts';
 
 const PREFIX = 'FLEETMQ';
 
 export interface ConfigInputs<Schema extends ConfigSchema> {
   readonly schema: Schema;
-  /** Path of the YAML file; without it there is none, no folder is searched. */
+  /** Path of the YAML file; no directory is searched for a default one. */
   readonly file?: string | undefined;
   /** Default empty; `main.ts` passes `process.env`. Only `FLEETMQ_*` is looked at. */
   readonly environment?: Readonly<Record<string, string | undefined>>;
@@ -64,7 +65,14 @@ export function formatConfig(loaded: LoadedConfig<unknown>): string {
 
 /** JSON Schema (2020-12) of the configuration file, for editors and documents. */
 export function configJsonSchema(schema: ConfigSchema): unknown {
-  return z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
+  return z.toJSONSchema(schema, {
+    io: 'input',
+    unrepresentable: 'any',
+    // Zod omits the default of a setting that converts its input, although ours are valid input too.
+    override({ zodSchema, jsonSchema }) {
+      if (zodSchema instanceof z.ZodDefault) jsonSchema.default = zodSchema.def.defaultValue;
+    },
+  });
 }
 
 function nest(schema: ConfigSchema, winners: ReadonlyMap<string, Found>): unknown {
@@ -98,10 +106,10 @@ function describeIssue(
   if (setting === undefined) return `${issue.path.join('.') || 'the configuration'}: ${issue.message}`;
   const winner = winners.get(setting.key);
   if (winner === undefined) {
-    const choices = issue.code === 'invalid_value' ? ` (there are ${issue.values.join(', ')})` : '';
-    return `${setting.key} has no value${choices}: set it by --${setting.key}, ${setting.variable}, or in the file`;
+    const choices = issue.code === 'invalid_value' ? ` (expected one of ${issue.values.join(', ')})` : '';
+    return `${setting.key} has no value${choices}: set it with --${setting.key}, with ${setting.variable} or in the config file`;
   }
-  const shown = setting.secret ? '(secret)' : JSON.stringify(winner.value);
+  const shown = setting.secret ? '(secret)' : JSON.stringify(winner.value).replace(/^"(-?\d+)"$/, '$1');
   return `${issue.path.join('.')} = ${shown} (${formatOrigin(winner.origin)}): ${issue.message}`;
 }
 

@@ -1,45 +1,32 @@
 /**
- * The settings below `limits` by which a service bounds how long a caller of its client listener may take over each step, and
- * what answers that are not taken may hold. They are the same for every service, so they are written once; what they mean in
- * detail stands at `ListenerLimits`, `LaneLimits` and `AnswerMemory`.
+ * The timeouts and the response memory limit of a client listener, which brokers and gateways share under `limits`.
+ * `ListenerLimits`, `LaneLimits` and `AnswerMemory` describe how they are enforced.
  */
-import { z } from 'zod';
 import type { LaneLimits } from '../lane/limits.ts';
 import type { ListenerLimits } from '../server/rpc-server-limits.ts';
+import { setting } from './setting-types.ts';
 
-const hourMs = 3_600_000;
-const mebibyte = 1024 * 1024;
-
-function duration(minMs: number, defaultMs: number) {
-  return z.number().int().min(minMs).max(hourMs).default(defaultMs);
-}
-
-/** To be spread into a schema's `limits`. */
+/** Spread these into a schema's `limits` section. */
 export const listenerSettings = {
-  /** A connection must have said its first bytes, its TLS handshake, its HTTP/1.1 headers, its first SETTINGS by then. */
-  'first-bytes-ms': duration(100, 10_000),
-  /** A connection without a call is closed after this, one whose headers never end included. */
-  'idle-ms': duration(1_000, 300_000),
-  /** A call with one request message must have sent it by then, whatever its deadline. */
-  'request-ms': duration(100, 30_000),
-  /** The last bytes of an answer must have left by then, whatever the call's deadline. */
-  'flush-ms': duration(100, 30_000),
-  /** A reader that takes nothing for this long loses its stream. */
-  'stall-ms': duration(1_000, 60_000),
-  /** Bytes of answers that readers have not taken yet; reads beyond are LIMIT_EXCEEDED. */
-  'answer-bytes': z
-    .number()
-    .int()
-    .min(mebibyte)
-    .max(4_096 * mebibyte)
-    .default(64 * mebibyte),
-  /** While answers take more than half of that, one that its reader has not taken for so long is given up, and its call ended. */
-  'answer-patience-ms': duration(100, 1_000),
+  /** Timeout for a new connection's first bytes, TLS handshake, and HTTP/1.1 headers or first SETTINGS frame. */
+  'first-bytes-ms': setting.duration({ default: '10s', min: '100ms', max: '1h' }),
+  /** A connection with no calls is closed after this long, as is one whose headers never end. */
+  'idle-ms': setting.duration({ default: '5min', min: '1s', max: '1h' }),
+  /** Timeout for receiving a single-message request, regardless of the call's deadline. */
+  'request-ms': setting.duration({ default: '30s', min: '100ms', max: '1h' }),
+  /** Timeout for sending the end of a response, regardless of the call's deadline. */
+  'flush-ms': setting.duration({ default: '30s', min: '100ms', max: '1h' }),
+  /** A stream is reset if its client reads nothing for this long. */
+  'stall-ms': setting.duration({ default: '60s', min: '1s', max: '1h' }),
+  /** Memory for responses that clients have not read. Further reads fail with LIMIT_EXCEEDED. */
+  'answer-bytes': setting.size({ default: '64 MiB', min: '1 MiB', max: '4 GiB' }),
+  /** While that memory is over half full, a response unread for this long is dropped and its call is reset. */
+  'answer-patience-ms': setting.duration({ default: '1s', min: '100ms', max: '1h' }),
 };
 
 type ListenerSettings = Readonly<Record<keyof typeof listenerSettings, number>>;
 
-/** The same as limits of an RPC server. */
+/** Converts the settings to the limits of an RPC server. */
 export function listenerLimitsOf(
   settings: ListenerSettings,
 ): Pick<ListenerLimits & LaneLimits, 'firstBytesMs' | 'idleMs' | 'requestTimeoutMs' | 'flushMs' | 'stallMs'> {

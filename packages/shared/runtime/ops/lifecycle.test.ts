@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, existsSync, openSync } from 'node:fs';
+import { closeSync, existsSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
@@ -47,6 +49,20 @@ describe('a service process', () => {
     }
   });
 
+  test('takes --config FILE and --key VALUE with a space', async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), 'fleetmq-lifecycle-'));
+    t.after(() => rmSync(directory, { recursive: true }));
+    const file = join(directory, 'a=b.yaml');
+    writeFileSync(file, 'behaviour: { stop: hang }');
+    const { stdout } = await run(['--config', file, '--listen.port', '7', '--print-config']);
+    assert.match(stdout, /listen.port = 7 .*behaviour.stop = "hang"/s);
+    const missing = await run(['--config', '--print-config']);
+    assert.deepEqual(
+      [missing.code, missing.stderr],
+      [2, 'fleetmq fixture: configuration: --config needs a file name\n'],
+    );
+  });
+
   test('one key press that arrives twice is one signal', async () => {
     const ended = await run([], { up: ['SIGINT', 'SIGINT'] });
     assert.deepEqual([ended.code, ended.stdout], [0, 'up\nstopping\nclosed\n'], ended.stderr);
@@ -61,7 +77,7 @@ describe('a service process', () => {
   test('a stop that takes too long is given up', async () => {
     const ended = await run(['--behaviour.stop=hang'], { up: ['SIGTERM'] });
     assert.equal(ended.code, 1);
-    assert.match(ended.stderr, /the stop took too long/);
+    assert.match(ended.stderr, /shutdown timed out/);
   });
 
   test('a stop that fails is told, with code 1, and the rest is closed', async () => {
@@ -132,7 +148,7 @@ describe('what goes wrong at the start', () => {
     assert.deepEqual([ended.code, ended.stdout], [3, 'closed\n']);
     assert.match(
       ended.stderr,
-      new RegExp(`^fleetmq fixture: port in use: something listens on 127\\.0\\.0\\.1:${port} already.*\n$`),
+      new RegExp(`^fleetmq fixture: port in use: another process is listening on 127\\.0\\.0\\.1:${port};.*\n$`),
     );
   });
 
@@ -142,7 +158,7 @@ describe('what goes wrong at the start', () => {
     assert.equal(
       ended.stderr,
       'fleetmq fixture: cannot start: the folder is of cluster c1 ' +
-        '(WRONG_CLUSTER; to go on, connect to the right cluster, or use an empty data directory)\n',
+        '(WRONG_CLUSTER; connect to the right cluster, or use an empty data directory)\n',
     );
   });
 
@@ -159,7 +175,7 @@ describe('what goes wrong later', () => {
     test(`an error that nobody catches (${how}) is logged and ends the process`, async () => {
       const ended = await run([`--behaviour.run=${how}`]);
       assert.equal(ended.code, 1);
-      assert.match(ended.stderr, /"message":"a bug".*uncaught error: ending/);
+      assert.match(ended.stderr, /"message":"a bug".*uncaught error; exiting/);
       assert.doesNotMatch(ended.stdout, /closed/);
     });
   }
@@ -195,7 +211,7 @@ describe('printing the configuration', () => {
       assert.deepEqual([ended.code, ended.stderr], [0, '']);
       assert.match(
         ended.stdout,
-        /^fleetmq fixture .*--section\.key=value .*--config=.*--print-config .*--print-config-schema /s,
+        /^fleetmq fixture .*--section\.key VALUE .*--config FILE .*--print-config .*--print-config-schema /s,
       );
     }
   });

@@ -1,18 +1,19 @@
 /**
- * The life of a service process: configuration, start, wait for a signal, stop, exit code. Every `main.ts` is one call of
- * `runService`. States: starting -> running -> stopping -> ended; a signal while starting goes to stopping at once.
- * - A failed start closes what was open already: that is the service's own AsyncDisposableStack.
- * - SIGTERM or SIGINT stops with a deadline; a second signal ends the process at once. With `--stop-with-stdin` the end of stdin
- *   stops it, too: whoever holds the other end of that pipe leaves no service behind, however it ends itself.
- * - An error that nobody caught is a bug: it is logged and the process ends with code 1. Recovery is a tested path.
- * Exit codes: 0 stopped, 1 failed, 2 configuration, 3 port in use, 128 + n ended by the second signal n.
+ * The lifecycle of a service process: configure, start, wait for a signal, stop and set the exit code. Every `main.ts` is one
+ * call to `runService`. States: starting -> running -> stopping -> ended; a signal during startup goes straight to stopping.
+ * - After a failed start, the service's own AsyncDisposableStack closes whatever it had opened.
+ * - SIGTERM or SIGINT starts a shutdown with a deadline, and a second signal exits immediately. With `--stop-with-stdin`, so
+ *   does the end of stdin, which keeps the service from outliving its parent however the parent exits.
+ * - An uncaught error is a bug: it is logged and the process exits with code 1. Crash recovery is a tested path.
+ * Exit codes: 0 stopped, 1 failed, 2 invalid configuration, 3 port in use, 128 + n for a second signal n.
  */
 import { constants } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
-import { errorCatalogue, isDomainError } from '@fleetmq/shared';
+import { DomainError, errorCatalogue, isDomainError } from '@fleetmq/shared';
 import type { z } from 'zod';
 import { configJsonSchema, formatConfig, type LoadedConfig, loadConfig } from '../config/config.ts';
 import type { ConfigSchema } from '../config/config-schema.ts';
+import { splitFlags } from '../config/config-sources.ts';
 import { errnoOf } from '../disk/disk-errors.ts';
 import { createLogger, describeError, type LeveledLogger, type LogLevel } from './logger.ts';
 import { onStopSignals } from './stop-signals.ts';
@@ -59,7 +60,7 @@ export async function runService<Schema extends ConfigSchema>(definition: Servic
     fields: { service: definition.name, pid: process.pid },
   });
   const ending = listenForEnding(logger, definition.stopDeadlineMs?.(config) ?? 30_000);
-  if (process.argv.includes(stopWithStdin)) onStdinEnd(() => ending.stop('stdin has ended'));
+  if (process.argv.includes(stopWithStdin)) onStdinEnd(() => ending.stop('stdin closed'));
   logger.debug({ config: formatConfig(loaded) }, 'configuration');
   try {
     const service = await definition.start(config, { logger, stopping: ending.stopping, fail: ending.fail });
@@ -72,7 +73,7 @@ export async function runService<Schema extends ConfigSchema>(definition: Servic
     if (!ending.stopping.aborted) process.exitCode = reportFailedStart(definition.name, error, logger);
     else if (!isAbort(error, ending.stopping.reason)) {
       process.exitCode = EXIT.failed;
-      logger.error({ error }, 'the stop failed');
+      logger.error({ error }, 'shutdown failed');
     }
   }
   ending.ended();
@@ -82,7 +83,8 @@ export async function runService<Schema extends ConfigSchema>(definition: Servic
 function configure<Schema extends ConfigSchema>(
   definition: ServiceDefinition<Schema>,
 ): LoadedConfig<z.output<Schema>> | undefined {
-  const { file, print, flags } = splitFlags(process.argv.slice(2));
+  const argv = process.argv.slice(2);
+  const print = printed.find(([flag]) => argv.includes(flag))?.[1];
   if (print === 'help') {
     process.stdout.write(`fleetmq ${definition.name} [flags]\n\n${help}`);
     return undefined;
@@ -94,10 +96,9 @@ function configure<Schema extends ConfigSchema>(
   try {
     const loaded = loadConfig({
       schema: definition.schema,
-      file: file ?? process.env['FLEETMQ_CONFIG'],
+      ...settingSources(argv),
       environment: process.env,
-      flags,
-      // The second one tells the command line where the gateway is.
+      // FLEETMQ_URL belongs to the CLI.
       ignoredVariables: ['FLEETMQ_CONFIG', 'FLEETMQ_URL'],
     });
     if (print === undefined) return loaded;
@@ -110,14 +111,16 @@ function configure<Schema extends ConfigSchema>(
   return undefined;
 }
 
-const help = `  --section.key=value    a setting; in the environment FLEETMQ_SECTION_KEY=value
-  --config=file          a YAML file with settings; in the environment FLEETMQ_CONFIG=file
-  --stop-with-stdin      stop when stdin ends, as when the process that writes to it is gone
-  --print-config         only print every setting, its value and where it comes from
-  --print-config-schema  only print which settings there are, as a JSON Schema
+const help = `  --section.key VALUE    set one setting, such as --log.level debug (or FLEETMQ_LOG_LEVEL=debug)
+  --config FILE          read settings from a YAML file (or FLEETMQ_CONFIG=FILE)
+  --stop-with-stdin      shut down when stdin closes, as it does when the parent process exits
+  --print-config         print every setting with its value and source, then exit
+  --print-config-schema  print a JSON Schema of the settings, then exit
+
+Flags override the environment, which overrides the file. Durations and sizes take units: 10s, 1h30m, 64MiB.
 `;
 
-/** What is printed instead of a start; of several the first one here. */
+/** Flags that print something instead of starting the service. The first match wins. */
 const printed = [
   ['--help', 'help'],
   ['-h', 'help'],
@@ -125,17 +128,18 @@ const printed = [
   ['--print-config', 'values'],
 ] as const;
 
-/** The flags that are not settings: `--config=file`, `--stop-with-stdin`, `--print-config`, `--print-config-schema`, `--help`. */
-function splitFlags(flags: readonly string[]): {
-  file: string | undefined;
-  print: 'help' | 'values' | 'schema' | undefined;
-  flags: string[];
-} {
-  const file = flags.findLast((flag) => flag.startsWith('--config='))?.slice('--config='.length);
-  const print = printed.find(([flag]) => flags.includes(flag))?.[1];
-  const others = [stopWithStdin, ...printed.map(([flag]) => flag)];
-  const rest = flags.filter((flag) => !flag.startsWith('--config=') && !others.includes(flag));
-  return { file, print, flags: rest };
+/** Separates `--config` from the settings. Throws INVALID_CONFIG if it names no file. */
+function settingSources(argv: readonly string[]): { file: string | undefined; flags: string[] } {
+  const switches: readonly string[] = [stopWithStdin, ...printed.map(([flag]) => flag)];
+  const flags = splitFlags(argv.filter((argument) => !switches.includes(argument)));
+  const config = flags.findLast(({ name }) => name === '--config');
+  if (config !== undefined && !config.text) throw new DomainError('INVALID_CONFIG', '--config needs a file name');
+  return {
+    file: config?.text ?? (process.env['FLEETMQ_CONFIG'] || undefined),
+    flags: flags
+      .filter(({ name }) => name !== '--config')
+      .map(({ name, text }) => (text === undefined ? name : `${name}=${text}`)),
+  };
 }
 
 interface Ending {
@@ -158,10 +162,10 @@ function listenForEnding(logger: LeveledLogger, deadlineMs: number): Ending {
   const stop = (): void => {
     if (controller.signal.aborted) return;
     deadline = setTimeout(() => {
-      logger.error({ deadlineMs, open: process.getActiveResourcesInfo() }, 'the stop took too long: ending without it');
+      logger.error({ deadlineMs, open: process.getActiveResourcesInfo() }, 'shutdown timed out; exiting');
       process.exit(EXIT.failed);
     }, deadlineMs);
-    controller.abort(new Error('the service stops'));
+    controller.abort(new Error('the service is shutting down'));
     asked.resolve();
   };
   const stopFor = (why: { readonly signal: string } | { readonly reason: string }): void => {
@@ -172,13 +176,13 @@ function listenForEnding(logger: LeveledLogger, deadlineMs: number): Ending {
     ['SIGTERM', 'SIGINT'],
     (signal) => stopFor({ signal }),
     (signal) => {
-      logger.warn({ signal }, 'second signal: ending at once');
+      logger.warn({ signal }, 'second signal; exiting immediately');
       process.exit(128 + constants.signals[signal]);
     },
   );
   // Rejections that nobody handles come here, too.
   process.on('uncaughtException', (error) => {
-    logger.error({ error }, 'uncaught error: ending');
+    logger.error({ error }, 'uncaught error; exiting');
     process.exit(EXIT.failed);
   });
   return {
@@ -186,7 +190,7 @@ function listenForEnding(logger: LeveledLogger, deadlineMs: number): Ending {
     asked: asked.promise,
     fail: (reason, error) => {
       process.exitCode = EXIT.failed;
-      logger.error({ error, reason }, 'the service cannot go on');
+      logger.error({ error, reason }, 'fatal error; shutting down');
       stop();
     },
     stop: (reason) => stopFor({ reason }),
@@ -207,7 +211,7 @@ function onStdinEnd(callback: () => void): void {
 /** The process ends by itself once nothing is open. What was forgotten must not keep it: it is named, then dropped. */
 function endSoon(logger: LeveledLogger): void {
   setTimeout(() => {
-    logger.warn({ open: process.getActiveResourcesInfo() }, 'something was left open: ending without it');
+    logger.warn({ open: process.getActiveResourcesInfo() }, 'resources were left open after shutdown; exiting');
     process.exit();
   }, LINGER_MS).unref();
 }
@@ -219,17 +223,17 @@ function reportFailedStart(name: string, error: unknown, logger: LeveledLogger):
     const { address, port } = inUse as { address?: string; port?: number };
     say(
       name,
-      `port in use: something listens on ${address ?? 'the address'}:${port ?? '?'} already; stop it or take another port`,
+      `port in use: another process is listening on ${address ?? 'the address'}:${port ?? '?'}; stop it or choose another port`,
     );
     return EXIT.portInUse;
   }
   if (!isDomainError(error)) {
     say(name, `cannot start: ${error instanceof Error ? error.message : String(error)}`);
-    logger.error({ error: describeError(error) }, 'the start failed');
+    logger.error({ error: describeError(error) }, 'startup failed');
     return EXIT.failed;
   }
   if (error.code !== 'INVALID_CONFIG') {
-    say(name, `cannot start: ${error.message} (${error.code}; to go on, ${errorCatalogue[error.code].advice})`);
+    say(name, `cannot start: ${error.message} (${error.code}; ${errorCatalogue[error.code].advice})`);
     return EXIT.failed;
   }
   for (const line of error.message.split('\n')) say(name, `configuration: ${line}`);

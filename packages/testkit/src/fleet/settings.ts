@@ -1,4 +1,4 @@
-/** What the members of a fleet are set to: what makes a fleet in one process quick, and what its user wants. */
+/** Builds the configuration of each in-process node from the test kit's fast defaults and the caller's settings. */
 import { brokerSchema } from '@fleetmq/broker/sim';
 import { controllerSchema } from '@fleetmq/controller/sim';
 import { gatewaySchema } from '@fleetmq/gateway/sim';
@@ -6,10 +6,10 @@ import { DomainError } from '@fleetmq/shared';
 import { type ConfigSchema, loadConfig } from '@fleetmq/shared/runtime';
 import type { FleetRole } from '@fleetmq/shared/runtime/fleet';
 
-/** By their names in docs/operating/configuration.md: `{ 'limits.partitions': 100 }`. */
-export type Settings = Readonly<Record<string, string | number | boolean>>;
+/** Settings by their names in docs/operating/configuration.md: `{ 'limits.partitions': 100, 'broker.drain-ms': '5s' }`. */
+export type Settings = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
-/** Members share one event loop, so they are late together: elections and sessions need little patience. */
+/** The nodes share one event loop and are therefore delayed together, so short election and session timeouts are safe. */
 const quick = {
   controller: {
     'raft.election-timeout-ms': 300,
@@ -27,7 +27,7 @@ export const configsOf = {
   gateway: (flags: readonly string[], wanted?: Settings) => load('gateway', gatewaySchema, flags, wanted),
 };
 
-/** `flags` are the fleet's own. INVALID_CONFIG: a setting that there is not, a value out of range, one of the fleet's own. */
+/** Throws INVALID_CONFIG for an unknown setting, an invalid value, or a setting that the test kit's own `flags` contain. */
 function load<Schema extends ConfigSchema>(
   role: FleetRole,
   schema: Schema,
@@ -35,7 +35,8 @@ function load<Schema extends ConfigSchema>(
   wanted: Settings = {},
 ) {
   const own = Object.keys(wanted).find((key) => flags.some((flag) => flag.startsWith(`--${key}=`)));
-  if (own !== undefined) throw new DomainError('INVALID_CONFIG', `${own} of a ${role} is up to the fleet`);
+  if (own !== undefined)
+    throw new DomainError('INVALID_CONFIG', `${own} of a ${role} is up to the fleet and cannot be overridden`);
   const settings = Object.entries({ ...quick[role], ...wanted }).map(([key, value]) => `--${key}=${value}`);
   return loadConfig({ schema, flags: [...flags, ...settings] }).config;
 }

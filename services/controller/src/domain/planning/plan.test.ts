@@ -23,6 +23,17 @@ test('P4: min.insync.replicas above the replicas of any partition is refused', (
   assert.throws(plan, { code: 'INVALID_CONFIG', message: /is above the replication factor 1$/ });
 });
 
+test('commands carry settings as plain numbers, which every release can read', () => {
+  const { image } = Machine.with(1, 2);
+  const typed = new Map([['retention.ms', '7d']]);
+  const stored = new Map([['retention.ms', '604800000']]);
+  const topic = { name: 'new', replicationFactor: 1, config: typed, assignments: [], topicId: topicId(2) };
+  assert.deepEqual(planCreateTopic(image, topic, defaultPlanLimits).config, stored);
+  for (const name of ['topic-1', undefined]) {
+    assert.deepEqual(planAlterConfig(image, { name, set: typed, remove: [] }).set, stored);
+  }
+});
+
 test('a cluster that has as many topics or partitions as it may says so at once: trying again helps nobody', () => {
   const { image } = Machine.with(1, 2);
   const plan = { name: 'new', partitionCount: 2, replicationFactor: 1, config: new Map(), assignments: [] };

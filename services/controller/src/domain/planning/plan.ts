@@ -1,20 +1,20 @@
 /**
- * From what a caller asks for to a command: defaults, limits, values of settings, placement. Runs on the leader before the
- * command is proposed; `apply-topics.ts` checks again what can change in between.
+ * Turns a request into a command: it applies defaults and limits, normalizes settings and places replicas. It runs on the leader
+ * before the command is proposed, and `apply-topics.ts` rechecks whatever can change in between.
  *
- * Options and tables of settings may differ between nodes while a cluster is being upgraded, so everything that depends on
- * them is decided here, once, and never when the command is applied.
+ * Limits and setting tables can differ between nodes during an upgrade, so everything that depends on them is decided once,
+ * here, and never when the command is applied.
  */
 import {
   isInternalTopic,
   isTopicSettingName,
   noBroker,
+  normalizeTopicConfig,
   type PartitionImage,
   replicationFactorOf,
   requireLevel,
   type TopicImage,
-  topicSettingNames,
-  validateClusterConfig,
+  unknownTopicSetting,
   validateTopicConfig,
 } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, isTopicName, type TopicId } from '@fleetmq/shared';
@@ -56,22 +56,23 @@ export interface CreateTopicPlan {
 }
 
 export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limits: PlanLimits): CreateTopic {
-  const { name, config, topicId } = plan;
+  const { name, topicId } = plan;
   if (!isTopicName(name)) {
     throw new DomainError(
       'INVALID_REQUEST',
-      `"${name.slice(0, 260)}" is no topic name: 1 to 249 of A-Z a-z 0-9 . _ -, and neither "." nor ".."`,
+      `"${name.slice(0, 260)}" is not a valid topic name: use 1 to 249 characters from A-Z a-z 0-9 . _ -, other than "." and ".."`,
     );
   }
   if (view.topicByName(name) !== undefined) {
-    throw new DomainError('TOPIC_ALREADY_EXISTS', `topic ${name} exists already`);
+    throw new DomainError('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`);
   }
   if (view.topicCount >= limits.topicsMax) {
-    throw full(`there are ${limits.topicsMax} topics, which is the limit`);
+    throw full(`the cluster has reached its limit of ${limits.topicsMax} topics (see limits.topics)`);
   }
   const partitionCount = plan.partitionCount ?? (plan.assignments.length || 1);
   checkPartitionCount(view, partitionCount, 0, limits);
   const assignments = chooseAssignments(view, plan, partitionCount, limits);
+  const config = normalizeTopicConfig(plan.config);
   validateTopicConfig(config, assignments[0]?.length ?? 0);
   return { kind: 'create-topic', name, topicId, assignments, config, internal: isInternalTopic(name) };
 }
@@ -92,7 +93,7 @@ export function planAddPartitions(view: MetadataView, plan: AddPartitionsPlan, l
   if (added <= 0) {
     throw new DomainError(
       'INVALID_REQUEST',
-      `topic ${plan.name} has ${currentCount} partitions: ${plan.totalCount} is not more, and partitions only grow`,
+      `topic ${plan.name} has ${currentCount} partitions and cannot change to ${plan.totalCount}: the count can only increase`,
     );
   }
   checkPartitionCount(view, plan.totalCount, currentCount, limits);
@@ -113,12 +114,12 @@ export function planAlterConfig(
   view: MetadataView,
   change: Pick<AlterConfig, 'set' | 'remove' | 'expectedVersion'> & { readonly name: string | undefined },
 ): AlterConfig {
-  const { name, set, remove, expectedVersion } = change;
+  const { name, remove, expectedVersion } = change;
+  const set = normalizeTopicConfig(change.set);
   const both = remove.find((setting) => set.has(setting));
   if (both !== undefined) throw new DomainError('INVALID_REQUEST', `${both} is both set and removed`);
-  validateClusterConfig(set);
   if (expectedVersion !== undefined) {
-    const what = 'a change of the cluster settings on a condition';
+    const what = 'a conditional change of the cluster settings';
     requireLevel(view.cluster.features, { name: 'metadata.version', level: 2, what });
   }
   const topic = name === undefined ? undefined : requireTopicByName(view, name);
@@ -128,16 +129,14 @@ export function planAlterConfig(
   const fewest = view
     .partitions(topic.topicId)
     .reduce((least, each) => Math.min(least, replicationFactorOf(each)), Infinity);
-  validateTopicConfig(alteredConfig(topic.config, change), fewest);
+  validateTopicConfig(alteredConfig(topic.config, { set, remove }), fewest);
   return { kind: 'alter-config', topicId: topic.topicId, set, remove };
 }
 
 /** What another version has set can be removed, whether this one knows it or not. */
 function refuseUnknown(names: readonly string[], config: ReadonlyMap<string, string>): void {
   const unknown = names.find((name) => !isTopicSettingName(name) && !config.has(name));
-  if (unknown === undefined) return;
-  const text = `there is no setting ${unknown.slice(0, 100)}; there are ${topicSettingNames.join(', ')}`;
-  throw new DomainError('INVALID_CONFIG', text);
+  if (unknown !== undefined) throw unknownTopicSetting(unknown);
 }
 
 /** Throws TOPIC_NOT_FOUND. */
@@ -150,7 +149,10 @@ export function requireTopicByName(view: MetadataView, name: string): TopicImage
 /** UNAUTHORIZED for a topic that the cluster keeps for itself: what lies in which partition depends on their number. */
 function assertChangeable({ name, internal }: TopicImage): void {
   if (!internal) return;
-  throw new DomainError('UNAUTHORIZED', `${name} is the cluster's own: it stays, and keeps its number of partitions`);
+  throw new DomainError(
+    'UNAUTHORIZED',
+    `${name} is an internal topic: it cannot be deleted, and its partition count cannot change`,
+  );
 }
 
 /**
@@ -172,7 +174,7 @@ function chooseAssignments(
 ): readonly Assignment[] {
   if (plan.assignments.length > 0) {
     if (plan.replicationFactor !== undefined) {
-      throw new DomainError('INVALID_REQUEST', 'a replication factor and assignments were given: give one of them');
+      throw new DomainError('INVALID_REQUEST', 'specify either a replication factor or assignments, not both');
     }
     checkAssignmentCount(plan.assignments, partitionCount);
     return plan.assignments;
@@ -194,12 +196,14 @@ function checkPartitionCount(view: MetadataView, count: number, before: number, 
   if (count < 1 || count > limits.partitionsPerTopicMax) {
     throw new DomainError(
       'INVALID_REQUEST',
-      `partition count ${count} is outside 1..${limits.partitionsPerTopicMax}, the limit of one topic`,
+      `partition count ${count} is outside 1..${limits.partitionsPerTopicMax} (see limits.partitions-per-topic)`,
     );
   }
   const total = view.partitionCount + count - before;
   if (total > limits.partitionsMax) {
-    throw full(`there would be ${total} partitions; the limit is ${limits.partitionsMax}`);
+    throw full(
+      `the cluster would have ${total} partitions; the limit is ${limits.partitionsMax} (see limits.partitions)`,
+    );
   }
 }
 

@@ -1,7 +1,7 @@
 /**
- * Topics and settings: from a request to a command, proposed and applied. Plans are made on the leader's metadata and
- * checked again by the state machine; `domain/plan.ts` has the rules. A dry run goes the same way up to the log, on
- * metadata that a quorum has confirmed, and answers what would be. So do refusals (`leader-view.ts`).
+ * Turns topic and settings requests into commands and proposes them. Commands are planned on the leader's metadata and checked
+ * again by the state machine; `domain/planning/plan.ts` has the rules. A dry run takes the same path up to the log and returns
+ * what would happen. Dry runs and rejections use metadata that a quorum has confirmed (`leader-view.ts`).
  */
 import type { MetadataEvent, MetadataImage, TopicImage } from '@fleetmq/metadata';
 import {
@@ -177,7 +177,7 @@ const requestIdForm = /^([0-9a-f]{16})?$/;
 
 function newTopicId(requestId: string, random: Random): TopicId {
   if (requestIdForm.test(requestId)) return `${requestId}${randomId(random, 16 - requestId.length / 2)}` as TopicId;
-  throw new DomainError('INVALID_REQUEST', 'request_id is neither empty nor 16 hexadecimal digits');
+  throw new DomainError('INVALID_REQUEST', 'request_id must be empty or 16 hexadecimal digits');
 }
 
 function answerOf(image: MetadataImage, topic: TopicImage): TopicAnswer {

@@ -1,0 +1,80 @@
+/**
+ * The types that services build their configuration from. Each accepts its value as people write it (`10s`, `64 MiB`,
+ * `10,000`, a list or comma-separated text) and yields the plain number or list that the code uses.
+ */
+import { isDomainError, parseByteRate, parseByteSize, parseCount, parseDuration } from '@fleetmq/shared';
+import { z } from 'zod';
+
+/** Inclusive limits, in the notation of the setting. Without `max`, any safe integer is allowed. */
+interface Range {
+  readonly min: string | number;
+  readonly max?: string | number;
+}
+
+function quantity(parse: (text: string) => number) {
+  const convert = (value: unknown, context: z.RefinementCtx): unknown => {
+    if (typeof value !== 'string') return value;
+    // YAML's hexadecimal and octal integers.
+    if (/^0(x[\da-f]+|o[0-7]+)$/i.test(value)) return Number(value);
+    try {
+      return parse(value);
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      context.addIssue(error.message);
+      return z.NEVER;
+    }
+  };
+  return ({ min, max }: Range) => {
+    const range = max === undefined ? `must be at least ${min}` : `must be between ${min} and ${max}`;
+    const number = z
+      .int()
+      .min(parse(String(min)), range)
+      .max(parse(String(max ?? Number.MAX_SAFE_INTEGER)), range);
+    return z.preprocess(convert, number).meta({ type: ['integer', 'string'] });
+  };
+}
+
+function withDefault(parse: (text: string) => number) {
+  return (options: Range & { readonly default: string | number }) =>
+    quantity(parse)(options).default(parse(String(options.default)));
+}
+
+/** Splits at commas and white space. The brackets and quotes of a JSON or YAML list may surround the items. */
+function splitList(value: unknown): unknown {
+  if (Array.isArray(value)) return value.flatMap((item) => (typeof item === 'string' ? splitList(item) : [item]));
+  if (typeof value !== 'string') return value;
+  const items = value.replace(/^\s*\[(.*)\]\s*$/s, '$1').split(/[\s,]+/);
+  return items.map((item) => item.replace(/^(["'])(.*)\1$/, '$2')).filter((item) => item !== '');
+}
+
+const listType = { type: ['array', 'string'], items: { type: 'string' } };
+
+/** Nodes always talk plain HTTP/2 to each other, so `http://host:port/` means `host:port`. */
+function joinAddresses(value: unknown): unknown {
+  const items = splitList(value);
+  if (!Array.isArray(items) || items.some((item) => typeof item !== 'string')) return value;
+  return items.map((item: string) => item.replace(/^(\d+@)?http:\/\/(.*?)\/?$/i, '$1$2')).join(',');
+}
+
+const addressAdvice = 'expected a list of addresses, such as host:port,host:port';
+
+export const setting = {
+  /** Yields milliseconds. */
+  duration: withDefault(parseDuration),
+  /** Yields bytes. */
+  size: withDefault(parseByteSize),
+  /** Yields bytes per second. */
+  rate: withDefault(parseByteRate),
+  count: withDefault(parseCount),
+  nodeId: quantity(parseCount)({ min: 1, max: 2 ** 31 - 1 }),
+  host: z.string().trim().min(1),
+  port: quantity(parseCount)({ min: 0, max: 65_535 }),
+  list: (item: z.ZodType<string>) => z.preprocess(splitList, z.array(item)).meta(listType),
+  /** Yields the addresses joined by commas. */
+  addresses: z.preprocess(joinAddresses, z.string(addressAdvice).min(1, addressAdvice)).meta(listType),
+};
+
+/** The host and port of a listener. It binds to loopback by default. */
+export function listenAddress(defaultPort: number) {
+  return z.strictObject({ host: setting.host.default('127.0.0.1'), port: setting.port.default(defaultPort) });
+}
