@@ -38,9 +38,9 @@ describe('whose folder it is', () => {
     const path = newPath();
     await (await openDataFolder(broker1(path, { clusterId: 'c1' })))[Symbol.asyncDispose]();
     const cases: readonly [Partial<DataFolderOptions>, RegExp][] = [
-      [{ nodeId: 2 }, /belongs to broker 1, this is broker 2/],
-      [{ role: 'controller' }, /belongs to broker 1, this is controller 1/],
-      [{ clusterId: 'c2' }, /belongs to cluster c1, this is cluster c2/],
+      [{ nodeId: 2 }, /belongs to broker 1, but this is broker 2/],
+      [{ role: 'controller' }, /belongs to broker 1, but this is controller 1/],
+      [{ clusterId: 'c2' }, /belongs to cluster c1, but this is cluster c2/],
     ];
     for (const [more, message] of cases) {
       await assert.rejects(openDataFolder(broker1(path, more)), { code: 'WRONG_CLUSTER', message });
@@ -52,7 +52,7 @@ describe('whose folder it is', () => {
   test('a folder that this process may not make or use is a mistake in its configuration', async () => {
     const file = newPath();
     await writeFile(file, '');
-    const message = /cannot make or use the data folder .*ENOTDIR/;
+    const message = /cannot create or access the data directory .*ENOTDIR/;
     await assert.rejects(openDataFolder(broker1(join(file, 'data'))), { code: 'INVALID_CONFIG', message });
   });
 
@@ -77,7 +77,7 @@ describe('whose folder it is', () => {
     await writeFile(join(path, 'photo.jpg'), '');
     await assert.rejects(openDataFolder(broker1(path)), {
       code: 'INVALID_CONFIG',
-      message: /holds files \(photo\.jpg\), but no meta\.json/,
+      message: /contains files \(photo\.jpg\) but no meta\.json/,
     });
     await rm(join(path, 'photo.jpg'));
     await using opened = await openDataFolder(broker1(path));
@@ -95,7 +95,7 @@ describe('whose folder it is', () => {
       bad[at] = (bad[at] as number) ^ 0x04;
       if (/^\s*$/.test(String.fromCharCode(good[at] as number))) continue;
       await writeFile(metaPath, bad);
-      await assert.rejects(openDataFolder(broker1(path)), { code: 'CORRUPT_LOG', message: /is damaged/ }, `byte ${at}`);
+      await assert.rejects(openDataFolder(broker1(path)), { code: 'CORRUPT_LOG', message: /is corrupt/ }, `byte ${at}`);
       noticed.push(at);
     }
     assert.ok(noticed.length > 50);

@@ -1,22 +1,23 @@
 /**
- * The guard of a data folder: which node of which cluster it belongs to, and that one process alone uses it.
- * - `meta.json` is written at the first start: role, node, a random disk id, format, and the cluster once it is known. A
- *   folder of another node or cluster is refused, and so is one that has files but no meta: mounting the wrong volume must
- *   never look like an empty disk. A wiped disk gets a new disk id, by which the cluster tells it from the old one.
- * - The lock is a lock of the kernel, which vanishes with its process however that ends, so there is no stale lock to
- *   guess about. Node has no flock; SQLite's exclusive transaction on an empty file is one, and guards against a second
- *   opening inside this process, too. Nobody else may open the file `lock`: closing it anywhere would drop the lock.
+ * Guards a data directory: it records which node and cluster own the directory, and lets only one process use it.
+ * - `meta.json` is written at the first start with the role, node ID, a random disk ID and the format, and later the cluster ID.
+ *   A directory of another node or cluster is rejected, as is one with files but no `meta.json`: mounting the wrong volume must
+ *   never look like an empty disk. A wiped disk gets a new disk ID, which is how the cluster tells it from the old one.
+ * - The lock is a kernel lock, released however the process exits, so it is never stale. Node has no flock, so it is an
+ *   exclusive SQLite transaction on an empty file, which also stops a second open within this process. No other code may
+ *   open the file `lock`, because closing it anywhere would release the lock.
  */
 import { readFileSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
+import type { DatabaseSync } from 'node:sqlite';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Disk, DomainError, isDomainError, type Random } from '@fleetmq/shared';
 import { nodeChecksum } from '../node-checksum.ts';
 import { nodeRandom } from '../node-random.ts';
 import { errnoOf } from './disk-errors.ts';
 import { openNodeDisk } from './node-disk.ts';
+import { loadSqlite } from './sqlite.ts';
 
 export interface DataFolderOptions {
   readonly path: string;
@@ -96,7 +97,7 @@ async function openUsable(path: string): Promise<Disk> {
     const cause = errnoOf(error) === 'STORAGE_FAILED' ? (error as Error).cause : error;
     if (!notUsable.has(errnoOf(cause) ?? '')) throw error;
     const user = process.getuid?.() ?? 'of this process';
-    const text = `user ${user} cannot make or use the data folder ${path}: ${(cause as Error).message}`;
+    const text = `user ${user} cannot create or access the data directory ${path}: ${(cause as Error).message}`;
     throw new DomainError('INVALID_CONFIG', text, { cause });
   }
 }
@@ -154,7 +155,7 @@ async function lockFolder(path: string, waitMs: number): Promise<AsyncDisposable
     const database = tryLock(join(path, LOCK));
     if (database !== undefined) return { [Symbol.asyncDispose]: async () => database.close() };
     if (performance.now() >= deadline) {
-      throw new DomainError('NOT_AVAILABLE', `the data folder ${path} is in use by ${describeOwner(path)}`);
+      throw new DomainError('NOT_AVAILABLE', `the data directory ${path} is in use by ${describeOwner(path)}`);
     }
     await delay(LOCK_RETRY_MS);
   }
@@ -164,7 +165,7 @@ async function lockFolder(path: string, waitMs: number): Promise<AsyncDisposable
 function tryLock(path: string): DatabaseSync | undefined {
   let database: DatabaseSync | undefined;
   try {
-    database = new DatabaseSync(path, { timeout: 0 });
+    database = new (loadSqlite().DatabaseSync)(path, { timeout: 0 });
     database.exec('PRAGMA journal_mode = MEMORY; PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE');
     return database;
   } catch (error) {
@@ -190,15 +191,15 @@ async function readMeta(disk: Disk, path: string): Promise<Meta | undefined> {
     const content = (await disk.list('')).filter((name) => !NO_CONTENT.has(name));
     if (content.length === 0) return undefined;
     const names = content.slice(0, 3).join(', ');
-    const text = `the data folder ${path} holds files (${names}), but no ${META}: it is not a FleetMQ folder, or damaged`;
+    const text = `the data directory ${path} contains files (${names}) but no ${META}: it is not a FleetMQ directory, or it is corrupt`;
     throw new DomainError('INVALID_CONFIG', text);
   }
   const meta = parseMeta(bytes);
   if (meta === undefined) {
-    throw new DomainError('CORRUPT_LOG', `${join(path, META)} is damaged: its checksum does not match its content`);
+    throw new DomainError('CORRUPT_LOG', `${join(path, META)} is corrupt: its checksum does not match its content`);
   }
   if (meta.format > FORMAT) {
-    const text = `the data folder ${path} has format ${meta.format}, this version reads up to ${FORMAT}`;
+    const text = `the data directory ${path} has format ${meta.format}, but this version reads up to ${FORMAT}`;
     throw new DomainError('UNSUPPORTED_VERSION', text);
   }
   return meta;
@@ -241,7 +242,7 @@ function checksumOf(meta: Meta): string {
 
 function assertMine(meta: Meta, { path, role, nodeId, clusterId }: DataFolderOptions): void {
   if (meta.role !== role || meta.nodeId !== nodeId) {
-    const text = `the data folder ${path} belongs to ${meta.role} ${meta.nodeId}, this is ${role} ${nodeId}`;
+    const text = `the data directory ${path} belongs to ${meta.role} ${meta.nodeId}, but this is ${role} ${nodeId}`;
     throw new DomainError('WRONG_CLUSTER', text);
   }
   if (clusterId !== undefined && meta.clusterId !== '' && meta.clusterId !== clusterId) {
@@ -252,6 +253,6 @@ function assertMine(meta: Meta, { path, role, nodeId, clusterId }: DataFolderOpt
 function wrongCluster(path: string, theirs: string, ours: string): DomainError {
   return new DomainError(
     'WRONG_CLUSTER',
-    `the data folder ${path} belongs to cluster ${theirs}, this is cluster ${ours}`,
+    `the data directory ${path} belongs to cluster ${theirs}, but this is cluster ${ours}`,
   );
 }

@@ -1,6 +1,6 @@
 /**
- * Errors of the file system as DomainErrors: a full disk and too many open files are told from a failing disk, the system's error is
- * the cause.
+ * Converts file system errors to DomainErrors, with the original as the cause. A full disk and too many open files are
+ * distinguished from a failing disk.
  */
 import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
 
@@ -13,7 +13,7 @@ const names: Readonly<Record<string, ErrorName>> = {
 
 export function diskError(operation: string, path: string, cause: unknown): DomainError {
   const detail = cause instanceof Error ? cause.message : String(cause);
-  const text = `cannot ${operation} ${path === '' ? 'the root folder' : path}: ${detail}`;
+  const text = `cannot ${operation} ${path === '' ? 'the data directory' : path}: ${detail}`;
   return new DomainError(names[errnoOf(cause) ?? ''] ?? 'STORAGE_FAILED', text, { cause });
 }
 

@@ -1,6 +1,6 @@
 /**
- * Paths of the Disk port: relative to its root, `/` between plain names. Names that end in `~` are a disk's own: the temporary
- * side of an atomic write.
+ * Validates paths of the Disk port, which are relative to its root and consist of plain names separated by `/`. Names that end
+ * in `~` are reserved for the temporary files of atomic writes.
  */
 import { DomainError } from '@fleetmq/shared';
 
@@ -14,7 +14,8 @@ export function checkedFolder(path: string): string {
 /** Paths are made by this product's code, so a bad one is a bug, except that names of topics may have found their way in. */
 export function checkedPath(path: string): string {
   const valid = path.length <= PATH_LENGTH_MAX && path.split('/').every(isPlainName);
-  if (!valid) throw new DomainError('STORAGE_FAILED', `${JSON.stringify(path)} is no path inside a data folder`);
+  if (!valid)
+    throw new DomainError('STORAGE_FAILED', `${JSON.stringify(path)} is not a valid path inside a data directory`);
   return path;
 }
 

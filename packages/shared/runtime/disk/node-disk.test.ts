@@ -75,7 +75,7 @@ describe('the disk on node:fs', () => {
   test('refuses backslashes, tildes, NUL and endless paths', async () => {
     const disk = await openNodeDisk(newFolder());
     for (const path of ['a\\b', 'a~', 'a\0b', 'x'.repeat(1025)]) {
-      await assert.rejects(disk.open(path, 'create'), { code: 'STORAGE_FAILED', message: /no path inside/ });
+      await assert.rejects(disk.open(path, 'create'), { code: 'STORAGE_FAILED', message: /not a valid path inside/ });
     }
   });
 
@@ -127,10 +127,10 @@ describe('a file on node:fs', () => {
     const file = new NodeFile('null', openSync('/dev/null', 'r+'), { readBytesMax: 10 });
     await file.write([bytes(1)], 0);
     await assert.rejects(file.sync(), { code: 'STORAGE_FAILED', message: /cannot sync null: EINVAL/ });
-    await assert.rejects(file.sync(), { code: 'STORAGE_FAILED', message: /an earlier sync of it failed/ });
+    await assert.rejects(file.sync(), { code: 'STORAGE_FAILED', message: /an earlier sync of this file failed/ });
     await assert.rejects(file.write([bytes(1)], 0), {
       code: 'STORAGE_FAILED',
-      message: /an earlier sync of it failed/,
+      message: /an earlier sync of this file failed/,
     });
     await file.close();
   });
@@ -153,7 +153,7 @@ describe('a file on node:fs', () => {
       await assert.rejects(file.write([bytes(1)], 0), { code: 'STORAGE_FAILED', message: /cannot write a: EBADF/ });
       await assert.rejects(file.write([bytes(1)], 0), {
         code: 'STORAGE_FAILED',
-        message: /an earlier sync of it failed/,
+        message: /an earlier sync of this file failed/,
       });
       await file.close();
     },

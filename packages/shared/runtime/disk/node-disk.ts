@@ -1,11 +1,11 @@
 /**
- * The Disk port on `node:fs`: a tree of files below one root folder, which belongs to this process alone (see
- * data-folder.ts). Every path is checked before the system sees it: relative, no `..`, no link as its last step. Folders
- * are made with mode 0700, files with 0600. What a rename or a new name needs to survive a power cut is the fsync of its
- * folder, so `makeFolder` and `writeFileAtomic` end with one.
- * When the process may open no more files, an open waits for another file to be closed, most are soon, and then says LIMIT_EXCEEDED.
- * Names that end in `~` are this file's own: the temporary side of an atomic write, hidden from `list`. A crash leaves at
- * most one of them per file, and the next write of that file replaces it.
+ * Implements the Disk port on `node:fs`, under a root directory that only this process uses (see data-folder.ts). Every path
+ * is checked first: it must be relative, contain no `..` and not end in a symbolic link. Directories are created with mode 0700
+ * and files with 0600. A new or renamed entry survives a power failure only after its directory is synced, so `makeFolder` and
+ * `writeFileAtomic` end with that fsync.
+ * At the open-file limit, an open waits for another file to close, as most soon do, before it fails with LIMIT_EXCEEDED.
+ * Names that end in `~` are the temporary files of atomic writes, which `list` hides. A crash leaves at most one per file, and
+ * the next write of that file replaces it.
  */
 import { constants, promises as fs, open } from 'node:fs';
 import { dirname } from 'node:path';

@@ -1,11 +1,11 @@
 /**
- * One open file of the Disk port, on `node:fs` with callbacks: no FileHandle and no stream on the data path.
- * - A write is whole or rejected: short writes are continued.
- * - After a sync has failed, the kernel may have dropped the dirty pages and forgotten it (Rebello et al., "Can
- *   Applications Recover from fsync Failures?", ATC 2020). So from then on writes and syncs of this file are refused.
- * - Where each write is a sync, too, a failure of the one is a failure of the other, but for a full disk: whoever then cuts the
- *   file back to what was durable before drops every page of which nothing is known.
- * - `close` waits for the calls that run, because the system gives the number of a closed file to the next one opened.
+ * An open file of the Disk port. It uses the callback API of `node:fs`, to keep FileHandles and streams off the data path.
+ * - A write either completes or is rejected; short writes are continued.
+ * - After a failed sync, the kernel may have dropped the dirty pages and cleared the error (Rebello et al., "Can Applications
+ *   Recover from fsync Failures?", ATC 2020), so all later writes and syncs of the file are rejected.
+ * - When every write also syncs, a failed write counts as a failed sync, unless the disk is full: truncating the file to its
+ *   durable length then discards every page whose state is unknown.
+ * - `close` waits for calls in flight, because the system reuses a closed descriptor for the next file that is opened.
  */
 import { close, fdatasync, fstat, ftruncate, read, write, writev } from 'node:fs';
 import { assert, type DiskFile, DomainError, isDomainError } from '@fleetmq/shared';
@@ -42,7 +42,7 @@ export class NodeFile implements DiskFile {
     let at = position;
     for (let left = totalLength(buffers); left > 0; ) {
       const written = await this.#writeSome(rest, at);
-      if (written === 0) throw new DomainError('STORAGE_FAILED', `cannot write ${this.path}: the system wrote no byte`);
+      if (written === 0) throw new DomainError('STORAGE_FAILED', `cannot write ${this.path}: the system wrote 0 bytes`);
       left -= written;
       at += written;
       if (left > 0) rest = skipBytes(rest, written);
@@ -136,7 +136,7 @@ export class NodeFile implements DiskFile {
 
   #refuseAfterFailedSync(operation: string): void {
     if (this.#syncFailure === undefined) return;
-    throw new DomainError('STORAGE_FAILED', `cannot ${operation} ${this.path}: an earlier sync of it failed`, {
+    throw new DomainError('STORAGE_FAILED', `cannot ${operation} ${this.path}: an earlier sync of this file failed`, {
       cause: this.#syncFailure,
     });
   }

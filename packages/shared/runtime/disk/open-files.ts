@@ -1,4 +1,4 @@
-/** Whether this process may open as many files as its settings let it need. */
+/** Warns if the open-file limit is lower than the service's settings may require. */
 import { readFile } from 'node:fs/promises';
 import type { Logger } from '@fleetmq/shared';
 
@@ -10,6 +10,6 @@ export async function checkOpenFiles(needed: number, logger: Logger, limitsFile 
   if (allowed >= needed) return;
   logger.warn(
     { allowed, needed },
-    `this process may open ${allowed} files, and its limits let it need ${needed}: raise LimitNOFILE (ulimit -n), or lower them`,
+    `the open-file limit is ${allowed}, but the configured limits may need ${needed}: raise LimitNOFILE (ulimit -n) or lower the limits`,
   );
 }
