@@ -17,12 +17,16 @@ const unknownOutcome: ReadonlySet<Code> = new Set([
   Code.DataLoss,
 ]);
 
+/** Connect's text for an oversized message. Its status alone would mean LIMIT_EXCEEDED, which clients retry. */
+const tooLarge = /larger than configured (read|write)MaxBytes/;
+
 /** Uses the DomainError that caused the error, else its ErrorResponse detail, else its status alone. */
 export function fromConnectError(error: ConnectError): DomainError {
   if (isDomainError(error.cause)) return error.cause;
   const detail = error.findDetails(ErrorResponseSchema)[0];
   if (detail !== undefined) return fromErrorResponse(detail, error);
-  return new DomainError(errorNameOfStatus(error.code), error.rawMessage, {
+  const isTooLarge = error.code === Code.ResourceExhausted && tooLarge.test(error.rawMessage);
+  return new DomainError(isTooLarge ? 'REQUEST_TOO_LARGE' : errorNameOfStatus(error.code), error.rawMessage, {
     cause: error,
     outcomeUnknown: unknownOutcome.has(error.code),
   });

@@ -1,7 +1,7 @@
 /**
- * The Clock and Timers ports on Node. Two promises of Timers need help from here: Node runs a timer up to a millisecond
- * before its delay has passed by the monotonic clock, and fires at once when a delay is above 2^31-1 ms.
- * Timers keep the process alive on purpose: a timer that its owner forgot shows as a process, or a test, that does not end.
+ * Implements the Clock and Timers ports on Node. It corrects two behaviors: Node can fire a timer up to a millisecond early by
+ * the monotonic clock, and fires immediately if the delay exceeds 2^31-1 ms.
+ * Timers deliberately keep the process alive, so that a leaked one shows up as a process or test that does not exit.
  */
 import { assert, type Clock, type Timer, type Timers } from '@fleetmq/shared';
 

@@ -1,9 +1,9 @@
 /**
- * How a server reports a DomainError: as a status with `rustmq.common.ErrorResponse` as its detail. The lane's trailers carry
- * the same. `connect-errors.ts` has the reverse mapping.
+ * Converts a DomainError to a status with `rustmq.common.ErrorResponse` as its detail, as the lane's trailers do.
+ * `connect-errors.ts` has the reverse mapping.
  *
- * Invariants: the status of a code comes from the catalogue and nowhere else; a text that leaves the process is bounded,
- * well-formed Unicode; the detail of an unknown error (message, stack, paths) goes to the log, and only its id to the caller.
+ * Invariants: a code's status comes only from the catalogue; text that leaves the process is well-formed Unicode of limited
+ * length; the details of an unexpected error (message, stack, paths) go to the log, and the client gets only its ID.
  */
 import { randomUUID } from 'node:crypto';
 import { create } from '@bufbuild/protobuf';

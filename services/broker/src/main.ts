@@ -3,7 +3,7 @@ import { checkOpenFiles, defaultListenerLimits, runService } from '@fleetmq/shar
 import { createBroker } from './broker.ts';
 import { brokerSchema } from './config.ts';
 
-/** To end open calls and close the logs, thousands perhaps: those that are not closed in order count as after a crash. */
+/** Time to end open calls and close possibly thousands of logs. A log that is not closed cleanly needs crash recovery. */
 const closeMs = 60_000;
 
 await runService({
@@ -17,7 +17,7 @@ await runService({
     const broker = await createBroker(config, {
       logger,
       stopping,
-      onFatal: (error) => fail('the broker cannot go on', error),
+      onFatal: (error) => fail('the broker hit an unrecoverable error', error),
     });
     const { listeners } = broker;
     const line = { ready: true, role: 'broker', id: config.node.id, pid: process.pid, listeners };

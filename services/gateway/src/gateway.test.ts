@@ -13,7 +13,7 @@ import { createLaneTransport } from '@fleetmq/shared/runtime';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { gatewaySchema } from './config.ts';
 import { createGateway, nodePorts } from './gateway.ts';
-import { first, record, startBench } from './testing/gateway-bench.ts';
+import { benchWithTopic, first, record, startBench } from './testing/gateway-bench.ts';
 
 describe('a gateway for everyone', () => {
   test('tells what there is, with addresses for clients alone', async () => {
@@ -161,7 +161,14 @@ describe('a gateway for pages and curl', () => {
     assert.equal(allowed.headers.get('access-control-allow-origin'), 'http://localhost:5173');
     assert.equal(allowed.headers.get('access-control-allow-credentials'), null);
     assert.match(allowed.headers.get('vary') ?? '', /origin/i);
-    for (const header of ['authorization', 'traceparent', 'tracestate', 'x-grpc-web', 'connect-protocol-version']) {
+    for (const header of [
+      'authorization',
+      'traceparent',
+      'tracestate',
+      'baggage',
+      'x-grpc-web',
+      'connect-protocol-version',
+    ]) {
       assert.match((allowed.headers.get('access-control-allow-headers') ?? '').toLowerCase(), new RegExp(header));
     }
     for (const origin of ['https://evil.example', 'null']) {
@@ -174,6 +181,23 @@ describe('a gateway for pages and curl', () => {
     });
     assert.equal(call.headers.get('access-control-allow-origin'), 'http://127.0.0.1:3000');
     assert.match((call.headers.get('access-control-expose-headers') ?? '').toLowerCase(), /grpc-status/);
+  });
+
+  test('an unusual trace header never fails a call', async () => {
+    await using bench = await benchWithTopic();
+    const forwarded = [
+      ['a=1,\tb=2', 'a=1, b=2'],
+      ['a=caf\u00e9', undefined],
+      ['', undefined],
+      [`a=${'x'.repeat(15_900)}`, undefined],
+    ];
+    for (const [sent, expected] of forwarded) {
+      const body = JSON.stringify({ topicPartition: first, records: [{ value: 'aGk=' }] });
+      const headers = { ...json, tracestate: sent, traceparent: '00-\u00ff' };
+      const response = await fetch(bench.url + produce, { method: 'POST', headers, body });
+      assert.deepEqual([response.status, (await response.json()).errorCode], [200, undefined]);
+      assert.equal(bench.cluster.broker(1).calls.at(-1).context.header('tracestate'), expected);
+    }
   });
 
   test('refuses forms, calls without the protocol header, and plain gRPC over HTTP/1.1', async () => {
@@ -214,7 +238,7 @@ describe('a gateway for pages and curl', () => {
   });
 });
 
-describe('a gateway that cannot start', () => {
+describe('the configuration of a gateway', () => {
   const config = (changes: Record<string, unknown>) =>
     gatewaySchema.parse({
       controllers: '127.0.0.1:1',
@@ -241,6 +265,18 @@ describe('a gateway that cannot start', () => {
       await assert.rejects(createGateway(config(changes), nodePorts(silentLogger)), { code });
     });
   }
+
+  test('CORS settings are accepted as people write them', async () => {
+    const cors = { origins: 'https://App.example:443/, http://b.example', headers: ['Sentry-Trace'] };
+    await using gateway = await createGateway(config({ cors }), nodePorts(silentLogger));
+    const { headers } = await fetch(`${gateway.listeners.client.url}/rustmq.client.ProducerService/Produce`, {
+      method: 'OPTIONS',
+      headers: { origin: 'https://app.example', 'access-control-request-method': 'POST' },
+    });
+    assert.equal(headers.get('access-control-allow-origin'), 'https://app.example');
+    assert.match(headers.get('access-control-allow-headers'), /baggage, Sentry-Trace$/);
+    assert.throws(() => config({ cors: { headers: ['x-id: 1'] } }), /expected a header name/);
+  });
 
   test('without controllers it listens, is not ready, and says so', async () => {
     await using gateway = await createGateway(config({}), nodePorts(silentLogger));

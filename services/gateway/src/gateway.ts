@@ -1,7 +1,7 @@
 /**
- * A gateway: the one address that every client can use. It keeps no state but a copy of the metadata, so any number of them
- * may run side by side. Reads top to bottom as its start order: connections to brokers, the node (shell/node.ts), the ops
- * listener, the client listener; it is ready when the first metadata has come. Disposing stops in reverse order.
+ * Assembles a gateway, the one address that every client can use. Its only state is a copy of the metadata, so any number of
+ * gateways can run side by side. The code follows the startup order: broker connections, the node (shell/node.ts), the ops
+ * listener and the client listener. It is ready once the first metadata arrives, and shuts down in reverse order.
  */
 import { addMetadataMetrics } from '@fleetmq/metadata/link';
 import {
@@ -177,7 +177,8 @@ async function openClientListener(options: ClientListenerOptions, stack: AsyncDi
     logger,
     onCall: observeCalls(metrics),
     async createHandler(parts) {
-      return stack.use(await createWeb(parts, { allowsOrigin, isReady: () => readiness.ready, logger })).handler;
+      const web = { allowsOrigin, extraHeaders: config.cors.headers, isReady: () => readiness.ready, logger };
+      return stack.use(await createWeb(parts, web)).handler;
     },
   });
   // Certificates are renewed every few weeks.
@@ -192,7 +193,7 @@ function tlsFilesOf({ listen }: GatewayConfig): TlsFiles | undefined {
   const { 'tls-cert': certFile, 'tls-key': keyFile } = listen.client;
   if (certFile === undefined && keyFile === undefined) return undefined;
   if (certFile === undefined || keyFile === undefined) {
-    throw new DomainError('INVALID_CONFIG', 'listen.client.tls-cert and listen.client.tls-key: both or none');
+    throw new DomainError('INVALID_CONFIG', 'set both listen.client.tls-cert and listen.client.tls-key, or neither');
   }
   return { certFile, keyFile };
 }

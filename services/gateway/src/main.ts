@@ -1,4 +1,4 @@
-/** Runs a gateway until it is told to stop. */
+/** Runs a gateway until it is told to stop. Prints one JSON line on stdout when it is ready. */
 import { checkOpenFiles, runService } from '@fleetmq/shared/runtime';
 import { gatewaySchema } from './config.ts';
 import { createGateway, nodePorts } from './gateway.ts';
@@ -10,11 +10,15 @@ await runService({
   stopDeadlineMs: (config) => config.limits['drain-ms'] + 5_000,
   async start(config, { logger, stopping, fail }) {
     await checkOpenFiles(config.limits.connections, logger);
-    const onOtherCluster = (error: unknown): void => fail('its cluster was replaced: it has to begin anew', error);
+    const onOtherCluster = (error: unknown): void =>
+      fail('the controllers now belong to a different cluster; the gateway must restart', error);
     const gateway = await createGateway(config, { ...nodePorts(logger), onOtherCluster });
     try {
       if (config.security.mode === 'open')
-        logger.warn({}, 'security.mode = open: whoever reaches this port may do all');
+        logger.warn(
+          {},
+          'security.mode = open: there is no authentication, so any client that reaches this port has full access',
+        );
       await gateway.whenReady(stopping);
     } catch (error) {
       await gateway.stop();

@@ -1,6 +1,6 @@
 /**
- * Where the status of an answer comes from: the trailers; the headers, when nothing comes behind them ("Trailers-Only"); the
- * status of HTTP, when the peer does not speak gRPC. Trailers win, as gRPC wants it.
+ * Determines the status of a response from its trailers, from its headers if nothing follows them ("Trailers-Only"), or from
+ * the HTTP status if the peer does not speak gRPC. Trailers take precedence, as gRPC specifies.
  * Source: https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md ("Responses").
  */
 import { constants, type IncomingHttpHeaders } from 'node:http2';
@@ -29,7 +29,7 @@ export class AnswerStatus {
     if (headers['grpc-status'] !== undefined) this.#inHeaders = { error: errorOfTrailers(headers) };
     else if (httpStatus !== 200) this.#ofHttp = { error: errorOfHttpStatus(httpStatus) };
     else if (!type.startsWith('application/grpc')) {
-      const text = `the peer answered content type "${type}", not gRPC`;
+      const text = `the server returned content type "${type}", not gRPC`;
       throw new DomainError('NOT_AVAILABLE', text, { outcomeUnknown: true });
     }
   }
@@ -48,16 +48,16 @@ export class AnswerStatus {
 export function errorOfAnswer(error: DomainError): DomainError {
   if (error.outcomeUnknown) return error;
   const code = error.code === 'INVALID_REQUEST' ? 'NOT_AVAILABLE' : error.code;
-  return new DomainError(code, `the answer cannot be read: ${error.message}`, { outcomeUnknown: true, cause: error });
+  return new DomainError(code, `the response cannot be read: ${error.message}`, { outcomeUnknown: true, cause: error });
 }
 
 /** For a stream that was reset, or lost with its connection. What gRPC calls INTERNAL or CANCELLED is worth another node here. */
 export function errorOfReset(rstCode: number, call: string, text: string, options: DomainErrorOptions): DomainError {
   switch (rstCode) {
     case constants.NGHTTP2_ENHANCE_YOUR_CALM:
-      return new DomainError('LIMIT_EXCEEDED', `${call}the peer asks to slow down`, options);
+      return new DomainError('LIMIT_EXCEEDED', `${call}the server is limiting the request rate`, options);
     case constants.NGHTTP2_INADEQUATE_SECURITY:
-      return new DomainError('UNAUTHORIZED', `${call}the peer asks for a safer connection`, options);
+      return new DomainError('UNAUTHORIZED', `${call}the server requires a more secure connection`, options);
     default:
       return new DomainError('NOT_AVAILABLE', `${call}${text}`, options);
   }

@@ -1,9 +1,9 @@
 /**
- * Lets long request bodies of one connection leave one after the other. HTTP/2 would mix their frames, so that all of them
- * arrive as late as the last one: whoever keeps some requests under way, to have the peer work on one while the next one
- * comes, would get answers in bursts, with both sides waiting in between.
+ * Sends the large request bodies of a connection one after another. HTTP/2 would interleave their frames, so that all of them
+ * arrive as late as the last. A client that pipelines requests would then get its responses in bursts, with both sides idle
+ * in between.
  *
- * A body that does not get through, because its peer does not read it, holds up the next one for `patienceMs` only.
+ * A body that the peer does not read delays the next one by at most `patienceMs`.
  */
 const patienceMs = 100;
 /** A shorter body does not wait: it is a few frames, and its caller may care for latency. */

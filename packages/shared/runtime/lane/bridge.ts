@@ -1,7 +1,7 @@
 /**
- * Serves raw routes to everyone who does not speak plain gRPC: Connect (binary and JSON), gRPC-Web and gRPC-JSON, so that each
- * hot RPC is written once. Connect decodes the request, and the bridge encodes it again for the raw handler. Answers are
- * decoded for readers of JSON alone; all others get the bytes of each field as they came.
+ * Serves raw routes over Connect (binary and JSON), gRPC-Web and gRPC-JSON, so that each data-path RPC is implemented once.
+ * Connect decodes the request, and the bridge re-encodes it for the raw handler. Responses are decoded only for JSON clients;
+ * all others get each field's bytes unchanged.
  */
 import {
   create,

@@ -1,10 +1,10 @@
 /**
- * Lets go of what hangs on an HTTP/2 stream once it has closed, so that the next collection of the young generation can take it.
+ * Detaches everything from a closed HTTP/2 stream, so that the next young-generation collection can free it.
  *
- * V8 puts a function that is written as `object.property = () => ...` straight into the old generation, because most of these are
- * methods, which live long. Node makes one for each writable stream (`WritableState.onwrite`), and it knows its stream. So
- * every closed stream, with all that can be reached from it, would live on until a full collection, and each collection of the
- * young generation before that would have to copy it. By its listeners that is a whole call: its headers, its messages, its handler.
+ * V8 allocates a function written as `object.property = () => ...` directly in the old generation, because most such functions
+ * are long-lived methods. Node creates one for each writable stream (`WritableState.onwrite`), and it references the stream.
+ * Every closed stream would therefore survive until a full collection, and be copied by each young-generation collection until
+ * then. Through its listeners, that includes the whole call: headers, messages and handler.
  * Source: CheckAssigningFunctionLiteralToProperty in V8's src/parsing/parser.h, which marks such functions as pretenured.
  */
 import type { Http2Stream } from 'node:http2';

@@ -1,9 +1,9 @@
 /**
- * Who is at the other end of a connection. One object per connection, made when it is accepted, so that an address is
- * formatted and a certificate parsed once and not per call. Handlers of both lanes see it: the raw lane on its context, the
- * typed handlers by `context.values.get(connectionKey)`.
+ * Describes the peer of a connection. The object is created once, on accept, so that the address is not formatted and the
+ * certificate not parsed on every call. Raw handlers find it on their context, and typed handlers with
+ * `context.values.get(connectionKey)`.
  *
- * `certificate` is only ever a certificate that the TLS layer has verified against the listener's CA.
+ * `certificate` is set only if the TLS layer has verified it against the listener's CA.
  */
 import type { X509Certificate } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';

@@ -1,10 +1,10 @@
 /**
- * The frames of gRPC: one flag byte, four bytes of length, then the message. Cuts a byte stream into messages as it comes
- * and writes messages as frames. A message that lies in one chunk is a view of that chunk; any other is copied once.
+ * Reads and writes gRPC frames: a flag byte, a four-byte length, then the message. A message within one chunk is returned as
+ * a view of that chunk; any other is copied once.
  *
- * Never allocates by what a length prefix claims: a prefix above the limit is refused before anything else, and memory is
- * taken only for bytes that have arrived. Many tiny chunks are gathered, so that a slow drip costs no object per byte.
- * Invariants: 0 <= header bytes < 5 between chunks; held bytes < length of the message that is being read.
+ * It never allocates on the strength of a length prefix: a prefix over the limit is rejected first, and memory is used only for
+ * bytes that have arrived. Tiny chunks are coalesced, so that a slow sender does not cost an object per byte.
+ * Invariants: 0 <= header bytes < 5 between chunks; held bytes < length of the message being read.
  * Source: https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md ("Length-Prefixed-Message").
  */
 import type { Writable } from 'node:stream';

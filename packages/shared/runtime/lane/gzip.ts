@@ -1,9 +1,9 @@
 /**
- * Request messages under `grpc-encoding: gzip`. A few kilobytes may become a message of the largest size, so each is inflated on libuv's
- * threads, with no more memory than an uncompressed one may have, and only when its handler is about to take it.
+ * Decompresses request messages sent with `grpc-encoding: gzip`. A few kilobytes can expand to the maximum message size, so
+ * each is decompressed on libuv's thread pool, within that size limit, and only when its handler is about to read it.
  *
- * Two at a time in a process, in order: disks need the other threads. Beyond `waitingMax` that wait a call ends with LIMIT_EXCEEDED.
- * Source: https://github.com/grpc/grpc/blob/master/doc/compression.md.
+ * A process decompresses two at a time, in order, because disk I/O needs the other threads. If more than `waitingMax` are
+ * queued, a call fails with LIMIT_EXCEEDED. Source: https://github.com/grpc/grpc/blob/master/doc/compression.md.
  */
 import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
@@ -55,7 +55,7 @@ export function gzipMessagesOf(
 ): GzipMessages | undefined {
   if (encoding === undefined || encoding === 'identity') return undefined;
   if (encoding === 'gzip') return new GzipMessages(messageBytesMax);
-  throw new DomainError('UNIMPLEMENTED', `grpc-encoding "${encoding}" is not taken: use gzip, or no compression`);
+  throw new DomainError('UNIMPLEMENTED', `grpc-encoding "${encoding}" is not supported: use gzip or no compression`);
 }
 
 /**
@@ -83,7 +83,7 @@ async function takeTurn(): Promise<void> {
   }
   const turn = Promise.withResolvers<void>();
   if (!waiting.push(turn.resolve)) {
-    const text = `${waiting.size} messages wait to be inflated: send them uncompressed, or come again`;
+    const text = `${waiting.size} messages are queued for decompression: retry, or send uncompressed messages`;
     throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 100 });
   }
   await turn.promise;
@@ -91,8 +91,10 @@ async function takeTurn(): Promise<void> {
 
 function errorOfZlib(error: unknown, messageBytesMax: number): DomainError {
   if (errnoOf(error) === 'ERR_BUFFER_TOO_LARGE') {
-    const text = `a compressed message becomes longer than the limit of ${messageBytesMax} bytes`;
+    const text = `a decompressed message exceeds the limit of ${messageBytesMax} bytes`;
     return new DomainError('REQUEST_TOO_LARGE', text, { cause: error });
   }
-  return new DomainError('INVALID_REQUEST', 'a message that is marked as gzip cannot be inflated', { cause: error });
+  return new DomainError('INVALID_REQUEST', 'a message that is marked as gzip cannot be decompressed', {
+    cause: error,
+  });
 }

@@ -1,10 +1,10 @@
 /**
- * The incoming half of a streamed call, on either side: messages of an HTTP/2 stream as an async iterator with a bound.
- * While more than `bufferBytesMax` wait for the consumer, the stream is paused, so that HTTP/2 flow control stops the
- * peer; it flows again when half of that is consumed. Beside it at most one stream window is in memory.
+ * The incoming half of a streaming call, on either side: the messages of an HTTP/2 stream as an async iterator with a limited
+ * buffer. While more than `bufferBytesMax` is buffered, the stream is paused and HTTP/2 flow control stops the peer; it resumes
+ * when half has been consumed. At most one stream window is in memory in addition.
  *
- * States: open -> finished (queue, then done) or failed (queue, then the error) or dropped (nothing more, queue discarded).
- * One consumer with one pending `next()` at a time. Never rejects a promise that nobody waits for.
+ * States: open -> finished (queue, then done) or failed (queue, then the error) or dropped (queue discarded).
+ * It supports one consumer with one pending `next()`, and never rejects a promise that is not awaited.
  */
 import type { Http2Stream } from 'node:http2';
 import { assert, type BufferPool, DomainError, Ring } from '@fleetmq/shared';
@@ -143,7 +143,7 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
       waiter.resolve({ done: false, value: message });
       return;
     }
-    if (!this.#queue.push(message)) throw new DomainError('LIMIT_EXCEEDED', 'too many messages wait to be read');
+    if (!this.#queue.push(message)) throw new DomainError('LIMIT_EXCEEDED', 'too many unread messages');
     this.#bytes += message.length + messageOverhead;
   }
 

@@ -1,6 +1,6 @@
 /**
- * What the server's lane allows a call, and the two hooks around it: the gate in front, the observer behind. Connect's half
- * of a listener obeys the same limits where they apply and runs the same hooks.
+ * The limits on a call to the lane server, and its two hooks: the gate before a call and the observer after it. The Connect
+ * half of a listener enforces the same limits where they apply, and runs the same hooks.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import type { ErrorName } from '@fleetmq/shared';

@@ -1,7 +1,7 @@
 /**
- * How long the peer of an address may take to answer a PING. A PING waits behind what was sent before it, and over a slow line a long
- * request takes longer than any peer should be silent: who gave the connection up each time would send that request for ever. So each
- * loss doubles the time, and answers that come sooner bring it back.
+ * The adaptive PING timeout for an address. A PING is queued after earlier data, and on a slow link a large request can take
+ * longer than the normal timeout. A client that dropped the connection each time would resend that request forever, so each
+ * timeout doubles the limit, and faster responses reduce it again.
  */
 
 /** Times the time that was asked for. */

@@ -1,11 +1,11 @@
 /**
- * The hot RPCs as raw bytes: a handler gets and gives encoded protobuf messages and decodes what it likes. A route names
- * its method by the generated descriptor, so that path and kind come from the contract. The same route is served by the
- * gRPC lane as it is, and by Connect, gRPC-Web and JSON through `bridge.ts`.
+ * Routes that serve data-path RPCs as raw bytes: a handler receives and returns encoded protobuf messages, and decodes only
+ * what it needs. A route names its method by the generated descriptor, so its path and kind come from the contract. The lane
+ * serves it directly over gRPC, and `bridge.ts` serves it over Connect, gRPC-Web and JSON.
  *
- * Ownership: request bytes are views of receive buffers; a handler that keeps them beyond its call copies them. Response
- * bytes belong to the runtime until the call has ended, and nobody may change them; who wants their memory back gives an
- * OwnedMessage, and is told when they have left.
+ * Ownership: request bytes are views of receive buffers, so a handler must copy any that outlive its call. Response bytes
+ * belong to the runtime until the call ends and must not be changed. To reuse their memory, return an OwnedMessage, which is
+ * notified once they have been sent.
  */
 import type { DescMethod, DescService } from '@bufbuild/protobuf';
 import type { ContextValues, ServiceImpl } from '@connectrpc/connect';

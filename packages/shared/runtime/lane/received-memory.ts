@@ -1,14 +1,14 @@
 /**
- * Gives memory of received data back to the system at once, instead of when the garbage collector finds it: at hundreds of
- * megabytes per second, collecting costs more processor time than everything else that a broker does with a record.
+ * Frees received data immediately instead of leaving it to the garbage collector. At hundreds of megabytes per second,
+ * collection costs more CPU time than everything else that a broker does with a record.
  *
- * Node reads from a socket into slabs of up to 64 KiB, one per read, and HTTP/2 hands out the payloads of DATA frames as views
- * of a slab, possibly to several streams. A slab may go only when nobody looks at any part of it: so each stream says which
- * chunks it has done with, and a slab is given back when those chunks are provably all the data in it. The proof: nothing but
- * a frame header (9 bytes) lies before, or between two of them, and nothing behind the last one. Data of another stream would
- * need 9 bytes more for its own header. What cannot be proven is left to the collector, as everything was before.
- * That nothing lies behind the last chunk matters for another reason: while HTTP/2 waits for a write, it keeps the rest of a slab
- * to read it later, and looks at nothing that it has handed out.
+ * Node reads a socket into slabs of up to 64 KiB, one per read, and HTTP/2 delivers the payloads of DATA frames as views of a
+ * slab, possibly to several streams. A slab can be freed only when no part of it is in use. Each stream therefore reports the
+ * chunks it has finished with, and a slab is freed when those are provably all of its data: only a frame header (9 bytes)
+ * precedes or separates them, and nothing follows the last one. Another stream's data would need 9 more bytes for its own
+ * header. Any slab without this proof is left to the collector.
+ * There is a second reason why nothing may follow the last chunk: while HTTP/2 waits for a write, it keeps the rest of a slab
+ * to parse later. It never rereads what it has delivered.
  * Source: Http2Session::OnStreamRead, ConsumeHTTP2Data and OnDataChunkReceived in Node's src/node_http2.cc; RFC 9113, 4.1.
  */
 

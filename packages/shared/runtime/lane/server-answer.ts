@@ -1,6 +1,6 @@
 /**
- * What the server's lane sends around the messages of an answer: the headers, the status, and the word to a caller who need not send on.
- * All of it in the way that costs Node least, since every call pays for it. Knows streams and nothing of calls.
+ * Sends what surrounds the messages of a lane response: the headers, the status, and the reset that tells a client to stop
+ * sending. Every call pays for these, so each uses Node's cheapest form. It works on streams and knows nothing about calls.
  */
 import {
   constants,
@@ -14,8 +14,10 @@ const okHeaders: OutgoingHttpHeaders = {
   'content-type': 'application/grpc+proto',
   'grpc-accept-encoding': 'gzip',
 };
-/** The same as Node sends it without copying it first. */
-const okHeaderList: readonly string[] = Object.entries(okHeaders).flatMap(([name, value]) => [name, String(value)]);
+/** Node sends a flat list without copying it first, but accepts one only since 24.7. The test kit runs on the user's Node. */
+const okHeadersToSend = /^24\.[0-6]\./.test(process.versions.node)
+  ? okHeaders
+  : Object.entries(okHeaders).flatMap(([name, value]) => [name, String(value)]);
 export const okTrailers: OutgoingHttpHeaders = { 'grpc-status': '0' };
 // `sendDate` is an option of Node that its types lack: gRPC has no use for the header, and it costs bytes in each answer.
 const withTrailers = { waitForTrailers: true, sendDate: false } as ServerStreamResponseOptions;
@@ -23,7 +25,7 @@ const withoutBody = { endStream: true, sendDate: false } as ServerStreamResponse
 
 /** Messages may follow, then the stream asks for its trailers (`wantTrailers`). */
 export function sendHeaders(stream: ServerHttp2Stream): void {
-  stream.respond(okHeaderList, withTrailers);
+  stream.respond(okHeadersToSend, withTrailers);
 }
 
 /** The status behind the messages. */

@@ -1,13 +1,13 @@
 /**
- * One call on the server's lane, from the request headers to the trailers. It is also the context that the handler sees.
+ * One call on the lane server, from the request headers to the trailers. It is also the context that the handler receives.
  *
- * States: reading the request -> handler running -> concluded (status decided; the last bytes may still leave) -> closed.
- * Exactly one conclusion per call: the handler's result, its error, the deadline, a cancel by the caller, a stalled reader or
- * the server's shutdown, whichever comes first. After it nothing of the handler reaches the wire, its signal is aborted
- * unless all went well, and its iterator gets `return()`.
- * Backpressure: outgoing, the next message is pulled only when the stream takes more; incoming, see inbound.ts.
- * Every stay is bounded: the request of a single-message call by the request timeout, a unary call by its deadline, a reader
- * that takes nothing by `stallMs`, the last bytes by `flushMs`.
+ * States: reading the request -> handler running -> concluded (status decided; the last bytes may be unsent) -> closed.
+ * A call concludes exactly once, by whichever comes first: the handler's result or error, the deadline, cancellation, a stalled
+ * reader or shutdown. After that, nothing from the handler is sent, its signal is aborted unless the call succeeded, and its
+ * iterator gets `return()`.
+ * Backpressure: the next outgoing message is pulled only when the stream has capacity; for incoming ones, see inbound.ts.
+ * Every wait has a limit: the request timeout for a single-message request, the deadline for a unary call, `stallMs` for a
+ * client that reads nothing, and `flushMs` for the last bytes.
  */
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import { performance } from 'node:perf_hooks';
@@ -38,7 +38,7 @@ export interface CallEnvironment {
 }
 
 /** One for all such calls: to make an error costs more than the rest of a call that is reset at once, and there may be floods of them. */
-const cancelled = new DomainError('CANCELLED', 'the caller cancelled, or its connection is lost');
+const cancelled = new DomainError('CANCELLED', 'the client cancelled the call or lost its connection');
 
 /** Errors of a stream are followed by its close event, which says how it ended. */
 const ignoreError = (): void => undefined;
@@ -172,7 +172,12 @@ export class ServerCall implements RawContext {
       }
       case 'bidi_streaming': {
         const requests = this.#readAll();
-        void this.#run(() => this.#pump(route.handler(requests, this)));
+        void this.#run(() => {
+          // Some clients, such as tonic, send no request until they have the headers. The one turn of delay keeps a stream that
+          // is reset as soon as it opens from counting as answered, which would exempt it from the limit on resets.
+          setImmediate(() => this.#concluded || this.#respond());
+          return this.#pump(route.handler(requests, this));
+        });
         break;
       }
     }
@@ -183,7 +188,7 @@ export class ServerCall implements RawContext {
     const { defaultTimeoutMs, maxTimeoutMs, requestTimeoutMs } = this.#environment.limits;
     const header = this.#headers['grpc-timeout'];
     const asked = typeof header === 'string' ? parseTimeout(header) : undefined;
-    if (asked === 0) throw new DomainError('TIMEOUT', 'the caller has no time left for this call');
+    if (asked === 0) throw new DomainError('TIMEOUT', 'the deadline passed before the call started');
     const { kind } = this.#route;
     const timeoutMs =
       kind === 'unary' ? Math.min(asked ?? defaultTimeoutMs, maxTimeoutMs) : asked && Math.min(asked, timerMsMax);
@@ -315,7 +320,7 @@ export class ServerCall implements RawContext {
     if (length <= writeMaxBytes) return length;
     throw new DomainError(
       'REQUEST_TOO_LARGE',
-      `the answer of ${length} bytes is over the limit of ${writeMaxBytes} bytes`,
+      `the response of ${length} bytes is over the limit of ${writeMaxBytes} bytes`,
     );
   }
 
@@ -344,7 +349,7 @@ export class ServerCall implements RawContext {
   }
 
   #stalled(stallMs: number): void {
-    if (!this.#concluded) this.giveUp(new DomainError('LIMIT_EXCEEDED', `the caller took nothing for ${stallMs} ms`));
+    if (!this.#concluded) this.giveUp(new DomainError('LIMIT_EXCEEDED', `the client read nothing for ${stallMs} ms`));
   }
 
   #conclude(error: DomainError | undefined): void {
@@ -367,7 +372,7 @@ export class ServerCall implements RawContext {
     iterator?.return?.().catch((error: unknown) => {
       this.#environment.logger.warn(
         { err: error, method: methodPath(this.method) },
-        'a handler failed while it was ended',
+        'a handler failed during cancellation',
       );
     });
   }

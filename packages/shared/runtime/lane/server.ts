@@ -1,9 +1,9 @@
 /**
- * The server's lane: picks plain gRPC calls of raw routes out of the streams of an HTTP/2 server and serves them without a
- * message class in between. Everything else (other content types, other paths, missing `te: trailers`) is left to Connect,
- * which speaks the same contract.
+ * The lane server: it picks plain gRPC calls to raw routes out of an HTTP/2 server's streams and serves them without decoding
+ * their messages. Everything else (other content types, other paths, a missing `te: trailers`) is left to Connect, which
+ * serves the same contract.
  *
- * Owns the set of open calls of its listener, so that a shutdown can wait for them and end the rest with a status.
+ * It tracks its listener's open calls, so that a shutdown can wait for them and end the rest with a status.
  */
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { assert, type BufferPool, type DomainError, type Logger, silentLogger } from '@fleetmq/shared';

@@ -1,11 +1,10 @@
 /**
- * How a call's end travels in gRPC: `grpc-status`, the percent-encoded `grpc-message`, and in `grpc-status-details-bin` a
- * google.rpc.Status with a rustmq.common.ErrorResponse as its only detail. Writes these headers for a DomainError and makes
- * a DomainError of what a peer sent, whichever of them it sent.
+ * Converts between DomainErrors and gRPC's status headers: `grpc-status`, the percent-encoded `grpc-message`, and
+ * `grpc-status-details-bin`, a google.rpc.Status whose only detail is a rustmq.common.ErrorResponse. A peer may omit any of them.
  *
  * google.rpc.Status {int32 code = 1; string message = 2; repeated google.protobuf.Any details = 3} and Any {type_url = 1;
- * value = 2} are written and read with the small wire reader: they are two fields deep, and no generated class is exported.
- * Never trusts a peer's text: a broken encoding costs the text or the detail, not the call.
+ * value = 2} are handled with the small wire reader, because they are shallow and no generated class is exported.
+ * A peer's text is never trusted: a broken encoding loses the text or the detail, but not the status.
  * Source: https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md ("Responses", "Status-Message").
  */
 import type { IncomingHttpHeaders } from 'node:http2';
@@ -68,7 +67,7 @@ export function errorOfTrailers(headers: IncomingHttpHeaders): DomainError | und
   const code = typeof status === 'string' && /^\d{1,3}$/.test(status) ? Number(status) : 2;
   const text = headers['grpc-message'];
   const message =
-    typeof text === 'string' && text !== '' ? decodeStatusMessage(text) : `the peer answered status ${status}`;
+    typeof text === 'string' && text !== '' ? decodeStatusMessage(text) : `the server returned status ${status}`;
   return new DomainError(errorNameOfStatus(code), message);
 }
 
@@ -124,5 +123,5 @@ const statusOfHttp: ReadonlyMap<number, number> = new Map([
 /** For a peer that answered plain HTTP: https://github.com/grpc/grpc/blob/master/doc/http-grpc-status-mapping.md */
 export function errorOfHttpStatus(status: number): DomainError {
   const code = errorNameOfStatus(statusOfHttp.get(status) ?? 2);
-  return new DomainError(code, `the peer answered HTTP ${status}, not gRPC`, { outcomeUnknown: status >= 500 });
+  return new DomainError(code, `the server returned HTTP ${status}, not gRPC`, { outcomeUnknown: status >= 500 });
 }

@@ -13,7 +13,8 @@ export const timerMsMax = 2 ** 31 - 1;
 /** Milliseconds of the header, rounded up, 0 to `timerMsMax`. Refuses anything else with INVALID_REQUEST. */
 export function parseTimeout(header: string): number {
   const match = timeoutPattern.exec(header);
-  if (match === null) throw new DomainError('INVALID_REQUEST', `grpc-timeout "${header}" is not digits and a unit`);
+  if (match === null)
+    throw new DomainError('INVALID_REQUEST', `invalid grpc-timeout "${header}": expected digits and a unit`);
   const ms = Number(match[1]) * (unitMs[match[2] as string] as number);
   return Math.min(timerMsMax, Math.ceil(ms));
 }

@@ -1,4 +1,4 @@
-/** The answer of a unary call: exactly one message, then status OK. Anything else is an error of the peer. */
+/** Receives the response of a unary call: exactly one message, then status OK. Anything else is a protocol error. */
 import { type BufferPool, DomainError } from '@fleetmq/shared';
 import type { Receiver } from './client-call.ts';
 import { FrameReader } from './frames.ts';
@@ -21,14 +21,14 @@ export class UnaryReceiver implements Receiver {
 
   push(chunk: Uint8Array): void {
     this.#reader.push(chunk, (message) => {
-      if (this.#message !== undefined) throw badAnswer('the peer answered a unary call twice');
+      if (this.#message !== undefined) throw badAnswer('the server returned two messages for a unary call');
       this.#message = message;
     });
   }
 
   finish(): void {
     this.#reader.finish();
-    if (this.#message === undefined) throw badAnswer('the peer answered a unary call with nothing');
+    if (this.#message === undefined) throw badAnswer('the server returned no message for a unary call');
     this.#answer.resolve(this.#message);
   }
 

@@ -1,4 +1,4 @@
-/** What every server counts of its calls, under one name and with the same labels in all roles. */
+/** RPC metrics, with the same name and labels in every service. */
 import type { DescMethod } from '@bufbuild/protobuf';
 import type { CallObservation } from '../lane/limits.ts';
 import { type Histogram, latencyBounds, type MetricsRegistry } from './metrics.ts';
@@ -7,7 +7,7 @@ import { type Histogram, latencyBounds, type MetricsRegistry } from './metrics.t
 export function observeCalls(registry: MetricsRegistry): (observation: CallObservation) => void {
   const durations = registry.histograms({
     name: 'fleetmq_request_duration_seconds',
-    help: 'Calls by service, method and code, from the request to the end of the answer.',
+    help: 'Call duration from the request to the end of the response, by service, method and code.',
     labels: ['service', 'method', 'code'],
     bounds: latencyBounds,
   });

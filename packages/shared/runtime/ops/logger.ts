@@ -1,7 +1,7 @@
 /**
- * The Logger port on pino: one JSON object a line, to stderr, so that stdout stays free for what a program prints.
- * Writing is synchronous: what was logged before a crash is there after it. That is affordable because data paths log
- * nothing per request. Errors are printed with their code and their chain of causes; secrets are cut by name.
+ * Implements the Logger port on pino. It writes one JSON object per line to stderr, which leaves stdout for program output.
+ * Writes are synchronous, so that a crash loses no log lines; this is affordable because data paths log nothing per request.
+ * Errors are printed with their code and chain of causes, and secrets are redacted by field name.
  */
 import type { Logger } from '@fleetmq/shared';
 import pino from 'pino';

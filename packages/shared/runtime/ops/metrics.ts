@@ -1,9 +1,9 @@
 /**
- * Counters, gauges and histograms as plain numbers, printed in the Prometheus text format (version 0.0.4) when somebody
- * asks. The hot path bumps a field; nothing allocates, locks or looks up a label there: whoever counts keeps its series.
- * - Names begin with `fleetmq_` and end in their unit (`_seconds`, `_bytes`); `_total` is added to counters when printed.
- * - The number of series of a family is bounded. Past the bound all further label values share one series, `other`.
- * - Families are `summary` (few series, /metrics) or `detail` (per partition and the like, /metrics/detail).
+ * Counters, gauges and histograms, kept as plain numbers and printed on request in the Prometheus text format (version 0.0.4).
+ * Callers keep a reference to their series, so the hot path only increments a field, with no allocation, lock or label lookup.
+ * - Names start with `fleetmq_` and end in their unit (`_seconds`, `_bytes`); `_total` is added to counters when printed.
+ * - A family has a limited number of series. Past the limit, all further label values share the series `other`.
+ * - A family is either `summary` (few series, at /metrics) or `detail` (per partition and similar, at /metrics/detail).
  */
 import { assert } from '@fleetmq/shared';
 

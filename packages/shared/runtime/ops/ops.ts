@@ -1,7 +1,7 @@
 /**
- * The ops listener: health and metrics over HTTP/1.1 on a private address, apart from every listener that serves data, so
- * that it answers when those are full. `/livez` answers whenever the event loop turns. `/readyz` and its alias `/healthz`
- * answer 200 or 503 with the conditions as JSON. `/metrics` and `/metrics/detail` are Prometheus text.
+ * The ops listener serves health checks and metrics over HTTP/1.1 on a private address. It is separate from the data listeners
+ * so that it still responds when they are full. `/livez` succeeds whenever the event loop runs. `/readyz` and its alias
+ * `/healthz` return 200 or 503 with the conditions as JSON. `/metrics` and `/metrics/detail` return Prometheus text.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -12,7 +12,7 @@ export function addProcessMetrics(
   metrics
     .gauges({
       name: 'fleetmq_build_info',
-      help: 'Always 1; the labels tell what runs.',
+      help: 'Always 1; the labels identify the build.',
       labels: ['service', 'version', 'node'],
     })
     .series(build.service, build.version, process.version).value = 1;
@@ -28,7 +28,7 @@ export function addProcessMetrics(
   metrics.observed(
     {
       name: 'fleetmq_event_loop_lag_seconds',
-      help: 'How late the event loop ran since the last reading.',
+      help: 'Event loop delay since the last scrape.',
       labels: ['quantile'],
     },
     () => {

@@ -1,7 +1,6 @@
 /**
- * Whether a service is ready, as a set of named conditions: it is ready when all of them hold. Conditions begin as "not
- * yet", so a service is never ready because somebody forgot to say that it is not. Read by the ops listener, and a source
- * for grpc.health.v1.
+ * A service's readiness, as a set of named conditions that must all hold. Conditions start as "not yet", so that a service is
+ * never ready by omission. The ops listener and grpc.health.v1 report it.
  */
 export interface ReadinessReport {
   readonly ready: boolean;

@@ -1,6 +1,6 @@
 /**
- * Signals that ask a process to stop: the first one asks, a second one insists. One Ctrl-C may arrive twice, from the terminal and
- * from npm, so the same signal within 300 ms is one.
+ * Handles stop signals: the first requests a graceful stop, and a second forces one. A single Ctrl-C can arrive twice, from
+ * the terminal and from npm, so the same signal within 300 ms counts once.
  */
 const sameSignalMs = 300;
 

@@ -1,7 +1,7 @@
 /**
- * A deadline for every unary call, also for one that names none, and also for a handler that does not listen to its signal:
- * the caller has its answer by then. Streams keep the deadline that they name, and are answered by then as well. The lane
- * does the same for raw routes. A deadline above the server's maximum was cut to it before (timeout-bound.ts).
+ * Gives every unary call a deadline, and responds by then even if the handler ignores its signal. A stream has only the deadline
+ * that its client sets, which is enforced in the same way. The lane does the same for raw routes. timeout-bound.ts has already
+ * capped the deadline at the server's maximum.
  */
 import { type ContextKey, createContextKey, type Interceptor } from '@connectrpc/connect';
 import { DomainError } from '@fleetmq/shared';

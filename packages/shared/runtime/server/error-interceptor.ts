@@ -1,10 +1,10 @@
 /**
- * The one interceptor between handlers and Connect: what a handler throws becomes a ConnectError with an ErrorResponse, and
- * how each call ended is told to the metrics. Goes first in the list, so that it also maps what other interceptors throw.
+ * Converts whatever a handler throws to a ConnectError with an ErrorResponse, and reports each call's outcome to the metrics.
+ * It must be the first interceptor, so that it also converts the errors of the others.
  *
- * A ConnectError passes unchanged: it comes from a standard service that has a status of its own. When the caller of a
- * response stream is gone, the handler's iterator gets `return()`: Connect alone would leave it suspended, with its `finally`
- * blocks never run.
+ * A ConnectError passes through unchanged, because it comes from a standard service with its own statuses. When the client of a
+ * response stream disconnects, the handler's iterator gets `return()`; Connect would leave it suspended and never run its
+ * `finally` blocks.
  */
 import { ConnectError, type Interceptor, type StreamResponse } from '@connectrpc/connect';
 import type { ErrorName, Logger } from '@fleetmq/shared';
@@ -53,7 +53,7 @@ async function* watched(
   let interrupt: (reason: unknown) => void = () => undefined;
   const onAbort = (): void => {
     interrupt(signal.reason);
-    iterator.return?.().catch((error: unknown) => logger.warn({ err: error }, 'a handler failed while it was ended'));
+    iterator.return?.().catch((error: unknown) => logger.warn({ err: error }, 'a handler failed during cancellation'));
   };
   signal.addEventListener('abort', onAbort, { once: true });
   try {

@@ -1,8 +1,8 @@
 /**
- * gRPC-Web as text: the messages of the binary protocol in base64, which is what Google's own client for pages speaks unless told
- * otherwise, and the only way in which it takes streams. Connect speaks the binary protocol alone, so this stands around its handlers.
+ * Adds gRPC-Web's base64 text mode to Connect's handlers, which support only the binary mode. Google's browser client uses text
+ * mode by default, and can receive streams only in that mode.
  *
- * Each piece of an answer is encoded by itself, with padding where it ends, so that nothing waits for the next one.
+ * Each response chunk is encoded and padded separately, so that none waits for the next.
  * Source: https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-WEB.md ("Text-encoded (response) streams").
  */
 import type { UniversalHandler, UniversalHandlerFn } from '@connectrpc/connect/protocol';

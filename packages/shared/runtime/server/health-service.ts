@@ -1,9 +1,9 @@
 /**
- * grpc.health.v1: what each service of this process says of itself, to Check, List and Watch. The state is one object that
- * the composition root changes; the name '' stands for the process as a whole.
+ * Implements Check, List and Watch of grpc.health.v1 over one state object, which the composition root updates. The name ''
+ * stands for the whole process.
  *
- * A watcher sees the state at once and then each change; when changes come faster than it reads, it sees the newest only,
- * so nothing is queued. Watchers are bounded. Spec: https://github.com/grpc/grpc/blob/master/doc/health-checking.md
+ * A watcher receives the current state and then each change. A slow watcher receives only the newest, so nothing is queued.
+ * The number of watchers is limited. Spec: https://github.com/grpc/grpc/blob/master/doc/health-checking.md
  */
 import { Code, ConnectError } from '@connectrpc/connect';
 import { Health, HealthCheckResponse_ServingStatus } from '@fleetmq/gen/grpc/health/v1/health';
@@ -79,7 +79,8 @@ export function healthRoutes(state: HealthState, draining: AbortSignal, options:
       return { statuses: Object.fromEntries(statuses) };
     },
     async *watch({ service }, context) {
-      if (watchers >= watchersMax) throw new DomainError('LIMIT_EXCEEDED', `${watchers} health watches are open`);
+      if (watchers >= watchersMax)
+        throw new DomainError('LIMIT_EXCEEDED', `too many health watches (${watchers} are open)`);
       watchers++;
       try {
         for await (const status of changes(state, service, AbortSignal.any([context.signal, draining]))) {

@@ -1,11 +1,14 @@
-/** Between a call and the memory of answers: an answer is held until its bytes have left, and given up with its call. */
+/** Ties a response's share of `AnswerMemory` to its call: it is held until the bytes are sent or the call is abandoned. */
 import { type AnswerMemory, DomainError, type HeldAnswer } from '@fleetmq/shared';
 import type { RawContext } from '../lane/raw.ts';
 import type { MetricsRegistry } from '../ops/metrics.ts';
 
 /** Why a call was given up. */
 export function notTaken(): DomainError {
-  return new DomainError('LIMIT_EXCEEDED', 'the caller does not take its answer, and others need the memory');
+  return new DomainError(
+    'LIMIT_EXCEEDED',
+    'the client is not reading its response, and other calls need the memory (see limits.answer-bytes)',
+  );
 }
 
 /** For a unary call: its answer is held until the stream is closed. A bridged call has copied the bytes by now. */
@@ -21,11 +24,11 @@ export function holdUntilLeft(held: HeldAnswer, call: Pick<RawContext, 'giveUp' 
 /** What a process holds for its readers; `prefix` is the process's, such as `fleetmq_broker`. */
 export function observeAnswers(metrics: MetricsRegistry, prefix: string, answers: AnswerMemory): void {
   metrics.observed(
-    { name: `${prefix}_answer_bytes`, help: 'Bytes of answers that readers have not taken yet.' },
+    { name: `${prefix}_answer_bytes`, help: 'Bytes of responses that clients have not read yet.' },
     () => answers.bytes,
   );
   metrics.observedCounter(
-    { name: `${prefix}_answers_given_up`, help: 'Calls that were ended because their answers were not taken.' },
+    { name: `${prefix}_answers_given_up`, help: 'Calls that were reset because the client did not read the response.' },
     () => answers.givenUp,
   );
 }

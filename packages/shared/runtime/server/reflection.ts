@@ -1,10 +1,9 @@
 /**
- * Server reflection, v1 and v1alpha, for tools such as grpcurl and `buf curl`: which services are mounted here, and the
- * descriptors of their files. Answers from the generated descriptors alone and only for the files that it is given and what
- * they import. Off unless a listener asks for it.
+ * Server reflection, v1 and v1alpha, for tools such as grpcurl and `buf curl`. It lists the mounted services and returns the
+ * generated descriptors of their files and imports, and no others. A listener must enable it.
  *
- * v1alpha is the same messages under another package name: its requests are read as v1 and answered as v1, over their
- * common wire form. Spec: https://github.com/grpc/grpc/blob/master/doc/server-reflection.md
+ * v1alpha has the same wire format under another package name, so the v1 code serves both.
+ * Spec: https://github.com/grpc/grpc/blob/master/doc/server-reflection.md
  */
 import {
   create,
@@ -96,11 +95,11 @@ function createAnswerer(
       case 'fileContainingSymbol':
         return fileAnswer(symbols.get(request.value.replace(/^\./, '')), `symbol ${request.value}`, encode);
       case 'fileContainingExtension':
-        return failure(Code.NotFound, 'there are no extensions here');
+        return failure(Code.NotFound, 'this server has no extensions');
       case 'allExtensionNumbersOfType':
-        return failure(Code.NotFound, 'there are no extensions here');
+        return failure(Code.NotFound, 'this server has no extensions');
       default:
-        return failure(Code.InvalidArgument, 'the request asks for nothing');
+        return failure(Code.InvalidArgument, 'the reflection request is empty');
     }
   };
 }
@@ -111,7 +110,7 @@ function failure(errorCode: number, errorMessage: string): Answer {
 
 /** The file and everything that it imports, the file first. */
 function fileAnswer(file: DescFile | undefined, what: string, encode: (file: DescFile) => Uint8Array): Answer {
-  if (file === undefined) return failure(Code.NotFound, `${what} is not known here`);
+  if (file === undefined) return failure(Code.NotFound, `${what} was not found`);
   const closure = new Set<DescFile>();
   const add = (next: DescFile): void => {
     if (closure.has(next)) return;

@@ -1,6 +1,6 @@
 /**
- * Requests that reach no call, for a wrong path, method or content type: Connect answers them with an HTTP status alone, and whoever tries curl
- * for the first time sees nothing. Each gets an error in the form of Connect's own, which its clients read, too.
+ * Explains why a request with the wrong path, method or content type was rejected. Connect returns only an HTTP status, which
+ * shows a first-time curl user nothing, so each gets an error body in Connect's format, which Connect clients also parse.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import { errorToJson } from '@connectrpc/connect/protocol-connect';
@@ -16,15 +16,12 @@ export function refusalOf(status: number, method: DescMethod, request: Request):
   switch (status) {
     case 405:
       return request.method === 'OPTIONS'
-        ? new DomainError(
-            'INVALID_REQUEST',
-            'pages of this origin are not let in: a gateway has the setting cors.origins',
-          )
-        : new DomainError('INVALID_REQUEST', `${method.name} does not take ${request.method}: send a POST`);
+        ? new DomainError('INVALID_REQUEST', "this origin is not allowed (CORS): add it to the gateway's cors.origins")
+        : new DomainError('INVALID_REQUEST', `${method.name} does not accept ${request.method}: send a POST`);
     case 415:
       return new DomainError('INVALID_REQUEST', wrongType(method, request.headers['content-type']));
     case 505:
-      return new DomainError('INVALID_REQUEST', `${method.name} streams both ways, which needs HTTP/2`);
+      return new DomainError('INVALID_REQUEST', `${method.name} is a bidirectional stream, which needs HTTP/2`);
     default:
       return undefined;
   }
@@ -39,9 +36,9 @@ export function refuse(status: number, error: DomainError, request: Request, res
 }
 
 function wrongType(method: DescMethod, type = 'none'): string {
-  const what = `${method.name} does not take the content-type "${type}"`;
+  const what = `${method.name} does not accept the content-type "${type}"`;
   if (method.methodKind === 'unary') {
     return `${what}: for JSON send content-type: application/json and connect-protocol-version: 1`;
   }
-  return `${what}: it is a stream, which needs a client that is generated from the contract, or buf curl or grpcurl`;
+  return `${what}: it is a stream, which needs a generated client, buf curl or grpcurl`;
 }

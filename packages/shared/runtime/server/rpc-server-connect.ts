@@ -1,7 +1,7 @@
 /**
- * Connect as a node handler: routes requests to Connect's handlers with our limits, interceptors and error texts. Does what
- * `connectNodeAdapter` does, but logs by our logger, knows the connection of the caller, and survives requests whose
- * address makes no URL. gRPC clients that ask for a method which is not mounted get UNIMPLEMENTED as a gRPC status.
+ * Routes Node requests to Connect's handlers, with our limits, interceptors and error messages. Unlike `connectNodeAdapter`, it
+ * uses our logger, exposes the client's connection, and survives a request whose authority is not a valid URL. A gRPC client
+ * that calls an unmounted method gets UNIMPLEMENTED as a gRPC status.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import {
@@ -31,11 +31,13 @@ import { methodPath, type ServiceRoutes } from '../lane/raw.ts';
 import { errorTrailers } from '../lane/status.ts';
 import { toConnectError, toDomainError } from '../rpc-errors.ts';
 import { deadlineInterceptor } from './deadline-interceptor.ts';
+import { withEarlyHeaders } from './early-headers.ts';
 import { errorInterceptor } from './error-interceptor.ts';
 import { withGrpcWebText } from './grpc-web-text.ts';
 import { refusalOf, refuse } from './refusals.ts';
 import type { NodeHandler } from './rpc-server-limits.ts';
 import { longestTimeoutMs, withTimeoutBound } from './timeout-bound.ts';
+import { requestBody } from './unread-body.ts';
 
 export interface ConnectPartsOptions {
   readonly services: readonly ServiceRoutes[];
@@ -103,7 +105,8 @@ function mountService(router: ConnectRouter, mounted: ServiceRoutes, options: Co
     assert(implementation !== undefined, `${methodPath(method)} is mounted without a handler`);
     const timeoutMaxMs = method.methodKind === 'unary' ? options.limits.maxTimeoutMs : longestTimeoutMs;
     router.rpc(method, implementation);
-    router.handlers.push(withTimeoutBound(withGrpcWebText(router.handlers.pop() as UniversalHandler), timeoutMaxMs));
+    const handler = withEarlyHeaders(router.handlers.pop() as UniversalHandler);
+    router.handlers.push(withTimeoutBound(withGrpcWebText(handler), timeoutMaxMs));
   }
 }
 
@@ -133,13 +136,14 @@ export function connectHandler(parts: ConnectParts, logger: Logger): NodeHandler
   return (request, response) => {
     const path = (request.url ?? '').split('?', 1)[0] ?? '';
     const handler = handlers.get(path);
+    setProtocolHeaders(handler?.method, request, response);
     if (handler === undefined) {
       answerUnknown(path, request, response);
       return;
     }
     // Throws for an authority that makes no URL; the listener answers that with 400.
     const universal = universalRequestFromNodeRequest(request, response, undefined, parts.contextValues(request));
-    handler(universal)
+    handler({ ...universal, body: requestBody(request, response) })
       .then((answer) => {
         const refusal = answer.body === undefined ? refusalOf(answer.status, handler.method, request) : undefined;
         if (refusal === undefined) return universalResponseToNodeResponse(answer, response);
@@ -148,9 +152,17 @@ export function connectHandler(parts: ConnectParts, logger: Logger): NodeHandler
       })
       .catch((error: unknown) => {
         if (ConnectError.from(error).code !== Code.Aborted)
-          logger.debug({ err: error, path }, 'an answer was not delivered');
+          logger.debug({ err: error, path }, 'a response was not delivered');
       });
   };
+}
+
+function setProtocolHeaders(method: DescMethod | undefined, ...[request, response]: Parameters<NodeHandler>): void {
+  const contentType = request.headers['content-type'] ?? '';
+  if (/^application\/grpc/i.test(contentType)) response.setHeader('grpc-accept-encoding', gzip.name);
+  else if (/^application\/connect\+/i.test(contentType)) response.setHeader('connect-accept-encoding', gzip.name);
+  // By default, nginx holds a response back until it fills a buffer.
+  if (method !== undefined && method.methodKind !== 'unary') response.setHeader('x-accel-buffering', 'no');
 }
 
 function answerUnknown(path: string, ...[request, response]: Parameters<NodeHandler>): void {

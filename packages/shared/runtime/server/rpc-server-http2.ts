@@ -1,10 +1,11 @@
 /**
- * The HTTP/2 half of a listener: settings on purpose, one record per session, and the watch over peers that misuse the
- * protocol. Streams of the lane go to the lane; all others become request and response objects for the node handler.
+ * The HTTP/2 half of a listener: it sets explicit protocol settings, tracks each session and closes those of abusive peers.
+ * Lane streams go to the lane, and all others become request and response objects for the Node handler.
  *
- * Bounds per session: streams, header list, memory, resets in either direction (CVE-2023-44487, CVE-2025-8671), PING and
- * SETTINGS frames (CVE-2019-9512, CVE-2019-9515), time until the first SETTINGS, silence under open streams (PING), idleness, and the time that a request body may take.
- * Node's defaults that are replaced here: 4,294,967,295 streams, a 64 KiB window, push, 1,000 invalid frames.
+ * Limits per session: streams, header list size, memory, resets in either direction (CVE-2023-44487, CVE-2025-8671), PING and
+ * SETTINGS frames (CVE-2019-9512, CVE-2019-9515), time to the first SETTINGS, silence with open streams (checked by PING),
+ * idle time, and time to receive a request body.
+ * It overrides these Node defaults: 4,294,967,295 streams, a 64 KiB window, server push and 1,000 invalid frames.
  */
 import * as http2 from 'node:http2';
 import type { Socket } from 'node:net';

@@ -1,11 +1,11 @@
 /**
- * One port for everyone: HTTP/1.1 and HTTP/2 without TLS are told apart by their first bytes, with TLS by ALPN. The socket
- * then goes to an inner HTTP/1.1 server or to the HTTP/2 half; neither of them ever listens itself.
+ * Serves HTTP/1.1 and HTTP/2 on one port, distinguishing them by their first bytes or, with TLS, by ALPN. It then passes the
+ * socket to an inner HTTP/1.1 server or to the HTTP/2 half, neither of which listens itself.
  *
- * Owns all sockets of the listener, so that it can bound them (in all, per address, until their first bytes), tell them to
- * go, wait for what is open and cut the rest. An inner HTTP/1.1 server enforces its header and request timeouts only after
- * its `listening` event, which is therefore emitted by hand; a test holds that in place.
- * Never throws into the event loop for anything that a peer sends: what is no HTTP loses its connection.
+ * It owns all of the listener's sockets, so that it can limit them (in total, per address, and in time to the first bytes), drain
+ * them and destroy the rest. The inner HTTP/1.1 server enforces its header and request timeouts only after its `listening`
+ * event, which is therefore emitted manually; a test covers this.
+ * Nothing that a peer sends can throw into the event loop: a connection that does not speak HTTP is closed.
  */
 import * as http from 'node:http';
 import type { Http2ServerResponse } from 'node:http2';
@@ -18,6 +18,7 @@ import type { Lane } from '../lane/server.ts';
 import { Http2Half } from './rpc-server-http2.ts';
 import { defaultListenerLimits, type ListenerLimits, type NodeHandler } from './rpc-server-limits.ts';
 import { type ServerTls, tlsServerOptions } from './tls.ts';
+import { closeAfterRequest } from './unread-body.ts';
 
 export interface SniffingServerOptions {
   readonly tls?: ServerTls | undefined;
@@ -226,6 +227,7 @@ class Listener {
       if (this.#isDraining) request.socket.destroySoon();
       this.#changeActive(-1);
     });
+    closeAfterRequest(request, response);
     const { socket } = request;
     // Node calls back after so long without progress, also where there is nothing to write.
     response.setTimeout(this.#limits.stallMs, () => {

@@ -202,7 +202,7 @@ test('curl: JSON with the protocol header works, anything else is refused with a
   assert.equal((await post(url, without, '{}')).status, 400);
   const form = await post(url, { ...json, 'content-type': 'text/plain' }, '{}');
   assert.deepEqual([form.status, JSON.parse(form.text).code], [415, 'invalid_argument']);
-  assert.match(form.text, /UpdateQuery does not take .*text\/plain.* send content-type: application\/json/);
+  assert.match(form.text, /UpdateQuery does not accept .*text\/plain.* send content-type: application\/json/);
   const stream = await post(url.replace('UpdateQuery', 'Subscribe'), json, '{}');
   assert.equal(stream.status, 415);
   assert.match(stream.text, /it is a stream/);

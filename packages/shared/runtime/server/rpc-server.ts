@@ -1,10 +1,9 @@
 /**
- * Starts a listener of a service: one port that speaks gRPC, gRPC-Web and Connect over HTTP/1.1 and HTTP/2, with TLS or
- * without, raw routes on the lane and everything else through Connect. Which services a listener mounts is its caller's
- * choice alone: what is not in the list does not exist on it.
+ * Starts a service's listener: one port that serves gRPC, gRPC-Web and Connect over HTTP/1.1 and HTTP/2, with or without TLS.
+ * The lane serves raw routes and Connect serves the rest. A listener exposes only the services that its caller lists.
  *
- * Order of a stop: GOAWAY and no new connections -> `draining` aborts, so that long streams end by themselves -> open calls
- * have until `drainMs` -> the rest ends with SHUTTING_DOWN -> sockets are cut. Closing twice is one close.
+ * Shutdown order: send GOAWAY and refuse new connections -> abort `draining`, so that long streams end -> wait up to `drainMs`
+ * for open calls -> fail the rest with SHUTTING_DOWN -> destroy the sockets. Closing is idempotent.
  */
 import type { AddressInfo } from 'node:net';
 import type { Interceptor } from '@connectrpc/connect';

@@ -1,6 +1,6 @@
 /**
- * Deadlines that are too far away for Connect, which refuses those above the server's maximum, and ends a stream at once whose deadline no
- * timer can reach: a call gets the longest time that there is instead, as on the lane.
+ * Caps very long deadlines, as the lane does. Connect would reject one above the server's maximum, and immediately end a stream
+ * whose deadline overflows a timer.
  */
 import type { UniversalHandler, UniversalHandlerFn } from '@connectrpc/connect/protocol';
 import { formatTimeout, parseTimeout, timeoutPattern, timerMsMax } from '../lane/timeout.ts';

@@ -1,9 +1,8 @@
 /**
- * TLS of the listeners: which versions, suites and protocols are spoken, what is asked of clients, and how certificates are
- * read and replaced while connections stay open.
+ * TLS for listeners: versions, cipher suites, ALPN, client certificates, and reloading a certificate without closing connections.
  *
- * TLS 1.2 with forward secrecy and authenticated encryption, or 1.3. Never renegotiates, never answers a plaintext client.
- * A new certificate is taken only if it fits its key; otherwise the old one stays and the reason is logged.
+ * It allows TLS 1.3, or 1.2 with forward secrecy and authenticated encryption. It never renegotiates or responds in plaintext.
+ * A new certificate is used only if it matches its key; otherwise the old one stays and the reason is logged.
  */
 import { unwatchFile, watchFile } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -45,7 +44,7 @@ const ciphers = [
 export function tlsServerOptions(tls: ServerTls, handshakeTimeoutMs: number): TlsOptions {
   const { clientCertificate = 'none', cert, key, ca } = tls;
   if (clientCertificate !== 'none' && ca === undefined) {
-    throw new DomainError('INVALID_CONFIG', 'client certificates are asked for, but no CA is given to verify them');
+    throw new DomainError('INVALID_CONFIG', 'client certificates are enabled, but no CA is configured to verify them');
   }
   checkMaterial(tls);
   return {
@@ -114,7 +113,10 @@ export function watchTlsFiles(
       options.logger.info({ certFile: files.certFile }, 'certificate reloaded');
     } catch (error) {
       // A certificate and its key are two files: between the two writes they do not fit, and the next change comes soon.
-      options.logger.warn({ err: error, certFile: files.certFile }, 'the old certificate stays in use');
+      options.logger.warn(
+        { err: error, certFile: files.certFile },
+        'cannot reload the TLS certificate; keeping the old one',
+      );
     }
   };
   const listener = (): void => void reload();

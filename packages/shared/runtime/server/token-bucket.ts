@@ -1,4 +1,4 @@
-/** How often something may happen: `burst` times at once, and `perSecond` times a second beyond that. */
+/** A rate limiter that allows `burst` events at once and `perSecond` events per second after that. */
 export interface Rate {
   readonly burst: number;
   readonly perSecond: number;

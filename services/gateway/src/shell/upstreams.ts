@@ -1,7 +1,7 @@
 /**
- * The way to the brokers: where a partition's leader is, a connection to it, and waiting for news when the metadata turned
- * out to be behind. Calls have connections of their own, and subscriptions others, on which answers wait in small buffers:
- * so a reader that is slow holds little memory here, and none of the calls back.
+ * The gateway's access to brokers: it locates a partition's leader, connects to it, and waits for an update when the metadata is
+ * stale. Subscriptions use separate connections with small buffers, so that a slow consumer holds little memory here and never
+ * blocks other calls.
  */
 
 import type { MetadataImage } from '@fleetmq/metadata';
@@ -130,12 +130,18 @@ export class Upstreams {
   }
 }
 
-/** What travels on with a call: W3C trace context, and nothing that a caller could use to pose as somebody else. */
+/** Leaves room for the other headers of an internal call. W3C Trace Context asks for at least 512 characters. */
+const traceHeaderLengthMax = 4_096;
+
+/**
+ * Returns the headers to forward: W3C trace context, and nothing that could let a client impersonate another. Tracing must
+ * never fail a call, so tabs, which gRPC metadata forbids, become spaces, and any other unusable value is not forwarded.
+ */
 export function forwardedHeaders(context: Pick<RawContext, 'header'>): Record<string, string> {
   const headers: Record<string, string> = {};
   for (const name of ['traceparent', 'tracestate']) {
-    const value = context.header(name);
-    if (value !== undefined) headers[name] = value;
+    const value = context.header(name)?.replaceAll('\t', ' ').trim();
+    if (value !== undefined && value.length <= traceHeaderLengthMax && /^[ -~]+$/.test(value)) headers[name] = value;
   }
   return headers;
 }

@@ -1,9 +1,9 @@
 /**
- * The HTTP side of the client listener, as a Fastify application without a socket of its own: the RPCs for everyone who does
- * not speak plain gRPC, CORS for pages, `/healthz`. The listener hands it requests of both HTTP versions.
+ * The HTTP side of the client listener: the RPCs that the lane does not serve, CORS and `/healthz`. It is a Fastify application
+ * with no socket of its own; the listener passes it both HTTP/1.1 and HTTP/2 requests.
  *
- * Never reads a body itself: the RPC layer streams them under its limits. Other content types than those of the protocols get
- * 415 before any handler runs, so a form of a foreign page reaches nothing.
+ * It never reads a body, because the RPC layer streams bodies under its own limits. Content types other than those of the RPC
+ * protocols get 415 before any handler runs, so a cross-site form cannot make a call.
  */
 import { createServer } from 'node:http';
 import { cors } from '@connectrpc/connect';
@@ -14,13 +14,15 @@ import { type FastifyInstance, fastify } from 'fastify';
 
 export interface WebOptions {
   readonly allowsOrigin: (origin: string) => boolean;
+  /** Request headers that browsers may send in addition to the built-in ones. */
+  readonly extraHeaders: readonly string[];
   readonly isReady: () => boolean;
   readonly logger: Logger;
 }
 
 /** How long a browser may remember the answer to a preflight. */
 const preflightMaxAgeS = 7_200;
-const ownHeaders = ['authorization', 'traceparent', 'tracestate'];
+const ownHeaders = ['authorization', 'traceparent', 'tracestate', 'baggage'];
 
 export interface Web extends AsyncDisposable {
   readonly handler: NodeHandler;
@@ -41,7 +43,7 @@ export async function createWeb(parts: ConnectParts, options: WebOptions): Promi
   await app.register(fastifyCors, {
     origin: (origin, done) => done(null, origin !== undefined && options.allowsOrigin(origin)),
     methods: [...cors.allowedMethods],
-    allowedHeaders: [...cors.allowedHeaders, ...ownHeaders],
+    allowedHeaders: [...cors.allowedHeaders, ...ownHeaders, ...options.extraHeaders],
     exposedHeaders: [...cors.exposedHeaders],
     maxAge: preflightMaxAgeS,
     credentials: false,

@@ -111,7 +111,8 @@ const statuses: readonly WireCase[] = [
       name: `an error before any message comes as trailers alone (${kind})`,
       kind,
       steps: sends(asking({ fail: { code: 'STALE_EPOCH', message: 'x' } })),
-      expect: { ...expect, trailersOnly: true },
+      // A bidirectional call may have sent its headers before the request arrives.
+      expect: kind === 'bidi' ? expect : { ...expect, trailersOnly: true },
       connect: { expect: { ...expect, trailersOnly: false }, why },
     };
   }),

@@ -50,10 +50,9 @@ export function early(expect: Expectation): Pick<WireCase, 'expect' | 'connect'>
 }
 
 /** A call whose messages are encoded in a way that the server does not know. */
-export function unknownEncoding(encoding: string): Pick<WireCase, 'expect' | 'connect'> {
+export function unknownEncoding(encoding: string): Pick<WireCase, 'expect'> {
   const expect = refused(12, new RegExp(`"${encoding}"`));
-  const why = 'Connect says in the trailers what it takes, not in the headers';
-  return { expect: { ...expect, accepts: 'gzip' }, connect: { expect: { ...expect, accepts: '' }, why } };
+  return { expect: { ...expect, accepts: 'gzip' } };
 }
 
 /** A request that gets an answer of HTTP alone. */
