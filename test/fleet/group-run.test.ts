@@ -73,6 +73,34 @@ describe('group consumer at work', () => {
     assert.deepEqual([seen.length, new Set(seen).size], [2, 2]);
   });
 
+  test('a handler that outlasts the rebalance timeout loses its partition, and no member is evicted', async () => {
+    await make('slow');
+    await fill('slow', 0, 2 * partitions);
+    await using first = member('slow', { rebalanceTimeoutMs: 1000 });
+    await using second = member('slow', { rebalanceTimeoutMs: 1000 });
+    const work = Promise.withResolvers<void>();
+    const signals: AbortSignal[] = [];
+    const finished = new Set<string | null>();
+    const stale: unknown[] = [];
+    first.on('stale', ({ lost, error }) => void stale.push([lost.length, error.code]));
+    const eachRecord = async ({ value }, { signal }) => {
+      signals.push(signal);
+      await work.promise;
+      finished.add(value);
+    };
+    const runs = [first.run({ eachRecord, concurrency: partitions, byKey: false })];
+    await waitFor('every partition is busy', () => signals.length === partitions);
+    const memberId = first.member?.memberId;
+    runs.push(second.run({ eachRecord }));
+    await waitFor('the second member has its share', () => second.assignment.length === 2);
+    assert.deepEqual([first.member?.memberId, first.assignment.length], [memberId, 2]);
+    assert.deepEqual([stale, signals.filter(({ aborted }) => aborted).length], [[[2, 'TIMEOUT']], 2]);
+    work.resolve();
+    await waitFor('every record is processed', () => finished.size === 2 * partitions);
+    await Promise.all([first.close(), second.close(), ...runs]);
+    for await (const _ of member('slow', { until: 'end' })) assert.fail('everything is committed');
+  });
+
   test('with `each`, run commits a record before it hands over the next one', async () => {
     await make('one-by-one');
     await fill('one-by-one', 0, 12);

@@ -98,6 +98,31 @@ describe('members of a group in transactions', () => {
     await assertOnce(1600);
   });
 
+  test('a transaction that outlasts the rebalance timeout fails, and the next owner writes its output once', async () => {
+    await fill(0, 100);
+    const options = { group: 'transformers', topic: 'in', from: 'earliest', commit: 'manual' } as const;
+    await using slow = fleet.client.consumer({ ...options, rebalanceTimeoutMs: 1000 });
+    await using producer = fleet.client.transactionalProducer({ transactionalId: 'slow' });
+    await using other = new Transformer(fleet.client, 'other');
+    const stale = new Promise((resolve) => slow.on('stale', resolve));
+    let otherRun: Promise<unknown> | undefined;
+    const records = slow[Symbol.asyncIterator]();
+    const work = async (transaction) => {
+      for (let count = 0; count < 100; count++) {
+        const { value: record } = await records.next();
+        await transaction.send('out', record.valueBytes, { partition: record.partition });
+      }
+      otherRun = other.run();
+      await stale;
+    };
+    await assert.rejects(producer.transaction(work, { consumer: slow }), { code: 'STALE_EPOCH' });
+    await slow.close();
+    await waitForOutput(100);
+    await other.consumer.close();
+    await otherRun;
+    await assertOnce(100);
+  });
+
   test('a record that cannot be sent fails the transaction, though nobody awaits its receipt, and the input comes again', async () => {
     await fill(0, 100);
     await using producer = fleet.client.transactionalProducer({ transactionalId: 'careless' });

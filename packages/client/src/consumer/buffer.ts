@@ -1,7 +1,8 @@
 /**
- * What has been received and not handed over, in order of arrival. Bounded in bytes: whoever fills it asks for room before it
- * takes the next answer from the wire, so the servers are held back by flow control and not by memory.
- * Bound: `bytesMax` plus one answer per stream. It ends once, cleanly or with an error; what is buffered is handed over first.
+ * Holds the batches that were received but not yet delivered, in order of arrival. The fetcher waits for capacity before it
+ * reads the next response, so flow control holds the servers back. The limit is `bytesMax` plus one response per stream.
+ *
+ * The buffer ends once, cleanly or with an error, and its batches are delivered before that end.
  */
 import { type DomainError, Ring } from '@fleetmq/shared';
 import { cancelled } from '../rpc/errors.ts';

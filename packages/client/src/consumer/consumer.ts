@@ -1,22 +1,47 @@
 /**
- * The consumer as callers see it: an async iterable of records, or of batches, over one or many partitions. It starts with the
- * first pull, is read by one loop at a time, and ends by itself where `until` says. Records of a partition come in offset
- * order, each once; partitions interleave as they arrive.
+ * The public consumer: an async iterable of records or batches. It starts on the first pull, is read by one loop, and ends
+ * where `until` says. Each partition's records arrive once and in offset order, and partitions interleave as they arrive.
  *
- * A position moves when a batch's records have been handed over (`batches`), or record by record (`for await`). Who asks for the next
- * has done with what came before. Leaving the loop closes the consumer. Calls of `next` that overlap are answered one after the other.
+ * The position advances per batch in `batches` and `polls`, and per record in `for await`. Requesting the next item marks the
+ * previous one as processed. Leaving the loop closes the consumer. Overlapping calls of `next` are served in order.
  */
-import type { Offset } from '@fleetmq/shared';
+import { type DomainError, formatTopicPartition, type Offset, type Timers } from '@fleetmq/shared';
+import { checkOptions, is } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import type { PartitionRef, Position } from '../offsets.ts';
 import { cancelled } from '../rpc/errors.ts';
+import { withDeadline } from '../rpc/retry.ts';
+import {
+  checkArgument,
+  checkNoArguments,
+  checkPartition,
+  checkPartitions,
+  checkPosition,
+  notAssigned,
+  wholeNumber,
+} from './arguments.ts';
 import { NamedPartitions } from './named-partitions.ts';
-import type { ConsumerDeps, ConsumerOptions, ReaderOptions } from './options.ts';
+import { type ConsumerDeps, type ConsumerOptions, checkConsumerOptions, type ReaderOptions } from './options.ts';
 import { originOf } from './plan.ts';
 import type { PartitionProgress } from './progress.ts';
 import { type OpenedBatch, type PartitionSource, RecordReader } from './reader.ts';
 import type { ConsumedBatch, ConsumedRecord } from './record.ts';
+import { recordIterator } from './record-iterator.ts';
+import { allowManyListeners } from './signals.ts';
 
+const boundsRules = { timeoutMs: is.number(0), signal: is.signal };
+
+/**
+ * Reads records from one or more partitions. Create it with `client.consumer()`, and read it with one `for await` loop over
+ * the consumer itself, `batches()` or `polls()`. Leaving the loop closes the consumer.
+ *
+ * The consumer retries transient errors. The loop throws a `DomainError` for the others, such as `TOPIC_NOT_FOUND` and
+ * `OFFSET_OUT_OF_RANGE`, after delivering the records that were already fetched.
+ *
+ * @example
+ * const consumer = client.consumer({ topic: 'jobs', from: 'earliest', until: 'end', value: codec.string });
+ * for await (const { offset, value } of consumer) console.log(offset, value);
+ */
 export class Consumer<Key = Uint8Array, Value = Uint8Array>
   implements AsyncIterable<ConsumedRecord<Key, Value>>, AsyncDisposable
 {
@@ -24,44 +49,59 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   readonly #source: PartitionSource;
   readonly #signal: AbortSignal | undefined;
   readonly #onClosed: (() => void) | undefined;
+  readonly #timers: Timers;
+  /** Resolves with the reason when a caller of `close` stops waiting for work in progress. */
+  readonly #expired = Promise.withResolvers<DomainError>();
+  /** Exists from the first pull, and resolves when the application's loop has ended. */
+  #loop: PromiseWithResolvers<void> | undefined;
   #starting: Promise<void> | undefined;
   #closed: Promise<void> | undefined;
 
   constructor(
     reader: RecordReader<Key, Value>,
     source: PartitionSource,
-    { signal, onClosed }: Pick<ReaderOptions<Key, Value>, 'signal'> & Pick<ConsumerDeps, 'onClosed'>,
+    { signal, onClosed, ports }: Pick<ReaderOptions<Key, Value>, 'signal'> & Pick<ConsumerDeps, 'onClosed' | 'ports'>,
   ) {
     this.#reader = reader;
     this.#source = source;
     this.#signal = signal;
     this.#onClosed = onClosed;
-    if (signal?.aborted === true) this.#abort();
-    else signal?.addEventListener('abort', this.#abort, { once: true });
+    this.#timers = ports.timers;
+    if (signal === undefined) return;
+    allowManyListeners(signal);
+    if (signal.aborted) this.#abort();
+    else signal.addEventListener('abort', this.#abort, { once: true });
   }
 
-  /** The partitions that are read; empty before the start. */
+  /** The partitions that this consumer reads, including paused ones. It is empty until the consumer has started. */
   get assignment(): readonly PartitionRef[] {
     return [...this.#reader.partitions].map(({ topic, partition }) => ({ topic, partition }));
   }
 
-  /** The next offset that the caller gets of this partition; undefined before the start, or when it is not read here. */
+  /** The offset of the next record to deliver, or undefined if the partition is not assigned, or not yet. */
   position(topic: string, partition: number): Offset | undefined {
-    return this.#reader.partition(topic, partition)?.position;
+    return this.#progressOf(topic, partition)?.position;
   }
 
-  /** Records behind the position that are committed, as far as the leader has said. */
+  /**
+   * The distance from the position to the high watermark that the leader last reported, or undefined if the partition is not
+   * assigned. It makes no request. Kafka: `currentLag()`.
+   */
   lag(topic: string, partition: number): number | undefined {
-    return this.#reader.partition(topic, partition)?.lag;
+    return this.#progressOf(topic, partition)?.lag;
   }
 
-  /** Resolves when the positions are known. The first pull does it by itself. */
-  start(): Promise<void> {
+  /**
+   * Resolves when the starting offsets are known. The first pull calls it automatically. Await it before you produce records
+   * that a consumer starting at `'latest'` must see.
+   */
+  start(...none: []): Promise<void> {
+    checkNoArguments('start()', none);
     this.#starting ??= this.#source.start();
     return this.#starting;
   }
 
-  /** As `start`, but whoever closes it meanwhile ends it as at any other time. */
+  /** Like `start`, except that closing the consumer in the meantime is not an error. */
   protected async begin(): Promise<void> {
     try {
       await this.start();
@@ -70,26 +110,57 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     }
   }
 
-  /** Hands over nothing more of these partitions (default: all) until `resume`. */
-  pause(partitions: readonly PartitionRef[] = this.assignment): void {
+  /**
+   * Stops delivering these partitions until `resume`, starting with the next record. Without an argument it pauses every
+   * partition, including those assigned later, and can be called before the consumer starts. Unlike in Kafka, a pause
+   * survives rebalances. A paused member stays in its group.
+   *
+   * @throws `INVALID_REQUEST` for a partition that was never assigned to this consumer.
+   */
+  pause(partitions?: readonly PartitionRef[]): void {
+    if (partitions !== undefined) checkPartitions('partitions', partitions);
     this.#reader.pause(partitions);
   }
 
-  resume(partitions: readonly PartitionRef[] = this.assignment): void {
+  /**
+   * Resumes these partitions where they were paused. Without an argument it ends every pause, including the pause of
+   * partitions assigned later.
+   *
+   * @throws `INVALID_REQUEST` for a partition that was never assigned to this consumer.
+   */
+  resume(partitions?: readonly PartitionRef[]): void {
+    if (partitions !== undefined) checkPartitions('partitions', partitions);
     this.#reader.resume(partitions);
   }
 
-  /** Goes on at this place. An end that was set by `until` stays. */
+  /**
+   * Continues a partition at another position and discards its prefetched records. An end set by `until` still applies.
+   *
+   * @throws `INVALID_REQUEST` if the partition is not assigned to this consumer.
+   * @example
+   * await consumer.seek({ topic: 'jobs', partition: 0 }, new Date('2026-03-01T08:00Z'));
+   */
   async seek(partition: PartitionRef, position: Position, bounds: CallBounds = {}): Promise<void> {
+    checkPartition('partition', partition);
+    checkPosition('position', position);
+    const checked = checkOptions('seek()', bounds, boundsRules);
     await this.start();
-    const [progress] = this.#reader.find([partition]) as [PartitionProgress];
-    const [offset] = (await this.#reader.resolve([{ ...partition, position }], bounds)) as [Offset];
+    const progress = this.#reader.partition(partition.topic, partition.partition);
+    if (progress === undefined) throw notAssigned(formatTopicPartition(partition.topic, partition.partition));
+    const place = { topic: progress.topic, partition: progress.partition, position };
+    const [offset] = (await this.#reader.resolve([place], checked)) as [Offset];
     this.#reader.move(progress, offset, originOf(position));
     this.#source.noteSeek?.(progress);
   }
 
-  /** Batches as they arrive: the cheap way for many records. Ends as the record iteration does. */
-  async *batches(): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
+  /**
+   * Yields one partition's batch at a time. This is faster than iterating over single records.
+   *
+   * @example
+   * for await (const { records } of consumer.batches()) await insertRows(records);
+   */
+  async *batches(...none: []): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
+    checkNoArguments('batches()', none);
     this.#reader.claim();
     try {
       for (let batch = await this.#next(); batch !== undefined; batch = await this.#next()) {
@@ -104,15 +175,16 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
         }
       }
     } finally {
-      await this.close();
+      await this.#endLoop();
     }
   }
 
   /**
-   * All batches that have arrived since the last time, of any partitions, in the order in which they came; waits for the first. For what is best done
-   * for many partitions at once, as a transaction. Ends as the record iteration does.
+   * Waits for a batch, then yields every batch that has arrived from any partition, in order of arrival. Use it for work that
+   * should cover many partitions at once, such as a transaction. Kafka: `poll()`.
    */
-  async *polls(): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
+  async *polls(...none: []): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
+    checkNoArguments('polls()', none);
     this.#reader.claim();
     try {
       for (let first = await this.#next(); first !== undefined; first = await this.#next()) {
@@ -134,84 +206,37 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
         }
       }
     } finally {
-      await this.close();
+      await this.#endLoop();
     }
   }
 
   [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<Key, Value>, void, undefined> {
     this.#reader.claim();
-    let current: OpenedBatch<Key, Value> | undefined;
-    let at = 0;
-    const takeNext = (): ConsumedRecord<Key, Value> | undefined => {
-      if (current === undefined) return undefined;
-      const { progress, generation } = current.buffered;
-      progress.settle();
-      // A seek or a pause in the middle of a batch drops the rest of it.
-      if (generation !== progress.generation) return undefined;
-      const record = current.records[at];
-      if (record === undefined) {
-        progress.deliver(this.#reader.endOf(current), 0);
-        progress.settle();
-        return undefined;
-      }
-      at++;
-      this.#reader.count(1);
-      progress.deliver(record.offset + 1);
-      return record;
-    };
-    const leaveBatch = (): void => {
-      current?.buffered.progress.letGo();
-      current = undefined;
-    };
-    const pull = async (): Promise<IteratorResult<ConsumedRecord<Key, Value>, void>> => {
-      try {
-        for (;;) {
-          leaveBatch();
-          const next = await this.#next();
-          if (next === undefined) break;
-          next.buffered.progress.hold();
-          current = next;
-          at = 0;
-          const record = takeNext();
-          if (record !== undefined) return { done: false, value: record };
-        }
-      } catch (error) {
-        await this.close();
-        throw error;
-      }
-      await this.close();
-      return { done: true, value: undefined };
-    };
-    const advance = (): Promise<IteratorResult<ConsumedRecord<Key, Value>, void>> => {
-      const record = takeNext();
-      return record === undefined ? pull() : Promise.resolve({ done: false, value: record });
-    };
-    /** The last call that waits. Who comes meanwhile waits for it: the buffer has one reader. */
-    let waiting: Promise<unknown> | undefined;
-    return {
-      next: () => {
-        const record = waiting === undefined ? takeNext() : undefined;
-        if (record !== undefined) return Promise.resolve({ done: false, value: record });
-        const answer = waiting === undefined ? pull() : waiting.then(advance, advance);
-        const rest = (): void => {
-          if (waiting === answer) waiting = undefined;
-        };
-        waiting = answer;
-        answer.then(rest, rest);
-        return answer;
-      },
-      return: async () => {
-        leaveBatch();
-        await this.close();
-        return { done: true, value: undefined };
-      },
-    };
+    return recordIterator(this.#reader, { next: () => this.#next(), end: () => this.#endLoop() });
   }
 
-  /** Ends the iteration, its streams and timers. */
-  close(): Promise<void> {
-    this.#closed ??= this.#close();
-    return this.#closed;
+  /**
+   * Stops delivering records and ends the loop or `run`. A group consumer then waits for running handlers and an open
+   * transaction, commits the processed records, and leaves its group.
+   *
+   * The wait lasts at most `timeoutMs`, which defaults to the option `closeTimeoutMs` (30,000 ms), or until `signal` aborts.
+   * After that, the handlers' signal aborts, their records stay uncommitted, and `close` still resolves.
+   *
+   * `close` waits for the body of a `for await` loop only if you pass `timeoutMs`, so that the body itself can await
+   * `close()`. Do not await it inside a handler or a transaction, where it would wait for itself until the timeout.
+   *
+   * @example
+   * process.once('SIGTERM', () => consumer.close({ timeoutMs: 20_000 }));
+   */
+  async close(bounds: CallBounds = {}): Promise<void> {
+    const { timeoutMs, signal } = checkOptions('close()', bounds, boundsRules);
+    // The default must not cut short the timeout of an earlier call.
+    const waitMs = timeoutMs ?? (this.#closed === undefined ? this.#source.closeTimeoutMs : undefined);
+    this.#closed ??= this.#close(timeoutMs !== undefined);
+    withDeadline(this.#closed, 'closing the consumer', this.#timers, { timeoutMs: waitMs, signal }).catch(
+      this.#expired.resolve,
+    );
+    await this.#closed;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -219,16 +244,33 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   readonly #abort = (): void => {
-    this.#reader.abort(this.#signal?.reason);
-    // A loop closes it when it has finished with what it has.
+    if (this.#closed === undefined) this.#reader.abort(this.#signal?.reason);
+    this.#source.interrupt?.(cancelled(this.#signal?.reason));
+    // A loop closes the consumer when it has finished its current item.
     if (!this.#reader.isClaimed) void this.close();
   };
 
-  async #close(): Promise<void> {
-    this.#signal?.removeEventListener('abort', this.#abort);
+  async #close(waitsForLoop: boolean): Promise<void> {
     await this.#reader.close();
-    await this.#source.close();
+    const finishWork = async (): Promise<undefined> => {
+      if (waitsForLoop) await this.#loop?.promise;
+      await this.#source.idle?.();
+    };
+    const expired = await Promise.race([finishWork(), this.#expired.promise]);
+    this.#signal?.removeEventListener('abort', this.#abort);
+    await this.#source.close(expired);
     this.#onClosed?.();
+  }
+
+  #endLoop(): Promise<void> {
+    this.#loop?.resolve();
+    return this.close();
+  }
+
+  #progressOf(topic: string, partition: number): PartitionProgress | undefined {
+    checkArgument('topic', topic, is.string);
+    checkArgument('partition', partition, wholeNumber);
+    return this.#reader.partition(topic, partition);
   }
 
   /** The caller has it in hand from now on, until its partition is told to `letGo`. Undefined: a seek or a pause has dropped it meanwhile. */
@@ -245,6 +287,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   async #next(): Promise<OpenedBatch<Key, Value> | undefined> {
+    this.#loop ??= Promise.withResolvers();
     if (this.#starting === undefined && this.#reader.signal.aborted) throw cancelled(this.#reader.signal.reason);
     await this.begin();
     return await this.#reader.next();
@@ -256,11 +299,12 @@ export function endOfRecords(records: readonly ConsumedRecord<unknown, unknown>[
   return (records.at(-1)?.offset ?? -1) + 1;
 }
 
-/** A consumer of the partitions that the options name. INVALID_REQUEST, INVALID_CONFIG. */
+/** Creates a consumer without a group. Throws INVALID_REQUEST or INVALID_CONFIG. */
 export function createConsumer<Key, Value>(
-  options: ConsumerOptions<Key, Value>,
+  given: ConsumerOptions<Key, Value>,
   deps: ConsumerDeps,
 ): Consumer<Key, Value> {
+  const options = checkConsumerOptions(given);
   const reader = new RecordReader(options, deps);
   return new Consumer(reader, new NamedPartitions(options, deps, reader), { ...options, ...deps });
 }

@@ -1,12 +1,13 @@
 /**
- * Keeps one subscription open per server, each with the partitions that the server leads, and fills the buffer. When leaders
- * move, connections break, or the caller pauses and seeks, the sets of partitions are worked out anew and only the streams
- * whose set has changed are opened again, each partition at its own next offset: no record twice, none left out.
+ * Keeps one Subscribe stream open per server, covering the partitions that the server leads, and fills the buffer. When a
+ * leader moves, a connection breaks, or the application pauses or seeks, it regroups the partitions and reopens only the
+ * streams whose set has changed. Each partition resumes at its own next offset, so no record is duplicated or skipped.
  *
- * Decides: which stream reads what, when to try again, what an error means. Never blocks on the caller but for room in the
- * buffer. A stream that shows no sign of life for three heartbeats is given up. One partition without any answer for
+ * It decides which stream reads which partition, when to retry, and what an error means. It waits for the application only
+ * when the buffer is full. A stream that misses three heartbeats is abandoned. A partition that gets no response for
  * `unavailableTimeoutMs` ends the consumer with the last error.
- * Bounds: streams (one per server and 1,000 partitions), bytes (the buffer), delays between attempts.
+ *
+ * Limits: one stream per server and 1,000 partitions, the buffer's bytes, and the delay between attempts.
  */
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { readOffsets } from '@fleetmq/record';
@@ -19,6 +20,7 @@ import { checkBody, errorOfResult, toClientError } from '../rpc/errors.ts';
 import { retryDelayMs } from '../rpc/retry.ts';
 import type { ReceiveBuffer } from './buffer.ts';
 import type { PartitionProgress } from './progress.ts';
+import { sharedAbortController } from './signals.ts';
 import { Watchdog } from './watchdog.ts';
 import { decodeFetchResponse, encodeSubscribe, type FetchedPartition } from './wire.ts';
 
@@ -56,7 +58,7 @@ export class Fetcher {
   readonly #byName = new Map<string, PartitionProgress>();
   readonly #streams = new Set<Stream>();
   readonly #running = new Set<Promise<void>>();
-  readonly #closing = new AbortController();
+  readonly #closing = sharedAbortController();
   /** Since when a partition has had nothing but errors. */
   readonly #failingSinceMs = new WeakMap<PartitionProgress, number>();
   readonly #resetting = new Set<PartitionProgress>();
@@ -171,7 +173,7 @@ export class Fetcher {
 
   #stop(stream: Stream): void {
     this.#streams.delete(stream);
-    stream.abort.abort(new DomainError('CANCELLED', 'the subscription is replaced'));
+    stream.abort.abort(new DomainError('CANCELLED', 'the subscription was replaced'));
   }
 
   /** Reads one subscription to its end. Never rejects. */
@@ -193,7 +195,8 @@ export class Fetcher {
         await this.#buffer.room(abort.signal);
         watchdog.watch();
       }
-      if (answers === 0) throw new DomainError('NOT_AVAILABLE', `${channel.address} ended the subscription at once`);
+      if (answers === 0)
+        throw new DomainError('NOT_AVAILABLE', `${channel.address} closed the subscription without a response`);
     } catch (thrown) {
       if (!abort.signal.aborted || watchdog.hasFired) this.#streamFailed(stream, toClientError(thrown));
     } finally {
@@ -279,7 +282,7 @@ export class Fetcher {
     const { clientId, requestTimeoutMs } = this.#options;
     const policy = progress.origin ?? this.#options.outOfRange;
     if (policy === 'error') {
-      const text = `${error.message}: what was there is deleted, or never was; the option outOfRange says where to go on`;
+      const text = `${error.message}: the offset was deleted or never existed; set outOfRange to 'earliest' or 'latest' to continue`;
       this.finish(new DomainError(error.code, text, { cause: error }));
       return;
     }
@@ -334,7 +337,10 @@ export class Fetcher {
   }
 }
 
-const outOfRangeAgain = new DomainError('OFFSET_OUT_OF_RANGE', 'the new offset is the old one');
+const outOfRangeAgain = new DomainError(
+  'OFFSET_OUT_OF_RANGE',
+  'the offset reset returned the offset that was out of range',
+);
 
 /** What has failed is tried again in a stream of its own, so that its attempts do not break those of the others. */
 function hasRoomFor(set: ReadonlyMap<PartitionProgress, number>, { failures }: PartitionProgress): boolean {

@@ -1,11 +1,10 @@
 /**
- * The partitions of a consumer without a group: those of the topics that its caller named, also the ones that are added later, or
- * those that the caller gave one by one. Where `until` says so, each has an end.
+ * The partitions of a consumer without a group: either every partition of the named topics, including those added later, or
+ * an explicit assignment. If `until` names an end, each partition gets an end offset.
  */
 import { formatTopicPartition, type Offset, type Timer } from '@fleetmq/shared';
-import { inRange, timerMsMax } from '../producer/options.ts';
 import { cancelled, toClientError } from '../rpc/errors.ts';
-import { type ConsumerDeps, type ConsumerOptions, checkTargets } from './options.ts';
+import type { ConsumerDeps, ConsumerOptions } from './options.ts';
 import { type Assignment, originOf, resolveAssignment } from './plan.ts';
 import { PartitionProgress, type Until } from './progress.ts';
 import type { PartitionSource, RecordReader } from './reader.ts';
@@ -20,8 +19,7 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
   #endTimer: Timer | undefined;
 
   constructor(options: ConsumerOptions<Key, Value>, deps: ConsumerDeps, reader: RecordReader<Key, Value>) {
-    checkTargets(options as ConsumerOptions<never, never>);
-    this.#discoverMs = inRange('discoverMs', options.discoverMs ?? 30_000, 1, timerMsMax);
+    this.#discoverMs = options.discoverMs ?? 30_000;
     this.#options = options;
     this.#deps = deps;
     this.#reader = reader;

@@ -1,10 +1,10 @@
 /**
- * Opens received batches in their turn. Long compressed ones are inflated on another thread where the codec has one, and the
- * next of them already while the caller has the one before, so that it seldom waits.
+ * Decodes received batches in order. Large compressed batches are decompressed on another thread if the codec has one, and
+ * the next ones start while the application processes the current one, so that it seldom waits.
  *
- * Batches are handed over in the order of the buffer, whichever is inflated first, and an error comes in its batch's turn.
- * Bound: `aheadMax` batches are inflated before their turn, each below the cap of one batch (4 MiB). What a seek or a pause
- * has put out of date is dropped with what was inflated of it.
+ * Batches and their errors are delivered in buffer order, whichever finishes first. At most `aheadMax` batches are
+ * decompressed ahead, each within the 4 MiB limit of one batch. A batch that a seek or a pause has dropped is discarded
+ * together with its decompressed bytes.
  */
 import { type OpenBatch, type OpenBatchOptions, openBatchInBackground } from '@fleetmq/record';
 import type { ReceiveBuffer } from './buffer.ts';

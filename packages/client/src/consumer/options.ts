@@ -1,30 +1,44 @@
-/** The options of a consumer, with their defaults and bounds; checked once, when the consumer is made. */
+/** A consumer's options, with their defaults and limits. They are validated once, when the consumer is created. */
 import type { Codecs } from '@fleetmq/record';
-import { type Checksum, DomainError } from '@fleetmq/shared';
+import { type Checksum, DomainError, formatTopicPartition } from '@fleetmq/shared';
+import { checkOptions, is, type Rule, type Rules } from '../check-options.ts';
 import type { Metadata } from '../metadata.ts';
-import { type Isolation, type PartitionRef, type Position, toStartPosition } from '../offsets.ts';
+import type { Isolation, PartitionRef, Position } from '../offsets.ts';
 import type { ClientPorts } from '../ports.ts';
-import { inRange, timerMsMax } from '../producer/options.ts';
+import type { Later } from '../producer/budget.ts';
 import type { Serde } from '../serde.ts';
+import { checkArgument, checkPartitions, checkPosition, nonEmptyString, wholeNumber } from './arguments.ts';
 import type { FetcherOptions } from './fetcher.ts';
-import { checkUntil, type Until } from './progress.ts';
+import type { Until } from './progress.ts';
 import type { OnUnreadable } from './unreadable.ts';
 
-/** How records are read, whoever chooses the partitions. */
+/** The options of every consumer, with or without a group. */
 export interface ReaderOptions<Key, Value> {
-  /** Where to end: the end as of the start, an offset or time that is not read any more, or after so many records. Default: never. */
+  /**
+   * Where to stop: `'end'` for the end offsets as of the start, before an offset or a `Date`, or after `{ count }` records.
+   * By default the consumer keeps waiting for new records.
+   */
   readonly until?: Until;
-  /** What is read of transactions. Default `committed`: whole ones, once they are; the consumer waits in front of open ones. */
+  /**
+   * `'committed'` (default) hides aborted transactions and waits at the first open one. `'uncommitted'` delivers every
+   * record. Kafka: `isolation.level`.
+   */
   readonly isolation?: Isolation;
-  /** Default: bytes as they are. */
+  /** Decodes keys, for example `codec.string`. By default keys are `Uint8Array`s. Kafka: `key.deserializer`. */
   readonly key?: Serde<Key>;
-  /** Default: bytes as they are. */
+  /** Decodes values, for example `codec.json()`. By default values are `Uint8Array`s. Kafka: `value.deserializer`. */
   readonly value?: Serde<Value>;
-  /** Bytes that are received and not handed over, before inflation. Default 16 MiB; one answer per server and two inflated batches come on top. */
+  /**
+   * How many bytes to prefetch, counted before decompression. Default 16 MiB. The consumer may also hold one response per
+   * server and two decompressed batches. librdkafka: `queued.max.messages.kbytes`.
+   */
   readonly maxBytesInFlight?: number;
-  /** Bytes of one answer. Default 1 MiB, at most 3 MiB. */
+  /** The size limit of one response, in bytes. Default 1 MiB, at most 3 MiB. Kafka: `fetch.max.bytes`. */
   readonly maxBytes?: number;
-  /** When an offset is not in the log (any more). Default `error`. */
+  /**
+   * Where to continue if the next offset is not in the log, usually because retention deleted it. The default, `'error'`,
+   * throws `OFFSET_OUT_OF_RANGE`. Kafka: `auto.offset.reset`.
+   */
   readonly outOfRange?: 'earliest' | 'latest' | 'error';
   /**
    * What to do with a stored batch that cannot be decoded, because it is corrupt or exceeds the decompression limits.
@@ -35,31 +49,38 @@ export interface ReaderOptions<Key, Value> {
    * - A function receives the error instead. It returns or resolves to skip the batch, and throws to fail.
    */
   readonly onUnreadable?: OnUnreadable;
-  /** How often servers show that they live while there is no news. Default 2,000 ms, 100 to 30,000. */
+  /**
+   * How often a server sends a heartbeat on an idle stream. The consumer reconnects after missing three. Default 2,000 ms,
+   * from 100 to 30,000. This is not the group heartbeat, whose interval the brokers set.
+   */
   readonly heartbeatMs?: number;
   /**
-   * How long a partition may have no leader that answers; through a gateway, which waits for leaders itself, how long there may be no gateway that
-   * answers. Default 120,000 ms.
+   * How long a partition's leader may be unreachable before the consumer fails. Through a gateway, which waits for leaders
+   * itself, this limits how long no gateway is reachable. Default 120,000 ms.
    */
   readonly unavailableTimeoutMs?: number;
-  /** One look-up of offsets, with retries. Default 30,000 ms. */
+  /**
+   * The timeout of one offset lookup or commit, including retries, in milliseconds. It defaults to the client's `timeoutMs`.
+   * Kafka: `default.api.timeout.ms`.
+   */
   readonly requestTimeoutMs?: number;
-  /** Compares the checksum of each batch. Default true. */
+  /** Whether to verify each batch's checksum. Default true. Kafka: `check.crcs`. */
   readonly verify?: boolean;
-  /** Ends the iteration with CANCELLED. */
+  /** Aborting it closes the consumer, signals running handlers at once, and makes the loop or `run` throw `CANCELLED`. */
   readonly signal?: AbortSignal;
 }
 
+/** The options of a consumer without a group. Pass exactly one of `topic`, `topics` and `assignment`. */
 export interface ConsumerOptions<Key, Value> extends ReaderOptions<Key, Value> {
-  /** One topic, all its partitions. Exactly one of `topic`, `topics` and `assignment`. */
+  /** Reads every partition of this topic. */
   readonly topic?: string;
-  /** Several topics, all their partitions. */
+  /** Reads every partition of these topics. */
   readonly topics?: readonly string[];
-  /** These partitions; each may have a start of its own. */
+  /** Reads only these partitions, each from its own `from` if it has one. Kafka: `assign()`. */
   readonly assignment?: readonly (PartitionRef & { readonly from?: Position })[];
-  /** Where to begin. Default `latest`. A Date: the first record at or after it. */
+  /** Where to start: `'earliest'`, `'latest'` (default), an offset, or the first record at or after a `Date`. */
   readonly from?: Position;
-  /** How often new partitions of the topics are looked for. Default 30,000 ms. */
+  /** How often to check the topics for new partitions. Default 30,000 ms. Kafka: `metadata.max.age.ms`. */
   readonly discoverMs?: number;
 }
 
@@ -68,55 +89,128 @@ export interface ConsumerDeps {
   readonly clientId: string;
   readonly codecs: Codecs;
   readonly checksum: Checksum;
+  readonly later: Later;
   readonly ports: ClientPorts;
   /** Runs when the consumer has been closed. */
   readonly onClosed?: () => void;
 }
 
-/** After this time a server ends a subscription; it is opened again where it ended. */
+/** The server ends a subscription after this time, and the consumer reopens it at the same offsets. */
 const maxAgeMs = 30 * 60_000;
 
-/** INVALID_REQUEST unless it is clear what is to be read, and from where. */
-export function checkTargets({ topic, topics, assignment, from }: ConsumerOptions<never, never>): void {
-  if (typeof topics === 'string') throw oneTopicAsList(topics);
+const serde = is.objectWith('a codec with a decode function, such as codec.string', 'decode');
+const unreadablePolicy = is.rule(
+  'fail or skip or a function',
+  (value) => value === 'fail' || value === 'skip' || typeof value === 'function',
+);
+
+/** The options marked `is.anything` fail with INVALID_REQUEST instead of INVALID_CONFIG: see `checkReading`. */
+export const readingRules: Rules<Omit<ConsumerOptions<never, never>, 'assignment' | 'discoverMs'>> = {
+  topic: is.anything,
+  topics: is.anything,
+  from: is.anything,
+  until: is.anything,
+  isolation: is.anything,
+  outOfRange: is.anything,
+  onUnreadable: unreadablePolicy,
+  key: serde,
+  value: serde,
+  maxBytesInFlight: is.number(1, 2 ** 40),
+  maxBytes: is.integer(1, 3 * 1024 * 1024),
+  heartbeatMs: is.number(100, 30_000),
+  unavailableTimeoutMs: is.number(1),
+  requestTimeoutMs: is.number(1),
+  verify: is.boolean,
+  signal: is.signal,
+};
+
+/** What to use instead of the options of other clients. */
+export const readingHints: Readonly<Record<string, string>> = {
+  groupId: 'use group',
+  fromBeginning: "use from: 'earliest'",
+  offset: 'use from',
+  autoCommit: "use commit: 'auto' or 'manual', with a group",
+  partition: 'use assignment: [{ topic, partition }], without a group',
+  partitions: 'use assignment: [{ topic, partition }], without a group',
+};
+
+const groupOnlyHints = Object.fromEntries(
+  ['commit', 'commitIntervalMs', 'instanceId', 'rackId', 'assignor', 'rebalanceTimeoutMs', 'closeTimeoutMs'].map(
+    (name) => [name, 'it needs the option group'],
+  ),
+);
+
+/** Validates the options of a consumer without a group, and returns those that are present. */
+export function checkConsumerOptions<Key, Value>(given: ConsumerOptions<Key, Value>): ConsumerOptions<Key, Value> {
+  const rules = { ...readingRules, assignment: is.anything, discoverMs: is.number(1) };
+  const options = checkOptions('consumer()', given, rules, { hints: { ...readingHints, ...groupOnlyHints } });
+  checkReading(options, 'a list of topic names (use topic for one; a pattern needs a group)');
+  const { topic, topics, assignment } = options;
+  if (assignment !== undefined) checkAssignment(assignment);
   const targets = [topic, topics, assignment].filter((target) => target !== undefined);
-  if (targets.length !== 1 || topics?.length === 0 || assignment?.length === 0) {
-    throw new DomainError('INVALID_REQUEST', 'a consumer needs exactly one of topic, topics and assignment, not empty');
+  if (targets.length === 1 && topics?.length !== 0 && assignment?.length !== 0) return options;
+  const text = 'a consumer needs exactly one of topic, topics and assignment, and it must not be empty';
+  throw new DomainError('INVALID_REQUEST', text);
+}
+
+/** Throws INVALID_REQUEST for the options that say what to read. `expectedTopics` describes a valid `topics`. */
+export function checkReading(options: ConsumerOptions<unknown, unknown>, expectedTopics: string): void {
+  const rules: Partial<Record<keyof typeof options, Rule>> = {
+    topic: nonEmptyString,
+    topics: is.rule(expectedTopics, is.listOf(nonEmptyString).accepts),
+    isolation: is.oneOf('committed', 'uncommitted'),
+    outOfRange: is.oneOf('earliest', 'latest', 'error'),
+  };
+  for (const [name, rule] of Object.entries(rules)) {
+    const value = options[name as keyof typeof options];
+    if (value !== undefined) checkArgument(name, value, rule);
   }
-  for (const position of [from, ...(assignment ?? []).map((entry) => entry.from)]) {
-    if (position !== undefined) toStartPosition(position);
+  if (options.from !== undefined) checkPosition('from', options.from);
+  if (options.until !== undefined) checkUntil(options.until);
+}
+
+function checkUntil(until: Until): void {
+  if (typeof until === 'number' || until instanceof Date) {
+    checkPosition('until', until);
+  } else if (until !== 'end') {
+    const counted = is.rule('"end", an offset, a Date or { count }', (value) => 'count' in Object(value));
+    checkArgument('until', until, counted);
+    checkOptions('until', until, { count: is.anything }, { code: 'INVALID_REQUEST' });
+    checkArgument('until.count', until.count, wholeNumber);
   }
 }
 
-/** In JavaScript a text is a list of its letters, too. */
-export function oneTopicAsList(topics: string): DomainError {
-  return new DomainError('INVALID_REQUEST', `topics is "${topics}", expected a list: use topic for one`);
+function checkAssignment(assignment: NonNullable<ConsumerOptions<never, never>['assignment']>): void {
+  checkPartitions('assignment', assignment);
+  const names = new Set<string>();
+  for (const [index, entry] of assignment.entries()) {
+    const name = formatTopicPartition(entry.topic, entry.partition);
+    if (names.has(name)) throw new DomainError('INVALID_REQUEST', `assignment lists ${name} twice`);
+    names.add(name);
+    if (entry.from !== undefined && entry.from !== null) {
+      checkPosition(`assignment[${index}].from`, entry.from);
+      continue;
+    }
+    // Without `from`, another property such as `offset` may be meant as the start.
+    const rules = { topic: is.anything, partition: is.anything, from: is.anything };
+    checkOptions(`assignment[${index}]`, entry, rules, { code: 'INVALID_REQUEST', hints: { offset: 'use from' } });
+  }
 }
 
-/** What comes from JavaScript may be a word of another product, which must not mean the default's opposite. */
-function oneOf<Word extends string>(name: string, value: Word, words: readonly Word[]): Word {
-  if (words.includes(value)) return value;
-  throw new DomainError('INVALID_REQUEST', `${name} is "${value}", expected ${words.join(' or ')}`);
-}
-
-/** INVALID_REQUEST for what makes no sense, INVALID_CONFIG for what is out of range. */
-export function checkReaderOptions(
-  options: ReaderOptions<never, never>,
+/** Applies the defaults to options that have been validated. */
+export function fetcherOptionsOf(
+  options: ReaderOptions<unknown, unknown>,
   deps: Pick<ConsumerDeps, 'clientId' | 'codecs'>,
-): { readonly maxBytesInFlight: number; readonly fetcher: FetcherOptions } {
-  checkUntil(options.until);
+): FetcherOptions {
   return {
-    maxBytesInFlight: inRange('maxBytesInFlight', options.maxBytesInFlight ?? 16 * 1024 * 1024, 1, 2 ** 40),
-    fetcher: {
-      clientId: deps.clientId,
-      maxBytes: inRange('maxBytes', options.maxBytes ?? 1024 * 1024, 1, 3 * 1024 * 1024),
-      heartbeatMs: inRange('heartbeatMs', options.heartbeatMs ?? 2000, 100, 30_000),
-      maxAgeMs,
-      acceptedCodecs: [...deps.codecs.keys()],
-      isolation: oneOf('isolation', options.isolation ?? 'committed', ['committed', 'uncommitted']),
-      outOfRange: oneOf('outOfRange', options.outOfRange ?? 'error', ['earliest', 'latest', 'error']),
-      unavailableTimeoutMs: inRange('unavailableTimeoutMs', options.unavailableTimeoutMs ?? 120_000, 1, timerMsMax),
-      requestTimeoutMs: inRange('requestTimeoutMs', options.requestTimeoutMs ?? 30_000, 1, timerMsMax),
-    },
+    clientId: deps.clientId,
+    maxBytes: options.maxBytes ?? 1024 * 1024,
+    heartbeatMs: options.heartbeatMs ?? 2000,
+    maxAgeMs,
+    acceptedCodecs: [...deps.codecs.keys()],
+    isolation: options.isolation ?? 'committed',
+    outOfRange: options.outOfRange ?? 'error',
+    unavailableTimeoutMs: options.unavailableTimeoutMs ?? 120_000,
+    requestTimeoutMs: options.requestTimeoutMs ?? 30_000,
   };
 }

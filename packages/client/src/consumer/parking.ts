@@ -1,10 +1,15 @@
 /**
- * Paused partitions. For a moment they are still fetched, and what comes is kept for them: programs pause around each piece of work, and to open
- * streams anew each time takes longer than most work, and looks like a flood to servers. Who pauses for longer gives the memory back.
- * Bound: what is kept counts as buffered, so other partitions may wait for it, for `parkMs` at most.
+ * Tracks which partitions are paused. A pause belongs to the partition's name, so it survives a rebalance, and a pause of
+ * all partitions also covers those that are assigned later.
+ *
+ * A partition that was just paused is parked: it is still fetched, and its batches are set aside. Applications pause around
+ * each piece of work, and reopening the streams every time would take longer than most work and flood the servers. A longer
+ * pause frees the memory. Parked batches count as buffered, so they can hold up other partitions for about `parkMs`.
  */
-import type { Timer } from '@fleetmq/shared';
+import { formatTopicPartition, type Timer } from '@fleetmq/shared';
+import type { PartitionRef } from '../offsets.ts';
 import type { ClientPorts } from '../ports.ts';
+import { notAssigned } from './arguments.ts';
 import type { ReceiveBuffer } from './buffer.ts';
 import type { PartitionProgress } from './progress.ts';
 import type { BufferedBatch } from './record.ts';
@@ -17,6 +22,9 @@ export class Parking {
   readonly #onLeft: () => void;
   /** Since when. */
   readonly #parked = new Map<PartitionProgress, number>();
+  /** Whether each partition that the consumer reads, or once read, is paused. */
+  readonly #isPausedByName = new Map<string, boolean>();
+  #pausesNew = false;
   #timer: Timer | undefined;
 
   /** `onLeft`: some are not to be fetched any more. */
@@ -24,6 +32,22 @@ export class Parking {
     this.#buffer = buffer;
     this.#ports = ports;
     this.#onLeft = onLeft;
+  }
+
+  /** The consumer starts to read this partition. */
+  add(progress: PartitionProgress): void {
+    const name = formatTopicPartition(progress.topic, progress.partition);
+    progress.isPaused = this.#isPausedByName.get(name) ?? this.#pausesNew;
+    this.#isPausedByName.set(name, progress.isPaused);
+  }
+
+  /** Records a pause or a resume, by default of all partitions. Throws INVALID_REQUEST for one that was never read. */
+  mark(partitions: readonly PartitionRef[] | undefined, isPaused: boolean): void {
+    const names = partitions?.map(({ topic, partition }) => formatTopicPartition(topic, partition));
+    const unknown = names?.find((name) => !this.#isPausedByName.has(name));
+    if (unknown !== undefined) throw notAssigned(unknown);
+    if (names === undefined) this.#pausesNew = isPaused;
+    for (const name of names ?? this.#isPausedByName.keys()) this.#isPausedByName.set(name, isPaused);
   }
 
   /** `taken`: the last batch that left the buffer. What the caller has not got of it is kept, too. */

@@ -1,4 +1,4 @@
-/** From what the caller named (topics, places) to partitions and offsets. */
+/** Resolves the topics and positions that the caller named into partitions and offsets. */
 import type { Offset } from '@fleetmq/shared';
 import type { Metadata } from '../metadata.ts';
 import { findOffsets, type Isolation, type PartitionRef, type Position } from '../offsets.ts';
@@ -32,7 +32,12 @@ export async function resolveAssignment(
   const views = await Promise.all([...names].map((name) => metadata.refresh(name, bounds)));
   if (assignment !== undefined) {
     const topicIds = new Map(views.map(({ name, topicId }) => [name, topicId]));
-    return assignment.map((entry) => ({ from, ...entry, topicId: topicIds.get(entry.topic) as string }));
+    return assignment.map((entry) => ({
+      topic: entry.topic,
+      topicId: topicIds.get(entry.topic) as string,
+      partition: entry.partition,
+      from: entry.from ?? from,
+    }));
   }
   return views.flatMap(({ name, topicId, partitions }) =>
     partitions.map(({ partition }) => ({ topic: name, topicId, partition, from })),

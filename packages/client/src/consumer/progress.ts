@@ -1,13 +1,15 @@
 /**
- * How far a consumer is in one partition. Pure. Positions: `fetched`, the next offset to ask for; `delivered`, the next one to hand to the
- * caller, what lies between is buffered; `settled`, below which the caller has done with everything; and `kept`, below which that is committed.
- * A generation ties buffered batches to the state that they were made under: `seek`, `pause` and a reset start a new one, and what belongs to an
- * older one is dropped; what is kept over a short pause goes over to the new one.
+ * A consumer's progress in one partition. Pure. It tracks four offsets: `fetched` is the next one to request, `delivered` is
+ * the next one for the application (the records between them are buffered), `settled` ends the processed records, and `kept`
+ * ends the committed ones. A generation ties buffered batches to the state in which they were fetched. A seek, a pause or a
+ * reset starts a new generation and drops older batches, except that a short pause carries its batches over.
  *
- * Invariants: settled <= delivered <= fetched; none goes back but by `moveTo` and `rewind`; a batch is taken only if it reaches beyond `fetched`,
- * so each offset is handed over once, across any number of reconnects. The partition is finished when delivered >= end.
+ * Invariants: settled <= delivered <= fetched, and only `moveTo` and `rewind` decrease them. A batch is accepted only if it
+ * extends past `fetched`, so each offset is delivered once, across any number of reconnects. The partition is finished when
+ * delivered >= end.
  */
-import { assert, DomainError, type Offset, toOffset } from '@fleetmq/shared';
+import { assert, type DomainError, type Offset, toOffset } from '@fleetmq/shared';
+import { sharedAbortController } from './signals.ts';
 
 export class PartitionProgress {
   readonly topic: string;
@@ -32,7 +34,10 @@ export class PartitionProgress {
   generation = 0;
   /** Rises with every jump to another place: what was handed over before it says nothing of what is settled since. */
   jumps = 0;
-  readonly #stopping = new AbortController();
+  readonly #stopping = sharedAbortController();
+  readonly #interrupting = sharedAbortController();
+  /** The consumer no longer waits for this partition's handlers, so a handler that returns now may have stopped early. */
+  isAbandoned = false;
   /** Rises when the partition must be subscribed to anew: after a jump, and after an error. */
   subscription = 0;
   /** Not asked for before this time (after an error), on the monotonic clock. */
@@ -185,6 +190,22 @@ export class PartitionProgress {
     this.#stopping.abort();
   }
 
+  /** The signal that this partition's handlers receive. */
+  get interrupted(): AbortSignal {
+    return this.#interrupting.signal;
+  }
+
+  /** Asks running handlers to stop. A record whose handler still returns counts as processed. */
+  interrupt(reason: DomainError): void {
+    this.#interrupting.abort(reason);
+  }
+
+  /** Asks running handlers to stop. Their records are redelivered whatever they do. */
+  abandon(reason: DomainError): void {
+    this.isAbandoned = true;
+    this.interrupt(reason);
+  }
+
   /** The caller has records of it in hand, until as many `letGo`. */
   hold(): void {
     this.#hands++;
@@ -207,21 +228,8 @@ export class PartitionProgress {
   }
 }
 
-/** Where a consumer ends by itself. A number is an offset that is not read any more; a Date likewise. */
+/** Where a consumer stops. An offset or a `Date` is exclusive: the consumer stops before it. */
 export type Until = 'end' | number | Date | { readonly count: number };
-
-/** Checks what a caller gave; INVALID_REQUEST with the value. */
-export function checkUntil(until: Until | undefined): void {
-  if (until === undefined || until === 'end') return;
-  if (typeof until === 'number') {
-    toOffset(until);
-  } else if (until instanceof Date) {
-    if (Number.isNaN(until.getTime())) throw new DomainError('INVALID_REQUEST', 'until is an invalid Date');
-  } else if (!Number.isSafeInteger(until.count) || until.count < 0) {
-    const text = `until is ${JSON.stringify(until)}, expected "end", an offset, a Date or a count of 0 or more`;
-    throw new DomainError('INVALID_REQUEST', text);
-  }
-}
 
 /** How many records are wanted: Infinity when `until` is no count. */
 export function countOf(until: Until | undefined): number {

@@ -1,8 +1,8 @@
 /**
- * What every consumer reads with, whoever chooses its partitions: the fetcher that fills the buffer, the opener that takes batches from
- * it, and how far each partition is. Partitions can come and go while it reads; those that stay do not notice.
+ * The read path that all consumers share: the fetcher that fills the buffer, the opener that decodes its batches, and each
+ * partition's progress. Partitions can be added and removed without affecting the others.
  *
- * It ends when all its partitions have come to their ends, after so many records, or with an error that is thrown to who reads.
+ * Reading ends when every partition has reached its end, after a record count, or with an error that `next` throws.
  */
 import { DomainError, formatTopicPartition, type Offset } from '@fleetmq/shared';
 import type { CallBounds } from '../metadata.ts';
@@ -10,13 +10,15 @@ import { findOffsets, type Isolation, type PartitionRef } from '../offsets.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { codec, type Serde } from '../serde.ts';
 import { ReceiveBuffer } from './buffer.ts';
+import { EventLoopYield } from './event-loop-yield.ts';
 import { Fetcher } from './fetcher.ts';
 import { BatchOpener } from './opener.ts';
-import { type ConsumerDeps, checkReaderOptions, type ReaderOptions } from './options.ts';
+import { type ConsumerDeps, fetcherOptionsOf, type ReaderOptions } from './options.ts';
 import { Parking } from './parking.ts';
 import { type Placed, resolvePositions } from './plan.ts';
 import { countOf, type PartitionProgress } from './progress.ts';
 import { type BufferedBatch, type ConsumedRecord, isVoidAt, recordsOf, type Serdes } from './record.ts';
+import { sharedAbortController } from './signals.ts';
 import { UnreadableBatches } from './unreadable.ts';
 
 export interface OpenedBatch<Key, Value> {
@@ -35,13 +37,14 @@ export class RecordReader<Key, Value> {
   readonly #parking: Parking;
   readonly #unreadable: UnreadableBatches;
   readonly #partitions = new Map<string, PartitionProgress>();
-  readonly #closing = new AbortController();
+  readonly #closing = sharedAbortController();
   #aborted: DomainError | undefined;
   #countLeft: number;
   /** The last batch that left the buffer, until the next one is asked for. */
   #taken: BufferedBatch | undefined;
   #isClaimed = false;
   #isInGroup = false;
+  #yield: EventLoopYield | undefined;
   /** How often somebody has asked for the next batch. */
   pulls = 0;
   /** Called when partitions are resumed, moved or not read any more: what was handed over and waits for them has news. */
@@ -54,14 +57,14 @@ export class RecordReader<Key, Value> {
       value: options.value ?? (codec.bytes as unknown as Serde<Value>),
     };
     this.#countLeft = countOf(options.until);
-    const checked = checkReaderOptions(options as ReaderOptions<never, never>, deps);
-    this.#buffer = new ReceiveBuffer(checked.maxBytesInFlight);
-    this.#requestTimeoutMs = checked.fetcher.requestTimeoutMs;
-    this.#isolation = checked.fetcher.isolation;
+    const fetching = fetcherOptionsOf(options, deps);
+    this.#buffer = new ReceiveBuffer(options.maxBytesInFlight ?? 16 * 1024 * 1024);
+    this.#requestTimeoutMs = fetching.requestTimeoutMs;
+    this.#isolation = fetching.isolation;
     this.#unreadable = new UnreadableBatches(options.onUnreadable ?? 'fail');
     const { codecs, checksum } = deps;
     this.#opener = new BatchOpener(options.verify === false ? { codecs } : { codecs, checksum }, this.#buffer);
-    this.#fetcher = new Fetcher(checked.fetcher, deps.metadata, this.#buffer);
+    this.#fetcher = new Fetcher(fetching, deps.metadata, this.#buffer);
     this.#parking = new Parking(this.#buffer, deps.ports, () => this.#fetcher.reconcile());
   }
 
@@ -82,23 +85,25 @@ export class RecordReader<Key, Value> {
     return this.#partitions.get(formatTopicPartition(topic, partition));
   }
 
-  /** INVALID_REQUEST for one that is not read here. */
-  find(partitions: readonly PartitionRef[]): PartitionProgress[] {
-    return partitions.map(({ topic, partition }) => {
-      const progress = this.partition(topic, partition);
-      if (progress !== undefined) return progress;
-      const name = formatTopicPartition(topic, partition);
-      throw new DomainError('INVALID_REQUEST', `${name} is not read by this consumer`);
-    });
+  /** Those of these partitions that are being read. Default: all of them. */
+  #find(partitions: readonly PartitionRef[] | undefined): Iterable<PartitionProgress> {
+    return partitions?.flatMap(({ topic, partition }) => this.partition(topic, partition) ?? []) ?? this.partitions;
   }
 
   /** See `Fetcher`. */
   followGroup(onGone: (progress: PartitionProgress) => void): void {
     this.#isInGroup = true;
+    this.#yield = new EventLoopYield(this.#deps.ports.clock, this.#deps.later);
     this.#fetcher.followGroup(onGone);
   }
 
+  /** See `EventLoopYield`. Call it between records. */
+  yieldIfDue(): Promise<void> | undefined {
+    return this.#yield?.ifDue();
+  }
+
   add(progress: PartitionProgress): void {
+    this.#parking.add(progress);
     this.#partitions.set(formatTopicPartition(progress.topic, progress.partition), progress);
     this.#fetcher.add(progress);
   }
@@ -113,14 +118,18 @@ export class RecordReader<Key, Value> {
     this.onChange();
   }
 
-  pause(partitions: readonly PartitionRef[]): void {
-    for (const progress of this.find(partitions)) {
+  pause(partitions: readonly PartitionRef[] | undefined): void {
+    this.#parking.mark(partitions, true);
+    // Parking starts a timer, which must not outlive the consumer.
+    if (this.signal.aborted) return;
+    for (const progress of this.#find(partitions)) {
       if (!progress.isPaused) this.#parking.pause(progress, this.#taken);
     }
   }
 
-  resume(partitions: readonly PartitionRef[]): void {
-    for (const progress of this.find(partitions)) this.#parking.resume(progress);
+  resume(partitions: readonly PartitionRef[] | undefined): void {
+    this.#parking.mark(partitions, false);
+    for (const progress of this.#find(partitions)) this.#parking.resume(progress);
     this.#fetcher.reconcile();
     this.onChange();
   }
@@ -180,7 +189,10 @@ export class RecordReader<Key, Value> {
   /** One loop reads it, once. INVALID_REQUEST for another one. */
   claim(): void {
     if (this.#isClaimed) {
-      throw new DomainError('INVALID_REQUEST', 'a consumer is read by one loop, once: make another one');
+      throw new DomainError(
+        'INVALID_REQUEST',
+        'a consumer can be read by only one loop or run(), once: create another consumer',
+      );
     }
     this.#isClaimed = true;
   }
@@ -188,6 +200,8 @@ export class RecordReader<Key, Value> {
   /** The next batch with its records; undefined at the end. Throws what ended the reading. */
   async next(): Promise<OpenedBatch<Key, Value> | undefined> {
     this.pulls++;
+    const turn = this.yieldIfDue();
+    if (turn !== undefined) await turn;
     const batch = await this.#take(true);
     if (batch === undefined && !this.signal.aborted && this.#countLeft > 0) this.#unreadable.assertNone();
     return batch;
@@ -324,12 +338,18 @@ export class RecordReader<Key, Value> {
   }
 }
 
-/** Who says which partitions are read. */
+/** Decides which partitions are read. */
 export interface PartitionSource {
-  /** Resolves when the reader has them with their positions. Called once. */
+  /** How long `close` waits for `idle` by default. */
+  readonly closeTimeoutMs?: number;
+  /** Resolves when the reader has the partitions and their positions. Called once. */
   start(): Promise<void>;
-  /** The caller goes on at another place of it. */
+  /** The application has moved to another position in this partition. */
   noteSeek?(progress: PartitionProgress): void;
-  /** Called once the reader is closed. */
-  close(): Promise<void>;
+  /** Asks running handlers to stop. */
+  interrupt?(reason: DomainError): void;
+  /** Resolves when no handler is running and no transaction is open. */
+  idle?(): Promise<void>;
+  /** Called once, after the reader is closed. `expired` is present if work in progress did not finish in time. */
+  close(expired: DomainError | undefined): Promise<void>;
 }

@@ -1,6 +1,6 @@
 /**
- * Records and batches as callers see them. Nothing is decoded before it is asked for: a record's fields are read when they
- * are read. Keys and values without a serde are views of the batch's memory: copy what must outlive it.
+ * Records and batches as the application sees them. A record's fields are decoded each time they are read, and never before.
+ * Keys and values without a codec are views of the batch's memory.
  */
 import {
   attribute,
@@ -32,7 +32,10 @@ interface Origin<Key, Value> {
 /** https://nodejs.org/api/util.html#utilinspectcustom */
 const inspect = Symbol.for('nodejs.util.inspect.custom');
 
-/** Knows where it lies, and nothing more: a consumer that keeps up makes millions of these in a second. */
+/**
+ * A record that a consumer delivered. Its fields are getters that decode on every access, because a fast consumer creates
+ * millions of records a second. Use `toJSON()` rather than spread syntax to copy them. Kafka: `ConsumerRecord`.
+ */
 export class ConsumedRecord<Key, Value> {
   readonly #origin: Origin<Key, Value>;
   readonly #start: number;
@@ -58,43 +61,45 @@ export class ConsumedRecord<Key, Value> {
     return this.#offset as Offset;
   }
 
-  /** Null: no key. Throws what its serde throws. */
+  /** The decoded key, or null if the record has none. Throws whatever the `key` codec throws. */
   get key(): Key | null {
     const bytes = this.keyBytes;
     return bytes === undefined ? null : this.#origin.serdes.key.decode(bytes);
   }
 
-  /** Null: a tombstone. Throws what its serde throws. */
+  /** The decoded value, or null for a tombstone. Throws whatever the `value` codec throws. */
   get value(): Value | null {
     const bytes = this.valueBytes;
     return bytes === undefined ? null : this.#origin.serdes.value.decode(bytes);
   }
 
+  /** The undecoded key, if there is one. It is a view of the response: copy it with `slice()` to keep it. */
   get keyBytes(): Uint8Array | undefined {
     return recordBytesField(this.#origin.batch, this.#start, this.#end, recordField.key);
   }
 
+  /** The undecoded value, if there is one. It is a view of the response: copy it with `slice()` to keep it. */
   get valueBytes(): Uint8Array | undefined {
     return recordBytesField(this.#origin.batch, this.#start, this.#end, recordField.value);
   }
 
-  /** In order, duplicates kept. */
+  /** The headers in the order in which they were sent, including repeated keys. */
   get headers(): readonly RecordHeader[] {
     return this.#view().headers;
   }
 
-  /** The producer's time, or else the append time, in milliseconds since 1970-01-01 UTC. */
+  /** The producer's timestamp, or the broker's append time if there is none, in milliseconds since the Unix epoch. */
   get timestampMs(): number {
     return this.#view().timestampMs;
   }
 
-  /** Its fields, for `JSON.stringify`. Throws what the serdes throw. */
+  /** The record as a plain object. `JSON.stringify` calls this. Throws whatever the codecs throw. */
   toJSON(): object {
     const { topic, partition, offset, timestampMs, key, value, headers } = this;
     return { topic, partition, offset, timestampMs, key, value, headers };
   }
 
-  /** For `console.log` in Node, which would show nothing: all that the record has is private. With bytes where its serde reads none. */
+  /** Lets Node's `console.log` show the fields. It shows bytes if a codec cannot decode the key or value. */
   [inspect](): object {
     try {
       return this.toJSON();
@@ -122,13 +127,13 @@ export interface BufferedBatch {
   readonly records?: readonly ConsumedRecord<unknown, unknown>[];
 }
 
-/** Some records of one partition, in offset order. */
+/** Consecutive records of one partition, in offset order. */
 export interface ConsumedBatch<Key, Value> {
   readonly topic: string;
   readonly partition: number;
-  /** The offset after the last record. */
+  /** The offset after this batch. Commit it to mark the batch as processed. */
   readonly nextOffset: Offset;
-  /** Offset after the last committed record of the partition when the batch came; the lag is this less `nextOffset`. */
+  /** The partition's high watermark, as last reported by its leader. The lag is `highWatermark - nextOffset`. */
   readonly highWatermark: number;
   readonly records: readonly ConsumedRecord<Key, Value>[];
 }

@@ -1,4 +1,4 @@
-/** Aborts a stream of which no byte comes for too long. Rests while the reader itself does not read. */
+/** Aborts a stream that receives no bytes for too long. It is suspended while the consumer itself is not reading. */
 import { DomainError, type Timer } from '@fleetmq/shared';
 import type { ClientPorts } from '../ports.ts';
 

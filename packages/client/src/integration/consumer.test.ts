@@ -37,7 +37,7 @@ test('batches come with their partition, next offset and high watermark', async 
   assert.deepEqual(got, [
     [0, 5, 12, [2, 3, 4]],
     [0, 10, 12, [5, 6, 7, 8, 9]],
-    [0, 12, 12, [10]],
+    [0, 11, 12, [10]],
   ]);
 });
 

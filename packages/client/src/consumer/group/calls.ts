@@ -1,14 +1,16 @@
-/** The calls of a consumer group as plain values, repeated while their errors are passing. */
+/** The consumer group RPCs as plain values. Each call is retried while its errors are retriable. */
 import { ConsumerService, type GroupMember } from '@fleetmq/gen/client/consumer';
 import type { TopicPartition } from '@fleetmq/gen/common/types';
 import { chunksOf, DomainError, formatTopicPartition, type Offset, toOffset } from '@fleetmq/shared';
+import { is } from '../../check-options.ts';
 import type { CallBounds, Metadata } from '../../metadata.ts';
 import type { Isolation, PartitionRef } from '../../offsets.ts';
 import { CoordinatorCalls } from '../../rpc/coordinator.ts';
 import { checkBody, durationMs, errorOfResult, toClientError, toDuration } from '../../rpc/errors.ts';
+import { checkArgument, checkPartitions, wholeNumber } from '../arguments.ts';
 import { ConsumedRecord } from '../record.ts';
 
-/** As whom a member commits. */
+/** Identifies a group member in its commits. Kafka: `ConsumerGroupMetadata`. */
 export interface GroupMemberRef {
   readonly memberId: string;
   readonly memberEpoch: number;
@@ -41,25 +43,41 @@ export interface Membership {
   readonly assignment: readonly PartitionRef[] | undefined;
 }
 
+/** An offset to commit. */
 export interface PartitionOffset extends PartitionRef {
+  /** The next offset to read, which is the last processed offset plus one. */
   readonly offset: number;
-  /** Of the topic that was read: if that was deleted, the offset is refused. Default: it is of the topic that has the name now. */
+  /**
+   * The ID of the topic that was read. If that topic was deleted, the offset is rejected. By default the offset applies to the
+   * topic that has the name now.
+   */
   readonly topicId?: string;
 }
 
-/** A record looks like a place that can be committed, and would come again. INVALID_REQUEST. */
+/** Throws INVALID_REQUEST unless these are offsets to commit. A record looks like one, but it would be redelivered. */
 export function checkNextOffsets(offsets: readonly PartitionOffset[]): void {
-  if (!offsets.some((entry) => entry instanceof ConsumedRecord)) return;
-  const text =
-    'a record is no offset to commit: that is the next one to read, { topic, partition, offset: record.offset + 1 }';
-  throw new DomainError('INVALID_REQUEST', text);
+  checkPartitions('offsets', offsets);
+  for (const [index, entry] of offsets.entries()) {
+    if (entry instanceof ConsumedRecord) {
+      const text = `offsets[${index}] is a record: commit the next offset to read, { topic, partition, offset: record.offset + 1 }`;
+      throw new DomainError('INVALID_REQUEST', text);
+    }
+    checkArgument(`offsets[${index}].offset`, entry.offset, wholeNumber);
+    checkArgument(`offsets[${index}].topicId`, entry.topicId ?? '', is.string);
+    if ('metadata' in entry && entry.metadata) {
+      throw new DomainError(
+        'INVALID_REQUEST',
+        `offsets[${index}].metadata is not supported: this client commits only offsets`,
+      );
+    }
+  }
 }
 
-/** What became of one partition of a commit. */
+/** The result of a commit for one partition. */
 export interface CommitResult extends PartitionRef {
-  /** The offset that stands now; undefined: none, or it was refused. */
+  /** The offset that is now committed, or undefined if there is none or the commit was rejected. */
   readonly offset: Offset | undefined;
-  /** Of the topic that has the name now; empty: there is none. */
+  /** The ID of the topic that has the name now, or empty if there is none. */
   readonly topicId: string;
   readonly error: DomainError | undefined;
 }

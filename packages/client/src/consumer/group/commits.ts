@@ -1,6 +1,6 @@
 /**
- * Commits how far the program has finished with the partitions of this member, or what it names itself. Each offset goes out once; what the
- * group refuses, because it has given the partition to another member, is told to whoever asked for it.
+ * Commits the offsets up to which the application has processed this member's partitions, or the offsets that it names. Each
+ * offset is sent once. If the group rejects one because the partition has moved to another member, the caller gets the error.
  */
 import { DomainError, formatTopicPartition, isGone } from '@fleetmq/shared';
 import type { CallBounds } from '../../metadata.ts';
@@ -8,7 +8,7 @@ import type { PartitionRef } from '../../offsets.ts';
 import { toClientError } from '../../rpc/errors.ts';
 import type { PartitionProgress } from '../progress.ts';
 import type { RecordReader } from '../reader.ts';
-import { checkNextOffsets, type GroupCalls, type PartitionOffset } from './calls.ts';
+import type { GroupCalls, PartitionOffset } from './calls.ts';
 import type { GroupMember } from './group-member.ts';
 
 /** A partition that this member has. */
@@ -81,7 +81,6 @@ export class GroupCommits {
 
   /** STALE_EPOCH: some of it is not this member's any more. INVALID_REQUEST: an offset is beyond the end of its partition. */
   async named(bounds: CallBounds, offsets: readonly PartitionOffset[]): Promise<void> {
-    checkNextOffsets(offsets);
     await this.#checkEnds(bounds, offsets);
     await this.#commit(bounds, offsets, () => true);
   }
@@ -98,7 +97,7 @@ export class GroupCommits {
     doubtful.forEach((entry, index) => {
       const end = found[index] as number;
       if (entry.offset <= end) return;
-      const text = `offset ${entry.offset} of ${nameOf(entry)} is not committed: the partition ends at ${end}`;
+      const text = `cannot commit offset ${entry.offset} of ${nameOf(entry)}: the partition ends at ${end}`;
       throw new DomainError('INVALID_REQUEST', text);
     });
   }
@@ -111,13 +110,16 @@ export class GroupCommits {
     if (offsets.length === 0) return;
     const held = offsets.map((entry) => this.#held.get(nameOf(entry)));
     const { ref } = this.#member;
-    if (ref === undefined) throw new DomainError('STALE_EPOCH', 'the consumer is no member of its group at the moment');
+    if (ref === undefined) throw new DomainError('STALE_EPOCH', 'the consumer is not currently a member of its group');
     offsets.forEach(({ offset }, index) => {
       const entry = held[index];
       if (entry !== undefined) entry.named = Math.max(entry.named, offset);
     });
     try {
-      const read = offsets.map((entry, index) => ({ topicId: held[index]?.progress?.topicId ?? '', ...entry }));
+      const read = offsets.map((entry, index) => ({
+        ...entry,
+        topicId: entry.topicId ?? held[index]?.progress?.topicId ?? '',
+      }));
       const results = await this.#calls.commit(ref, read, bounds);
       results.forEach(({ error }, index) => {
         const entry = held[index];
@@ -163,7 +165,7 @@ export function refusalOf(thrown: unknown): DomainError {
 
 /** Records that were handed over come again. */
 export function staleError(reason: string, cause?: DomainError): DomainError {
-  const text = `not committed: the group has given the partitions to others, and the records come again (${reason})`;
+  const text = `not committed: the group reassigned the partitions, and their records will be redelivered (${reason})`;
   return new DomainError('STALE_EPOCH', text, { cause });
 }
 

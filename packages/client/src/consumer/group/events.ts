@@ -1,24 +1,29 @@
-/** What a group consumer tells besides records. Listeners are called in the order in which they came. */
+/** A group consumer's events. Listeners are called in the order in which they were added. */
 import { DomainError } from '@fleetmq/shared';
+import { is } from '../../check-options.ts';
 import type { PartitionRef } from '../../offsets.ts';
+import { checkArgument } from '../arguments.ts';
 
 export interface PartitionLag extends PartitionRef {
-  /** Committed records of the partition that the program has not got yet. */
+  /** The distance from the consumer's position to the partition's high watermark. */
   readonly lag: number;
 }
 
+/** The events of `consumer.on`, with their payloads. */
 export interface GroupEvents {
   /**
-   * Partitions have come, or are to go to another member. What is `revoked` is given up when the program has finished with its records and all
-   * listeners have returned or resolved: they can still commit for it.
+   * Partitions were assigned or are being revoked. A revoked partition is released only after the application has finished
+   * its records and every listener has returned or resolved, so listeners can still commit for it.
+   * Kafka: `onPartitionsAssigned` and `onPartitionsRevoked`.
    */
   readonly rebalance: { readonly assigned: readonly PartitionRef[]; readonly revoked: readonly PartitionRef[] };
   /**
-   * The group has removed this member, which joins again by itself. The records of these partitions that were not committed come again, here
-   * or at another member.
+   * The member lost these partitions before it finished with them, and their uncommitted records are redelivered. Either the
+   * group removed the member, which rejoins automatically, or a revocation exceeded `rebalanceTimeoutMs`, in which case
+   * `error.code` is `TIMEOUT`. Kafka: `onPartitionsLost`.
    */
   readonly stale: { readonly lost: readonly PartitionRef[]; readonly error: DomainError };
-  /** How far behind it is, every `commitIntervalMs`; also while the program is slow, or partitions are paused. */
+  /** The member's lag, emitted every `commitIntervalMs`, even while the application is slow or partitions are paused. */
   readonly lag: { readonly total: number; readonly partitions: readonly PartitionLag[] };
 }
 
@@ -27,8 +32,10 @@ export type GroupListener<Name extends keyof GroupEvents> = (event: GroupEvents[
 export class GroupEmitter {
   readonly #listeners = new Map<keyof GroupEvents, Set<GroupListener<never>>>();
 
-  /** Returns what takes the listener away again. */
+  /** Returns a function that removes the listener. */
   on<Name extends keyof GroupEvents>(name: Name, listener: GroupListener<Name>): () => void {
+    checkArgument('event', name, is.oneOf('rebalance', 'stale', 'lag'));
+    checkArgument('listener', listener, is.function);
     const listeners = this.#listeners.get(name) ?? new Set();
     this.#listeners.set(name, listeners);
     listeners.add(listener);
@@ -45,7 +52,7 @@ export class GroupEmitter {
     try {
       await Promise.all(listeners.map(async (listener) => await listener(event)));
     } catch (cause) {
-      throw new DomainError('UNKNOWN_ERROR', `a listener of "${name}" has failed: ${String(cause)}`, { cause });
+      throw new DomainError('UNKNOWN_ERROR', `a "${name}" listener failed: ${String(cause)}`, { cause });
     }
   }
 }

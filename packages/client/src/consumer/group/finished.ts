@@ -1,6 +1,6 @@
 /**
- * How far the program had finished with partitions that the group took from this member, as it does from a process that stands still for long.
- * What was not committed by then comes again; but if it has been deleted meanwhile, nothing is missing that the program has not had.
+ * Remembers how far the application had processed the partitions that it lost, for example after a long process pause. The
+ * uncommitted records are redelivered. If retention has deleted them, that is not an error, because they were processed.
  */
 import type { Offset } from '@fleetmq/shared';
 import type { Placed } from '../plan.ts';

@@ -1,24 +1,32 @@
 /**
- * A consumer that shares the partitions of its topics with the other members of a group, and goes on where the group has come to. Records
- * come at least once: what was not finished and committed when a member ends comes again, at another one or after a restart.
+ * The public group consumer. Delivery is at least once: records that were not processed and committed when a member stopped
+ * are redelivered, to another member or after a restart.
  *
- * Who asks for the next record or batch has finished with the one before. Whoever leaves the loop, by `break` or by an error, has not
- * finished with the one that it had, unless it has called `commit()`.
+ * Requesting the next record or batch marks the previous one as processed. Leaving the loop with `break` or an exception
+ * does not mark the current one, unless the application has called `commit()`.
  */
 
-import { DomainError } from '@fleetmq/shared';
+import { DomainError, whenAborted } from '@fleetmq/shared';
 import { Producer, type ProducerDeps } from '../../producer/producer.ts';
 import { Consumer, endOfRecords } from '../consumer.ts';
 import { RecordReader } from '../reader.ts';
 import type { ConsumedBatch, ConsumedRecord } from '../record.ts';
-import type { GroupMemberRef, PartitionOffset } from './calls.ts';
+import { checkNextOffsets, type GroupMemberRef, type PartitionOffset } from './calls.ts';
 import type { GroupEvents, GroupListener } from './events.ts';
 import { GroupPartitions } from './group-partitions.ts';
-import { checkGroupOptions, type GroupConsumerOptions } from './options.ts';
+import { checkGroupOptions, type GroupConsumerOptions, groupSettingsOf } from './options.ts';
 import { RecordRunner } from './record-runner.ts';
-import { checkDeadLetters, concurrencyOf, laneOf, type RunOptions, workOn } from './run.ts';
+import { checkRunOptions, laneOf, type RunOptions, workOn } from './run.ts';
 import type { TransactedPosition } from './transacted.ts';
 
+/**
+ * A member of a consumer group. It shares the partitions of its topics with the other members and resumes from the group's
+ * committed offsets. Create it with `client.consumer({ group, ... })`, and read it with a loop or with `run`.
+ *
+ * @example
+ * const consumer = client.consumer({ group: 'workers', topic: 'jobs', from: 'earliest', value: codec.string });
+ * for await (const { value } of consumer) await handle(value);
+ */
 export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consumer<Key, Value> {
   readonly #reader: RecordReader<Key, Value>;
   readonly #partitions: GroupPartitions<Key, Value>;
@@ -27,9 +35,10 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
   readonly #isManual: boolean;
   readonly #topics: readonly string[] | RegExp;
 
-  /** INVALID_REQUEST, INVALID_CONFIG. */
-  constructor(options: GroupConsumerOptions<Key, Value>, deps: ProducerDeps) {
-    const settings = checkGroupOptions(options as GroupConsumerOptions<never, never>);
+  /** @throws `INVALID_REQUEST` or `INVALID_CONFIG` for an option that is unknown or invalid. */
+  constructor(given: GroupConsumerOptions<Key, Value>, deps: ProducerDeps) {
+    const options = checkGroupOptions(given);
+    const settings = groupSettingsOf(options);
     const reader = new RecordReader(options, deps);
     const partitions = new GroupPartitions(options, settings, deps, reader);
     super(reader, partitions, { ...options, ...deps });
@@ -41,29 +50,45 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     this.#topics = options.topics instanceof RegExp ? options.topics : settings.topics;
   }
 
-  /** As whom it commits; undefined while it is no member. */
+  /** The member's ID and epoch, or undefined while it is not in the group. Kafka: `groupMetadata()`. */
   get member(): GroupMemberRef | undefined {
     return this.#partitions.member;
   }
 
-  /** Returns what takes the listener away again. An error of a listener ends the consumer. */
+  /**
+   * Adds a listener for `rebalance`, `stale` or `lag`, and returns a function that removes it. If a listener throws or rejects,
+   * the consumer fails.
+   *
+   * @example
+   * consumer.on('rebalance', ({ assigned, revoked }) => console.log({ assigned, revoked }));
+   */
   on<Name extends keyof GroupEvents>(name: Name, listener: GroupListener<Name>): () => void {
     return this.#partitions.events.on(name, listener);
   }
 
   /**
-   * Commits everything that was handed over, or just the given offsets, each the next to be read. While `run` runs: what is finished.
-   * STALE_EPOCH: some of it is not this member's any more, and its records come again.
+   * Commits every record delivered so far, including the current one. During `run`, it commits only processed records.
+   * With `offsets`, it commits exactly those; each is the next offset to read. Kafka: `commitSync()`.
+   *
+   * @throws `STALE_EPOCH` if a partition now belongs to another member, which receives its uncommitted records.
+   * @throws `INVALID_REQUEST` if an offset is past the end of its partition.
+   * @example
+   * await consumer.commit([{ topic: record.topic, partition: record.partition, offset: record.offset + 1 }]);
    */
-  commit(offsets?: readonly PartitionOffset[]): Promise<void> {
-    return this.#partitions.commit(offsets);
+  async commit(offsets?: readonly PartitionOffset[]): Promise<void> {
+    if (offsets !== undefined) checkNextOffsets(offsets);
+    await this.#partitions.commit(offsets);
   }
 
-  /** What `transaction(work, { consumer })` calls for its consumer. INVALID_REQUEST unless only transactions commit for it. */
+  /**
+   * Called by `producer.transaction(work, { consumer })`. Applications do not call it themselves.
+   *
+   * @throws `INVALID_REQUEST` unless the consumer has `commit: 'manual'` and is read by a loop.
+   */
   beginTransaction(): TransactedPosition {
-    if (!this.#isManual || this.#partitions.settlesByItself) {
+    if (!this.#isManual || this.#partitions.running !== undefined) {
       const text =
-        "a consumer in a transaction needs commit: 'manual', and a loop instead of run: else its offsets count without it";
+        "a consumer in a transaction needs commit: 'manual' and a loop instead of run(); otherwise its offsets are committed outside the transaction";
       throw new DomainError('INVALID_REQUEST', text);
     }
     const { transacted } = this.#partitions;
@@ -71,13 +96,13 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     return transacted;
   }
 
-  override batches(): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
-    const batches = super.batches();
+  override batches(...none: []): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
+    const batches = super.batches(...none);
     return this.#commitsEach ? this.#committing(batches) : batches;
   }
 
-  override polls(): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
-    const polls = super.polls();
+  override polls(...none: []): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
+    const polls = super.polls(...none);
     return this.#commitsEach ? this.#committing(polls) : polls;
   }
 
@@ -87,33 +112,48 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
   }
 
   /**
-   * Works on each record, many at once if asked, and commits up to the first one that is not finished. Resolves where `until` says, or when
-   * the consumer is closed. Rejects with the first failure that neither `retry` nor `deadLetterTopic` takes; what runs by then ends first. What
-   * fails after the end of the consumer, or when its partition is to go, is no failure: its record comes again.
+   * Calls `eachRecord` for every record, up to `concurrency` at a time, and commits each partition up to its first unfinished
+   * record. Resolves when `until` is reached or the consumer is closed. KafkaJS: `run({ eachMessage })`.
+   *
+   * It rejects with the first handler error that neither `retry` nor `deadLetterTopic` absorbs, after waiting for the other
+   * running handlers as `close` does. An error while the consumer is closing, or while the record's partition is being
+   * revoked, is ignored, and the record is redelivered.
+   *
+   * @throws `INVALID_REQUEST` or `INVALID_CONFIG` for an option that is unknown or invalid.
+   * @example
+   * await consumer.run({
+   *   eachRecord: ({ value }, { signal }) => fetch(webhook, { method: 'POST', body: value, signal }),
+   *   concurrency: 50,
+   *   retry: { attempts: 5 },
+   * });
    */
   async run(options: RunOptions<Key, Value>): Promise<void> {
-    const concurrency = concurrencyOf(options as RunOptions<never, never>);
-    checkDeadLetters(options.deadLetterTopic, this.#topics);
+    const checked = checkRunOptions(options, this.#topics);
     this.#reader.claim();
-    this.#partitions.settlesByItself = true;
-    const runner = new RecordRunner(concurrency, this.#reader.signal, {
-      onSettled: this.#commitsEach ? () => this.#partitions.commitAll() : undefined,
-      // It may wait for a record that never comes.
-      onFailed: () => this.#reader.stop(),
+    const runner = new RecordRunner(Math.floor(checked.concurrency ?? 1), this.#reader.signal, {
+      onSettled: () => (this.#commitsEach ? this.#partitions.commitAll() : this.#reader.yieldIfDue()),
+      onFailed: () => {
+        // The reader may be waiting for a record that never arrives.
+        this.#reader.stop();
+        this.#partitions.interrupt(new DomainError('CANCELLED', 'the handler failed on another record'));
+      },
     });
-    // Not at once: the news may come from the work itself.
+    // Deferred, because a handler may have caused the change.
     this.#reader.onChange = () => queueMicrotask(() => runner.look());
     let deadLetters: Producer | undefined;
     const openDeadLetters = (): Producer => {
       deadLetters ??= new Producer({}, { ...this.#deps, onClosed: () => undefined });
       return deadLetters;
     };
+    // The records that arrived before a fetch error are still processed.
+    const work = this.#feed(runner, checked, openDeadLetters).finally(() => runner.drainUnpaused());
+    this.#partitions.running = work.catch(() => undefined);
+    // Whatever stops the reader, `close` limits the wait for the handlers that are still running.
+    const stopped = new Promise<void>((resolve) => whenAborted(this.#reader.signal, resolve));
     try {
-      await this.#feed(runner, options, openDeadLetters);
-    } catch (error) {
-      // The records that arrived before a fetch error are still processed.
-      await runner.drainUnpaused();
-      throw error;
+      await Promise.race([work, stopped.then(() => this.close())]);
+      runner.assertNoFailure();
+      this.#reader.assertNotAborted();
     } finally {
       await this.close();
       await deadLetters?.close();
@@ -121,7 +161,6 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
   }
 
   async #feed(runner: RecordRunner, options: RunOptions<Key, Value>, openDeadLetters: () => Producer): Promise<void> {
-    const { signal } = this.#reader;
     await this.begin();
     for (let batch = await this.#reader.next(); batch !== undefined; batch = await this.#reader.next()) {
       const { records, buffered } = batch;
@@ -135,13 +174,11 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
       const taken = runner.take(progress, offsets, end);
       for (const record of records) {
         const lane = laneOf(record as ConsumedRecord<never, never>, options.byKey ?? true);
-        const work = () =>
-          workOn(record, options, { signal, stopped: progress.stopped }, this.#deps.ports, openDeadLetters);
+        const work = () => workOn(record, options, progress, this.#deps.ports, openDeadLetters);
         await runner.push({ lane, taken, offset: record.offset, work });
       }
     }
     await runner.drain();
-    this.#reader.assertNotAborted();
   }
 
   async *#committing<Item>(items: AsyncIterable<Item>): AsyncGenerator<Item, void, undefined> {

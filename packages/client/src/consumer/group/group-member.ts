@@ -1,9 +1,9 @@
 /**
- * One membership in a consumer group (KIP-848), kept alive: join, heartbeat after heartbeat, leave. It tells what the group lets it read,
- * and says itself when something that was taken away is given up. Who is removed from the group joins again under a new id.
+ * Keeps one group membership alive (KIP-848): it joins, sends heartbeats and leaves. It reports each assignment, and tells the
+ * coordinator when a revoked partition has been released. A member that the group removes rejoins under a new ID.
  *
- * One call at a time, so that what it says of its partitions is never older than what it was told. A coordinator that cannot be reached
- * is asked again without end by a member: the partitions stay with who has them. Final errors end the membership.
+ * It makes one call at a time, so the partitions that it reports are never older than the last response. A member retries an
+ * unreachable coordinator indefinitely, and partitions stay with their owners meanwhile. A fatal error ends the membership.
  */
 import { DomainError, formatTopicPartition, randomId } from '@fleetmq/shared';
 import type { CallBounds } from '../../metadata.ts';
@@ -227,7 +227,7 @@ export class GroupMember {
   }
 }
 
-const leftLate = new DomainError('CANCELLED', 'the member leaves its group');
+const leftLate = new DomainError('CANCELLED', 'the member is leaving its group');
 
 /** Whoever hears it as a member is none any more. */
 function isRemoval({ code }: DomainError): boolean {

@@ -1,18 +1,20 @@
 /**
- * The partitions that a group gives to this member: each is read from where the group has come to, and given up when it is to go.
+ * The partitions that the group has assigned to this member. Each is read from the group's committed offset until it is
+ * revoked (see `revocations.ts`), and a change to one partition does not affect the others.
  *
- * Never committed is what the program has not finished with. A partition that goes is not handed over any more from the next record on; it is
- * given up when the program has finished with what it has in hand and that is committed. The other partitions do not notice.
+ * A record that the application has not finished is never committed automatically. A member that is closing starts no new
+ * partition, but it keeps committing and releasing partitions until its work in progress has finished.
  */
-import { type DomainError, isGone, pause, type Timer } from '@fleetmq/shared';
+import { DomainError, isGone, pause, type Timer } from '@fleetmq/shared';
 import type { CallBounds } from '../../metadata.ts';
 import type { PartitionRef } from '../../offsets.ts';
 import { cancelled, toClientError } from '../../rpc/errors.ts';
-import { retryDelayMs, sleep, withDeadline } from '../../rpc/retry.ts';
+import { retryDelayMs, sleep } from '../../rpc/retry.ts';
 import type { ConsumerDeps } from '../options.ts';
 import { originOf } from '../plan.ts';
 import { PartitionProgress, type Until } from '../progress.ts';
 import type { PartitionSource, RecordReader } from '../reader.ts';
+import { sharedAbortController } from '../signals.ts';
 import { GroupCalls, type GroupMemberRef, type PartitionOffset } from './calls.ts';
 import { GroupCommits, type HeldPartition, nameOf } from './commits.ts';
 import { GroupEmitter, type GroupEvents } from './events.ts';
@@ -20,6 +22,7 @@ import { FinishedOffsets } from './finished.ts';
 import { GroupMember } from './group-member.ts';
 import type { GroupSettings } from './options.ts';
 import { type GroupPosition, GroupPositions } from './positions.ts';
+import { Revocations } from './revocations.ts';
 import { Rewinds } from './rewinds.ts';
 import { TransactedPosition } from './transacted.ts';
 
@@ -39,6 +42,9 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
   readonly #member: GroupMember;
   readonly #commits: GroupCommits;
   readonly #rewinds: Rewinds;
+  readonly #revocations: Revocations;
+  /** Aborts when `close` takes over the commits. */
+  readonly #leaving = sharedAbortController();
   readonly #held = new Map<string, HeldPartition>();
   readonly #ready = Promise.withResolvers<void>();
   #wanted: ReadonlySet<string> = new Set();
@@ -46,8 +52,8 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
   #ticking: Timer | undefined;
   #isCommitting = false;
   #isMeasuring = false;
-  /** The program says itself which of its records are finished. */
-  settlesByItself = false;
+  /** Set by `run`, which marks records as processed itself. Resolves when its last handler has returned. */
+  running: Promise<void> | undefined;
 
   constructor(
     options: { readonly group: string; readonly until?: Until },
@@ -61,7 +67,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     this.#reader = reader;
     this.#calls = new GroupCalls(deps, options.group);
     this.#places = new GroupPositions(this.#calls, settings);
-    this.#member = new GroupMember({ ...settings, leaveTimeoutMs: settings.closeTimeoutMs }, this.#calls, deps.ports, {
+    this.#member = new GroupMember(settings, this.#calls, deps.ports, {
       onAssignment: (partitions) => this.#onAssignment(partitions),
       onLost: (error) => this.#onLost(error),
       onFailed: (error) => this.#fail(error),
@@ -70,12 +76,30 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     this.transacted = new TransactedPosition(this.#calls, this.#member, this.#held, reader);
     const { transacted } = this;
     this.#rewinds = new Rewinds({ member: this.#member, held: this.#held, reader, transacted, ports: deps.ports });
+    this.#revocations = new Revocations({
+      timeoutMs: settings.revocationTimeoutMs,
+      timers: deps.ports.timers,
+      reader,
+      places: this.#places,
+      commits: this.#commits,
+      transacted,
+      isHeld: (entry) => this.#isHeld(entry),
+      isAssigned: (ref) => this.#wanted.has(nameOf(ref)),
+      announce: (revoked) => this.events.emit('rebalance', { assigned: [], revoked }),
+      commit: (entries) => this.#commitAtLast(entries, this.#leaving.signal),
+      release: (entries, overdue) => this.#release(entries, overdue),
+      onFailed: (error) => this.#fail(error),
+    });
     this.#ready.promise.catch(() => undefined); // Whoever reads hears of it from the reader, too.
     reader.followGroup(({ topic }) => void this.#lookAtTopic(topic));
   }
 
   get member(): GroupMemberRef | undefined {
     return this.#member.ref;
+  }
+
+  get closeTimeoutMs(): number {
+    return this.#settings.closeTimeoutMs;
   }
 
   async start(): Promise<void> {
@@ -98,17 +122,29 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     }
   }
 
-  async close(): Promise<void> {
-    const { closeTimeoutMs: timeoutMs } = this.#settings;
+  interrupt(reason: DomainError): void {
+    for (const { progress } of this.#held.values()) progress?.interrupt(reason);
+  }
+
+  async idle(): Promise<void> {
+    await this.running;
+    await this.transacted.ended();
+  }
+
+  async close(expired: DomainError | undefined): Promise<void> {
+    const { leaveTimeoutMs: timeoutMs } = this.#settings;
+    this.#leaving.abort();
+    this.#revocations.close();
     this.#ticking?.cancel();
+    if (expired !== undefined) for (const { progress } of this.#held.values()) progress?.abandon(expired);
     try {
-      await this.#free(timeoutMs);
       await this.#rewinds.settled({ timeoutMs }).catch(() => undefined);
       await this.#commitDue({ timeoutMs });
     } catch {
-      // The records come again, which is what a group promises.
+      // The records are redelivered, which at-least-once delivery allows.
     }
     await this.#member.leave();
+    this.interrupt(cancelled(this.#reader.signal.reason));
   }
 
   noteSeek(progress: PartitionProgress): void {
@@ -127,29 +163,22 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
   /** Commits all that the program has finished with, however long that takes. What has gone to other members comes again, and `stale` tells. */
   async commitAll(): Promise<void> {
     this.#settleAll();
-    await this.#commitAtLast([...this.#held.values()]);
+    await this.#commitAtLast([...this.#held.values()], this.#reader.signal);
   }
 
   /** The program has finished with all that it has got, unless it says itself with what. */
   #settleAll(): void {
-    if (!this.settlesByItself) for (const { progress } of this.#held.values()) progress?.settle();
-  }
-
-  /** The program has ended what it was at: a transaction, or the records that `run` has given it. */
-  async #free(timeoutMs: number): Promise<void> {
-    const running = this.settlesByItself ? [...this.#held.values()].map(({ progress }) => progress?.free()) : [];
-    const ended = Promise.all([this.transacted.ended(), ...running]);
-    await withDeadline(ended, 'work on records', this.#deps.ports.timers, { timeoutMs }).catch(() => undefined);
+    if (this.running === undefined) for (const { progress } of this.#held.values()) progress?.settle();
   }
 
   #onAssignment(partitions: readonly PartitionRef[]): void {
-    if (this.#reader.signal.aborted) return;
+    if (this.#leaving.signal.aborted) return;
     this.#wanted = new Set(partitions.map(nameOf));
     this.#places.noteAssignment(partitions);
     const leaving = [...this.#held.values()].filter(
       ({ ref, isLeaving }) => !isLeaving && !this.#wanted.has(nameOf(ref)),
     );
-    this.#letGo(leaving);
+    this.#revocations.revoke(leaving);
     this.#take(partitions.filter((ref) => !this.#held.has(nameOf(ref))));
     const placed = Promise.all([...this.#held.values()].map((entry) => entry.placed));
     void placed.then(() => this.#ready.resolve());
@@ -162,6 +191,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     });
     if (entries.length === 0) return;
     for (const entry of entries) this.#held.set(nameOf(entry.ref), entry);
+    if (this.#reader.signal.aborted) return;
     const placed = this.#place(entries).catch((error: unknown) => this.#fail(error));
     for (const entry of entries) entry.placed = placed;
   }
@@ -237,45 +267,25 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     for (const { ref, progress } of entries) {
       this.#held.delete(nameOf(ref));
       this.#reader.remove(progress as PartitionProgress);
+      progress?.interrupt(new DomainError('TOPIC_NOT_FOUND', `topic ${ref.topic} was deleted and recreated`));
     }
     this.#take(entries.map(({ ref }) => ref));
   }
 
-  /** Those that the program has nothing of in hand go together, the others each in its time. */
-  #letGo(entries: readonly HeldPartition[]): void {
-    for (const entry of entries) {
-      entry.isLeaving = true;
-      if (entry.progress !== undefined) this.#reader.remove(entry.progress);
+  /** Gives revoked partitions back to the group. `overdue` is present if the application had not finished with them. */
+  #release(entries: readonly HeldPartition[], overdue: DomainError | undefined): void {
+    const held = entries.filter((entry) => this.#isHeld(entry));
+    // `close` commits the partitions that are still held, and then leaves.
+    if (held.length === 0 || this.#leaving.signal.aborted) return;
+    this.transacted.noteGone(held);
+    for (const { ref, progress } of held) {
+      this.#held.delete(nameOf(ref));
+      progress?.interrupt(new DomainError('CANCELLED', `the group revoked ${nameOf(ref)}`));
+      // The group may have assigned it back in the meantime.
+      if (this.#wanted.has(nameOf(ref))) this.#take([ref]);
+      else this.#member.giveUp(ref);
     }
-    const isFree = ({ progress }: HeldPartition): boolean => progress?.isFree === true;
-    const busy = entries.filter((entry) => !isFree(entry)).map((entry) => [entry]);
-    for (const group of [entries.filter(isFree), ...busy]) {
-      if (group.length > 0) this.#release(group).catch((error: unknown) => this.#fail(error));
-    }
-  }
-
-  async #release(entries: readonly HeldPartition[]): Promise<void> {
-    const read = new Set(entries.filter(({ progress }) => progress !== undefined));
-    for (const { ref, placed, progress } of entries) {
-      if (progress === undefined && (await this.#places.isSettled(ref, this.#reader.bounds()))) continue;
-      await placed;
-      await progress?.free();
-    }
-    await this.transacted.ended();
-    const isStillHeld = (entry: HeldPartition): boolean => this.#isHeld(entry);
-    if (!entries.some(isStillHeld)) return;
-    const revoked = entries.filter((entry) => read.has(entry)).map(({ ref }) => ref);
-    if (revoked.length > 0) await this.events.emit('rebalance', { assigned: [], revoked });
-    await this.#commitAtLast(entries);
-    // `close` commits what is held, and leaves then.
-    if (this.#reader.signal.aborted) return;
-    this.transacted.noteGone(entries.filter(isStillHeld));
-    for (const entry of entries.filter(isStillHeld)) {
-      this.#held.delete(nameOf(entry.ref));
-      // It may have been given back meanwhile.
-      if (this.#wanted.has(nameOf(entry.ref))) this.#take([entry.ref]);
-      else this.#member.giveUp(entry.ref);
-    }
+    if (overdue !== undefined) this.#tell('stale', { lost: held.map(({ ref }) => ref), error: overdue });
   }
 
   /** What is committed without a word of the program. */
@@ -285,10 +295,9 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     return this.#commits.settled(bounds, entries);
   }
 
-  /** Until it is done, or not this member's matter any more. */
-  async #commitAtLast(entries: readonly HeldPartition[]): Promise<void> {
+  /** Retries until the commit succeeds, the partitions belong to another member, or `signal` aborts. */
+  async #commitAtLast(entries: readonly HeldPartition[], signal: AbortSignal): Promise<void> {
     const { random, timers } = this.#deps.ports;
-    const { signal } = this.#reader;
     for (let attempt = 1; !signal.aborted; attempt++) {
       try {
         return await this.#commitDue(this.#bounds, entries);
@@ -309,7 +318,10 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     this.#commits.noteLost(lost, error);
     if (this.#settings.commit !== 'manual') this.#finished.noteLost(lost);
     this.transacted.noteGone(lost);
-    for (const { progress } of lost) if (progress?.isStopped === false) this.#reader.remove(progress);
+    for (const { progress } of lost) {
+      if (progress?.isStopped === false) this.#reader.remove(progress);
+      progress?.abandon(error);
+    }
     this.#tell('stale', { lost: lost.map(({ ref }) => ref), error });
   }
 

@@ -1,57 +1,75 @@
-/** The options of a consumer that shares the partitions of its topics with the other members of a group. */
+/** A group consumer's options, with their defaults and limits. */
 import { DomainError } from '@fleetmq/shared';
+import { checkOptions, is, type Rules } from '../../check-options.ts';
 import type { Position } from '../../offsets.ts';
-import { inRange, timerMsMax } from '../../producer/options.ts';
-import { oneTopicAsList, type ReaderOptions } from '../options.ts';
+import { checkArgument, nonEmptyString } from '../arguments.ts';
+import { checkReading, type ReaderOptions, readingHints, readingRules } from '../options.ts';
 
+/** The options of a group consumer. Pass exactly one of `topic` and `topics`. */
 export interface GroupConsumerOptions<Key, Value> extends ReaderOptions<Key, Value> {
-  /** 1 to 249 characters. */
+  /** The group's name, 1 to 249 characters long. Kafka: `group.id`. */
   readonly group: string;
-  /** One topic. Exactly one of `topic` and `topics`. */
+  /** Subscribes to one topic. */
   readonly topic?: string;
   /**
-   * Several topics by name; or all whose name matches, also those that are made later. The servers match (RE2 syntax, no look-around and no
-   * back references; `i` is the only flag that counts); topics of the cluster itself never do.
+   * Subscribes to several topics by name, or to every topic that matches a pattern, including topics created later. The
+   * brokers match patterns with RE2, which has no lookaround or backreferences, and `i` is the only flag that applies.
+   * Internal topics never match.
    */
   readonly topics?: readonly string[] | RegExp;
   /**
-   * Where to begin in topics of which the group has committed nothing. Default `latest`. What is added later is read from its beginning: a
-   * partition, or a topic that matches the expression of a group that has begun.
+   * Where to start in topics for which the group has no committed offsets. Default `'latest'`, so a new group skips existing
+   * records. Partitions and matching topics that are added later are read from the beginning. Kafka: `auto.offset.reset`.
    */
   readonly from?: Position;
   /**
-   * Where to end: the end of each partition as of when it came (who has none stands by, for those of a member that leaves, unless nobody has any),
-   * or after so many records. Default: never.
+   * Where to stop: `'end'` for each partition's end offset as of its assignment, or after `{ count }` records. With `'end'`,
+   * a member without partitions waits to take over from the others, unless no member has any. By default the consumer
+   * keeps waiting for new records.
    */
   readonly until?: 'end' | { readonly count: number };
   /**
-   * What the program has finished with is committed by itself, every `commitIntervalMs` and when partitions go (`auto`, the default) or
-   * before the next record or batch is handed over (`each`); or only `commit()` does it (`manual`).
+   * When processed records are committed. Kafka: `enable.auto.commit`.
+   *
+   * - `'auto'` (default): every `commitIntervalMs`, before a partition is revoked, and on close.
+   * - `'each'`: before the next record or batch is delivered.
+   * - `'manual'`: only by `commit()` or a transaction.
    */
   readonly commit?: 'auto' | 'each' | 'manual';
-  /** Between two commits of `auto`, and two `lag` events. Default 5,000 ms. */
+  /** The interval of automatic commits and `lag` events. Default 5,000 ms, at least 10. Kafka: `auto.commit.interval.ms`. */
   readonly commitIntervalMs?: number;
   /**
-   * Makes a static member: whoever comes back with the same id before its session ends gets the same partitions, and the others do not
-   * notice. Unique in the group. Such a member does not leave when it is closed.
+   * Makes the member static: if it restarts with the same ID before its session expires, it keeps its partitions without a
+   * rebalance. The ID must be unique in the group. A static member does not leave on close. Kafka: `group.instance.id`.
    */
   readonly instanceId?: string;
-  /** The rack, or zone, of this program, as brokers have it in `node.rack`: of what it is to read, it gets what is led there. Default: none. */
+  /**
+   * This program's rack or zone. The group prefers to assign it partitions led by brokers with the same `node.rack`.
+   * Default: none. Kafka: `client.rack`.
+   */
   readonly rackId?: string;
   /**
-   * How the group shares partitions out: equally, with few of them moving (`uniform`, the default), or neighbours together (`range`), so that of
-   * topics with as many partitions a member has the same numbers. Members that differ go by what most of them say.
+   * How the group assigns partitions. `'uniform'` (default) balances them and moves as few as possible. `'range'` gives a
+   * member the same partition numbers of equally sized topics. If members disagree, the majority decides.
+   * Kafka: `group.remote.assignor`.
    */
   readonly assignor?: 'uniform' | 'range';
-  /** How long the program may take to finish with records of a partition that goes to another member. Default 60,000 ms. */
+  /**
+   * How long the application may take to finish its work on a revoked partition. After that, the member aborts the
+   * handler's signal, releases the partition, emits `stale`, and keeps its other partitions. The new owner receives the
+   * unfinished records. Default 60,000 ms, from 1,000 to 600,000. The closest Kafka setting is `max.poll.interval.ms`.
+   */
   readonly rebalanceTimeoutMs?: number;
-  /** Of an open transaction, the last commit and the farewell, when the consumer is closed. Default 5,000 ms. */
+  /**
+   * How long `close()` waits for running handlers and an open transaction, unless it is given a `timeoutMs`.
+   * Default 30,000 ms. If set, it also replaces the 5,000 ms timeouts of the final commit and of LeaveGroup.
+   */
   readonly closeTimeoutMs?: number;
 }
 
 export interface GroupSettings {
   readonly topics: readonly string[];
-  /** For the whole name of a topic; empty: none. */
+  /** Matches the whole topic name. Empty if there is no pattern. */
   readonly topicPattern: string;
   readonly from: Position;
   readonly commit: 'auto' | 'each' | 'manual';
@@ -59,54 +77,83 @@ export interface GroupSettings {
   readonly instanceId: string;
   readonly rackId: string;
   readonly assignor: 'uniform' | 'range';
+  /** When the member releases a revoked partition on which the application is still working. */
+  readonly revocationTimeoutMs: number;
+  /** When the coordinator evicts a member that has not released a revoked partition. */
   readonly rebalanceTimeoutMs: number;
   readonly closeTimeoutMs: number;
+  /** The timeout of each call that `close` makes. */
+  readonly leaveTimeoutMs: number;
   readonly unavailableTimeoutMs: number;
 }
 
-/** INVALID_REQUEST for what makes no sense, INVALID_CONFIG for what is out of range. */
-export function checkGroupOptions(options: GroupConsumerOptions<never, never>): GroupSettings {
-  const { group, topic, commit = 'auto', instanceId = '', rackId = '', assignor = 'uniform' } = options;
-  const named = options.topics ?? (topic === undefined ? [] : [topic]);
-  if (typeof named === 'string') throw oneTopicAsList(named);
-  const topics = named instanceof RegExp ? [] : named;
-  const topicPattern = named instanceof RegExp ? patternOf(named) : '';
-  if (group === '') throw new DomainError('INVALID_REQUEST', 'group is empty: give the group a name');
-  if (
-    (topics.length === 0 && topicPattern === '') ||
-    (topic !== undefined && options.topics !== undefined) ||
-    'assignment' in options
-  ) {
-    const text = `a consumer of group ${group} needs exactly one of topic and topics: the group assigns the partitions`;
+/** The default of the brokers' `groups.rebalance-timeout-max-ms`. */
+const rebalanceTimeoutMaxMs = 600_000;
+/** The time that a member needs to learn of a revocation, commit, and report the release. */
+const releaseMarginMs = 20_000;
+
+const rules: Rules<GroupConsumerOptions<never, never>> = {
+  ...readingRules,
+  group: is.anything,
+  commit: is.oneOf('auto', 'each', 'manual'),
+  commitIntervalMs: is.number(10),
+  instanceId: is.string,
+  rackId: is.string,
+  assignor: is.oneOf('uniform', 'range'),
+  rebalanceTimeoutMs: is.number(1000, rebalanceTimeoutMaxMs),
+  closeTimeoutMs: is.number(1),
+};
+
+const hints = {
+  ...readingHints,
+  discoverMs: 'a group finds new partitions with every heartbeat',
+  sessionTimeout: 'the brokers set it, as groups.session-timeout-ms',
+  sessionTimeoutMs: 'the brokers set it, as groups.session-timeout-ms',
+};
+
+/** Validates the options and returns those that are present. Throws INVALID_REQUEST or INVALID_CONFIG. */
+export function checkGroupOptions<Key, Value>(
+  given: GroupConsumerOptions<Key, Value>,
+): GroupConsumerOptions<Key, Value> {
+  const options = checkOptions('consumer()', given, rules, { hints, shared: ['assignment'] });
+  const { group, topic, topics = [], until } = options;
+  checkArgument('group', group, nonEmptyString);
+  const names = topics instanceof RegExp ? [] : topics;
+  checkReading({ ...options, topics: names }, 'a list of topic names or a RegExp (use topic for one)');
+  const isSubscribed = topic === undefined ? topics instanceof RegExp || names.length > 0 : !('topics' in options);
+  if (!isSubscribed || ('assignment' in given && given.assignment !== undefined && given.assignment !== null)) {
+    const text = `a consumer in group ${group} needs exactly one of topic and topics, and no assignment: the group assigns the partitions`;
     throw new DomainError('INVALID_REQUEST', text);
   }
-  const { until } = options;
-  if (until !== undefined && until !== 'end' && !(typeof until === 'object' && 'count' in until)) {
-    const text = `until is ${String(until)}: a consumer of a group ends at "end" or after { count }, or not at all`;
-    throw new DomainError('INVALID_REQUEST', text);
+  if (until !== undefined) {
+    const endOrCount = is.rule('"end" or { count } in a group', (value) => value === 'end' || 'count' in Object(value));
+    checkArgument('until', until, endOrCount);
   }
-  if (commit !== 'auto' && commit !== 'each' && commit !== 'manual') {
-    throw new DomainError('INVALID_CONFIG', `commit is ${String(commit)}, expected auto, each or manual`);
-  }
-  if (assignor !== 'uniform' && assignor !== 'range') {
-    throw new DomainError('INVALID_CONFIG', `assignor is ${String(assignor)}, expected uniform or range`);
-  }
+  return options;
+}
+
+/** Applies the defaults to options that have been validated. */
+export function groupSettingsOf(options: GroupConsumerOptions<unknown, unknown>): GroupSettings {
+  const { topics = [options.topic as string] } = options;
+  const rebalanceTimeoutMs = Math.min((options.rebalanceTimeoutMs ?? 60_000) + releaseMarginMs, rebalanceTimeoutMaxMs);
   return {
-    topics,
-    topicPattern,
-    commit,
-    instanceId,
-    rackId,
-    assignor,
+    topics: topics instanceof RegExp ? [] : topics,
+    topicPattern: topics instanceof RegExp ? patternOf(topics) : '',
     from: options.from ?? 'latest',
+    commit: options.commit ?? 'auto',
+    commitIntervalMs: options.commitIntervalMs ?? 5000,
+    instanceId: options.instanceId ?? '',
+    rackId: options.rackId ?? '',
+    assignor: options.assignor ?? 'uniform',
+    revocationTimeoutMs: rebalanceTimeoutMs - releaseMarginMs,
+    rebalanceTimeoutMs,
+    closeTimeoutMs: options.closeTimeoutMs ?? 30_000,
+    leaveTimeoutMs: options.closeTimeoutMs ?? 5000,
     unavailableTimeoutMs: options.unavailableTimeoutMs ?? 120_000,
-    commitIntervalMs: inRange('commitIntervalMs', options.commitIntervalMs ?? 5000, 10, timerMsMax),
-    rebalanceTimeoutMs: inRange('rebalanceTimeoutMs', options.rebalanceTimeoutMs ?? 60_000, 1000, 600_000),
-    closeTimeoutMs: inRange('closeTimeoutMs', options.closeTimeoutMs ?? 5000, 1, timerMsMax),
   };
 }
 
-/** RE2 for whole names. An expression finds its match anywhere, unless it has anchors. */
+/** The brokers match the whole name, whereas a RegExp without anchors matches anywhere. */
 function patternOf({ source, flags }: RegExp): string {
   return `${flags.includes('i') ? '(?i)' : ''}.*(?:${source}).*`;
 }

@@ -1,7 +1,7 @@
 /**
- * Where a member begins in the partitions that it is given: where the group has come to; in a topic that the group has not begun, where the
- * program wants to. What was added since is read from its beginning: a partition, a topic that has come to match the pattern, a topic that was
- * deleted and made anew.
+ * Decides where a member starts in a newly assigned partition: at the group's committed offset, or at `from` if the group has
+ * not started the topic. Anything added since is read from the beginning: a new partition, a topic that now matches the
+ * pattern, or a topic that was deleted and recreated.
  */
 import type { CallBounds } from '../../metadata.ts';
 import type { PartitionRef } from '../../offsets.ts';

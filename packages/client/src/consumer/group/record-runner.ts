@@ -1,9 +1,9 @@
 /**
- * Works on many records at once and keeps the order where it matters: records of one lane (a key, or a partition) run one after the other,
- * lanes side by side. Says of each partition how far everything is finished: up to the first record that is not.
+ * Processes many records concurrently. Records in one lane (a key or a partition) run in order, and lanes run in parallel.
+ * Each partition is settled up to its first unfinished record.
  *
- * Bounds: `concurrency` records run; so many more wait that the lanes seldom run dry (`aheadFactor`), then the reading waits. Those of a paused
- * partition, at most what had been taken and the rest of a batch, wait beside them until it is resumed.
+ * Limits: `concurrency` records run, and `aheadFactor` times as many wait, so that lanes seldom run dry. Reading then blocks.
+ * A paused partition's records (those already queued and the rest of one batch) wait outside that limit until it is resumed.
  */
 import type { PartitionProgress } from '../progress.ts';
 
@@ -26,7 +26,7 @@ export interface Task {
 
 export interface RunnerHooks {
   /** Awaited behind each record, before another one takes its place. */
-  readonly onSettled?: (() => Promise<void>) | undefined;
+  readonly onSettled?: (() => Promise<void> | undefined) | undefined;
   /** The first failure: nothing more will begin. */
   readonly onFailed?: (() => void) | undefined;
 }
@@ -80,20 +80,24 @@ export class RecordRunner {
     }
     this.#fill();
     while (this.#isFull && !this.#hasFailed) await this.#change();
-    if (this.#hasFailed) throw this.#error;
+    this.assertNoFailure();
   }
 
   /** Resolves when everything has ended. Rejects with the first error. */
   async drain(): Promise<void> {
     this.#fill();
     while (this.#running > 0 || this.#waiting > 0) await this.#change();
-    if (this.#hasFailed) throw this.#error;
+    this.assertNoFailure();
   }
 
   /** Resolves when only the tasks of paused partitions are left. Rejects with the first error. */
   async drainUnpaused(): Promise<void> {
     this.#fill();
     while (this.#running > 0) await this.#change();
+    this.assertNoFailure();
+  }
+
+  assertNoFailure(): void {
     if (this.#hasFailed) throw this.#error;
   }
 
@@ -146,9 +150,10 @@ export class RecordRunner {
     progress.hold();
     try {
       await work();
-      open.delete(offset);
+      if (!progress.isAbandoned) open.delete(offset);
       if (jumps === progress.jumps) progress.settle(open.values().next().value ?? taken.end);
-      if (this.#hooks.onSettled !== undefined) await this.#hooks.onSettled();
+      const hook = this.#hooks.onSettled?.();
+      if (hook !== undefined) await hook;
     } catch (error) {
       // Work that ends because the consumer does, or its partition goes, is no failure: its record comes again.
       if (!this.#signal.aborted && !progress.isStopped) {

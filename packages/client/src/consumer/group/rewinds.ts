@@ -1,9 +1,10 @@
 /**
- * Lets commits follow a program that goes back behind what the group has committed. An offset never goes back under one hold of a partition
- * (KIP-1251), so the member lets the partition go and gets it anew, in one heartbeat.
+ * Lets commits follow a seek to before the committed offset. An offset cannot decrease within one assignment of a partition
+ * (KIP-1251), so the member releases the partition and takes it again in a single heartbeat.
  *
- * Invariants: the program has nothing of the partition in hand from before that heartbeat until its answer, since another member gets the
- * partition if the group has just planned so. What was in hand before is committed under the old hold, or refused.
+ * Invariants: the application holds no record of the partition from before that heartbeat until its response, because the
+ * group may just have planned the partition for another member. Earlier records are committed under the old assignment, or
+ * rejected.
  */
 import { DomainError } from '@fleetmq/shared';
 import type { CallBounds } from '../../metadata.ts';
@@ -44,7 +45,7 @@ export class Rewinds {
   async settled(bounds: CallBounds): Promise<void> {
     for (const progress of this.#running.keys()) {
       if (progress.isFree) continue;
-      const text = `${nameOf(progress)} was moved back while records of it are in hand: finish with them first (ask for the next), then commit`;
+      const text = `${nameOf(progress)} was rewound while its records are still in hand: request the next record or batch, then commit`;
       throw new DomainError('INVALID_REQUEST', text);
     }
     if (this.#running.size === 0) return;

@@ -1,67 +1,99 @@
-/** What `run` does with a record: the program's work, again if it fails, and at last the dead-letter topic. */
+/** What `run` does with one record: it calls the handler, retries it, and finally writes the record to the dead-letter topic. */
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
+import { checkOptions, checkValue, is, type Rules } from '../../check-options.ts';
 import type { ClientPorts } from '../../ports.ts';
 import { murmur2 } from '../../producer/murmur2.ts';
-import { inRange, timerMsMax } from '../../producer/options.ts';
 import type { Producer } from '../../producer/producer.ts';
 import { toClientError } from '../../rpc/errors.ts';
 import { retryDelayMs, sleep } from '../../rpc/retry.ts';
+import { checkArgument, nonEmptyString } from '../arguments.ts';
+import type { PartitionProgress } from '../progress.ts';
 import type { ConsumedRecord } from '../record.ts';
 
+/** The second argument of `eachRecord`. */
 export interface RecordContext {
-  /** From 1. */
+  /** The number of this attempt, starting at 1. */
   readonly attempt: number;
-  /** Aborts when the consumer ends: whoever takes long may stop, and the record comes again. */
+  /**
+   * Aborts when the handler should stop: `close` or a revocation has timed out, the member has lost the partition, the
+   * consumer's own `signal` has aborted, or another record has failed `run`. Throw to have the record redelivered.
+   */
   readonly signal: AbortSignal;
 }
 
+/** How `run` retries a handler that throws. */
 export interface RetryPolicy {
-  /** In all, at least 1. */
+  /** The total number of attempts, including the first. At least 1. */
   readonly attempts: number;
-  /** Before the second attempt; each further pause is twice as long, and all are jittered. Default 100 ms. */
+  /** The delay before the second attempt. It doubles with each further attempt, with jitter. Default 100 ms. */
   readonly baseMs?: number;
-  /** Default 10,000 ms. */
+  /** The longest delay between attempts. Default 10,000 ms. */
   readonly maxMs?: number;
 }
 
 export interface RunOptions<Key, Value> {
   /**
-   * The record is finished when it returns or resolves. To end `run` from here, call `consumer.close()` without `await`: it waits for the records that are
-   * worked on, this one included.
+   * Processes one record, which counts as processed when this returns or resolves. To end `run` from here, call
+   * `consumer.close()` without `await`, because `close` waits for this handler too.
    */
   readonly eachRecord: (record: ConsumedRecord<Key, Value>, context: RecordContext) => unknown;
-  /** Records that are worked on at once. Default 1, at most 10,000. */
+  /** How many records are processed at once. Default 1, at most 10,000. */
   readonly concurrency?: number;
-  /** Default true: the records of a key one after the other, others side by side. False: those of a partition one after the other. */
+  /**
+   * If true (default), records with the same key are processed in order and all others concurrently. If false, each
+   * partition is processed in order.
+   */
   readonly byKey?: boolean;
-  /** Default: one attempt. The records behind a failing one in its key or partition wait. */
+  /** Retries a handler that throws. Later records with the same key or partition wait. Default: no retries. */
   readonly retry?: RetryPolicy;
-  /** Takes the records whose last attempt has failed. Not to be read by the same consumer. Default: the failure ends `run`, and the record comes again. */
+  /**
+   * The topic that receives records whose last attempt has failed. It must exist, and this consumer must not read it.
+   * Without one, the failure ends `run` and the record is redelivered.
+   */
   readonly deadLetterTopic?: string;
 }
 
-/** INVALID_CONFIG for what is out of range; INVALID_REQUEST without work: every record would fail, and go to the dead-letter topic. */
-export function concurrencyOf({ eachRecord, concurrency = 1, retry }: RunOptions<never, never>): number {
-  if (typeof eachRecord !== 'function') {
-    throw new DomainError('INVALID_REQUEST', `eachRecord is ${String(eachRecord)}, expected a function`);
-  }
-  if (retry !== undefined) {
-    inRange('retry.attempts', retry.attempts, 1, 2 ** 31);
-    for (const name of ['baseMs', 'maxMs'] as const) inRange(`retry.${name}`, retry[name] ?? 1, 0, timerMsMax);
-  }
-  return Math.floor(inRange('concurrency', concurrency, 1, 10_000));
+const runRules: Rules<RunOptions<never, never>> = {
+  eachRecord: is.function,
+  concurrency: is.number(1, 10_000),
+  byKey: is.boolean,
+  retry: is.anything,
+  deadLetterTopic: nonEmptyString,
+};
+
+const runHints = {
+  eachMessage: 'use eachRecord',
+  eachBatch: 'loop over consumer.batches()',
+  partitionsConsumedConcurrently: 'use concurrency, with byKey: false',
+  autoCommit: 'pass commit to client.consumer()',
+  signal: 'pass it to client.consumer()',
+};
+
+/** Validates the options and returns those that are present. `topics` is the consumer's subscription. */
+export function checkRunOptions<Key, Value>(
+  given: RunOptions<Key, Value>,
+  topics: readonly string[] | RegExp,
+): RunOptions<Key, Value> {
+  checkArgument('eachRecord', given?.eachRecord, is.rule('a function, as in run({ eachRecord })', is.function.accepts));
+  const options = checkOptions('run()', given, runRules, { hints: runHints });
+  if (options.deadLetterTopic !== undefined) checkDeadLetters(options.deadLetterTopic, topics);
+  if (options.retry === undefined) return options;
+  const retry = checkOptions('retry', options.retry, {
+    attempts: is.anything,
+    baseMs: is.anything,
+    maxMs: is.anything,
+  });
+  checkValue('retry.attempts', retry.attempts, is.number(1, 2 ** 31));
+  for (const name of ['baseMs', 'maxMs'] as const) checkValue(`retry.${name}`, retry[name] ?? 0, is.number(0));
+  return options;
 }
 
-/** INVALID_CONFIG for a dead-letter topic that is read, too: what fails would come again and again. */
-export function checkDeadLetters(deadLetterTopic: string | undefined, topics: readonly string[] | RegExp): void {
-  if (deadLetterTopic === undefined) return;
+function checkDeadLetters(deadLetterTopic: string, topics: readonly string[] | RegExp): void {
   const isRead = topics instanceof RegExp ? deadLetterTopic.search(topics) >= 0 : topics.includes(deadLetterTopic);
   if (!isRead) return;
-  const why = topics instanceof RegExp ? `matches ${topics}, which is read` : 'is read by this consumer, too';
-  throw new DomainError(
-    'INVALID_CONFIG',
-    `the dead-letter topic ${deadLetterTopic} ${why}: what fails would come again without end`,
-  );
+  const why = topics instanceof RegExp ? `matches the subscription ${topics}` : 'is read by this consumer';
+  const text = `deadLetterTopic ${deadLetterTopic} ${why}, so failed records would be redelivered forever`;
+  throw new DomainError('INVALID_CONFIG', text);
 }
 
 /** What runs in order; undefined: nothing has to. Keys with the same hash share a lane, which only costs time. */
@@ -79,7 +111,7 @@ export function laneOf(record: ConsumedRecord<never, never>, byKey: boolean): st
 export async function workOn<Key, Value>(
   record: ConsumedRecord<Key, Value>,
   { eachRecord, retry = { attempts: 1 }, deadLetterTopic }: RunOptions<Key, Value>,
-  { signal, stopped }: { readonly signal: AbortSignal; readonly stopped: AbortSignal },
+  { interrupted: signal, stopped }: Pick<PartitionProgress, 'interrupted' | 'stopped'>,
   { random, timers }: ClientPorts,
   deadLetters: () => Pick<Producer, 'send'>,
 ): Promise<void> {
@@ -120,6 +152,8 @@ async function bury(
     await producer.send(topic, valueBytes, { key, headers, timestamp });
   } catch (thrown) {
     const { code, message } = toClientError(thrown);
-    throw new DomainError(code, `a record that failed could not be sent to ${topic}: ${message}`, { cause: error });
+    throw new DomainError(code, `cannot write a failed record to the dead-letter topic ${topic}: ${message}`, {
+      cause: error,
+    });
   }
 }

@@ -1,8 +1,9 @@
 /**
- * How far a group consumer is, as part of transactions: what it has handed over counts together with what was made of it, or it is handed
- * over again, here or at the member that has the partition by then (KIP-447).
+ * A group consumer's position as part of a transaction. The delivered records are committed together with the transaction's
+ * output, or else they are redelivered, here or to the partition's next owner (KIP-447).
  *
- * Invariants: a transaction takes all records that were handed over since the last one, or fails; no partition is given up while one is open.
+ * Invariants: a transaction covers every record delivered since the previous one, or it fails. A partition is released during
+ * an open transaction only after `rebalanceTimeoutMs`, and never once that transaction has sent its offsets.
  */
 import { DomainError, isGone } from '@fleetmq/shared';
 import type { CallBounds } from '../../metadata.ts';
@@ -44,7 +45,7 @@ export class TransactedPosition {
   /** INVALID_REQUEST: the consumer is in another one. */
   begin(): void {
     if (this.#open !== undefined) {
-      throw new DomainError('INVALID_REQUEST', 'the consumer is part of an open transaction: one at a time');
+      throw new DomainError('INVALID_REQUEST', 'the consumer is already part of an open transaction');
     }
     this.#open = Promise.withResolvers();
   }
@@ -53,11 +54,11 @@ export class TransactedPosition {
   async commitIn(transaction: TransactionRef, bounds: CallBounds): Promise<void> {
     if (this.#failedAt === this.#reader.pulls) {
       const text =
-        'the records of the transaction that failed come again: take them from the consumer, do not keep them';
+        'the records of the failed transaction will be redelivered: read them from the consumer again instead of reusing them';
       throw new DomainError('INVALID_REQUEST', text);
     }
     const { ref } = this.#member;
-    if (this.#isGone || ref === undefined) throw staleError('they have gone to other members');
+    if (this.#isGone || ref === undefined) throw staleError('they now belong to other members');
     for (const entry of this.#held.values()) {
       const { progress, committed } = entry;
       if (progress !== undefined && progress.position > committed) this.#taken.set(entry, progress.position);
@@ -85,6 +86,11 @@ export class TransactedPosition {
     else this.#reader.abort(unknownOutcome());
     this.#taken.clear();
     open.resolve();
+  }
+
+  /** Whether the open transaction has sent its offsets. */
+  get isCommitting(): boolean {
+    return this.#taken.size > 0;
   }
 
   /** Resolves when no transaction is open. */
@@ -122,6 +128,6 @@ export class TransactedPosition {
 
 function unknownOutcome(): DomainError {
   const text =
-    'it is not known whether the last transaction counts: a new consumer goes on where the group has come to';
+    'the outcome of the last transaction is unknown: create a new consumer, which resumes from the committed offsets';
   return new DomainError('TIMEOUT', text, { retriable: false });
 }

@@ -1,0 +1,26 @@
+/**
+ * Node 20 and 22 print a MaxListenersExceededWarning when an AbortSignal has more than ten listeners. A consumer's signals
+ * have one for each call in flight, retry and running handler, and many consumers may share the application's signal.
+ */
+
+interface NodeGlobals {
+  readonly process?: {
+    getBuiltinModule?(name: 'node:events'): { setMaxListeners(limit: number, target: AbortSignal): void };
+  };
+}
+
+/** Lifts the signal's listener limit. The module is looked up at run time because this code also runs in browsers. */
+export function allowManyListeners(signal: AbortSignal): void {
+  try {
+    (globalThis as NodeGlobals).process?.getBuiltinModule?.('node:events').setMaxListeners(0, signal);
+  } catch {
+    // The signal is not one of Node's (jsdom has its own), so it has no limit.
+  }
+}
+
+/** A controller whose signal accepts any number of listeners without a warning. */
+export function sharedAbortController(): AbortController {
+  const controller = new AbortController();
+  allowManyListeners(controller.signal);
+  return controller;
+}
