@@ -93,7 +93,7 @@ describe('controllers come and go under load', () => {
     assert.ok(await votersAre(2, 3));
     await assert.rejects(
       admin.removeController(1),
-      (error) => isDomainError(error) && /no member of the quorum/.test(error.message),
+      (error) => isDomainError(error) && /not a member of the quorum/.test(error.message),
     );
     // Its old disk does not know: it asks for votes, and is told.
     const old = await fleet.processes.restart('controller', 1);

@@ -74,7 +74,7 @@ test('a partition moves to another broker, and whoever asks again sees it where 
   assert.deepEqual(again, ['done']);
   await assert.rejects(async () => {
     for await (const _ of migrate(fleet, elsewhere, { topicPartition, sourceId: elsewhere, targetId })) break;
-  }, /nothing can move/);
+  }, /cannot move a replica/);
 
   const movedMs = performance.now();
   await waitFor('writes after the move', () => load.isWritableSince(movedMs));

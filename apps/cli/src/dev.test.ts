@@ -39,7 +39,7 @@ test('controllers: status, health, and what cannot be done with one', async () =
   const removed = await execute(['controller', 'remove', '1', '--yes']);
   assert.deepEqual([removed.code, /only voter/.test(removed.err)], [1, true]);
   const nobody = await execute(['controller', 'add', '127.0.0.1:1']);
-  assert.deepEqual([nobody.code, /no controller answers at 127.0.0.1:1/.test(nobody.err)], [1, true]);
+  assert.deepEqual([nobody.code, /no controller is responding at 127.0.0.1:1/.test(nobody.err)], [1, true]);
   const alone = await execute(['controller', 'transfer']);
   assert.deepEqual([alone.code, /no other voter/.test(alone.err)], [3, true]);
 });
@@ -221,7 +221,7 @@ test('partitions are handed over to a broker, and back to their preferred leader
   assert.match(await succeed(['partition', 'lead']), /led +0 +\d +\d\n/);
   assert.equal((await partitions())[0]?.leaderId, preferred);
   const nobody = await execute(['partition', 'lead', 'led', '--to', '9']);
-  assert.deepEqual([nobody.code, /broker 9 is no replica of led/.test(nobody.out)], [1, true]);
+  assert.deepEqual([nobody.code, /broker 9 is not a replica of led/.test(nobody.out)], [1, true]);
   assert.equal((await execute(['partition', 'lead', '--to', '1'])).code, 2);
   assert.equal((await execute(['partition', 'lead', 'led', '--to', '1', '--unsafe-lose-records'])).code, 2);
   await succeed(['topic', 'delete', 'led', '--yes']);

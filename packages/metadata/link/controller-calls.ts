@@ -1,9 +1,9 @@
 /**
- * Calls that only the leader of the controllers answers. Starts with the controller that led last, follows the hint of
- * NOT_LEADER, else asks the next one, with a backoff, until the caller's deadline.
+ * Makes calls that only the controller leader serves. A call starts at the last known leader, follows the hint in a
+ * NOT_LEADER response or else tries the next controller, and backs off between attempts until the caller's deadline.
  *
- * A call is repeated only when the attempt before certainly did nothing, or when the caller says that repeating does no
- * harm (`idempotent`). Otherwise a lost connection ends the call with TIMEOUT: its outcome is unknown.
+ * A call is retried only if the previous attempt certainly had no effect, or if the caller marks it `idempotent`.
+ * Otherwise a lost connection fails the call with TIMEOUT, because its outcome is unknown.
  */
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import type { Transport } from '@connectrpc/connect';
@@ -62,7 +62,7 @@ export class ControllerCalls {
   readonly #refusals = new Refusals();
 
   constructor(options: ControllerCallsOptions) {
-    assert(options.controllers.length > 0, 'controller calls need a controller');
+    assert(options.controllers.length > 0, 'at least one controller address is required');
     this.#options = options;
     this.#logger = options.logger ?? silentLogger;
   }
@@ -104,7 +104,7 @@ export class ControllerCalls {
       if (next === 'throw') throw error;
       this.#leader = hintedBy(error, address);
       if (next === 'unknown') throw outcomeUnknown(method.name, error);
-      this.#logger.debug({ controller: authorityOf(address), code: error.code, attempt }, `${method.name} is repeated`);
+      this.#logger.debug({ controller: authorityOf(address), code: error.code, attempt }, `retrying ${method.name}`);
       const isHinted = this.#leader !== undefined;
       const delayMs = isHinted && !wasHinted ? 0 : (error.retryAfterMs ?? backoffMs(attempt, backoff, random));
       wasHinted = isHinted;
@@ -165,10 +165,10 @@ export function nextStep(error: DomainError, idempotent: boolean): 'repeat' | 't
 }
 
 function outcomeUnknown(name: string, cause: DomainError): DomainError {
-  return new DomainError('TIMEOUT', `${name}: ${cause.message}; whether it was carried out is unknown`, { cause });
+  return new DomainError('TIMEOUT', `${name}: ${cause.message}; the outcome is unknown`, { cause });
 }
 
 function unanswered(name: string, timeoutMs: number, cause: DomainError): DomainError {
-  const text = `${name}: no controller could answer within ${timeoutMs} ms: ${cause.message}`;
+  const text = `${name}: no controller could serve the request within ${timeoutMs} ms: ${cause.message}`;
   return new DomainError('NOT_AVAILABLE', text, { cause });
 }

@@ -6,5 +6,5 @@ import { fromConnectError } from '@fleetmq/shared/connect-errors';
 export function errorOf(thrown: unknown): DomainError {
   if (isDomainError(thrown)) return thrown;
   if (thrown instanceof ConnectError) return fromConnectError(thrown);
-  return new DomainError('UNKNOWN_ERROR', 'a call failed', { cause: thrown });
+  return new DomainError('UNKNOWN_ERROR', 'controller call failed', { cause: thrown });
 }

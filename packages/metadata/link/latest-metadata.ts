@@ -1,9 +1,10 @@
 /**
- * Makes sure of the newest metadata before somebody is told that something does not exist: a topic that was made through
- * another server a moment ago may not have reached this one yet.
+ * Catches up with the latest metadata before a server reports that something does not exist. A topic that was just
+ * created through another server may not have reached this one yet.
  *
- * Bounds: one question to the controllers at a time and one per `pauseMs`, however many callers wait, so that names that do
- * not exist cannot keep the controllers busy; and `patienceMs` for each. When no controller answers, what is known counts.
+ * However many callers wait, only one request to the controllers is in flight, and at most one is sent per `pauseMs`,
+ * so lookups of nonexistent names cannot overload them. Each request times out after `patienceMs`. If no controller
+ * responds, the local metadata is used.
  */
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { apiVersion } from '@fleetmq/metadata';
@@ -59,14 +60,14 @@ export class LatestMetadata {
     this.#next = undefined;
     this.#askedAtMs = clock.monotonicMs();
     const timer = timers.after(patienceMs, () => {
-      late.abort(new DomainError('TIMEOUT', `the newest metadata was not here within ${patienceMs} ms`));
+      late.abort(new DomainError('TIMEOUT', `the latest metadata did not arrive within ${patienceMs} ms`));
     });
     try {
       await this.#ask(late.signal, patienceMs);
       return true;
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      logger.debug({ code: error.code, reason: error.message }, 'nobody told the newest version of the metadata');
+      logger.debug({ code: error.code, reason: error.message }, 'could not get the latest metadata version');
       return false;
     } finally {
       timer.cancel();

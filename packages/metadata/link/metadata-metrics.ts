@@ -1,4 +1,4 @@
-/** What a broker or gateway tells of the metadata that it follows. */
+/** Metrics about a broker's or gateway's copy of the metadata. */
 import type { MetadataWatch } from './metadata-watch.ts';
 
 /** The part of a metrics registry that is used here. */
@@ -7,11 +7,14 @@ interface Gauges {
 }
 
 export function addMetadataMetrics(metrics: Gauges, watch: Pick<MetadataWatch, 'version' | 'ageMs'>): void {
-  metrics.observed({ name: 'fleetmq_metadata_version', help: 'Version of the metadata that is known.' }, () => {
+  metrics.observed({ name: 'fleetmq_metadata_version', help: 'Version of the local copy of the metadata.' }, () => {
     return watch.version;
   });
   metrics.observed(
-    { name: 'fleetmq_metadata_age_seconds', help: 'Since a controller was last heard; -1: never.' },
+    {
+      name: 'fleetmq_metadata_age_seconds',
+      help: 'Time since the last message from a controller, or -1 if there has been none.',
+    },
     () => (Number.isFinite(watch.ageMs()) ? watch.ageMs() / 1_000 : -1),
   );
 }

@@ -1,7 +1,7 @@
 /**
- * MetadataService over a metadata watch, for brokers and gateways alike: checks the version, waits where the caller asks
- * for it, and answers from the image. Answers carry the addresses of one kind of listener. That there is no such topic or
- * partition is said only of the newest metadata.
+ * Implements MetadataService on top of a metadata watch, for both brokers and gateways. It checks the version, waits if
+ * the caller asks it to, and responds from the image with the addresses of one kind of listener. It reports a topic or
+ * partition as missing only after checking the latest metadata.
  */
 import type { HandlerContext, ServiceImpl } from '@connectrpc/connect';
 import type { MetadataService } from '@fleetmq/gen/client/metadata';
@@ -91,7 +91,7 @@ async function reachVersion(options: MetadataRoutesOptions, version: number, sig
   if (version <= image.version) return;
   const late = new AbortController();
   const timer = timers.after(waitMaxMs, () => {
-    const text = `the metadata here is at version ${image.version}, not yet at ${version}: try again`;
+    const text = `this server's metadata is at version ${image.version} and has not reached ${version}: try again`;
     late.abort(new DomainError('NOT_AVAILABLE', text));
   });
   try {

@@ -1,11 +1,15 @@
 /**
- * Follows the controllers' metadata: one WatchMetadata stream to any controller, folded into one MetadataImage. When the
- * stream ends, fails or stays silent, the next controller is asked to continue from the version that is already there.
+ * Follows the cluster metadata by applying one WatchMetadata stream, from any controller, to a MetadataImage. When the
+ * stream ends, fails or goes silent, the watch resumes from its current version at the next controller.
  *
- * Invariants: the version never goes back, whoever answers; listeners see each change once and in order, and a snapshot
- * reaches them as the difference to what they have; the leader of an older term does not replace that of a newer one.
- * A message without events advances the version: a controller sends it only after everything up to that version.
- * Never gives up: a broker or gateway without controllers keeps serving what it knows, and `ageMs` says how old that is.
+ * Invariants:
+ * - The version never decreases, whichever controller responds.
+ * - Listeners see each change once and in order. A snapshot reaches them as a diff against what they have.
+ * - A leader from an older term never replaces one from a newer term.
+ *
+ * A message without events advances the version, because a controller sends it only after every event up to that
+ * version. The watch retries forever: without controllers, a broker or gateway keeps serving its copy, whose age is
+ * `ageMs`.
  */
 import { createClient, type Transport } from '@connectrpc/connect';
 import { ControllerBrokerService, type WatchMetadataResponse } from '@fleetmq/gen/controller/cluster';
@@ -92,7 +96,7 @@ export class MetadataWatch implements AsyncDisposable {
   #controllers: readonly ControllerAddress[];
 
   constructor(options: MetadataWatchOptions) {
-    assert(options.controllers.length > 0, 'a metadata watch needs a controller');
+    assert(options.controllers.length > 0, 'at least one controller address is required');
     this.#options = options;
     this.#controllers = options.controllers;
     this.#logger = options.logger ?? silentLogger;
@@ -141,7 +145,7 @@ export class MetadataWatch implements AsyncDisposable {
 
   /** Begins to follow. Once. */
   start(): void {
-    assert(this.#running === undefined, 'a metadata watch starts once');
+    assert(this.#running === undefined, 'the metadata watch was started twice');
     this.#running = this.#run();
   }
 
@@ -180,7 +184,8 @@ export class MetadataWatch implements AsyncDisposable {
   async #follow(address: ControllerAddress): Promise<boolean> {
     const { timers, transportOf, watcher, silenceMaxMs = 6_000 } = this.#options;
     const silence = new AbortController();
-    const onSilence = (): void => silence.abort(new DomainError('TIMEOUT', `no word for ${silenceMaxMs} ms`));
+    const onSilence = (): void =>
+      silence.abort(new DomainError('TIMEOUT', `no message received for ${silenceMaxMs} ms`));
     const signal = AbortSignal.any([this.#stopping.signal, silence.signal]);
     const features = Object.fromEntries(supportedFeatures);
     const { clusterId } = this.#image.cluster;
@@ -246,7 +251,7 @@ export class MetadataWatch implements AsyncDisposable {
     if (message.snapshot !== undefined) {
       this.#receiveSnapshot(snapshotFromProto(message.snapshot), message.snapshotPart);
     } else if (this.#parts.length > 0) {
-      throw new DomainError('INVALID_REQUEST', 'the controller did not finish its snapshot');
+      throw new DomainError('INVALID_REQUEST', 'the controller sent an incomplete snapshot');
     } else if (version > this.version) {
       this.#apply(version, message.events.map(eventFromProto));
     }
@@ -281,7 +286,10 @@ export class MetadataWatch implements AsyncDisposable {
     this.#parts = [];
     const { clusterId } = this.#image.cluster;
     if (clusterId !== '' && snapshot.cluster.clusterId !== clusterId) {
-      throw new DomainError('WRONG_CLUSTER', `this is cluster ${snapshot.cluster.clusterId}, not ${clusterId}`);
+      throw new DomainError(
+        'WRONG_CLUSTER',
+        `the controller belongs to cluster ${snapshot.cluster.clusterId}, expected ${clusterId}`,
+      );
     }
     if (snapshot.version <= this.version) return;
     this.#apply(snapshot.version, differenceOf(this.#image.snapshot(), snapshot));

@@ -1,4 +1,4 @@
-/** Addresses at which nobody listens, and since when. One that answers, or keeps its caller waiting, clears them all. */
+/** Tracks which addresses refuse connections, and since when. If any address responds or times out, all are cleared. */
 import type { DomainError } from '@fleetmq/shared';
 import { authorityOf, type ControllerAddress } from './addresses.ts';
 

@@ -1,4 +1,7 @@
-/** Those who wait for a version of the metadata. Bounded; each leaves by its version, its signal, or `close`. */
+/**
+ * A bounded set of callers waiting for a metadata version. A wait ends when its version arrives, when its signal aborts
+ * or on `close`.
+ */
 import { DomainError } from '@fleetmq/shared';
 
 interface Waiter {
@@ -22,7 +25,9 @@ export class VersionWaiters {
     if (this.#closed !== undefined) return Promise.reject(this.#closed);
     if (signal.aborted) return Promise.reject(signal.reason);
     if (this.#waiters.size >= this.#waitersMax) {
-      return Promise.reject(new DomainError('LIMIT_EXCEEDED', `${this.#waitersMax} calls wait for newer metadata`));
+      return Promise.reject(
+        new DomainError('LIMIT_EXCEEDED', `too many calls are waiting for newer metadata (limit ${this.#waitersMax})`),
+      );
     }
     return new Promise((resolve, reject) => {
       const leave = (): void => {

@@ -1,11 +1,14 @@
 /**
- * The cursor of Subscribe and FetchBatch: the next offset of each partition that a reader has come to know. Opaque to
- * clients, and therefore checked when it comes back: version, topics with their partitions, CRC-32 of all that.
+ * The cursor of Subscribe and FetchBatch, which holds the next offset of each partition that a reader has seen. It is
+ * opaque to clients, so its version, structure and CRC-32 are validated when it comes back. The layout is:
  *
- *   byte 2 | number of topics | per topic: 16 bytes of topic id, number of partitions, per partition: number, next offset | crc32
+ *   version (one byte, 2) | topic count | topics | CRC-32 of everything before it
+ *   topic:     topic ID (16 bytes) | partition count | partitions
+ *   partition: number | next offset
  *
- * Numbers are varints, the checksum is little-endian. It names topics by id: for a topic that was deleted and made anew the
- * old offsets mean nothing. Any gateway or broker of the cluster can read what another has written.
+ * Numbers are varints, and the checksum is little-endian. Topics are identified by ID because old offsets are
+ * meaningless once a topic has been deleted and recreated. Any gateway or broker in the cluster can read another's
+ * cursor.
  */
 import { type Checksum, DomainError, type TopicId, viewOf, WireReader, WireWriter } from '@fleetmq/shared';
 
@@ -71,5 +74,8 @@ function hexOfBytes(bytes: Uint8Array): string {
 }
 
 function damaged(): DomainError {
-  return new DomainError('INVALID_REQUEST', 'the cursor is damaged, or of another version: begin without one');
+  return new DomainError(
+    'INVALID_REQUEST',
+    'the cursor is corrupt or has an unsupported version: start again without a cursor',
+  );
 }

@@ -1,7 +1,7 @@
 /**
- * What each broker holds, as counts: per topic, to find its partitions without looking at all of them, and in sum, for
- * whoever places new ones. No partition is kept here, so that the index grows with brokers and topics and not with
- * partitions, and a change that leaves the replicas alone does not touch it.
+ * Counts the replicas on each broker: per topic, to find a broker's partitions without a full scan, and in total, for
+ * placing new partitions. It stores no partitions, so it grows only with the number of brokers and topics, and changes
+ * that do not affect replicas leave it untouched.
  */
 import type { BrokerId, TopicId } from '@fleetmq/shared';
 import { compareText, type PartitionImage } from './values.ts';

@@ -1,6 +1,7 @@
 /**
- * Topics of the cluster's own: compacted logs that coordinators keep their state in. Who leads the partition of an id coordinates what has
- * that id, so brokers and gateways have to agree on it for as long as the topic exists: its number of partitions never changes.
+ * The internal topics, which are compacted logs in which coordinators store their state. A group or transactional ID is
+ * coordinated by the leader of the partition that it maps to. Brokers and gateways must agree on that mapping for as
+ * long as the topic exists, so its partition count never changes.
  */
 import { tableChecksum } from '@fleetmq/shared';
 

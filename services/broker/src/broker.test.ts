@@ -62,7 +62,7 @@ describe('one broker', () => {
         .migratePartition({ topicPartition, ...pair })
         [Symbol.asyncIterator]()
         .next();
-      await assert.rejects(first, { code: 'BROKER_NOT_FOUND', message: /no broker 99 / });
+      await assert.rejects(first, { code: 'BROKER_NOT_FOUND', message: /broker 99 is not registered/ });
     }
   });
 

@@ -270,5 +270,5 @@ test('a new topic of many partitions is no reason to warn', async () => {
   await waitFor('all are replicated', () => Array.from({ length: partitions }, (_, n) => n).every(isFollowed), {
     timeoutMs: 30_000,
   });
-  assert.ok(!warnings.includes('a follower refuses replication'));
+  assert.ok(!warnings.includes('follower rejected replication'));
 });

@@ -1,7 +1,7 @@
 /**
- * A controller, put together: reads top to bottom as the order of the start. A start that fails half-way closes what was
- * open; the stop runs backwards: not ready, hand the leadership over, end the watches, close the listeners, then the node.
- * No environment is read here, and nothing is global.
+ * The controller's composition root, written in startup order. A failed startup closes whatever it had opened. Shutdown
+ * runs in reverse: report not ready, transfer leadership, end the watches, close the listeners and then close the node.
+ * This file reads no environment variables and keeps no global state.
  */
 import {
   type Clock,
@@ -69,8 +69,8 @@ const serving = 'not stopping';
 /** Why a node without a leader is not ready. */
 const reasons: Readonly<Record<NodeState, string>> = {
   member: 'no leader is known',
-  joining: 'it waits to be added to a quorum: fleetmq controller add HOST:PORT',
-  removed: 'it was removed from the quorum: stop it; its data folder is of no use any more',
+  joining: 'waiting to be added to a quorum: run "fleetmq controller add HOST:PORT"',
+  removed: 'removed from the quorum: stop this controller; its data directory cannot be reused',
 };
 
 export async function createController(
@@ -128,7 +128,7 @@ export async function createController(
   readiness.pass(serving);
   tell();
   node.start();
-  logger.info({ controller: config.node.id, internal: server.address, ops: ops.port }, 'the controller listens');
+  logger.info({ controller: config.node.id, internal: server.address, ops: ops.port }, 'controller listening');
 
   const parts = opened.move();
   let stopped: Promise<void> | undefined;
@@ -137,7 +137,7 @@ export async function createController(
     health.setAll('not_serving');
     if (handOver) await node.quorum.handOver();
     else await server.cut();
-    stopping.abort(new DomainError('SHUTTING_DOWN', 'this controller is stopping'));
+    stopping.abort(new DomainError('SHUTTING_DOWN', 'this controller is shutting down'));
     await parts.disposeAsync();
   };
   const stopOnce = (options: { readonly handOver?: boolean } = {}): Promise<void> => {
@@ -161,7 +161,7 @@ function nodePorts(logger: Logger): ControllerPorts {
     timers: nodeTimers,
     random: nodeRandom,
     logger,
-    onFatal: (error) => logger.error({ error }, 'the controller cannot go on'),
+    onFatal: (error) => logger.error({ error }, 'fatal controller error'),
   };
 }
 
@@ -171,55 +171,57 @@ function checkConfig(config: ControllerConfig): void {
   if (raft['heartbeat-ms'] * 2 > raft['election-timeout-ms']) {
     throw new DomainError(
       'INVALID_CONFIG',
-      `raft.heartbeat-ms = ${raft['heartbeat-ms']} is above half of raft.election-timeout-ms = ${raft['election-timeout-ms']}`,
+      `raft.heartbeat-ms (${raft['heartbeat-ms']}) must be at most half of ` +
+        `raft.election-timeout-ms (${raft['election-timeout-ms']})`,
     );
   }
   if (broker['heartbeat-ms'] * 2 > broker['session-timeout-ms']) {
     throw new DomainError(
       'INVALID_CONFIG',
-      `broker.heartbeat-ms = ${broker['heartbeat-ms']} is above half of broker.session-timeout-ms = ${broker['session-timeout-ms']}`,
+      `broker.heartbeat-ms (${broker['heartbeat-ms']}) must be at most half of ` +
+        `broker.session-timeout-ms (${broker['session-timeout-ms']})`,
     );
   }
 }
 
 function addRaftMetrics(metrics: MetricsRegistry, node: ControllerNode): void {
   const { driver, leadership, stateMachine, feed } = node;
-  metrics.observed({ name: 'fleetmq_raft_term', help: 'Term of this controller.' }, () => leadership.term);
-  metrics.observed({ name: 'fleetmq_raft_is_leader', help: '1 on the leader of the controllers.' }, () =>
+  metrics.observed({ name: 'fleetmq_raft_term', help: 'Current Raft term of this controller.' }, () => leadership.term);
+  metrics.observed({ name: 'fleetmq_raft_is_leader', help: '1 if this controller is the leader, otherwise 0.' }, () =>
     leadership.isLeader ? 1 : 0,
   );
   metrics.observed(
-    { name: 'fleetmq_raft_commit_index', help: 'What is committed, as this controller knows.' },
+    { name: 'fleetmq_raft_commit_index', help: 'Highest log index that this controller knows to be committed.' },
     () => driver.status().commit,
   );
   metrics.observed(
-    { name: 'fleetmq_raft_last_index', help: 'Last entry in the log of this controller, committed or not.' },
+    { name: 'fleetmq_raft_last_index', help: "Index of the last entry in this controller's log, committed or not." },
     () => driver.status().lastIndex,
   );
   metrics.observed(
-    { name: 'fleetmq_raft_applied_index', help: 'What this controller has applied.' },
+    { name: 'fleetmq_raft_applied_index', help: 'Highest log index that this controller has applied.' },
     () => stateMachine.appliedIndex,
   );
   metrics.observedCounter(
-    { name: 'fleetmq_raft_leader_changes', help: 'How often another leader became known.' },
+    { name: 'fleetmq_raft_leader_changes', help: 'Leader changes that this controller has seen.' },
     () => leadership.changes,
   );
   metrics.observed(
-    { name: 'fleetmq_raft_snapshot_bytes', help: 'Size of the newest snapshot that this controller has made.' },
+    { name: 'fleetmq_raft_snapshot_bytes', help: 'Size of the latest snapshot that this controller created.' },
     () => driver.lastSnapshot?.bytes ?? 0,
   );
   metrics.observed(
-    { name: 'fleetmq_raft_snapshot_seconds', help: 'What it took to make that snapshot.', labels: ['step'] },
+    { name: 'fleetmq_raft_snapshot_seconds', help: 'Time taken to create the latest snapshot.', labels: ['step'] },
     () => [
       { labels: ['encode'], value: (driver.lastSnapshot?.encodeMs ?? 0) / 1_000 },
       { labels: ['write'], value: (driver.lastSnapshot?.writeMs ?? 0) / 1_000 },
     ],
   );
   metrics.observed(
-    { name: 'fleetmq_metadata_version', help: 'Version of the metadata on this controller.' },
+    { name: 'fleetmq_metadata_version', help: 'Metadata version on this controller.' },
     () => stateMachine.view.version,
   );
-  metrics.observed({ name: 'fleetmq_metadata_watchers', help: 'Open watches of the metadata.' }, () => feed.watchers);
+  metrics.observed({ name: 'fleetmq_metadata_watchers', help: 'Open metadata watches.' }, () => feed.watchers);
 }
 
 /** As far as this controller knows: the leader has it first, and one that is cut off stays behind. */
@@ -232,11 +234,11 @@ function addClusterMetrics(metrics: MetricsRegistry, { stateMachine }: Controlle
     return known;
   };
   metrics.observed(
-    { name: 'fleetmq_cluster_offline_partitions', help: 'Partitions that nobody leads.' },
+    { name: 'fleetmq_cluster_offline_partitions', help: 'Partitions without a leader.' },
     () => health().offline,
   );
   metrics.observed(
-    { name: 'fleetmq_cluster_under_replicated_partitions', help: 'Partitions that lack an in-sync replica.' },
+    { name: 'fleetmq_cluster_under_replicated_partitions', help: 'Partitions with at least one replica out of sync.' },
     () => health().underReplicated,
   );
   metrics.observed({ name: 'fleetmq_cluster_brokers', help: 'Registered brokers by state.', labels: ['state'] }, () => {

@@ -152,7 +152,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     await cluster.stopOne(wiped, 'kill');
     await cluster.wipe(wiped);
     await cluster.startJoiner(wiped);
-    await rejectsWith(admin.add(wiped), 'INVALID_REQUEST', /is a member already.*remove it first/);
+    await rejectsWith(admin.add(wiped), 'INVALID_REQUEST', /is already a member.*remove it first/);
     await admin.remove(wiped);
     await admin.add(wiped);
     await votersToBe(cluster, [1, 2, 3]);
@@ -179,11 +179,11 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     const leader = await cluster.leader();
     const leaderId = leader.node.controllerId;
     const [dead, alive] = cluster.ids.filter((id) => id !== leaderId) as [number, number];
-    await rejectsWith(admin.remove(9), 'INVALID_REQUEST', /no member/);
-    await rejectsWith(admin.add(4), 'INVALID_REQUEST', /no controller answers at/);
+    await rejectsWith(admin.remove(9), 'INVALID_REQUEST', /not a member/);
+    await rejectsWith(admin.add(4), 'INVALID_REQUEST', /no controller is responding at/);
     await cluster.stopOne(dead, 'kill');
     await waitFor('the dead one to be noticed', () => !leader.node.quorum.isActive(dead));
-    await rejectsWith(admin.remove(alive), 'NOT_ENOUGH_REPLICAS', /1 are active and 2 are needed/);
+    await rejectsWith(admin.remove(alive), 'NOT_ENOUGH_REPLICAS', /1 active and 2 needed/);
     await rejectsWith(admin.remove(leaderId), 'NOT_ENOUGH_REPLICAS');
     await cluster.startJoiner(4);
     await cluster.startJoiner(5);

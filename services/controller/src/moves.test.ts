@@ -329,9 +329,9 @@ describe('levels of features', { timeout: 120_000 }, () => {
     assert.equal(own.features['metadata.version'], level);
     const { features } = await admin.updateFeatures({});
     assert.equal(features.length, supportedFeatures.size);
-    await rejectsWith(admin.updateFeatures({ levels: { 'metadata.version': 1 } }), 'INVALID_REQUEST', /only rise/);
+    await rejectsWith(admin.updateFeatures({ levels: { 'metadata.version': 1 } }), 'INVALID_REQUEST', /only increase/);
     await rejectsWith(admin.updateFeatures({ levels: { 'metadata.version': 99 } }), 'UNSUPPORTED_VERSION');
-    await rejectsWith(admin.updateFeatures({ levels: { other: 1 } }), 'INVALID_REQUEST', /no feature "other"/);
+    await rejectsWith(admin.updateFeatures({ levels: { other: 1 } }), 'INVALID_REQUEST', /unknown feature "other"/);
     // One that is away may not know: nothing rises without it.
     const leaderId = (await fleet.cluster.leader()).node.controllerId;
     const away = fleet.cluster.ids.find((id) => id !== leaderId) as number;
@@ -339,7 +339,7 @@ describe('levels of features', { timeout: 120_000 }, () => {
     await waitFor('the silence to be noticed', async () => (await named())?.supportedLevel === 0, {
       retryErrors: true,
     });
-    assert.deepEqual((await named())?.limitedBy, [`controller ${away} (does not answer)`]);
+    assert.deepEqual((await named())?.limitedBy, [`controller ${away} (not responding)`]);
     await rejectsWith(admin.updateFeatures({}), 'NOT_AVAILABLE', new RegExp(`controller ${away} `));
   });
 

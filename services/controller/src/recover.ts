@@ -1,8 +1,11 @@
 /**
- * Begins the quorum anew with one controller, when most of the others are lost for good: no majority will ever agree on anything
- * again, nor on new members. Everything in the log of this one counts as committed; it becomes the only member, and others are added
- * as new ones. An operator asks for it, and answers for it that no other controller of the old quorum runs again.
- * All that is written is one snapshot, and nothing is served meanwhile. After a crash in the middle it can be repeated.
+ * Restarts the quorum from one controller after most of the others are permanently lost, when no majority can agree on
+ * anything again, including new members. Everything in this controller's log is treated as committed. It becomes the
+ * only member, and others are then added as new members.
+ *
+ * An operator requests this and must ensure that no other controller from the old quorum runs again. Recovery writes a
+ * single snapshot, serves no requests, and can be repeated if it crashes partway.
+ *
  * Compare: etcd's `--force-new-cluster`.
  */
 import { emptyConfState } from '@fleetmq/raft';
@@ -36,7 +39,8 @@ export async function recoverQuorum(config: ControllerConfig, logger: Logger): P
   await beginAnew(storage, stateMachine, survivor);
   logger.warn(
     { audit: true, ...confState, commit: hardState.commit, lastIndex, lastTerm },
-    'this controller is the only one from now on: start it without quorum.recover, and no other one with its old folder',
+    'this controller is now the only member: start it without quorum.recover, and ' +
+      'never start another controller with its old data directory',
   );
 }
 
@@ -56,12 +60,12 @@ function requireMember(
   { data }: ControllerConfig,
 ) {
   if (view.cluster.clusterId === '') {
-    throw new DomainError('INVALID_CONFIG', `quorum.recover: ${data.folder} holds no metadata of a cluster`);
+    throw new DomainError('INVALID_CONFIG', `quorum.recover: ${data.folder} contains no cluster metadata`);
   }
   if (isRetired(membership, controllerId, diskId)) {
     throw new DomainError(
       'INVALID_CONFIG',
-      `quorum.recover: controller ${controllerId} had been removed: take another one`,
+      `quorum.recover: controller ${controllerId} was removed from the quorum: recover from a different controller`,
     );
   }
 }

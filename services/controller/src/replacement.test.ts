@@ -26,7 +26,7 @@ describe('replacement of controllers', { timeout: 120_000 }, () => {
         // Asking again, just so, changes nothing.
         await admin
           .replace(replacedId, id)
-          .catch((error: DomainError) => assert.match(error.message, /does not vote|votes already/));
+          .catch((error: DomainError) => assert.match(error.message, /is not a voter|already a voter/));
         await waitFor(`${id} in the place of ${replacedId}`, () => {
           const { voters, votersOutgoing } = joiner.node.driver.confState;
           if (voters.length > 0) sizes.add(voters.length);
@@ -63,7 +63,7 @@ describe('replacement of controllers', { timeout: 120_000 }, () => {
     const admin = adminOf(cluster, [1, 2]);
     await admin.create('before');
     await cluster.startJoiner(2);
-    await rejectsWith(admin.replace(9, 2), 'INVALID_REQUEST', /controller 9 does not vote/);
+    await rejectsWith(admin.replace(9, 2), 'INVALID_REQUEST', /controller 9 .* not a voter/);
     // One that waits to be added knows nothing, not even what the cluster can do.
     const joiner = cluster.client(AdminService, 2);
     await rejectsWith(joiner.replaceController({ ...cluster.addressOf(2), replacedId: 1 }), 'NOT_LEADER');

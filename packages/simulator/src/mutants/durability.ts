@@ -51,7 +51,7 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'ballot-not-synced',
     about: 'term and vote are written but not synced',
-    caughtBy: { crash: /the vote file knows term/ },
+    caughtBy: { crash: /the vote file is only at term/ },
     seed: 2,
     twists: liar(/hard-state/),
   },
@@ -77,14 +77,14 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'new-segment-not-synced',
     about: 'the folder is not synced when a segment begins',
-    caughtBy: { crash: /no segment of the write-ahead log/ },
+    caughtBy: { crash: /no write-ahead log segment/ },
     seed: 2,
     twists: liar(/^raft\/wal$/),
   },
   {
     name: 'checksum-ignored',
     about: 'torn records of the log are taken for whole',
-    caughtBy: { crash: /log has a record of kind \d+/ },
+    caughtBy: { crash: /log has a record of unknown kind \d+/ },
     seed: 56,
     fixed: {
       operationEveryMs: 100,
@@ -98,7 +98,7 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'snapshot-not-written',
     about: 'the log is cut for a snapshot that is nowhere',
-    caughtBy: { crash: /no snapshot of the metadata is readable/ },
+    caughtBy: { crash: /no metadata snapshot is readable/ },
     apply: () => patch(SnapshotFiles.prototype, 'save', () => async (snapshot) => snapshot.index),
   },
   {
@@ -113,7 +113,7 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'old-log-behind-snapshot',
     about: 'the log is not emptied when a snapshot is installed',
-    caughtBy: { crash: /has entry \d+ where \d+ is next/ },
+    caughtBy: { crash: /has entry \d+ where \d+ was expected/ },
     seed: 46,
     apply: () => forgetRecords('reset'),
   },

@@ -12,12 +12,12 @@ export interface BrokerLogs {
 
 /** Message, and what it is counted as. */
 const told: Readonly<Record<string, string>> = {
-  'a torn tail was cut': 'torn tails cut at a start',
-  'the log is cut where it parts from its leader': 'followers cut back by leader epoch',
-  'the log begins anew, as its leader asks': 'followers begun anew',
+  'truncated a torn write at the end of the log': 'torn tails cut at a start',
+  'truncating the log where it diverges from the leader': 'followers cut back by leader epoch',
+  "resetting the log at the leader's request": 'followers begun anew',
 };
 
-const damage: readonly unknown[] = ['a log has failed', 'a log that nobody was reading is damaged'];
+const damage: readonly unknown[] = ['log failed', 'a log that nobody was reading is damaged'];
 
 /** `excused`: codes of failures that are right, since disks were made to fail. They are counted. */
 export function readBrokerLogs(logFolder: string, excused: readonly ErrorName[]): BrokerLogs {

@@ -1,4 +1,7 @@
-/** Whether a message of another broker is meant for this one: addresses are used again, by other brokers and clusters (P12). */
+/**
+ * Checks that a message from another broker is meant for this one, since other brokers and clusters can reuse an
+ * address (P12).
+ */
 import { DomainError } from '@fleetmq/shared';
 
 /** Throws WRONG_CLUSTER, WRONG_TARGET; NOT_AVAILABLE while `clusterId` is empty, as it is before the first metadata. */
@@ -9,9 +12,12 @@ export function requireAddressee(
 ): void {
   if (clusterId === '') throw new DomainError('NOT_AVAILABLE', 'this broker has no metadata yet');
   if (message.clusterId !== clusterId) {
-    throw new DomainError('WRONG_CLUSTER', `this is cluster ${clusterId}, the message is for ${message.clusterId}`);
+    throw new DomainError(
+      'WRONG_CLUSTER',
+      `a message for cluster ${message.clusterId} was sent to cluster ${clusterId}`,
+    );
   }
   if (message.targetId !== localId) {
-    throw new DomainError('WRONG_TARGET', `this is broker ${localId}, the message is for broker ${message.targetId}`);
+    throw new DomainError('WRONG_TARGET', `a message for broker ${message.targetId} was sent to broker ${localId}`);
   }
 }

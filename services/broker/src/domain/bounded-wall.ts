@@ -1,13 +1,15 @@
 /**
- * The wall clock, for whatever counts how old something is (P23). It goes as the monotonic clock does; what the wall clock jumps
- * beside that is taken over slowly, so that a jump counts for at most a twentieth of the time that it lasts.
+ * A wall clock with bounded jumps, for measuring ages (P23). It advances with the monotonic clock and follows any jump
+ * of the system clock slowly, at no more than 5% of the elapsed time.
  *
- * Two readings. `nowMs` decides what is old enough to be deleted: a wall clock that goes back, or that is behind, is believed at
- * once, for late is never wrong there. `steadyMs` is the append time of batches, by which idempotency keys and producers are
- * forgotten: both ends of such an age are readings of it, so it takes over no jump at all, neither ahead, which would forget
- * them at once, nor back, which would make what is appended meanwhile too old once the clock is right again.
+ * It has two readings:
+ * - `nowMs` decides what is old enough to delete. It follows a backward jump, or a system clock that lags, immediately,
+ *   because deleting late is always safe.
+ * - `steadyMs` is the append time of batches, by which idempotency keys and producers expire. Both ends of such an age
+ *   come from this reading, so it ignores all jumps. A forward jump would expire them immediately, and a backward jump
+ *   would make new batches look too old once the clock was corrected.
  *
- * The first reading is believed: nothing else is known when a broker starts.
+ * The first reading is trusted, because a starting broker has nothing to compare it with.
  */
 import type { Clock } from '@fleetmq/shared';
 

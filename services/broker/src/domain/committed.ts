@@ -1,7 +1,7 @@
 /**
- * What a reader of whole, committed transactions is served. Nothing at or above the last stable offset; and below it, in the place of the
- * batches of aborted transactions, gaps: batches without records, which any client of the contract steps over, as it does after a compaction.
- * Markers stay, for readers that skip by the ranges in the answer themselves.
+ * Decides what a READ_COMMITTED consumer is served. It gets nothing at or above the last stable offset. Below that, the
+ * batches of aborted transactions are replaced with gaps: empty batches that every client skips, as it does after
+ * compaction. Markers are kept for clients that do their own filtering with the aborted ranges in the response.
  */
 import { AbortedRanges, type EndedTransaction } from '@fleetmq/log';
 import { attribute, FrameCursor, type Gap, gapFrame, readBatchHeader } from '@fleetmq/record';
@@ -10,7 +10,7 @@ import { type Checksum, concatBytes, DomainError } from '@fleetmq/shared';
 /** `isolation_level`: whether only committed transactions are read. INVALID_REQUEST for one that does not exist. */
 export function readsCommitted(isolationLevel: number): boolean {
   if (isolationLevel <= 1) return isolationLevel === 1;
-  throw new DomainError('INVALID_REQUEST', `isolation_level ${isolationLevel} is not known; known: 0 and 1`);
+  throw new DomainError('INVALID_REQUEST', `invalid isolation_level ${isolationLevel}: expected 0 or 1`);
 }
 
 /** The frames with one gap for each run of aborted batches; `frames` itself when there is none. */

@@ -1,6 +1,6 @@
 /**
- * How many bytes of a log a replica has, by its share of the offsets: an estimate, for what was copied before anybody counted.
- * Exact at both ends.
+ * Estimates how many bytes of a log a replica has from its share of the offsets, for data that was copied before
+ * counting began. The estimate is exact for an empty and for a complete replica.
  */
 export interface LogExtent {
   readonly startOffset: number;

@@ -1,9 +1,10 @@
 /**
- * When a produce request is answered. A rule is made of what the request asks for, once, before anything is written; bad
- * ones are refused with INVALID_ACKS. The ack point of a rule is the offset below which requests are acknowledged; it is
- * what the partition compares, so that no state is kept per request and replica.
+ * Decides when a produce request is acknowledged. The requested level is turned into a rule once, before anything is
+ * written, and an invalid one is rejected with INVALID_ACKS. A rule's ack point is the offset below which its requests
+ * are acknowledged. The partition compares only ack points, so it keeps no state per request and replica.
  *
- * The number of ACK_CUSTOM can only delay an ack: every rule beyond LEADER also waits for the high watermark (P3).
+ * An ACK_CUSTOM count can only delay an acknowledgment, because every rule above LEADER also waits for the high
+ * watermark (P3).
  */
 import { DomainError } from '@fleetmq/shared';
 import { unconfirmed } from './high-watermark.ts';
@@ -40,10 +41,10 @@ export function ackRule(level: number, customCount: number, replicationFactor: n
       if (customCount >= 1 && customCount <= replicationFactor) return committedRule(customCount);
       throw new DomainError(
         'INVALID_ACKS',
-        `custom_ack_count ${customCount} is outside 1..${replicationFactor}, the replication factor`,
+        `invalid custom_ack_count ${customCount}: expected 1 to ${replicationFactor}, the replication factor`,
       );
     default:
-      throw new DomainError('INVALID_ACKS', `acknowledgment level ${level} is not known; known: 0 to 4`);
+      throw new DomainError('INVALID_ACKS', `invalid acknowledgment level ${level}: expected 0 to 4`);
   }
 }
 

@@ -1,6 +1,7 @@
 /**
- * How far a log may have been sent on before it was durable here, and what that means when such records are rolled back: somebody may have
- * them, or have followed a leader that had them, so that this replica must not go on leading in the same epoch.
+ * Tracks how much of a log may have been sent to followers before it was durable locally. If such records are rolled
+ * back, another replica may have them or may have followed a leader that had them, so this replica must not keep
+ * leading in the same epoch.
  */
 import type { LeaderState } from './leader.ts';
 

@@ -1,9 +1,11 @@
 /**
- * What the leader of one partition knows of one follower in one leader epoch: how far it is durable, under which registration,
- * when it was caught up last, and whether it is there at all. leader.ts asks; nothing here decides about the ISR.
+ * A partition leader's record of one follower in one leader epoch: its durable end, the registration that confirmed it,
+ * when it was last caught up and whether it is reachable. leader.ts uses this to make ISR decisions; none are made
+ * here.
  *
- * An end counts only under the registration that confirmed it, and only until the follower's log fails, or it is removed from the replicas: it
- * may come back empty after that (P14). A follower that is silent is not caught up by having had everything when it fell silent.
+ * A durable end counts only under the registration that confirmed it, and only until the follower's log fails or it is
+ * removed from the replicas, because it may then come back empty (P14). An unresponsive follower does not count as
+ * caught up, even if it had everything when it stopped responding.
  */
 import { unconfirmed } from './high-watermark.ts';
 

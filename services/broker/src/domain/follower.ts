@@ -1,15 +1,18 @@
 /**
- * What a follower does with one message of its leader. Raft's AppendEntries for partitions: the message names the offset
- * where its batches begin and the epoch of the batch before; two logs that have the same (offset, epoch) are equal up to
- * there. A follower changes its log only on evidence in the message itself, so a message that comes late or twice is harmless:
+ * Decides what a follower does with one message from its leader. As in Raft's AppendEntries, the message names the
+ * offset at which its batches start and the epoch of the preceding batch, and two logs that share an (offset, epoch)
+ * are identical up to that point. A follower changes its log only on evidence in the message itself, so a late or
+ * duplicate message is harmless:
  *
- *  - what it already has (same offset, same epoch) is skipped;
- *  - it truncates only where its own batch and the leader's differ in epoch at one offset, or where the leader's log ends
- *    and its own goes on with an older epoch (KIP-101, KIP-279); everything before that point is then known to be equal;
- *  - never below its own watermark: what is committed is equal everywhere, so such a message means that someone has lost
- *    committed records, and the replica stops and reports (P13).
+ * - It skips batches that it already has (same offset and epoch).
+ * - It truncates only where its batch and the leader's have different epochs at the same offset, or where the leader's
+ *   log ends and its own continues with an older epoch (KIP-101, KIP-279). Everything before that point is known to
+ *   match.
+ * - It never truncates below its own high watermark. Committed records are the same everywhere, so such a message means
+ *   that a replica has lost some, and the follower stops and reports it (P13).
  *
- * What a leader no longer has comes as a reset: the follower begins anew at the leader's first offset.
+ * If the leader no longer has the records that the follower needs, it sends a reset, and the follower restarts its log
+ * at the leader's first offset.
  */
 import { FrameCursor } from '@fleetmq/record';
 
@@ -155,7 +158,7 @@ function endOfBatches(batches: Uint8Array, baseOffset: number): number {
 
 function halted(message: LeaderMessage, at: number, highWatermark: number): FollowerStep {
   const reason =
-    `the leader of epoch ${message.leaderEpoch} asks to cut the log at ${at}, ` +
-    `below the high watermark ${highWatermark}: committed records are missing in one of the two logs`;
+    `the leader of epoch ${message.leaderEpoch} requires truncating the log at ${at}, below the high ` +
+    `watermark ${highWatermark}: one of the two logs is missing committed records`;
   return { kind: 'halt', reason };
 }

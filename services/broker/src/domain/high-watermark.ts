@@ -1,11 +1,12 @@
 /**
- * The high watermark: the offset after the last committed record (P7). It is the minimum of the durable ends over the
- * maximal ISR, and it stands still while the ISR has fewer members than min.insync.replicas (P4). It never falls, and never
- * passes the leader's own durable end, because the leader is in every ISR.
+ * Computes the high watermark, the offset after the last committed record (P7). It is the smallest durable end in the
+ * maximal ISR, and it does not advance while the ISR is smaller than min.insync.replicas (P4). It never decreases, and
+ * it never exceeds the leader's durable end, because the leader is in every ISR.
  *
- * A new leader knows only the watermark that its predecessor told it, which may be older than what clients have seen. It may
- * serve readers once its own watermark is certainly not below any that was shown before (P9): when the watermark has reached
- * the end that its log had at the election, or when every member of the ISR has confirmed its end in this epoch.
+ * A new leader knows only the watermark that its predecessor sent it, which may be lower than what clients have seen.
+ * It may serve reads once its watermark is certainly at least as high as any served before (P9). That is the case when
+ * the watermark reaches the log end at the time of the election, or when every ISR member has confirmed its end in this
+ * epoch.
  */
 
 /** A replica whose end is not confirmed in this leader epoch. */

@@ -1,12 +1,13 @@
 /**
- * The in-sync replicas of one partition as its leader sees them: what the controllers hold, and what the leader has asked
- * for without an answer yet. The leader never changes the set by itself: it proposes, and the controllers decide by
- * compare-and-set on (leader epoch, partition epoch) (P10).
+ * A partition's ISR as its leader sees it: the set that the controllers have committed, plus any pending proposals. The
+ * leader never changes the set itself. It proposes a change, and the controllers decide by compare-and-set on (leader
+ * epoch, partition epoch) (P10).
  *
- * A proposal whose answer is lost may still take effect. Until the partition epoch moves on, the MAXIMAL set counts: the
- * committed members and those of every proposal that may be on its way (P7, KIP-497). Only the refusal of a proposal that
- * was sent exactly once takes its members out again.
- * Invariants: the leader is in every set; `maximal` contains `committed`; `partitionEpoch` never falls.
+ * A proposal whose response is lost may still take effect. Until the partition epoch advances, the leader therefore
+ * uses the maximal ISR: the committed members plus those of every proposal that may be in flight (P7, KIP-497). A
+ * rejection removes a proposal's members only if the proposal was sent exactly once.
+ *
+ * Invariants: the leader is in every set; `maximal` contains `committed`; `partitionEpoch` never decreases.
  */
 import { assert } from '@fleetmq/shared';
 
@@ -60,7 +61,7 @@ export class IsrState {
 
   /** Makes `members` the set to be asked for; what was asked for before and may still come stays in `maximal`. */
   propose(members: readonly number[], joinerEpochs: IsrProposal['joinerEpochs'] = noJoiners): IsrProposal {
-    assert(members.length > 0, 'an empty set of in-sync replicas was proposed');
+    assert(members.length > 0, 'an empty ISR was proposed');
     const proposal: IsrProposal = { members: sorted(members), partitionEpoch: this.#partitionEpoch, joinerEpochs };
     this.#pending = proposal;
     this.#maximal = union(this.#maximal, proposal.members);

@@ -1,13 +1,15 @@
 /**
- * What the leader of one partition knows and decides in one leader epoch: how far each replica is durable, the high
- * watermark, the ack points, and which ISR change to ask for. Plain data and arithmetic; the shell moves the bytes.
+ * A partition leader's state and decisions in one leader epoch: each replica's durable end, the high watermark, the ack
+ * points and the next ISR change to propose. It is pure, and the shell does the I/O. follower-account.ts tracks each
+ * follower.
  *
- * A follower's end counts only after it has answered in this epoch and under its current registration: an end of an earlier
- * life proves nothing (P14). A follower is caught up at a moment when it has all that was durable on the leader then, and is
- * heard of; who was not for `lagMaxMs` by the monotonic clock, or whose log has failed, is proposed for removal, who has
- * reached the watermark and the start of the epoch is proposed for the ISR (P7, P10). follower-account.ts keeps the accounts. The design is Kafka's (KIP-497, KIP-966), with push instead of pull.
+ * A follower's end counts only after it has responded in this epoch under its current registration, because an end from
+ * an earlier incarnation proves nothing (P14). A follower is caught up at a given moment if it is responsive and has
+ * everything that was durable on the leader then. The leader proposes removing a follower whose log has failed or that
+ * has not been caught up for `lagMaxMs` on the monotonic clock. It proposes adding one that has reached both the high
+ * watermark and the start of the epoch (P7, P10). The design is Kafka's (KIP-497, KIP-966), with push instead of pull.
  *
- * Invariants: `highWatermark` never falls and never passes `durableEndOffset`; `durableEndOffset <= endOffset`.
+ * Invariants: `highWatermark` never decreases and never exceeds `durableEndOffset`; `durableEndOffset <= endOffset`.
  */
 import { assert, DomainError } from '@fleetmq/shared';
 import { type AckRule, ackPoint, needsInsyncReplicas } from './custom-acks.ts';
@@ -50,7 +52,10 @@ export class LeaderState {
   #maintainedAtMs: number;
 
   constructor(start: LeaderStart) {
-    assert(start.replicas.includes(start.localId), `broker ${start.localId} leads a partition that it does not hold`);
+    assert(
+      start.replicas.includes(start.localId),
+      `broker ${start.localId} leads a partition of which it is not a replica`,
+    );
     assert(start.highWatermark <= start.endOffset, `watermark ${start.highWatermark} is above end ${start.endOffset}`);
     this.localId = start.localId;
     this.leaderEpoch = start.leaderEpoch;
@@ -294,7 +299,10 @@ export class LeaderState {
     };
     const before = this.#highWatermark;
     const after = advanceHighWatermark(input);
-    assert(after <= this.#durableEndOffset || after === before, `watermark ${after} passes ${this.#durableEndOffset}`);
+    assert(
+      after <= this.#durableEndOffset || after === before,
+      `watermark ${after} is above durable end ${this.#durableEndOffset}`,
+    );
     this.#highWatermark = after;
     const wasServable = this.#servable;
     this.#servable ||= isWatermarkServable({ ...input, highWatermark: after });

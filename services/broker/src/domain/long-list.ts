@@ -1,4 +1,4 @@
-/** A list that may be too long for one heartbeat, told in parts: each is told with every round through all of it. */
+/** Splits a list that may be too long for one heartbeat across several. Each full cycle reports every item. */
 export class LongList {
   readonly #partMax: number;
   #next = 0;

@@ -1,7 +1,7 @@
 /**
- * The move of one partition from one broker to another, as the metadata tells it: whether it still has to be asked for, how far
- * it is, and when it is over. Its stage needs no memory of earlier looks, so whoever asks for the same move again, at any broker,
- * sees it where it is.
+ * Derives the stage of one partition's migration between two brokers from the metadata: not yet requested, in progress
+ * or finished. The stage needs no memory of earlier calls, so repeating the request at any broker reports the same
+ * progress.
  */
 import type { MetadataImage, PartitionImage } from '@fleetmq/metadata';
 import { type BrokerId, DomainError } from '@fleetmq/shared';
@@ -33,7 +33,7 @@ export interface Copied {
 /** BROKER_NOT_FOUND. The replicas alone do not tell a source that has gone from one that never was. */
 export function assertRegistered(image: Pick<MetadataImage, 'broker'>, { sourceId, targetId }: Migration): void {
   const unknown = [sourceId, targetId].find((brokerId) => image.broker(brokerId) === undefined);
-  if (unknown !== undefined) throw new DomainError('BROKER_NOT_FOUND', `no broker ${unknown} is registered`);
+  if (unknown !== undefined) throw new DomainError('BROKER_NOT_FOUND', `broker ${unknown} is not registered`);
 }
 
 /**
@@ -41,7 +41,8 @@ export function assertRegistered(image: Pick<MetadataImage, 'broker'>, { sourceI
  * `partition` is as the metadata has it.
  */
 export function migrationStage(partition: PartitionImage, { sourceId, targetId }: Migration): MigrationStage {
-  if (sourceId === targetId) throw new DomainError('INVALID_REQUEST', `broker ${sourceId} is source and target`);
+  if (sourceId === targetId)
+    throw new DomainError('INVALID_REQUEST', `broker ${sourceId} is both the source and the target`);
   const { move, replicas, inSyncReplicas } = partition;
   const isMove = (before: readonly BrokerId[], after: readonly BrokerId[]): boolean =>
     before.includes(sourceId) && !before.includes(targetId) && after.includes(targetId) && !after.includes(sourceId);
@@ -49,13 +50,17 @@ export function migrationStage(partition: PartitionImage, { sourceId, targetId }
     if (isMove(move.sourceReplicas, move.targetReplicas)) {
       return { kind: inSyncReplicas.includes(targetId) ? 'swapping' : 'copying' };
     }
-    const text = `the partition moves to brokers ${move.targetReplicas.join(', ')} by reassignment ${move.reassignmentId}`;
+    const text =
+      `reassignment ${move.reassignmentId} is already moving the partition ` +
+      `to brokers ${move.targetReplicas.join(', ')}`;
     throw new DomainError('REASSIGNMENT_IN_PROGRESS', text);
   }
   const after = replicas.map((brokerId) => (brokerId === sourceId ? targetId : brokerId));
   if (isMove(replicas, after)) return { kind: 'to-start', replicas: after };
   if (replicas.includes(targetId) && !replicas.includes(sourceId)) return { kind: 'done' };
-  const text = `the replicas are brokers ${replicas.join(', ')}: nothing can move from broker ${sourceId} to ${targetId}`;
+  const text =
+    `cannot move a replica from broker ${sourceId} to broker ${targetId}: ` +
+    `the replicas are on brokers ${replicas.join(', ')}`;
   throw new DomainError('INVALID_REQUEST', text);
 }
 

@@ -1,10 +1,12 @@
 /**
- * The role of one replica: leader, follower or nothing, and the newest leader epoch that it knows. Two sources change it:
- * the controllers' metadata, and a message of a leader with a newer epoch, which ends an older leadership at once (P12).
+ * Tracks a replica's role (leader, follower or offline) and the latest leader epoch that it knows. Two things change
+ * them: the controllers' metadata, and a message from a leader with a newer epoch, which ends an older leadership
+ * immediately (P12). Stale updates are ignored.
  *
- * What is older than known changes nothing. A replica that follows keeps its watermark when it becomes leader, and the
- * other way round: it never falls while the log is open, and it never passes the log's own end.
- * States: offline (nobody leads, or the log is closed) -> leader | follower -> ... in any order, by epoch.
+ * A replica keeps its high watermark when it changes role. The watermark never decreases while the log is open and
+ * never exceeds the log's end.
+ *
+ * States: offline (no leader, or the log is closed) -> leader | follower -> ... in any order, by epoch.
  */
 import { followerHighWatermark } from './high-watermark.ts';
 import { LeaderState } from './leader.ts';

@@ -1,13 +1,15 @@
 /**
- * How the leader feeds one follower of one partition. Two states, as in etcd's raft (tracker/progress.go): `probe`, where one
- * message without batches at a time finds the place at which the two logs part, and `replicate`, where batches stream ahead
- * of the answers up to a window.
+ * Tracks the leader's replication progress for one follower of one partition. As in etcd's raft (tracker/progress.go),
+ * there are two states. In `probe`, the leader sends one empty message at a time to find where the logs diverge. In
+ * `replicate`, it pipelines batches up to a window.
  *
- * A divergence answer names the follower's largest epoch that is not above the one that was asked, and its end; the leader
- * goes to the end of that epoch in its own log or to the follower's, whichever is lower (KIP-101, KIP-279). Each round goes
- * down in epochs, so the search ends. When the place is before the leader's log start, the follower is reset.
- * Invariants: `nextOffset` lies in the leader's log; `inFlightBytes` is the sum over the unanswered messages; an answer to a
- * message that was sent before the last realignment changes nothing.
+ * A divergence response gives the follower's largest epoch that is not above the probed one, and that epoch's end
+ * offset. The leader continues from that offset or from the end of the same epoch in its own log, whichever is lower
+ * (KIP-101, KIP-279). Each round reaches a lower epoch, so the search terminates. If the result is before the leader's
+ * log start, the follower is reset.
+ *
+ * Invariants: `nextOffset` is within the leader's log; `inFlightBytes` is the total size of the unacknowledged
+ * messages; a response to a message sent before the last realignment is ignored.
  */
 import { Ring } from '@fleetmq/shared';
 

@@ -1,6 +1,6 @@
 /**
- * When a log that has failed may be rebuilt. A single failure is repaired at once; a disk that keeps failing must not be filled with
- * the logs that were put aside, so the pause doubles with each failure that comes soon after a rebuild.
+ * The backoff between rebuilds of a failed log. The first failure is repaired immediately. The delay doubles with each
+ * failure that closely follows a rebuild, so that a failing disk does not fill up with the logs that were set aside.
  */
 
 export interface RebuildBounds {

@@ -1,4 +1,7 @@
-/** When an empty log may take the place of one that has failed: never while the controllers could elect its replica (P14, KIP-966). */
+/**
+ * Decides when an empty log may replace a failed one: never while the controllers could elect the replica (P14,
+ * KIP-966).
+ */
 import type { PartitionImage } from '@fleetmq/metadata';
 import { mayLead } from './topics.ts';
 

@@ -1,7 +1,7 @@
 /**
- * A bound on bytes per second that are sent one message after the other. A message goes when there is credit, and may be larger
- * than that: what it took too much has to come back before the next one. So in any time of `t` seconds at most
- * `(t + 1/10) * bytesPerSecond` bytes and one message more are sent, and a message is never too large to be sent at all.
+ * Limits the bytes per second of a sequence of messages. A message is sent whenever there is credit and may overdraw
+ * it, and the next one waits until the debt is repaid. No message is therefore too large to send, and any `t` seconds
+ * carry at most `(t + 1/10) * bytesPerSecond` bytes plus one message.
  */
 
 /** Credit that gathers while nothing is sent, in seconds. */

@@ -1,6 +1,6 @@
 /**
- * The metadata as one broker needs it for a call: which partition a name means, who leads it, and how to say that it is
- * somebody else. Reads the image and decides nothing about it.
+ * Metadata lookups for a broker's request handlers: resolving a partition by name, finding its leader and building the
+ * error when another broker leads it. They only read the image.
  */
 import {
   endpointOf,
@@ -16,8 +16,9 @@ import { type BrokerId, DomainError, formatTopicPartition, isTopicName } from '@
 export function locateTopic(image: MetadataImage, topic: string): TopicImage {
   const found = image.topicByName(topic);
   if (found !== undefined) return found;
-  if (!isTopicName(topic)) throw new DomainError('INVALID_REQUEST', `"${topic.slice(0, 300)}" is no topic name`);
-  throw new DomainError('TOPIC_NOT_FOUND', `there is no topic "${topic}"`);
+  if (!isTopicName(topic))
+    throw new DomainError('INVALID_REQUEST', `"${topic.slice(0, 300)}" is not a valid topic name`);
+  throw new DomainError('TOPIC_NOT_FOUND', `topic "${topic}" does not exist`);
 }
 
 /** As `locateTopic`, and PARTITION_NOT_FOUND. */
@@ -27,14 +28,14 @@ export function locatePartition(image: MetadataImage, topic: string, partition: 
   if (held !== undefined) return held;
   throw new DomainError(
     'PARTITION_NOT_FOUND',
-    `topic "${topic}" has no partition ${partition}; it has ${image.partitions(found.topicId).length}`,
+    `topic "${topic}" has no partition ${partition} (partition count: ${image.partitions(found.topicId).length})`,
   );
 }
 
 /** UNAUTHORIZED for a topic that the cluster keeps for itself. */
 export function assertChangeable(topic: string): void {
   if (!isInternalTopic(topic)) return;
-  throw new DomainError('UNAUTHORIZED', `${topic} is the cluster's own: clients can read it, and not change it`);
+  throw new DomainError('UNAUTHORIZED', `${topic} is an internal topic: clients can read it but not modify it`);
 }
 
 /** `id@host:port` of a broker on listeners of this kind; empty when it is not known. */
@@ -53,7 +54,7 @@ export function notLeader(
 ): DomainError {
   const name = formatTopicPartition(topic, partition.partition);
   if (partition.leaderId === 0) {
-    return new DomainError('NOT_AVAILABLE', `${name} has no leader at the moment`, { retryAfterMs: 100 });
+    return new DomainError('NOT_AVAILABLE', `${name} currently has no leader`, { retryAfterMs: 100 });
   }
   return new DomainError('NOT_LEADER', `broker ${partition.leaderId} leads ${name} in epoch ${partition.leaderEpoch}`, {
     leaderHint: brokerHint(image, partition.leaderId, listener),

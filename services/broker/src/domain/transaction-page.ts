@@ -1,4 +1,7 @@
-/** A page of transactional ids: in the order of the ids, which is also the order of their UTF-16 units, behind the last one of the page before. */
+/**
+ * Selects a page of transactional IDs. Pages are sorted by UTF-16 code unit, and each starts after the previous page's
+ * last ID.
+ */
 import { DomainError } from '@fleetmq/shared';
 
 export interface PageParams {
@@ -19,7 +22,8 @@ export function pageOf<
   views: readonly View[],
   { prefix, openOnly, pageSize, pageToken }: PageParams,
 ): { readonly page: readonly View[]; readonly nextPageToken: string } {
-  if (pageSize > sizeMax) throw new DomainError('INVALID_REQUEST', `page_size ${pageSize} is over ${sizeMax}`);
+  if (pageSize > sizeMax)
+    throw new DomainError('INVALID_REQUEST', `page_size ${pageSize} exceeds the limit of ${sizeMax}`);
   const size = pageSize === 0 ? sizeDefault : pageSize;
   const wanted = views.filter(({ producer: { transactionalId, phase } }) => {
     return transactionalId.startsWith(prefix) && transactionalId > pageToken && !(openOnly && phase === 'idle');

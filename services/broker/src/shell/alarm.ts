@@ -1,7 +1,8 @@
 /**
- * A timer that runs only while something waits: it is set by whoever begins to wait, rings at the earliest of the times that
- * were asked for, and rests when its owner says that nothing waits any more. So what is idle costs no timer.
- * Invariant: it is set whenever a time was asked for that has not come.
+ * A timer that runs only while something is waiting, so that idle state costs no timer. Each waiter requests a time,
+ * the alarm fires at the earliest one, and it stops when its owner reports that nothing is waiting.
+ *
+ * Invariant: the alarm is set whenever a requested time has not yet arrived.
  */
 import type { Clock, Timer, Timers } from '@fleetmq/shared';
 

@@ -1,4 +1,4 @@
-/** Answers of this product carry their errors in their bodies. */
+/** Throws the error that a FleetMQ response carries in its body. */
 import { DomainError, errorName } from '@fleetmq/shared';
 
 /** Throws the error that an answer carries in its body. */

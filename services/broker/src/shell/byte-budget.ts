@@ -1,6 +1,6 @@
 /**
- * Bytes that a group of buffers may take together. Whoever is about to add some asks first (`fits`, `free`), and refuses its
- * caller with LIMIT_EXCEEDED rather than queue what does not fit. What was noted is given back exactly once.
+ * A byte limit shared by a group of buffers. Callers check it before adding bytes (`fits`, `free`), and reject what
+ * does not fit with LIMIT_EXCEEDED instead of queuing it. Every reservation is released exactly once.
  */
 import { assert } from '@fleetmq/shared';
 

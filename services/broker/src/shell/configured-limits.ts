@@ -1,4 +1,4 @@
-/** Bounds of the parts of a broker, as its configuration gives them; what it does not name keeps its default. */
+/** Maps the broker's configuration to the limits of its components. Limits without a setting keep their defaults. */
 import {
   defaultGroupLimits,
   defaultTransactionLimits,

@@ -1,6 +1,6 @@
 /**
- * A short history of the summary metrics, for GetMetrics: what the ops listener prints, sampled and kept in memory. Bounded
- * in samples and in values per sample; the oldest sample goes first.
+ * A short in-memory history of the summary metrics for GetMetrics, sampled from what the ops listener serves. The
+ * number of samples and the values per sample are bounded, and the oldest sample is evicted first.
  */
 import type { Clock, Timer, Timers } from '@fleetmq/shared';
 import { Ring } from '@fleetmq/shared';

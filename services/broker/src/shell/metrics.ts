@@ -1,4 +1,4 @@
-/** What a broker counts. The hot path bumps plain fields; the rest is read when somebody asks. */
+/** The broker's metrics. The hot path increments plain fields, and everything else is computed on demand. */
 
 import { addMetadataMetrics, type MetadataWatch } from '@fleetmq/metadata/link';
 import type { AnswerMemory } from '@fleetmq/shared';
@@ -38,31 +38,31 @@ export interface BrokerMetrics {
 export function createBrokerMetrics(metrics: MetricsRegistry): BrokerMetrics {
   const counter = (name: string, help: string): Counter => metrics.counter({ name: `fleetmq_broker_${name}`, help });
   return {
-    recordsIn: counter('records_in', 'Records that producers have appended.'),
-    bytesIn: counter('bytes_in', 'Bytes of batches that producers have appended.'),
-    bytesOut: counter('bytes_out', 'Bytes of batches that were sent to consumers.'),
-    batchesIn: counter('batches_in', 'Batches that producers have appended.'),
+    recordsIn: counter('records_in', 'Records appended by producers.'),
+    bytesIn: counter('bytes_in', 'Batch bytes appended by producers.'),
+    bytesOut: counter('bytes_out', 'Batch bytes sent to consumers.'),
+    batchesIn: counter('batches_in', 'Batches appended by producers.'),
     refused: metrics.counters({
       name: 'fleetmq_broker_refused_batches',
-      help: 'Batches that were not appended, by error code.',
+      help: 'Batches rejected, by error code.',
       labels: ['code'],
     }),
-    replicatedIn: counter('replication_bytes_in', 'Bytes of batches that leaders have sent to this broker.'),
-    inflatedBytes: counter('inflated_bytes', 'Bytes of answers that were inflated for readers without the codec.'),
-    scrubbedBytes: counter('scrubbed_bytes', 'Bytes of logs that were read again to find damage.'),
-    scrubbedDamage: counter('scrubbed_damage', 'Times that damage was found so.'),
-    compactedBytes: counter('compacted_bytes', 'Bytes of logs that compaction has read.'),
-    compactionRemovedRecords: counter('compaction_removed_records', 'Records that compaction has removed.'),
-    compactionRemovedBytes: counter('compaction_removed_bytes', 'Bytes of logs that compaction has freed.'),
-    compactionFailures: counter('compaction_failures', 'Compactions of a log that have ended early.'),
+    replicatedIn: counter('replication_bytes_in', 'Batch bytes received from leaders.'),
+    inflatedBytes: counter('inflated_bytes', 'Response bytes decompressed for consumers that lack the codec.'),
+    scrubbedBytes: counter('scrubbed_bytes', 'Log bytes reread to check for corruption.'),
+    scrubbedDamage: counter('scrubbed_damage', 'Times that scrubbing found corruption.'),
+    compactedBytes: counter('compacted_bytes', 'Log bytes read by compaction.'),
+    compactionRemovedRecords: counter('compaction_removed_records', 'Records removed by compaction.'),
+    compactionRemovedBytes: counter('compaction_removed_bytes', 'Log bytes freed by compaction.'),
+    compactionFailures: counter('compaction_failures', 'Log compactions that ended early.'),
     isrChanges: metrics.counters({
       name: 'fleetmq_broker_isr_changes',
-      help: 'Changes of in-sync replicas that this broker has asked for and got.',
+      help: 'ISR changes that this broker proposed and the controllers accepted.',
       labels: ['kind'],
     }),
     syncSeconds: metrics.histogram({
       name: 'fleetmq_broker_sync_seconds',
-      help: 'How long it took to make a log durable: fdatasync, or a write that does as much.',
+      help: 'Time taken to make a log durable, by fdatasync or a synchronous write.',
       bounds: latencyBounds,
     }),
   };
@@ -84,23 +84,23 @@ export function observeBroker(metrics: MetricsRegistry, parts: ObservedParts): v
   const { partitions, replicator, link, pendingBudget, answers, inflater } = parts;
   const gauge = (name: string, help: string, read: () => number): void =>
     metrics.observed({ name: `fleetmq_broker_${name}`, help }, read);
-  gauge('partitions', 'Replicas that this broker holds.', () => partitions.size);
+  gauge('partitions', 'Replicas on this broker.', () => partitions.size);
   gauge('leaders', 'Partitions that this broker leads.', () => countLeaders(partitions));
-  gauge('under_replicated_partitions', 'Led partitions that lack an in-sync replica.', () =>
+  gauge('under_replicated_partitions', 'Partitions led by this broker with at least one replica out of sync.', () =>
     underReplicated(partitions),
   );
   gauge('offline_partitions', 'Replicas whose log has failed.', () => partitions.failures().length);
-  gauge('bytes_to_move', 'Of led partitions that move: what their new replicas still lack.', () =>
+  gauge('bytes_to_move', 'Bytes still to be copied to new replicas of the partitions that this broker leads.', () =>
     parts.moves().reduce((sum, { copiedBytes, totalBytes }) => sum + totalBytes - copiedBytes, 0),
   );
-  gauge('pending_bytes', 'Bytes of batches that are not durable yet.', () => pendingBudget.bytes);
+  gauge('pending_bytes', 'Batch bytes that are not yet durable.', () => pendingBudget.bytes);
   observeAnswers(metrics, 'fleetmq_broker', answers);
-  gauge('inflations', 'Reads that are inflated, or wait for it.', () => inflater.size);
+  gauge('inflations', 'Reads that are being decompressed or are queued for it.', () => inflater.size);
   gauge('subscriptions', 'Open subscriptions.', parts.subscriptions);
-  gauge('epoch', 'Registration of this broker.', () => link.brokerEpoch);
-  gauge('fenced', '1 while the controllers keep this broker out of service.', () => (link.state === 'active' ? 0 : 1));
+  gauge('epoch', 'Broker epoch of the current registration.', () => link.brokerEpoch);
+  gauge('fenced', '1 while this broker is fenced, otherwise 0.', () => (link.state === 'active' ? 0 : 1));
   metrics.observedCounter(
-    { name: 'fleetmq_broker_replication_bytes_out', help: 'Bytes of batches that were sent to followers.' },
+    { name: 'fleetmq_broker_replication_bytes_out', help: 'Batch bytes sent to followers.' },
     () => replicator.totals().bytes,
   );
   addMetadataMetrics(metrics, parts.watch);
@@ -112,8 +112,9 @@ export function observeBroker(metrics: MetricsRegistry, parts: ObservedParts): v
   metrics.observed({ ...detail, name: 'fleetmq_partition_end_offset', help: 'Offset after the last record.' }, () =>
     readings(partitions, ({ log }) => log?.endOffset ?? 0),
   );
-  metrics.observed({ ...detail, name: 'fleetmq_partition_size_bytes', help: 'Bytes of the log on disk.' }, () =>
-    readings(partitions, ({ log }) => log?.sizeBytes ?? 0),
+  metrics.observed(
+    { ...detail, name: 'fleetmq_partition_size_bytes', help: 'Size of the log on disk, in bytes.' },
+    () => readings(partitions, ({ log }) => log?.sizeBytes ?? 0),
   );
 }
 

@@ -1,6 +1,6 @@
 /**
- * At most `permits` jobs at a time; the others wait. Owners of waiting jobs take turns, so that one with hundreds of them holds
- * up the others by one job each; jobs of one owner go in order. The number of waiting jobs is bounded by their callers.
+ * Runs at most `permits` jobs at a time. Owners of waiting jobs are served round-robin, so one with hundreds of jobs
+ * delays each other owner by only one. An owner's jobs run in order. Callers must bound the number of waiting jobs.
  */
 export class Semaphore {
   #free: number;

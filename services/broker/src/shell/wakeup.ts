@@ -1,4 +1,4 @@
-/** Wakes whoever waits for something to change, without a promise while nobody waits. One waiter at a time. */
+/** Wakes a single waiter when something changes, and allocates no promise while nothing is waiting. */
 export class Wakeup {
   #wake: (() => void) | undefined;
   #isSet = false;

@@ -1,7 +1,7 @@
 /**
- * How the metadata go on when most controllers are lost for good, and one that is left begins the quorum anew. What only the lost
- * ones knew is gone, but brokers and clients may have heard of it: what was given out then must not come again with another
- * meaning. So versions, epochs and producer ids go on far above the last ones that are known.
+ * Adjusts the metadata when most controllers are permanently lost and a survivor restarts the quorum. Changes that only
+ * the lost controllers knew are gone, but brokers and clients may have seen them, and a value issued then must not be
+ * reissued with a different meaning. Versions, epochs and producer IDs therefore skip far past the last known ones.
  */
 import type { MetadataEvent } from '@fleetmq/metadata';
 import type { LeaderEpoch, LogIndex, PartitionEpoch } from '@fleetmq/shared';

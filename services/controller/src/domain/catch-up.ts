@@ -1,7 +1,8 @@
 /**
- * Whether a learner is near enough to the log's end to vote. Its replication is cut into rounds: a round ends when the
- * learner has everything that the log had when the round began. A round shorter than an election timeout means that a
- * commit which waits for this member waits less than that, so the quorum loses nothing by counting on it.
+ * Decides whether a learner has caught up enough to vote. Its replication is divided into rounds, and a round ends when
+ * the learner has everything that the log held when the round began. If a round is shorter than an election timeout, a
+ * commit that waits for this member also waits less than that, so the quorum can safely depend on it.
+ *
  * Source: Ongaro, dissertation (2014), section 4.2.1.
  */
 export interface CatchUpRound {

@@ -1,9 +1,10 @@
 /**
- * How many bytes of a reassignment have been copied, as the leaders of its partitions tell with their heartbeats. A table in the
- * memory of the controllers' leader: the next one knows it again after a round of heartbeats.
+ * Tracks how many bytes of each reassignment have been copied, as partition leaders report in their heartbeats. The
+ * table lives in the controller leader's memory, and a new leader rebuilds it from one round of heartbeats.
  *
- * A partition that has arrived counts as copied as a whole, one that went back as far as it had come. The table is bounded by
- * what moves: a reassignment that has ended keeps its sums alone, until the metadata forget it.
+ * A completed partition counts as fully copied, and a canceled one counts for the progress that it had made. The
+ * table's size is bounded by the partitions being moved: a finished reassignment keeps only its totals, until it is
+ * dropped from the metadata.
  */
 import { equalValues, type PartitionImage, partitionKey } from '@fleetmq/metadata';
 import type { BrokerId, PartitionId, TopicId } from '@fleetmq/shared';

@@ -1,12 +1,17 @@
 /**
- * Who leads a partition. The rules of every change of leader or in-sync replicas are here, as functions from a partition
- * to its next value; `apply-*.ts` choose which of them a command needs.
+ * The rules for every change of a partition's leader or ISR, as functions from a partition to its next value. The
+ * `apply-*.ts` files choose which rules a command needs.
  *
- * Invariants: a leader is a member of the ISR and not fenced; a partition without such a member has no leader (0) until
- * one is unfenced; the ISR is never empty, and its last member only goes when an eligible replica takes its place (see
- * `eligible.ts`), because nobody else is known to have all committed records; who alone could lead and came back from an
- * unclean stop does not, before its log is proven whole (`apply-proven.ts`); the leader epoch rises with each change of
- * leader, the partition epoch with each change at all. Only an operator can have committed records given up (`unclean.ts`).
+ * Invariants:
+ * - The leader is an unfenced member of the ISR. Without such a member, the partition has no leader (0) until one is
+ *   unfenced.
+ * - The ISR is never empty. Its last member leaves only when an eligible replica replaces it (`eligible.ts`), because
+ *   no other replica is known to have all committed records.
+ * - If the only candidate has returned from an unclean shutdown, it does not lead until its log is verified
+ *   (`apply-proven.ts`).
+ * - The leader epoch increases with each leader change, and the partition epoch with every change.
+ * - Only an operator can choose to lose committed records (`unclean.ts`).
+ *
  * Sources: KIP-497 (ISR by compare-and-set), KIP-841 (fenced replicas), KIP-966 (eligible leader replicas).
  */
 import { type BrokerState, noBroker, type PartitionImage, type PartitionMove } from '@fleetmq/metadata';

@@ -1,12 +1,15 @@
 /**
- * Which replicas are eligible (KIP-966): not in sync, but with every committed record. A member that leaves the ISR had them all,
- * and while the ISR has fewer members than min.insync.replicas its leader commits nothing more (P4). So those who leave an
- * ISR that is too small then stay eligible, and they are forgotten in the very step that makes it large enough again, be it
- * by a change of the ISR, of the replicas or of the setting. Brokers let no ISR count before they know the settings of the
- * same metadata version; hence the leader never works with a smaller minimum than the one that was reckoned with here.
+ * Tracks eligible replicas (KIP-966), which are outside the ISR but have every committed record.
  *
- * Invariants: eligible replicas are replicas and not in sync; there are none where the ISR has min.insync.replicas members. A
- * disk that was replaced, or restored from an older image, is not eligible (`lost-logs.ts`).
+ * A replica has all committed records when it leaves the ISR, and nothing more commits while the ISR is smaller than
+ * min.insync.replicas (P4). Replicas that leave the ISR below that minimum therefore stay eligible. They are cleared in
+ * the same step that restores the minimum, whether the ISR, the replicas or the setting changed. A broker acts on an
+ * ISR only once it has the settings of the same metadata version, so a leader never uses a smaller minimum than the one
+ * assumed here.
+ *
+ * Invariants: an eligible replica is an assigned replica outside the ISR, and there are none while the ISR has
+ * min.insync.replicas members. A replica whose disk was replaced or restored from an older image is not eligible
+ * (`lost-logs.ts`).
  */
 import type { MetadataEvent, PartitionImage } from '@fleetmq/metadata';
 import type { BrokerId } from '@fleetmq/shared';

@@ -18,7 +18,7 @@ describe('levels that can come into use', () => {
     const silent = [...all, { node: 'controller 2', features: undefined }];
     assert.deepEqual(
       [report(silent)?.supportedLevel, report(silent)?.limitedBy],
-      [0, ['controller 2 (does not answer)']],
+      [0, ['controller 2 (not responding)']],
     );
   });
 
@@ -32,22 +32,22 @@ describe('levels that can come into use', () => {
     assert.deepEqual(planFeatures(reports(all), new Map([[name, 1]])).levels, new Map([[name, 1]]));
     const cases: readonly (readonly [readonly NodeFeatures[], number, ReadonlyMap<string, number>, string, RegExp])[] =
       [
-        [all, 1, new Map([['none', 1]]), 'INVALID_REQUEST', /no feature "none": metadata.version/],
-        [all, 2, new Map([[name, 1]]), 'INVALID_REQUEST', /levels only rise/],
+        [all, 1, new Map([['none', 1]]), 'INVALID_REQUEST', /unknown feature "none": expected metadata.version/],
+        [all, 2, new Map([[name, 1]]), 'INVALID_REQUEST', /levels only increase/],
         [
           [...all, knows('broker 2', 1)],
           1,
           new Map([[name, 2]]),
           'UNSUPPORTED_VERSION',
-          /not to 2, because of broker 2/,
+          /to 2: the highest supported level is 1, limited by broker 2/,
         ],
-        [all, 1, new Map([[name, own + 1]]), 'UNSUPPORTED_VERSION', /can rise to/],
+        [all, 1, new Map([[name, own + 1]]), 'UNSUPPORTED_VERSION', /highest supported level/],
         [
           [{ node: 'controller 2', features: undefined }],
           1,
           new Map(),
           'NOT_AVAILABLE',
-          /controller 2 \(does not answer\)/,
+          /controller 2 \(not responding\)/,
         ],
       ];
     for (const [nodes, inUse, wanted, code, message] of cases) {

@@ -1,6 +1,6 @@
 /**
- * Which levels of the features every node knows, and which may come into use. A level that one node does not know would shut
- * it out, so a node that does not answer counts as one that may not know it.
+ * Works out which feature levels every node supports, and so which can be enabled. Enabling a level would lock out any
+ * node that does not support it, so a node that does not respond is assumed not to.
  */
 import {
   compareText,
@@ -41,7 +41,7 @@ export function reportFeatures(inUse: FeatureLevels, nodes: readonly NodeFeature
 function reportOne(name: string, inUse: FeatureLevels, nodes: readonly NodeFeatures[]): FeatureReport {
   const level = levelOf(inUse, name);
   const next = whatLevelBrings(name, level + 1);
-  const silent = nodes.filter((each) => each.features === undefined).map(({ node }) => `${node} (does not answer)`);
+  const silent = nodes.filter((each) => each.features === undefined).map(({ node }) => `${node} (not responding)`);
   if (silent.length > 0) return { name, level, supportedLevel: 0, limitedBy: silent, next };
   const own = levelOf(supportedFeatures, name);
   const levels = nodes.map((each) => levelOf(each.features ?? new Map(), name));
@@ -63,7 +63,7 @@ export function planFeatures(reports: readonly FeatureReport[], wanted: FeatureL
     if (report === undefined) {
       throw new DomainError(
         'INVALID_REQUEST',
-        `there is no feature "${name.slice(0, 64)}": ${[...byName.keys()].join(', ')}`,
+        `unknown feature "${name.slice(0, 64)}": expected ${[...byName.keys()].join(', ')}`,
       );
     }
     checkTarget(report, level);
@@ -73,12 +73,21 @@ export function planFeatures(reports: readonly FeatureReport[], wanted: FeatureL
 
 function checkTarget({ name, level: now, supportedLevel, limitedBy }: FeatureReport, level: number): void {
   if (supportedLevel === 0) {
-    throw new DomainError('NOT_AVAILABLE', `what every node knows of ${name} cannot be told: ${limitedBy.join(', ')}`);
+    throw new DomainError(
+      'NOT_AVAILABLE',
+      `cannot determine which level of ${name} all nodes support: ${limitedBy.join(', ')}`,
+    );
   }
   if (level < now) {
-    throw new DomainError('INVALID_REQUEST', `${name} is at level ${now}: levels only rise, ${level} is lower`);
+    throw new DomainError(
+      'INVALID_REQUEST',
+      `cannot lower ${name} from level ${now} to ${level}: feature levels only increase`,
+    );
   }
   if (level <= supportedLevel) return;
-  const why = limitedBy.length === 0 ? '' : `, because of ${limitedBy.join(', ')}`;
-  throw new DomainError('UNSUPPORTED_VERSION', `${name} can rise to ${supportedLevel}, not to ${level}${why}`);
+  const why = limitedBy.length === 0 ? '' : `, limited by ${limitedBy.join(', ')}`;
+  throw new DomainError(
+    'UNSUPPORTED_VERSION',
+    `cannot raise ${name} to ${level}: the highest supported level is ${supportedLevel}${why}`,
+  );
 }

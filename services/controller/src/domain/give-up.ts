@@ -1,4 +1,7 @@
-/** What is proposed when a broker tells of a log that has failed, in a form that every controller of this metadata.version knows. */
+/**
+ * Chooses the command to propose when a broker reports a failed log, in a form that every controller at the current
+ * metadata.version understands.
+ */
 import { noBroker } from '@fleetmq/metadata';
 import { brokerStatesOf } from './apply/apply-brokers.ts';
 import type { BrokerLife, ElectLeader, FailReplica } from './commands.ts';

@@ -1,4 +1,4 @@
-/** What a broker says with a heartbeat, and what it is told. Nothing of it is in the log but what it leads to. */
+/** The request and response of a broker heartbeat. Only a heartbeat's consequences are written to the log. */
 import type { MetadataVersion, PartitionId, TopicId } from '@fleetmq/shared';
 import type { BrokerLife } from './commands.ts';
 import type { MovingPartition } from './copy-progress.ts';

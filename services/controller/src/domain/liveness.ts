@@ -1,10 +1,10 @@
 /**
- * Which brokers have been silent for too long. A table over the leader's monotonic clock, whose readings are passed in:
- * no wall clock decides (P23), and nothing here proposes or waits.
+ * Tracks which broker sessions have expired. Callers pass in readings of the leader's monotonic clock, so the wall
+ * clock plays no part (P23). Nothing here proposes commands or waits.
  *
- * The table means something on the leader alone. Whoever becomes leader calls `restart`: every broker then has a whole
- * session from that moment on, because heartbeats to the leader before are not known. A broker that is fenced or gone is
- * forgotten; heartbeats of an older registration do not count.
+ * The table is meaningful only on the leader. A new leader calls `restart`, which gives every broker a full session
+ * timeout, because it has not seen the heartbeats sent to its predecessor. Fenced and removed brokers are dropped from
+ * the table, and heartbeats from an older registration are ignored.
  */
 import type { BrokerImage } from '@fleetmq/metadata';
 import type { BrokerEpoch, BrokerId } from '@fleetmq/shared';

@@ -1,6 +1,7 @@
 /**
- * Whose logs are not what they were. A broker that registers shows its disk by an id, and after a clean stop by the epoch of the
- * life that ended so: if that is not its last one, the disk was restored from an older image (KIP-966).
+ * Detects brokers that have lost their logs. A registration carries the broker's disk ID and, after a clean shutdown,
+ * the epoch of the incarnation that shut down. If that is not the broker's latest epoch, the disk was restored from an
+ * older image (KIP-966).
  */
 import type { BrokerImage } from '@fleetmq/metadata';
 import type { BrokerId } from '@fleetmq/shared';

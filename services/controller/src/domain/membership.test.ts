@@ -120,10 +120,10 @@ describe('membership of the controllers', () => {
       assert.deepEqual(each.replacing, []);
     }
     const refused: readonly (readonly [Member, number, RegExp])[] = [
-      [member(5), 9, /controller 9 does not vote/],
-      [member(2), 3, /controller 2 votes already/],
-      [member(5), 3, /controller 4 is replacing controller 3/],
-      [member(5, { diskId: 'disk-1' }), 2, /disk disk-1 is that of controller 1/],
+      [member(5), 9, /controller 9 .* not a voter/],
+      [member(2), 3, /controller 2 is already a voter/],
+      [member(5), 3, /controller 4 is already replacing controller 3/],
+      [member(5, { diskId: 'disk-1' }), 2, /disk disk-1 belongs to controller 1/],
     ];
     for (const [newcomer, replacedId, message] of refused) {
       const plan = planReplacement(next, newcomer, { replacedId, voters });
@@ -139,14 +139,14 @@ describe('membership of the controllers', () => {
     ['a removed id on another disk', gone, member(3, { diskId: 'new' }), undefined],
     ['a removed disk', gone, member(3), /was removed from the quorum/],
     ['a removed disk under another id', gone, member(4, { diskId: 'disk-3' }), /was removed from the quorum/],
-    ['a member with another disk', three, member(2, { diskId: 'new' }), /is a member already.*remove it first/],
-    ['the disk of another member', three, member(4, { diskId: 'disk-2' }), /that of controller 2/],
+    ['a member with another disk', three, member(2, { diskId: 'new' }), /is already a member.*remove it first/],
+    ['the disk of another member', three, member(4, { diskId: 'disk-2' }), /belongs to controller 2/],
     ['the address of another member', three, member(4, { port: 7_002 }), /address of controller 2/],
-    ['an id out of range', three, member(0), /controller id 0/],
-    ['no host', three, member(4, { host: '' }), /no address/],
-    ['a port out of range', three, member(4, { port: 0 }), /no address/],
-    ['no disk', three, member(4, { diskId: '' }), /no disk id/],
-    ['one too many', full, member(4), /the most there may be/],
+    ['an id out of range', three, member(0), /invalid controller ID 0/],
+    ['no host', three, member(4, { host: '' }), /not a valid controller address/],
+    ['a port out of range', three, member(4, { port: 0 }), /not a valid controller address/],
+    ['no disk', three, member(4, { diskId: '' }), /invalid disk ID/],
+    ['one too many', full, member(4), /already has the maximum/],
   ];
   for (const [name, membership, added, reason] of additions) {
     test(`adding ${name}: ${reason === undefined ? 'yes' : 'no'}`, () => {

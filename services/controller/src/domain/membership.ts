@@ -1,12 +1,15 @@
 /**
- * Who the controllers are beside their Raft ids: where each is reached, on which disk it lives, which learners are to be
- * promoted, and which disks are gone for good. The controllers agree on it: every configuration change carries the whole
- * value, and applying the change replaces the one before. It begins empty; the first leader writes down the disks of the first
- * voters, since what only some of them remember would not keep a wiped one out.
+ * The controller membership data that Raft IDs do not cover: each member's address and disk, the learners awaiting
+ * promotion, and the disks that were permanently removed. It is replicated: every configuration change carries the
+ * whole value and replaces the previous one when applied. It starts empty, and the first leader records the disks of
+ * the initial voters, because a wiped disk could rejoin if only some members remembered the original.
  *
- * A Raft id belongs to a (node, disk) pair. A wiped disk has forgotten its votes, and a removed one has missed what the
- * others agreed on, so neither ever comes back under its old name: what returns comes with a new disk, as a new member.
- * Pure: the rules of each change are here, who may propose it and when is decided in `shell/member-changes.ts`.
+ * A Raft ID belongs to a (node, disk) pair. A wiped disk has forgotten its votes and a removed one has missed later
+ * decisions, so neither returns under its old identity. The node joins as a new member with a new disk.
+ *
+ * This file holds the pure rules for each change. `shell/quorum/member-changes.ts` decides who may propose one, and
+ * when.
+ *
  * Source: Ongaro, dissertation (2014), sections 4.1 and 4.2.
  */
 import { DomainError } from '@fleetmq/shared';
@@ -113,7 +116,7 @@ const hostGrammar = /^[A-Za-z0-9._:-]{1,253}$/;
 
 export function refusalOfAddress({ host, port }: Pick<Member, 'host' | 'port'>): DomainError | undefined {
   if (hostGrammar.test(host) && port >= 1 && port <= 65_535) return undefined;
-  return invalid(`"${host}:${port}" is no address of a controller`);
+  return invalid(`"${host}:${port}" is not a valid controller address`);
 }
 
 export type Addition =
@@ -139,11 +142,11 @@ export function planAddition(
   const known = memberOf(membership, controllerId);
   if (known === undefined) {
     if (membership.members.length < membersMax) return { kind: 'add', next: withMember(membership, member, promote) };
-    const text = `there are ${membership.members.length} controllers, the most there may be`;
+    const text = `the quorum already has the maximum of ${membership.members.length} controllers`;
     return { kind: 'refused', error: new DomainError('LIMIT_EXCEEDED', text, { retriable: false }) };
   }
   if (known.diskId !== diskId) {
-    const text = `controller ${controllerId} is a member already, with disk ${known.diskId || '(unknown)'}: remove it first`;
+    const text = `controller ${controllerId} is already a member, with disk ${known.diskId || '(unknown)'}: remove it first`;
     return { kind: 'refused', error: invalid(text) };
   }
   const wasPromoting = membership.promoting.includes(controllerId);
@@ -160,11 +163,12 @@ export function planReplacement(
 ): Addition {
   const { controllerId } = member;
   const refuse = (text: string): Addition => ({ kind: 'refused', error: invalid(text) });
-  if (!voters.includes(replacedId)) return refuse(`controller ${replacedId} does not vote: it cannot be replaced`);
-  if (voters.includes(controllerId)) return refuse(`controller ${controllerId} votes already`);
+  if (!voters.includes(replacedId))
+    return refuse(`controller ${replacedId} cannot be replaced because it is not a voter`);
+  if (voters.includes(controllerId)) return refuse(`controller ${controllerId} is already a voter`);
   const rival = membership.replacing.find((each) => each.replacedId === replacedId);
   if (rival !== undefined && rival.controllerId !== controllerId) {
-    return refuse(`controller ${rival.controllerId} is replacing controller ${replacedId}: remove it first`);
+    return refuse(`controller ${rival.controllerId} is already replacing controller ${replacedId}: remove it first`);
   }
   const addition = planAddition(membership, member, { promote: true, isVoter: false });
   if (addition.kind === 'refused') return addition;
@@ -179,22 +183,23 @@ export function planReplacement(
 function refusalOfMember(member: Member): DomainError | undefined {
   const { controllerId, diskId } = member;
   if (!Number.isSafeInteger(controllerId) || controllerId < 1 || controllerId > controllerIdMax) {
-    return invalid(`controller id ${controllerId} is not within 1 and ${controllerIdMax}`);
+    return invalid(`invalid controller ID ${controllerId}: expected 1 to ${controllerIdMax}`);
   }
-  if (diskId === '' || diskId.length > 64) return invalid(`"${diskId}" is no disk id: it has 1 to 64 characters`);
+  if (diskId === '' || diskId.length > 64) return invalid(`invalid disk ID "${diskId}": expected 1 to 64 characters`);
   return refusalOfAddress(member);
 }
 
 function refusalBesideOthers({ members, retired }: Membership, member: Member): DomainError | undefined {
   const { controllerId, diskId, host, port } = member;
   if (retired.some((each) => each.diskId === diskId)) {
-    return invalid(`disk ${diskId} was removed from the quorum: empty the data folder, which gives it a new disk id`);
+    return invalid(`disk ${diskId} was removed from the quorum: empty the data directory to get a new disk ID`);
   }
   const others = members.filter((each) => each.controllerId !== controllerId);
   const neighbour = others.find((each) => each.diskId === diskId);
-  if (neighbour !== undefined) return invalid(`disk ${diskId} is that of controller ${neighbour.controllerId}`);
+  if (neighbour !== undefined) return invalid(`disk ${diskId} belongs to controller ${neighbour.controllerId}`);
   const lodger = others.find((each) => each.host === host && each.port === port);
-  if (lodger !== undefined) return invalid(`${host}:${port} is the address of controller ${lodger.controllerId}`);
+  if (lodger !== undefined)
+    return invalid(`${host}:${port} is already the address of controller ${lodger.controllerId}`);
   return undefined;
 }
 
@@ -221,7 +226,7 @@ export function refusalToRemove({
 }: RemovalCase): DomainError | undefined {
   if (learners.includes(controllerId)) return undefined;
   if (!voters.includes(controllerId)) {
-    return invalid(`controller ${controllerId} is no member of the quorum`);
+    return invalid(`controller ${controllerId} is not a member of the quorum`);
   }
   const rest = voters.filter((id) => id !== controllerId);
   if (rest.length === 0) {
@@ -232,8 +237,8 @@ export function refusalToRemove({
   if (active.length >= needed || force) return undefined;
   return new DomainError(
     'NOT_ENOUGH_REPLICAS',
-    `without controller ${controllerId} there would be ${rest.length} voters (${rest.join(', ')}), of which ` +
-      `${active.length} are active and ${needed} are needed: bring them back first, or force the removal`,
+    `removing controller ${controllerId} would leave ${rest.length} voters (${rest.join(', ')}), with ` +
+      `${active.length} active and ${needed} needed: bring the others back first, or force the removal`,
     { retriable: false },
   );
 }

@@ -1,7 +1,7 @@
 /**
- * The number of in-sync replicas without which a partition's leader commits nothing: as brokers reckon it, from the settings of
- * topic and cluster as they will be after a command's events, and the replicas that the partition has or is to have.
- * For one command: each topic is looked up once.
+ * Computes the ISR size below which a partition's leader commits nothing, the same way as brokers do. It uses the topic
+ * and cluster settings as they will be after a command's events, and the partition's current or target replicas. An
+ * instance serves one command and looks up each topic once.
  */
 import {
   effectiveTopicConfig,

@@ -1,11 +1,13 @@
 /**
- * A partition that moves to other brokers (KIP-455), as functions from a partition to its next value. While it moves, its
- * replicas are the target ones and, behind them, the source ones that are to go; all of them take part as replicas do. It has
- * arrived once every target replica is in sync and one of them can lead; then, in the same step, the others go.
+ * The rules for reassigning one partition (KIP-455), as functions from a partition to its next value. During a
+ * reassignment, the replica list is the target replicas followed by the source replicas that will be removed, and all
+ * of them replicate normally. The reassignment completes once every target replica is in sync and one of them can lead.
+ * The old replicas are removed in that same step.
  *
- * Invariants: no step empties the ISR, so what is committed stays on at least one member of it; a move back keeps a source
- * replica that is in sync, or does not take place; a partition is part of one reassignment at a time.
- * A reassignment (`ReassignmentImage`) only counts: it ends with its last partition.
+ * Invariants: no step empties the ISR, so at least one member always has the committed records; a cancellation either
+ * keeps an in-sync source replica or is rejected; a partition belongs to one reassignment at a time.
+ *
+ * A `ReassignmentImage` only keeps counts, and ends when its last partition does.
  */
 import { type MetadataEvent, noBroker, type PartitionImage, type ReassignmentImage } from '@fleetmq/metadata';
 import type { BrokerId } from '@fleetmq/shared';

@@ -1,4 +1,4 @@
-/** What is wrong with the partitions of a cluster, in numbers. */
+/** Counts the cluster's unhealthy partitions. */
 import { noBroker, replicationFactorOf } from '@fleetmq/metadata';
 import type { MetadataView } from './view.ts';
 

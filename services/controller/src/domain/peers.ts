@@ -1,4 +1,4 @@
-/** `quorum.peers`: who the first voters are and where they are reached, as "id@host:port" with commas in between. */
+/** Parses `quorum.peers`, the comma-separated "id@host:port" list of the initial voters. */
 import { DomainError } from '@fleetmq/shared';
 
 export interface PeerAddress {
@@ -22,10 +22,13 @@ export function parsePeers(text: string, ownId: number, join: boolean): Readonly
     const port = Number(match?.[3]);
     const lowest = controllerId === ownId ? 0 : 1;
     if (match === null || controllerId > 2 ** 31 - 1 || port < lowest || port > 65_535) {
-      throw new DomainError('INVALID_CONFIG', `quorum.peers: "${item.trim()}" is not id@host:port of a controller`);
+      throw new DomainError(
+        'INVALID_CONFIG',
+        `quorum.peers: invalid controller "${item.trim()}": expected id@host:port`,
+      );
     }
     if (peers.has(controllerId))
-      throw new DomainError('INVALID_CONFIG', `quorum.peers names controller ${controllerId} twice`);
+      throw new DomainError('INVALID_CONFIG', `quorum.peers lists controller ${controllerId} twice`);
     const host = (match[2] as string).replace(/^\[|\]$/g, '');
     const lodger = [...peers.values()].find((each) => each.host === host && each.port === port);
     if (lodger !== undefined) {
@@ -35,6 +38,6 @@ export function parsePeers(text: string, ownId: number, join: boolean): Readonly
     peers.set(controllerId, { controllerId, host, port });
   }
   if (!peers.has(ownId) && !join)
-    throw new DomainError('INVALID_CONFIG', `quorum.peers "${text}" lacks this controller, ${ownId}`);
+    throw new DomainError('INVALID_CONFIG', `quorum.peers "${text}" does not include this controller (ID ${ownId})`);
   return new Map([...peers].sort(([left], [right]) => left - right));
 }

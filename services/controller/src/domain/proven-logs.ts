@@ -1,10 +1,10 @@
 /**
- * What brokers tell of their logs in partitions that nobody leads, and which of them is to lead. A table over the leader's
- * monotonic clock, whose readings are passed in; it means something on the controllers' leader alone.
+ * Collects the log ends that brokers report for leaderless partitions, and chooses the new leader. Callers pass in
+ * readings of the monotonic clock, and the table is meaningful only on the controller leader.
  *
- * Of those who told, the highest (last epoch, end) is chosen: at once when everybody has told who may lead, else after
- * `waitMs`, because some may never come back. A line counts for the life of the broker that told it. The table is bounded by the
- * partitions without a leader: others are neither taken nor kept.
+ * The replica with the highest (last epoch, end offset) wins. The choice is made as soon as every candidate has
+ * reported, or otherwise after `waitMs`, because some may never return. A report is valid only for the broker
+ * incarnation that sent it. The table holds only leaderless partitions, which bounds its size.
  */
 import { noBroker, type PartitionImage, partitionKey } from '@fleetmq/metadata';
 import type { BrokerEpoch, BrokerId, LeaderEpoch, Offset, PartitionId, TopicId } from '@fleetmq/shared';

@@ -1,4 +1,4 @@
-/** The quorum as one node sees it, for operators. */
+/** One node's view of the quorum, as reported to operators. */
 import type { ConfState, ProgressState } from '@fleetmq/raft';
 import type { LogIndex, Term } from '@fleetmq/shared';
 

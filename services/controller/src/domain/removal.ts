@@ -1,6 +1,7 @@
 /**
- * Whether an operator may have a broker forgotten. That it is stopped, and no partition's last in-sync replica, is for the command
- * itself to check (`apply-brokers.ts`); what it leaves behind is asked about here, since an operator may know better.
+ * Decides whether an operator may remove a broker that still has replicas. This check runs before the proposal because
+ * the operator can override it. The command itself (`apply-brokers.ts`) checks that the broker is stopped and is not
+ * any partition's last in-sync replica.
  */
 import { type BrokerId, DomainError } from '@fleetmq/shared';
 import { requireBroker } from './apply/apply-brokers.ts';
@@ -19,8 +20,8 @@ export function planRemoval(view: MetadataView, { brokerId, force }: Removal): U
   const { replicaCount } = view.holding(brokerId);
   if (replicaCount > 0 && !force) {
     const held = `${replicaCount} replica${replicaCount === 1 ? '' : 's'}`;
-    const text = `broker ${brokerId} still holds ${held}: move them away with "fleetmq broker drain ${brokerId} --move-replicas"`;
-    throw new DomainError('INVALID_REQUEST', `${text}, or force it to leave them behind`);
+    const text = `broker ${brokerId} still holds ${held}: move them with "fleetmq broker drain ${brokerId} --move-replicas"`;
+    throw new DomainError('INVALID_REQUEST', `${text}, or force the removal to abandon them`);
   }
   return { kind: 'unregister-broker', brokerId };
 }

@@ -1,7 +1,9 @@
 /**
- * The unclean election (P11): a partition whose in-sync and eligible replicas are all away or damaged goes on with the log of another
- * one, and loses what that lacks. No setting leads to it, only an operator who names partition and broker. The metadata keep it: by
- * that the other replicas know that their logs are of a history that was given up.
+ * Unclean leader election (P11). When all of a partition's in-sync and eligible replicas are down or corrupt, it
+ * continues with another replica's log and loses whatever that log lacks. No setting triggers this: an operator must
+ * name the partition and the broker. The election is recorded in the metadata, which tells the other replicas that
+ * their logs belong to an abandoned history.
+ *
  * Source: KIP-460 (election type UNCLEAN).
  */
 import { noBroker, type PartitionImage, requireLevel } from '@fleetmq/metadata';
@@ -30,7 +32,7 @@ export function planUnclean(
   // Before it is in the log: an older controller could not read it.
   requireLevel(view.cluster.features, { name: 'metadata.version', level: 5, what: 'an unclean election' });
   if (targetId === noBroker) {
-    throw new DomainError('INVALID_REQUEST', 'an unclean election needs the broker whose log is to count: name it');
+    throw new DomainError('INVALID_REQUEST', 'an unclean election must name the broker whose log to keep');
   }
   const couldLead = (brokerId: BrokerId): boolean => isInService(view, brokerId) && !logs.hasFailed(brokerId, now);
   const complete = possibleLeaders(now);
@@ -53,11 +55,11 @@ export function applyElectUnclean(
   if (topic.internal) {
     throw new DomainError(
       'INVALID_REQUEST',
-      `${name} has no unclean election: its coordinator would give out epochs a second time`,
+      `${name} does not allow unclean elections, because its coordinator would reissue epochs`,
     );
   }
   if (!partition.replicas.includes(leaderId)) {
-    throw new DomainError('INVALID_REQUEST', `broker ${leaderId} is no replica of ${name}`);
+    throw new DomainError('INVALID_REQUEST', `broker ${leaderId} is not a replica of ${name}`);
   }
   if (!isInService(view, leaderId)) {
     throw new DomainError('NOT_AVAILABLE', `broker ${leaderId} cannot lead ${name}: it is not in service`);

@@ -1,6 +1,6 @@
 /**
- * What the rules see and what they give back: a read-only metadata image, the place of the command in the log, and events.
- * The image belongs to the state machine (`shell/state-machine.ts`), which alone applies events to it.
+ * The inputs and outputs of the rules: a read-only metadata image, the command's position in the log, and events. The
+ * state machine (`shell/metadata/state-machine.ts`) owns the image, and nothing else applies events to it.
  */
 import {
   levelOf,

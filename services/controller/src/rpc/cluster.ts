@@ -1,4 +1,4 @@
-/** ControllerBrokerService: what brokers ask of the controllers, and the watch of the metadata. */
+/** ControllerBrokerService: the calls that brokers make to controllers, and the metadata watch. */
 import { create, fromBinary } from '@bufbuild/protobuf';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import {
@@ -83,7 +83,7 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
     async deletePartitions(request, { signal }) {
       const { topicIds } = request;
       if (topicIds.length < 1 || topicIds.length > topicIdsMax) {
-        throw new DomainError('INVALID_REQUEST', `${topicIds.length} topic ids: there must be 1 to ${topicIdsMax}`);
+        throw new DomainError('INVALID_REQUEST', `expected 1 to ${topicIdsMax} topic IDs, got ${topicIds.length}`);
       }
       const existed = await topics.deleteByIds(topicIds.map(topicIdFromProto), signal);
       return create(DeletePartitionsResponseSchema, {
@@ -137,10 +137,15 @@ async function* reassign(
   const { validateOnly, cancel, partitions } = request;
   let { reassignmentId } = request;
   if ((reassignmentId === '') === (partitions.length === 0)) {
-    throw new DomainError('INVALID_REQUEST', 'either partitions or the reassignment_id of a running one must be given');
+    throw new DomainError(
+      'INVALID_REQUEST',
+      'specify either partitions or the reassignment_id of a running reassignment',
+    );
   }
   if (cancel && (partitions.length > 0 || validateOnly)) {
-    const text = 'cancel takes back the whole reassignment of reassignment_id: without partitions, and not as a trial';
+    const text =
+      'cancel applies to the whole reassignment named by reassignment_id, and ' +
+      'cannot be combined with partitions or a dry run';
     throw new DomainError('INVALID_REQUEST', text);
   }
   let moves: PlannedMove[] | undefined;

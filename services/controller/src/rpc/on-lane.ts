@@ -1,9 +1,9 @@
 /**
- * Unary calls on the lane. Their messages are small and brokers make many of them, so that what a call costs is the way to
- * its handler: plain gRPC is served with one decode and one encode, without Connect in between. Streams stay as they are.
- * Whoever speaks Connect or gRPC-Web comes by the bridge.
+ * Serves unary calls on the lane. Brokers make many small calls, whose cost is mostly dispatch, so plain gRPC is served
+ * with one decode and one encode and bypasses Connect. Connect and gRPC-Web clients go through the bridge. Streaming
+ * calls are unaffected.
  *
- * Handlers here know of their call its signal, and nothing else.
+ * The only call context that these handlers receive is the abort signal.
  */
 import {
   create,
@@ -46,6 +46,6 @@ export function decodeRequest<Input extends DescMessage>(
   try {
     return fromBinary(input, bytes);
   } catch (error) {
-    throw new DomainError('INVALID_REQUEST', `the request of ${name} is no protobuf`, { cause: error });
+    throw new DomainError('INVALID_REQUEST', `the ${name} request is not valid protobuf`, { cause: error });
   }
 }

@@ -1,6 +1,6 @@
 /**
- * ControllerRaftService: messages of the Raft cores as calls, and what operators ask of the quorum. AppendEntries is raw:
- * it is the call that every command waits for.
+ * ControllerRaftService: Raft messages as RPCs, and the operators' quorum calls. AppendEntries uses a raw handler
+ * because every command waits for it.
  */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { ServiceImpl } from '@connectrpc/connect';
@@ -117,7 +117,8 @@ function operatorCalls(options: RaftRoutesOptions): OperatorCalls {
   return {
     async addPeer(request, { signal }) {
       const { peer, learnerOnly } = request;
-      if (peer === undefined) throw new DomainError('INVALID_REQUEST', 'peer is missing: who is to be added?');
+      if (peer === undefined)
+        throw new DomainError('INVALID_REQUEST', 'peer is required: it names the controller to add');
       await members.add({ ...memberFromProto(peer), learnerOnly }, signal);
       return create(AddPeerResponseSchema, { configuration: reportedConfiguration(quorum.report()) });
     },

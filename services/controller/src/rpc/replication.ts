@@ -1,6 +1,7 @@
 /**
- * The calls of BrokerReplicationService that controllers decide: UpdateISR, GetISR, TransferLeadership. What the state
- * machine refuses is answered in the body, with the partition as it is, so that a leader with old epochs learns the new ones.
+ * The BrokerReplicationService calls that controllers serve: UpdateISR, GetISR and TransferLeadership. A rejection by
+ * the state machine is returned in the response body with the partition's current state, so that a leader with stale
+ * epochs learns the new ones.
  */
 import { create } from '@bufbuild/protobuf';
 import {
@@ -85,5 +86,5 @@ export function replicationRoutes({ image, proposals, leader, sessions }: Replic
 }
 
 function refuse(name: string): never {
-  throw new DomainError('UNIMPLEMENTED', `${name} is a call between brokers: a controller has no records`);
+  throw new DomainError('UNIMPLEMENTED', `${name} is served by brokers: controllers store no records`);
 }

@@ -1,4 +1,4 @@
-/** Everything that a controller serves on its internal listener. */
+/** The routes on a controller's internal listener. */
 import type { ServiceRoutes } from '@fleetmq/shared/runtime';
 import type { ControllerConfig } from '../config.ts';
 import type { ControllerNode } from '../shell/node.ts';

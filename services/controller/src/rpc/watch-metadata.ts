@@ -1,4 +1,7 @@
-/** WatchMetadata as the pieces of its answers: all watchers are sent the same bytes, which were encoded once. */
+/**
+ * Serves WatchMetadata from pre-encoded pieces, so that each change is encoded once and all watchers get the same
+ * bytes.
+ */
 import type { WatchMetadataRequest } from '@fleetmq/gen/controller/cluster';
 import { type MetadataImage, unsupportedFeature } from '@fleetmq/metadata';
 import { checkVersion } from '@fleetmq/metadata/wire';

@@ -1,4 +1,4 @@
-/** Those who wait until something holds. Whoever changes what their conditions look at calls `look`. */
+/** Lets callers wait until a condition holds. Code that changes a condition's inputs must call `look`. */
 import type { Timers } from '@fleetmq/shared';
 
 export interface Patience {

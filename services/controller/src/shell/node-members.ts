@@ -1,4 +1,6 @@
-/** Who belongs to the quorum of a node: changing it, noticing that this node does not any more, and asking others about themselves. */
+/**
+ * Wires up a node's quorum membership: changing the members, detecting its own removal and querying other controllers.
+ */
 import type { Transport } from '@connectrpc/connect';
 import type { FeatureLevels } from '@fleetmq/metadata';
 import type { LogIndex } from '@fleetmq/shared';

@@ -1,4 +1,4 @@
-/** What a controller is made of from the outside: the ports of a node, and what all steps of its start share. */
+/** The ports that a controller node depends on, and the context that its startup steps share. */
 import type { Transport } from '@connectrpc/connect';
 import type { RaftOptions } from '@fleetmq/raft';
 import type { Checksum, Clock, Logger, Random, Timers } from '@fleetmq/shared';

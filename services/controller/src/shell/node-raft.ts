@@ -1,6 +1,6 @@
 /**
- * The consensus of a node: storage, driver, and what speaks with them, wired together. The parts know each other: they are
- * called only after all of them are made.
+ * Wires together a node's consensus layer: the storage, the Raft driver and the parts that talk to them. These refer to
+ * each other, so none is called until all have been constructed.
  */
 import type { Transport } from '@connectrpc/connect';
 import { MetadataImage } from '@fleetmq/metadata';
@@ -101,7 +101,7 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
     driver,
     transportTo: ports.transportTo ?? ((id) => transportAt(addressOf(addresses, id))),
     onHeard: (id) => quorum.heard(id),
-    onRemoved: (by) => quorumMembers.memberStatus.removed(`controller ${by} says so`),
+    onRemoved: (by) => quorumMembers.memberStatus.removed(`reported by controller ${by}`),
   });
   const inbox = new RaftInbox({ step: (message) => driver.step(message), timers, answerTimeoutMs: electionTimeoutMs });
   const snapshots = new SnapshotReceiver({
@@ -275,7 +275,7 @@ function once<Argument>(call: (argument: Argument) => void): (argument: Argument
 
 function addressOf(addresses: AddressBook, id: number): PeerAddress {
   const address = addresses.get(id);
-  if (address === undefined) throw new DomainError('NOT_AVAILABLE', `no address of controller ${id} is known`);
+  if (address === undefined) throw new DomainError('NOT_AVAILABLE', `the address of controller ${id} is unknown`);
   return address;
 }
 

@@ -1,4 +1,4 @@
-/** What a node serves brokers, gateways and operators with, on top of its consensus. */
+/** Wires up the services that a node offers to brokers, gateways and operators on top of its consensus layer. */
 import type { MetadataImage } from '@fleetmq/metadata';
 import type { LogIndex } from '@fleetmq/shared';
 import { defaultPlanLimits } from '../domain/planning/plan.ts';

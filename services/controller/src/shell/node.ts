@@ -1,7 +1,7 @@
 /**
- * One controller without its listeners: storage, Raft driver, state machine and what hangs on them, wired together. What
- * happens in one part and concerns another goes through here: applied entries, changes of leadership, messages, failures.
- * Reads top to bottom as the order of the start; the stop runs backwards.
+ * A controller without its listeners: the storage, Raft driver, state machine and their dependents. Events that cross
+ * from one part to another pass through here: applied entries, leadership changes, messages and failures. The code is
+ * in startup order, and shutdown runs in reverse.
  */
 import { memberIds } from '@fleetmq/raft';
 import { DomainError } from '@fleetmq/shared';
@@ -81,5 +81,8 @@ export async function createNode(
 function requireKnown(storage: DiskRaftStorage, addresses: AddressBook): void {
   const missing = memberIds(storage.initialState().confState).filter((id) => addresses.get(id) === undefined);
   if (missing.length === 0) return;
-  throw new DomainError('INVALID_CONFIG', `quorum.peers lacks controller ${missing.join(', ')}, which votes or learns`);
+  throw new DomainError(
+    'INVALID_CONFIG',
+    `quorum.peers does not include controller ${missing.join(', ')}, which is a voter or learner`,
+  );
 }

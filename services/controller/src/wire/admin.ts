@@ -1,4 +1,7 @@
-/** Requests and answers of AdminService, and of the calls of BrokerReplicationService that controllers serve. */
+/**
+ * Converts the requests and responses of AdminService, and of the BrokerReplicationService calls that controllers
+ * serve.
+ */
 import { create } from '@bufbuild/protobuf';
 import { type ConfigEntry, type TopicMetadata, TopicMetadataSchema } from '@fleetmq/gen/common/metadata';
 import type { TopicPartition as TopicPartitionMessage } from '@fleetmq/gen/common/types';

@@ -1,4 +1,6 @@
-/** Requests and answers of ControllerBrokerService: messages <-> values. Shape is checked here, meaning is not. */
+/**
+ * Converts ControllerBrokerService messages to and from domain values, validating their shape but not their meaning.
+ */
 import { create } from '@bufbuild/protobuf';
 import {
   type BrokerHeartbeatRequest,
@@ -35,8 +37,10 @@ export function registrationFromProto(request: RegisterBrokerRequest): RegisterB
   const { incarnationId, rackId, diskId, cleanShutdown, endpoints, features } = request;
   requireText('incarnation_id', incarnationId);
   requireText('disk_id', diskId);
-  if (rackId.length > textMax) throw new DomainError('INVALID_REQUEST', `rack_id has ${rackId.length} characters`);
-  if (endpoints.length === 0) throw new DomainError('INVALID_REQUEST', 'a broker registers without endpoints');
+  if (rackId.length > textMax)
+    throw new DomainError('INVALID_REQUEST', `rack_id is too long (${rackId.length} characters)`);
+  if (endpoints.length === 0)
+    throw new DomainError('INVALID_REQUEST', 'a broker must register with at least one endpoint');
   return {
     kind: 'register-broker',
     brokerId: brokerIdFromProto(request.brokerId),
@@ -53,7 +57,8 @@ export function registrationFromProto(request: RegisterBrokerRequest): RegisterB
 export function heartbeatFromProto(request: BrokerHeartbeatRequest): Heartbeat {
   const { failedPartitions, logEnds, moving } = request;
   const most = Math.max(failedPartitions.length, logEnds.length, moving.length);
-  if (most > partitionsMax) throw new DomainError('INVALID_REQUEST', `${most} partitions are too many at once`);
+  if (most > partitionsMax)
+    throw new DomainError('INVALID_REQUEST', `too many partitions in one heartbeat: ${most} (limit ${partitionsMax})`);
   return {
     ...lifeFromProto(request),
     metadataVersion: toSafeInteger<number>(request.metadataVersion, 'metadata version'),
@@ -99,12 +104,12 @@ export function addPartitionsFromProto(request: CreatePartitionsRequest): AddPar
 /** 1,000 unless the caller says how many, and 100,000 at most. */
 export function producerIdCount(count: number): number {
   if (count > producerIdsMax) {
-    throw new DomainError('INVALID_REQUEST', `${count} producer ids are more than ${producerIdsMax} at once`);
+    throw new DomainError('INVALID_REQUEST', `too many producer IDs requested: ${count} (limit ${producerIdsMax})`);
   }
   return count === 0 ? producerIdsDefault : count;
 }
 
 function requireText(name: string, text: string): void {
   if (text !== '' && text.length <= textMax) return;
-  throw new DomainError('INVALID_REQUEST', `${name} has ${text.length} characters: it must have 1 to ${textMax}`);
+  throw new DomainError('INVALID_REQUEST', `${name} must have 1 to ${textMax} characters, got ${text.length}`);
 }

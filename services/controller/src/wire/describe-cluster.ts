@@ -1,4 +1,4 @@
-/** The cluster's state as an answer of DescribeCluster. */
+/** Converts the cluster's state to a DescribeCluster response. */
 import { create } from '@bufbuild/protobuf';
 import {
   type ControllerStatus,

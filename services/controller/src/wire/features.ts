@@ -1,4 +1,4 @@
-/** Levels of features as answers of AdminService. */
+/** Converts feature levels to AdminService responses. */
 import { create } from '@bufbuild/protobuf';
 import { type FeatureLevel, FeatureLevelSchema } from '@fleetmq/gen/controller/admin';
 import type { FeatureReport } from '../domain/feature-levels.ts';

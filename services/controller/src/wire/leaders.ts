@@ -1,4 +1,4 @@
-/** Wishes about who leads, and what became of them: messages <-> values. */
+/** Converts leader election requests and their results between messages and domain values. */
 import { create } from '@bufbuild/protobuf';
 import {
   type LeaderChoice as ChoiceMessage,

@@ -1,4 +1,6 @@
-/** The controllers' membership as bytes in the log (the context of a configuration change) and in snapshots, both ways. */
+/**
+ * Encodes and decodes the controller membership, as stored in snapshots and in the context of a configuration change.
+ */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { type RaftMembership, RaftMembershipSchema, type RaftPeer, RaftPeerSchema } from '@fleetmq/gen/controller/raft';
 import { DomainError } from '@fleetmq/shared';
@@ -34,7 +36,9 @@ export function decodeMembership(bytes: Uint8Array): Membership {
   try {
     message = fromBinary(RaftMembershipSchema, bytes);
   } catch (cause) {
-    throw new DomainError('INVALID_REQUEST', 'a configuration change has a context that is no membership', { cause });
+    throw new DomainError('INVALID_REQUEST', 'the context of the configuration change is not a valid membership', {
+      cause,
+    });
   }
   return membershipFromProto(message);
 }

@@ -1,4 +1,4 @@
-/** The quorum's report as an answer of GetConfiguration. */
+/** Converts the quorum report to a GetConfiguration response. */
 import { create } from '@bufbuild/protobuf';
 import {
   type GetConfigurationResponse,

@@ -1,6 +1,6 @@
 /**
- * Log entries and configurations: the Raft core's values <-> messages of `controller/raft.proto`, both ways. Entries that
- * travel arrive with equal index, term, type and meaning; a normal entry's data arrives byte for byte.
+ * Converts log entries and configurations between the Raft core's values and the messages of `controller/raft.proto`. A
+ * round trip preserves an entry's index, term, type and meaning, and a normal entry's data byte for byte.
  */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { timestampFromMs, timestampMs } from '@bufbuild/protobuf/wkt';
@@ -73,7 +73,7 @@ export function entryFromProto(message: LogEntry): Entry {
     default:
       throw new DomainError(
         'INVALID_REQUEST',
-        `entry ${index} has type ${message.type}, which this version does not know`,
+        `entry ${index} has type ${message.type}, which this version does not support`,
       );
   }
 }
@@ -124,7 +124,8 @@ function changeFromBytes(bytes: Uint8Array): ConfChange {
   decodeMembership(context);
   if (message.singleStep) {
     const single = changes[0];
-    if (single === undefined) throw new DomainError('INVALID_REQUEST', 'a change of one step names no controller');
+    if (single === undefined)
+      throw new DomainError('INVALID_REQUEST', 'a single-step configuration change must name a controller');
     return { kind: 'one-step', ...single, context };
   }
   return { kind: 'joint', transition: nameOf(transitions, message.transition || 'auto'), changes, context };
@@ -136,5 +137,8 @@ function singleFromProto(message: RaftSingleChange): ConfChangeSingle {
 
 function nameOf<Name extends string>(table: Readonly<Record<Name, string>>, text: string): Name {
   for (const name of Object.keys(table) as Name[]) if (table[name] === text) return name;
-  throw new DomainError('INVALID_REQUEST', `a configuration change has "${text}", which this version does not know`);
+  throw new DomainError(
+    'INVALID_REQUEST',
+    `the configuration change contains "${text}", which this version does not support`,
+  );
 }

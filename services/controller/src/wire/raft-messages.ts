@@ -1,7 +1,7 @@
 /**
- * Messages between Raft cores <-> requests and answers of ControllerRaftService, both ways. A request and its answer carry
- * all that the core's messages have; what a kind of message does not use is not carried.
- * Identities (cluster, sender, target, disk) are the envelope's, which `shell/raft-identity.ts` checks.
+ * Converts between Raft core messages and ControllerRaftService requests and responses. Every field that a kind of
+ * message uses is carried, and no others. The identities (cluster, sender, target and disk) are in the envelope, which
+ * `shell/raft/raft-identity.ts` checks.
  */
 import { create } from '@bufbuild/protobuf';
 import {

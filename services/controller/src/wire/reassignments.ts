@@ -1,4 +1,4 @@
-/** Requests and answers about moves of replicas: messages <-> values. */
+/** Converts reassignment requests and responses between messages and domain values. */
 import { create } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import {
@@ -25,7 +25,7 @@ import { topicPartitionFromProto } from './admin.ts';
 export function wishFromProto(message: PartitionReassignment): ReassignmentTarget {
   const { replicas, replicationFactor } = message;
   if (replicas.length > 0 && replicationFactor !== 0) {
-    throw new DomainError('INVALID_REQUEST', 'replicas and a replication factor were given: give one of them');
+    throw new DomainError('INVALID_REQUEST', 'specify either replicas or a replication factor, not both');
   }
   return {
     topicPartition: topicPartitionFromProto(message.topicPartition),

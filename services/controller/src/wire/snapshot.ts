@@ -1,4 +1,6 @@
-/** The state machine's snapshot as bytes: `MetadataSnapshot`, sorted throughout, so that equal metadata are equal bytes. */
+/**
+ * Encodes the state machine's snapshot as a `MetadataSnapshot`, fully sorted so that equal metadata gives equal bytes.
+ */
 import { toBinary } from '@bufbuild/protobuf';
 import { MetadataSnapshotSchema } from '@fleetmq/gen/controller/metadata_log';
 import { MetadataImage } from '@fleetmq/metadata';

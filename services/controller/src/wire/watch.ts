@@ -1,6 +1,6 @@
 /**
- * An answer of WatchMetadata, and its bytes. Events and snapshots come encoded, since all watchers are sent the same ones: an
- * answer is some bytes of its own around pieces that it shares with others.
+ * Encodes a WatchMetadata response. All watchers receive the same events and snapshots, so these arrive already
+ * encoded, and a response is a few bytes of its own around the shared pieces.
  */
 import { toBinary } from '@bufbuild/protobuf';
 import { type RaftPeer, RaftPeerSchema } from '@fleetmq/gen/controller/raft';

@@ -1,4 +1,4 @@
-/** Where the calls for a partition go: its leader's internal listener, as the metadata has it. */
+/** Looks up where to send a partition's calls: its leader's internal listener, according to the metadata. */
 import { type BrokerState, endpointOf, type MetadataImage } from '@fleetmq/metadata';
 import { DomainError, isReplaced, isTopicName, type TopicPartitionName, topicReplaced } from '@fleetmq/shared';
 
@@ -61,12 +61,12 @@ export function brokersInService(image: MetadataImage): Leader[] {
 }
 
 function nothingKnown(): DomainError {
-  const text = 'this gateway has just started and does not know the topics yet: try again';
+  const text = 'this gateway has just started and has no metadata yet: try again';
   return new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 100 });
 }
 
 function missingTopic(name: string): DomainError {
-  if (isTopicName(name)) return new DomainError('TOPIC_NOT_FOUND', `there is no topic ${name}`);
-  const grammar = '1 to 249 characters of A-Z a-z 0-9 . _ - and neither "." nor ".."';
-  return new DomainError('INVALID_REQUEST', `topic_partition.topic is not a topic name: ${grammar}`);
+  if (isTopicName(name)) return new DomainError('TOPIC_NOT_FOUND', `topic ${name} does not exist`);
+  const grammar = 'expected 1 to 249 characters from A-Z a-z 0-9 . _ - other than "." and ".."';
+  return new DomainError('INVALID_REQUEST', `topic_partition.topic is not a valid topic name: ${grammar}`);
 }

@@ -1,6 +1,6 @@
 /**
- * What a member of a group reads in its subscription, and what it is about to give up. A partition that was taken away is not read any more,
- * and stays the member's for a while, in which the reader can commit it.
+ * Tracks the partitions that a group member reads in its subscription, and those being revoked. A revoked partition is
+ * no longer read, but the member keeps it for a grace period in which the consumer can commit its offset.
  */
 import { formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
 

@@ -1,7 +1,7 @@
 /**
- * Which pages may call the gateway: an exact list of origins, where the port alone may be left open (`http://localhost:*`).
- * Never a wildcard host, never the `null` origin of sandboxed pages and files. Credentials are not part of it: pages send
- * tokens, not cookies.
+ * The origins that may call the gateway from a browser (CORS). Origins match exactly, except that the port can be a
+ * wildcard (`http://localhost:*`). Wildcard hosts and the `null` origin of sandboxed pages and local files are never
+ * allowed. Credentialed requests are not supported, because web apps send tokens rather than cookies.
  */
 import { DomainError } from '@fleetmq/shared';
 
@@ -24,7 +24,7 @@ export function originMatcher(allowed: readonly string[]): (origin: string) => b
     if (!grammar.test(entry)) {
       throw new DomainError(
         'INVALID_CONFIG',
-        `"${entry}" is no origin: write http(s)://host, with a port or :* for any`,
+        `invalid origin "${entry}": expected http(s)://host, optionally with a port or :* for any port`,
       );
     }
     if (entry.endsWith(':*')) anyPort.add(entry.slice(0, -2));

@@ -1,11 +1,11 @@
 /**
- * The requests of one ProduceStream for one partition: sent to the leader one behind the other without waiting, answered in
- * their order. Decides what may be sent, what a failure means for those behind it, and which answers may go out.
+ * Pipelines one partition's ProduceStream requests to its leader and returns the responses in order. It decides what
+ * may be sent, how a failure affects later requests, and which responses may be released.
  *
- * States of a request: waiting -> sent -> answered, or sent -> failed -> waiting. After a failure nothing more is sent until
- * everything under way has come back; then the failed ones are sent again, in order. A request that failed while a later one
- * was written, or may have been, is not sent again, for it would land behind that one: its caller hears that it was not
- * written, or that this is unknown. At any time all requests under way are at one upstream.
+ * Request states: waiting -> sent -> answered, or sent -> failed -> waiting. After a failure, nothing is sent until all
+ * in-flight requests have returned, and the failed ones are then resent in order. A failed request is not resent if a
+ * later one was or may have been written, because that would reorder them. Its caller is told that it was not written,
+ * or that the outcome is unknown. All in-flight requests are always on the same upstream.
  */
 import { assert, type DomainError, type TopicPartitionName } from '@fleetmq/shared';
 import { type Failure, isFinal, isOpen, type RetryStep, stepAtLeader, unansweredError, unknownError } from './retry.ts';
@@ -98,7 +98,7 @@ export class ProducePipeline implements TopicPartitionName {
     if (this.#sent > 0 && this.#upstream !== upstream) return undefined;
     const request = this.#nextWaiting();
     if (request === undefined) return undefined;
-    assert(request.state === 'waiting', 'what is behind the first that waits waits too');
+    assert(request.state === 'waiting', 'every request after the first waiting one must be waiting too');
     this.#upstream = upstream;
     request.state = 'sent';
     request.attempt++;

@@ -1,7 +1,8 @@
 /**
- * What follows a failed attempt at a partition's leader. The rule that matters: a write whose outcome is unknown is repeated
- * only when the broker can recognise it (`isSafe`); everything else gets a TIMEOUT that says so. A code that promises
- * "nothing was written" may always be repeated, and is believed only while no earlier attempt had an unknown outcome.
+ * Decides whether to retry a failed attempt at a partition's leader. A write with an unknown outcome is retried only if
+ * the broker can deduplicate it (`isSafe`), and otherwise fails with a TIMEOUT that says the outcome is unknown. An
+ * error that guarantees "nothing was written" can always be retried, but the guarantee holds only if no earlier attempt
+ * had an unknown outcome.
  */
 import { DomainError, type ErrorName, errorCatalogue, isGone } from '@fleetmq/shared';
 
@@ -70,11 +71,11 @@ export function isFinal(code: ErrorName): boolean {
 
 /** For a partition that nobody could be asked for until the time was over. A leader hint would name an internal address. */
 export function unansweredError(what: string, waitedMs: number, last: string): DomainError {
-  const text = `${what}: no leader could answer within ${Math.round(waitedMs)} ms (${last}): try again`;
+  const text = `${what}: no leader could serve the request within ${Math.round(waitedMs)} ms (${last}): try again`;
   return new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 100 });
 }
 
 /** For a write that may or may not be in the log. */
 export function unknownError(what: string, last: string): DomainError {
-  return new DomainError('TIMEOUT', `${what}: ${last}; the outcome is unknown, the records may have been written`);
+  return new DomainError('TIMEOUT', `${what}: ${last}; the outcome is unknown, and the records may have been written`);
 }

@@ -1,9 +1,10 @@
 /**
- * The state of one subscription: where the reader is in each partition, and which upstream currently reads it. An upstream
- * is one Subscribe at one leader; a partition has at most one of them, its owner, and what comes from anybody else is
- * dropped. So records reach the reader once and in order however often leaders move.
+ * The state of one subscription: the reader's position in each partition, and the upstream that currently reads it. An
+ * upstream is one Subscribe call to one leader. A partition has at most one owning upstream, and data from any other is
+ * dropped, so records reach the reader once and in order however often leaders change.
  *
- * A partition is over when it failed for good (it does not exist, the offset is out of range): the reader is told once.
+ * A partition ends when it fails permanently, because it does not exist or the offset is out of range. The reader is
+ * notified once.
  */
 import type { CursorEntry } from '@fleetmq/metadata';
 import { type ErrorName, isGone, type TopicId, type TopicPartitionName } from '@fleetmq/shared';

@@ -1,6 +1,6 @@
 /**
- * What readers have not taken yet, in one bounded memory. How long an answer will be is only known when a broker has given it,
- * so it is asked twice whether there is room: before, so that nothing is fetched in vain, and with the answer at hand.
+ * Limits the total memory of responses that clients have not read yet. A response's size is unknown until the broker
+ * returns it, so capacity is checked twice: before the fetch, to avoid wasted work, and again with the response.
  */
 import { type AnswerMemory, DomainError, type HeldAnswer } from '@fleetmq/shared';
 import { holdUntilLeft, messageLength, notTaken, type RawContext, type RawMessage } from '@fleetmq/shared/runtime';
@@ -61,5 +61,9 @@ function hold(memory: AnswerMemory, { connection }: AnswerCall, answer: RawMessa
 }
 
 function noRoom(memory: AnswerMemory): DomainError {
-  return new DomainError('LIMIT_EXCEEDED', `answers of ${memory.bytes} bytes wait to be read`, { retryAfterMs: 100 });
+  return new DomainError(
+    'LIMIT_EXCEEDED',
+    `the gateway's response buffer is full (${memory.bytes} bytes waiting to be read)`,
+    { retryAfterMs: 100 },
+  );
 }

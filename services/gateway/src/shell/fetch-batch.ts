@@ -1,6 +1,7 @@
 /**
- * FetchBatch: topics in, batches of all their partitions out. Where the reader is in each partition travels in the cursor,
- * so the gateway keeps nothing between two calls. A partition that the cursor does not know begins where the request says.
+ * FetchBatch: returns batches from all partitions of the given topics. The cursor carries the reader's position in each
+ * partition, so the gateway keeps no state between calls. A partition that is not in the cursor starts at the position
+ * given in the request.
  */
 import { create, toBinary } from '@bufbuild/protobuf';
 import { type FetchBatchRequest, FetchBatchRequestSchema, FetchRequestSchema } from '@fleetmq/gen/client/consumer';
@@ -54,7 +55,7 @@ function readRequest(bytes: Uint8Array): FetchBatchRequest {
   const request = decodeRequest(FetchBatchRequestSchema, bytes);
   const { length } = request.topics;
   if (length >= 1 && length <= topicsMax) return request;
-  throw new DomainError('INVALID_REQUEST', `${length} topics are named; 1 to ${topicsMax} are allowed`);
+  throw new DomainError('INVALID_REQUEST', `expected 1 to ${topicsMax} topics, got ${length}`);
 }
 
 /** Every partition of the topics, with the cursor's offsets; and a result for each topic that does not exist. */
@@ -79,8 +80,8 @@ function placesOf(upstreams: Upstreams, request: FetchBatchRequest, bounds: Fetc
     }
   }
   if (places.length > bounds.partitionsMax) {
-    const text = `the topics have ${places.length} partitions, ${bounds.partitionsMax} can be fetched in one call`;
-    throw new DomainError('INVALID_REQUEST', `${text}: name fewer topics`);
+    const text = `the topics have ${places.length} partitions, but one call can fetch at most ${bounds.partitionsMax}`;
+    throw new DomainError('INVALID_REQUEST', `${text}: request fewer topics`);
   }
   return { places, missing };
 }

@@ -1,10 +1,11 @@
 /**
- * Fetch over many leaders. With one leader its long poll is the caller's. With several the first look is without a wait: it
- * finds what is there and learns every partition's watermarks. Only when that is too little do all leaders poll at once; as
- * soon as enough has come the answer goes out, the other polls are cancelled, and their partitions answer with the first look.
+ * Fetches from multiple leaders. With one leader, the caller's long poll is forwarded as it is. With several, a first
+ * round that does not wait collects the available data and every partition's watermarks. If that is not enough, all
+ * leaders are long-polled in parallel. As soon as enough data has arrived, the response is sent and the other polls are
+ * canceled; their partitions report the results of the first round.
  *
- * Failed partitions are asked for again while there is nothing else to answer with and time is left; what has moved its
- * leader never reaches the caller as NOT_LEADER.
+ * Failed partitions are retried while there is time left and nothing else to return. A leader change never reaches the
+ * caller as NOT_LEADER.
  */
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { DomainError, isDomainError, type Lease, whenAborted } from '@fleetmq/shared';
@@ -163,7 +164,7 @@ class PartitionsFetch {
       if (location.kind === 'missing') {
         slot.fetched = failedResult(slot, location.error);
       } else if (location.kind === 'none') {
-        slot.failure = { code: 'NOT_AVAILABLE', message: 'nobody leads it at the moment', outcomeUnknown: false };
+        slot.failure = { code: 'NOT_AVAILABLE', message: 'it currently has no leader', outcomeUnknown: false };
       } else {
         const { leader } = location;
         slot.failure = undefined;
@@ -202,7 +203,7 @@ class PartitionsFetch {
   async #pollAll(groups: readonly Group[], budget: FetchBudget): Promise<void> {
     const { signal, draining } = this.#context;
     const enough = new AbortController();
-    const stop = (): void => enough.abort(new DomainError('CANCELLED', 'the poll is over'));
+    const stop = (): void => enough.abort(new DomainError('CANCELLED', 'the long poll has ended'));
     signal.addEventListener('abort', stop, { once: true });
     const stopListening = whenAborted(draining, stop);
     const stopFollowing = this.#upstreams.onChange(() => {
@@ -251,7 +252,7 @@ class PartitionsFetch {
   #refused(slot: Slot): Fetched {
     const { entry, failure } = slot;
     const what = `partition ${entry.partition} of ${entry.topic}`;
-    return failedResult(slot, unansweredError(what, this.#spentMs(), failure?.message ?? 'its leader was not heard'));
+    return failedResult(slot, unansweredError(what, this.#spentMs(), failure?.message ?? 'its leader did not respond'));
   }
 
   #spentMs(): number {

@@ -1,9 +1,9 @@
 /**
- * Drives a call that has parts for several partitions: finds the leaders, asks them in parallel, looks at each part's
- * outcome, and asks again for those that may be repeated, until the time is over. Every part gets exactly one result, and a
- * leader that is slow does not hold up the repetition of parts at others.
+ * Runs a call that has parts for several partitions. It finds their leaders, calls them in parallel and retries the
+ * retriable parts until the deadline. Every part gets exactly one result, and a slow leader does not delay retries at
+ * other leaders.
  *
- * It never repeats a part whose outcome is unknown unless the part says that this is safe; see `domain/retry.ts`.
+ * A part with an unknown outcome is retried only if it is marked as safe to retry; see `domain/retry.ts`.
  */
 import { assert, DomainError, type ErrorName, isDomainError, type TopicPartitionName } from '@fleetmq/shared';
 import type { Leader, Location } from '../domain/locate.ts';
@@ -65,8 +65,8 @@ interface Group<Part> {
   readonly pending: Pending<Part>[];
 }
 
-const notAsked: Failure = { code: 'NOT_AVAILABLE', message: 'nobody was asked', outcomeUnknown: false };
-const notLed: Failure = { code: 'NOT_AVAILABLE', message: 'nobody leads it at the moment', outcomeUnknown: false };
+const notAsked: Failure = { code: 'NOT_AVAILABLE', message: 'no attempt was made', outcomeUnknown: false };
+const notLed: Failure = { code: 'NOT_AVAILABLE', message: 'it currently has no leader', outcomeUnknown: false };
 
 /** Results in the order of the parts. Throws the signal's reason when the caller has given up. */
 export async function callLeaders<Part extends TopicPartitionName>(
@@ -140,7 +140,7 @@ class CallRun<Part extends TopicPartitionName> {
     let outcomes: readonly PartOutcome[];
     try {
       outcomes = await (parts.every(isSafe) ? untilLeft(this.#upstreams, signal, isLeft, send) : send(signal));
-      assert(outcomes.length === parts.length, 'a result for each part');
+      assert(outcomes.length === parts.length, 'every part must have a result');
     } catch (thrown) {
       if (!isDomainError(thrown) || signal.aborted || (failsWhole && isRefusedWhole(thrown))) throw thrown;
       return pending.filter((each) => !this.#finish(each, thrown));

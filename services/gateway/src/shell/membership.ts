@@ -1,6 +1,7 @@
 /**
- * The group's side of a subscription: as long as the stream is open, and not older than it may be, it sends the member's heartbeats, and makes of each new assignment what
- * the subscription reads. It never commits: that is the caller's part, who alone knows what it has done with the records.
+ * The group membership behind a subscription. While the stream is open and within its maximum age, it sends the
+ * member's heartbeats and applies each new assignment to the subscription. It never commits offsets, because only the
+ * caller knows which records it has processed.
  */
 import {
   create,
@@ -105,7 +106,7 @@ export class Membership {
         if (signal.aborted) return;
         const error = isDomainError(thrown)
           ? thrown
-          : new DomainError('UNKNOWN_ERROR', 'a membership failed', { cause: thrown });
+          : new DomainError('UNKNOWN_ERROR', 'group membership failed', { cause: thrown });
         // A member is refused for good. Another coordinator may be as short of replicas, so that the call was not repeated; it is with the next heartbeat.
         if (stepAfter(error, true) !== 'retry' && !error.retriable) {
           this.#isFenced = true;

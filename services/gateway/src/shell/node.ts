@@ -1,6 +1,6 @@
 /**
- * A gateway without its listener: its copy of the metadata, the ways to brokers and controllers, and the memory of answers,
- * wired to ports. It keeps nothing on a disk; one that is dropped in the middle of anything is as good as killed.
+ * A gateway without its listener: its copy of the metadata, its connections to brokers and controllers, and its
+ * response memory, built on ports. It stores nothing on disk, so dropping one at any point is equivalent to killing it.
  */
 import {
   authorityOf,

@@ -1,4 +1,4 @@
-/** Produce and ProduceBatch: to the leaders and back. Record bytes pass through as they are. */
+/** Forwards Produce and ProduceBatch to the leaders. Record bytes pass through unchanged. */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError } from '@fleetmq/shared';
 import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
@@ -80,6 +80,6 @@ export function outcomesOf(answer: Uint8Array, entries: readonly Entry[], layout
   const { error, results } = splitAnswer(answer, layout);
   if (error !== undefined) throw error;
   if (results.length === entries.length) return results;
-  const text = `a broker answered ${results.length} results for ${entries.length} partitions`;
+  const text = `a broker returned ${results.length} results for ${entries.length} partitions`;
   throw new DomainError('UNKNOWN_ERROR', text);
 }

@@ -1,10 +1,11 @@
 /**
- * ProduceStream: each request goes to its partition's leader over one upstream per leader, answers come back in order per
- * partition. At most a window of requests and bytes is taken without an answer that the caller has read; then the stream is
- * not read. What happens when leaders move or fail is decided in `domain/produce-pipeline.ts`.
+ * ProduceStream: forwards each request to its partition's leader over one upstream per leader, and returns the
+ * responses in order per partition. It stops reading the stream once a window of requests and bytes is waiting for
+ * responses that the caller has not read. `domain/produce-pipeline.ts` handles leader changes and failures.
  *
- * Ends when the caller has ended and all is answered. A malformed request ends it with its error, and a gateway that closes
- * with SHUTTING_DOWN, in both cases behind the answers to everything that was taken.
+ * The stream ends when the caller has finished and every request has a response. A malformed request ends it with that
+ * request's error, and a gateway shutdown ends it with SHUTTING_DOWN. In both cases, the responses to all accepted
+ * requests are sent first.
  */
 import {
   type BackoffOptions,
@@ -94,7 +95,8 @@ class ProduceStream {
         await this.#upstreams.lookFor([head]);
         if (!this.#isEnding()) this.#take(head);
       }
-      if (draining.aborted) throw new DomainError('SHUTTING_DOWN', 'the gateway closes: go on at another one');
+      if (draining.aborted)
+        throw new DomainError('SHUTTING_DOWN', 'the gateway is shutting down: reconnect to another one');
     } catch (error) {
       this.#failure ??= error;
     }

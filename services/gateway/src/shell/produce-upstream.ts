@@ -1,7 +1,7 @@
 /**
- * One upstream of a ProduceStream: a ProduceStream at one leader. Requests go out under numbers of our own, and answers are
- * brought back to the request of their number, so that the caller's correlation ids may be anything. Everything but these
- * numbers passes through as bytes; they are appended, since protobuf takes the last value of a field.
+ * One upstream of a ProduceStream, which is a ProduceStream to one leader. Requests are sent with the gateway's own
+ * correlation IDs and responses are matched by them, so the caller can use any IDs. Everything else passes through as
+ * bytes. The ID is simply appended, because protobuf uses the last value of a field.
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, fieldTag, isDomainError, WireWriter, wireVarint } from '@fleetmq/shared';

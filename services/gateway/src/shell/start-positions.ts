@@ -1,4 +1,7 @@
-/** Where the partitions of a subscription begin: what a cursor knows, and which words mean another place later on. */
+/**
+ * Where a subscription starts in each partition: the offsets in its cursor, and which start positions must be resolved
+ * only once because their offset changes over time.
+ */
 import { OffsetBoundary, type StartPosition } from '@fleetmq/gen/client/consumer';
 import { decodeCursor } from '@fleetmq/metadata';
 import type { Checksum, TopicId } from '@fleetmq/shared';

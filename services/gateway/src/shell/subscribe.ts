@@ -1,6 +1,7 @@
 /**
- * Subscribe: to given partitions, or to what a group gives its member (`membership.ts`). Ends with status OK when max_age is over, when the
- * gateway begins to close, or when every partition is over; the reader resumes with the last cursor, a member by joining again.
+ * Subscribe: streams either the given partitions or those that a group assigns to the member (`membership.ts`). The
+ * stream ends with status OK when max_age expires, the gateway starts to shut down or every partition has ended. A
+ * reader resumes with its last cursor, and a group member by rejoining.
  */
 import { type StartPosition, type SubscribeRequest, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
 import type { TopicImage } from '@fleetmq/metadata';
@@ -65,11 +66,11 @@ function readRequest(bytes: Uint8Array, partitionsMax: number): SubscribeRequest
   const { length } = request.partitions;
   if (request.groupId !== '') {
     if (length === 0 && request.cursor.length === 0 && request.memberId !== '') return request;
-    const text = 'with group_id goes the member_id that JoinGroup gave, and neither partitions nor a cursor';
+    const text = 'group_id requires the member_id from JoinGroup, and cannot be combined with partitions or a cursor';
     throw new DomainError('INVALID_REQUEST', text);
   }
   if (length < 1 || length > partitionsMax) {
-    throw new DomainError('INVALID_REQUEST', `${length} partitions are named; 1 to ${partitionsMax} are allowed`);
+    throw new DomainError('INVALID_REQUEST', `expected 1 to ${partitionsMax} partitions, got ${length}`);
   }
   return request;
 }
@@ -92,7 +93,7 @@ async function openReaders(
   for (const { topicPartition, start, topicId: knownId } of request.partitions) {
     const { topic, partition } = topicPartition ?? { topic: '', partition: 0 };
     if (keys.has(`${topic}:${partition}`)) {
-      throw new DomainError('INVALID_REQUEST', `partition ${partition} of ${topic} is named twice`);
+      throw new DomainError('INVALID_REQUEST', `partition ${partition} of ${topic} is listed twice`);
     }
     keys.add(`${topic}:${partition}`);
     const location = upstreams.locate({ topic, partition }, knownId);

@@ -1,7 +1,7 @@
 /**
- * One upstream of a subscription: a Subscribe stream at one leader, read one message at a time. The next message is asked
- * for only when the reader comes back for it, so what waits here is one message, and the rest stays with the broker by flow
- * control.
+ * One upstream of a subscription: a Subscribe stream from one leader, read one message at a time. The next message is
+ * requested only when the reader is ready for it, so the gateway buffers one message and flow control holds the rest at
+ * the broker.
  */
 import { toBinary } from '@bufbuild/protobuf';
 import { ConsumerService, type SubscribeRequest, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
@@ -60,7 +60,7 @@ export class SubscriptionSource {
 
   /** Cancels the stream. */
   close(): void {
-    this.#ending.abort(new DomainError('CANCELLED', 'the subscription left this leader'));
+    this.#ending.abort(new DomainError('CANCELLED', 'the subscription no longer reads from this leader'));
   }
 
   #ask(): void {
@@ -75,7 +75,7 @@ export class SubscriptionSource {
         this.#askedAtMs = undefined;
         const error = isDomainError(thrown)
           ? thrown
-          : new DomainError('UNKNOWN_ERROR', 'a subscription failed', { cause: thrown });
+          : new DomainError('UNKNOWN_ERROR', 'subscription failed', { cause: thrown });
         this.#event = { kind: 'end', error };
         this.#onReady();
       },

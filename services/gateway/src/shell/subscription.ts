@@ -1,8 +1,9 @@
 /**
- * One subscription over many leaders: an upstream per leader, merged into one stream that follows the leaders as they move. The
- * gateway sends its own heartbeats and cursors; those of the brokers end here. See `domain/subscription.ts` for what keeps the order.
+ * Merges one upstream per leader into a single subscription stream that follows leader changes. The gateway sends its
+ * own heartbeats and cursors and does not forward the brokers'. `domain/subscription.ts` preserves the order.
  *
- * Pull only: the next answer is made when the caller takes it, and each upstream holds one message meanwhile.
+ * The stream is pull-based: a response is built only when the caller takes it, and each upstream holds one message
+ * meanwhile.
  */
 import { create, toBinary } from '@bufbuild/protobuf';
 import {
@@ -260,7 +261,7 @@ export class Subscription {
   #tellOfUnread(): void {
     for (const reader of this.#state.takeUnread(this.#nowMs())) {
       const name = formatTopicPartition(reader.topic, reader.partition);
-      const text = `${name} has no leader that answers: it is read as soon as it has one, in this subscription`;
+      const text = `${name} has no reachable leader: this subscription resumes reading it as soon as it has one`;
       this.#refused = [...this.#refused, errorResult(reader, new DomainError('NOT_AVAILABLE', text), fetchLayout)];
     }
   }
@@ -287,7 +288,7 @@ export class Subscription {
   #takeNews(): News | undefined {
     for (const source of [...this.#sources]) {
       if (source.silentMs() > silentHeartbeatsMax * this.#heartbeatMs) {
-        this.#leave(source, new DomainError('TIMEOUT', 'the broker fell silent'));
+        this.#leave(source, new DomainError('TIMEOUT', 'the broker stopped responding'));
         continue;
       }
       for (let event = source.take(); event !== undefined; event = source.take()) {

@@ -59,7 +59,7 @@ export const leadershipMutants: readonly FleetMutant[] = [
   {
     name: 'never-truncated',
     about: 'a follower keeps what its leader does not have',
-    caughtBy: { crash: /the log ends at \d+, cut at \d+/ },
+    caughtBy: { crash: /the log ends at \d+, but was truncated at \d+/ },
     seed: 2,
     apply: () =>
       patch(

@@ -1,7 +1,8 @@
 /**
- * Commands about single partitions. Truth is the watch: a command waits until the watch has brought what it announces, and this
- * broker has done it. An older one is refused: it must never undo what came later. So is one that the metadata contradict: nothing
- * here is done that they do not say, and nothing is called done that is not.
+ * Handles commands about individual partitions. The metadata watch is the source of truth, so a command waits until the
+ * watch has delivered the change and this broker has applied it. A stale command is rejected, because it must never
+ * undo a later change. So is one that contradicts the metadata: the broker does nothing that the metadata does not say,
+ * and never reports success for something that it has not done.
  */
 import type { PartitionImage, TopicImage } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
@@ -45,7 +46,7 @@ export class Assignments {
       const name = formatTopicPartition(topic.name, command.partition);
       throw new DomainError(
         'INVALID_REQUEST',
-        `${name} is on brokers ${partition.replicas.join(', ')}, not on this one`,
+        `${name} is assigned to brokers ${partition.replicas.join(', ')}, not to this one`,
       );
     }
     await this.#options.partitions.settled(command);
@@ -57,7 +58,7 @@ export class Assignments {
     const version = await this.#follow(command, signal);
     const partition = this.#options.watch.image.partition(command.topicId as TopicId, command.partition);
     if (partition !== undefined && this.#isReplicaOf(partition)) {
-      const text = `by metadata version ${version} this broker is a replica of the partition: move it to another one first`;
+      const text = `this broker is still a replica of the partition at metadata version ${version}: reassign the partition first`;
       throw new DomainError('INVALID_REQUEST', text);
     }
     await this.#options.partitions.settled(command);
@@ -74,20 +75,23 @@ export class Assignments {
     const names = new Set([...topic.config.keys(), ...Object.keys(command.config)]);
     const other = [...names].filter((name) => topic.config.get(name) !== command.config[name]);
     if (other.length === 0) return version;
-    const text = `metadata version ${version} says otherwise of topic ${topic.name}: ${other.join(', ')}`;
+    const text = `the request contradicts metadata version ${version} for topic ${topic.name}: ${other.join(', ')}`;
     throw new DomainError('INVALID_REQUEST', text);
   }
 
   async #follow(command: AssignmentCommand, signal: AbortSignal): Promise<number> {
     if (command.controllerEpoch < this.#controllerEpoch) {
-      const text = `controller epoch ${this.#controllerEpoch} is known, not ${command.controllerEpoch}`;
+      const text = `stale controller epoch ${command.controllerEpoch}: the current one is ${this.#controllerEpoch}`;
       throw new DomainError('STALE_EPOCH', text);
     }
     this.#controllerEpoch = command.controllerEpoch;
     const { watch } = this.#options;
     const { version } = watch;
     if (command.metadataVersion < BigInt(version)) {
-      throw new DomainError('STALE_EPOCH', `metadata version ${version} is applied, not ${command.metadataVersion}`);
+      throw new DomainError(
+        'STALE_EPOCH',
+        `stale metadata version ${command.metadataVersion}: version ${version} is already applied`,
+      );
     }
     await this.#reach(Number(command.metadataVersion), signal);
     return watch.version;
@@ -96,7 +100,7 @@ export class Assignments {
   #require({ topicId, partition: number }: AssignmentCommand): { topic: TopicImage; partition: PartitionImage } {
     const { image } = this.#options.watch;
     const topic = image.topicById(topicId as TopicId);
-    if (topic === undefined) throw new DomainError('TOPIC_NOT_FOUND', `there is no topic with id ${topicId}`);
+    if (topic === undefined) throw new DomainError('TOPIC_NOT_FOUND', `topic with ID ${topicId} does not exist`);
     const partition = image.partition(topic.topicId, number);
     if (partition !== undefined) return { topic, partition };
     throw new DomainError('PARTITION_NOT_FOUND', `topic ${topicId} has no partition ${number}`);

@@ -1,4 +1,4 @@
-/** Calls to the brokers that lead certain partitions, this one among them, on their internal listeners. */
+/** Calls the leaders of given partitions, including this broker, on their internal listeners. */
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { endpointOf, type MetadataImage } from '@fleetmq/metadata';
 import { authorityOf } from '@fleetmq/metadata/link';
@@ -21,7 +21,7 @@ export class BrokerCalls {
   leaderOf(topicId: TopicId, partition: number): BrokerId {
     const found = this.image.partition(topicId, partition);
     if (found === undefined) {
-      throw new DomainError('PARTITION_NOT_FOUND', `there is no partition ${partition} of topic ${topicId}`);
+      throw new DomainError('PARTITION_NOT_FOUND', `partition ${partition} of topic ${topicId} does not exist`);
     }
     if (found.leaderId !== 0) return found.leaderId as BrokerId;
     throw new DomainError('NOT_AVAILABLE', `partition ${partition} of topic ${topicId} has no leader`);
@@ -36,7 +36,7 @@ export class BrokerCalls {
   ): Promise<MessageShape<Output>> {
     const broker = this.image.broker(brokerId);
     const endpoint = broker && endpointOf(broker, 'internal');
-    if (endpoint === undefined) throw new DomainError('NOT_AVAILABLE', `it is not known where broker ${brokerId} is`);
+    if (endpoint === undefined) throw new DomainError('NOT_AVAILABLE', `the address of broker ${brokerId} is unknown`);
     const transport = this.#transportAt(`http://${authorityOf(endpoint)}`);
     const { message } = await transport.unary(method, this.#stopping, timeoutMs, undefined, request);
     return message;

@@ -68,9 +68,9 @@ test('P14: a broker whose place another process has taken does not go on leading
   } as unknown as ControllerLinkOptions);
   await link.register('', [], new AbortController().signal);
   // Once while it drains, and once before.
-  assert.equal(await link.drain(600_000), 'its registration has ended');
+  assert.equal(await link.drain(600_000), 'registration ended');
   assert.ok(wasStopped);
-  assert.equal(await link.drain(600_000), 'its registration has ended');
+  assert.equal(await link.drain(600_000), 'registration ended');
 });
 
 test('P25: behind a heartbeat that was lost the next one follows at once, so that one alone does not cost the session', async () => {

@@ -1,11 +1,11 @@
 /**
- * The broker's side of the controllers: registers, sends heartbeats, proposes ISR changes, says goodbye. The metadata comes
- * by the watch; this file only says who the broker is and how it is doing.
+ * The broker's session with the controllers: registration, heartbeats, ISR proposals and controlled shutdown. It only
+ * reports the broker's identity and status; metadata arrives through the watch.
  *
- * States: starting -> registered (fenced until it has caught up) -> active -> draining -> gone. A broker serves nothing before
- * its metadata has reached the version of its registration. It does not fence itself when the controllers are silent: what
- * it serves is safe without them (P12), and they tell it when it is fenced. A registration that is no longer the newest ends
- * the process: another one runs under this id.
+ * States: starting -> registered (fenced until it has caught up) -> active -> draining -> gone. A broker serves nothing
+ * until its metadata reaches the version of its registration. It does not fence itself when the controllers are
+ * unreachable, because what it serves is safe without them (P12) and they tell it when it is fenced. If its
+ * registration is superseded, another process is running with the same ID, and this one exits.
  */
 
 import {
@@ -63,7 +63,7 @@ export interface LogEnd {
 }
 
 /** Why a broker need not wait any longer before it stops. */
-export type DrainEnd = 'handed over' | 'the time was over' | 'no controller runs' | 'its registration has ended';
+export type DrainEnd = 'handed over' | 'timed out' | 'no controller is running' | 'registration ended';
 
 export type LinkState = 'starting' | 'fenced' | 'active' | 'draining';
 
@@ -178,14 +178,14 @@ export class ControllerLink implements AsyncDisposable {
   async drain(deadlineMs: number): Promise<DrainEnd> {
     if (this.#brokerEpoch === 0) return 'handed over';
     // Another process has its id, and leads what this one would go on leading.
-    if (this.#stopping.signal.aborted) return 'its registration has ended';
+    if (this.#stopping.signal.aborted) return 'registration ended';
     this.#setState('draining');
     this.#wantsShutDown = true;
     const { timers, calls } = this.#options;
     const ended = Promise.withResolvers<DrainEnd>();
-    const deadline = timers.after(deadlineMs, () => ended.resolve('the time was over'));
+    const deadline = timers.after(deadlineMs, () => ended.resolve('timed out'));
     const looks = timers.every(lookMs, () => {
-      if (calls.refusedMs() >= refusedMaxMs) ended.resolve('no controller runs');
+      if (calls.refusedMs() >= refusedMaxMs) ended.resolve('no controller is running');
     });
     this.#endDrain = ended.resolve;
     this.beatSoon();
@@ -198,7 +198,7 @@ export class ControllerLink implements AsyncDisposable {
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the broker stops'));
+    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the broker is shutting down'));
     this.#timer?.cancel();
     await this.#beating;
   }
@@ -254,7 +254,7 @@ export class ControllerLink implements AsyncDisposable {
       if (this.#stopping.signal.aborted) return;
       if (error.code === 'STALE_BROKER_EPOCH' || error.code === 'BROKER_NOT_FOUND') this.#end(error);
       else if (this.#missed++ === 0) {
-        logger.warn({ code: error.code, reason: error.message }, 'a heartbeat found no controller that leads');
+        logger.warn({ code: error.code, reason: error.message }, 'heartbeat failed: no controller leader reached');
       }
     }
   }
@@ -267,13 +267,13 @@ export class ControllerLink implements AsyncDisposable {
 
   #end(error: DomainError): void {
     this.#stopping.abort(error);
-    this.#endDrain?.('its registration has ended');
+    this.#endDrain?.('registration ended');
     this.#options.onEnded(error);
   }
 
   #setState(state: LinkState): void {
     if (state === this.#state) return;
-    this.#options.logger.info({ from: this.#state, to: state }, 'the state of this broker has changed');
+    this.#options.logger.info({ from: this.#state, to: state }, 'broker state changed');
     this.#state = state;
     this.#options.onStateChange(state);
     if (state !== 'active') return;
@@ -292,7 +292,7 @@ export class ControllerLink implements AsyncDisposable {
         return answer;
       } catch (error) {
         if (!isDomainError(error) || !error.retriable || signal.aborted) throw error;
-        this.#options.logger.warn({ code: error.code, reason: error.message }, 'not registered yet');
+        this.#options.logger.warn({ code: error.code, reason: error.message }, 'registration failed; will retry');
       }
     }
   }

@@ -1,7 +1,8 @@
 /**
- * MigratePartition: asks the controllers for the move of one partition, unless it runs already, and tells how far it is until it
- * is over. The move is the controllers' (docs: reassignments); a caller that goes away changes nothing about it, and one that asks
- * again, here or at another broker, goes on where it is. Bytes come from the partition's leader, which alone counts them.
+ * MigratePartition: asks the controllers to reassign one partition, unless that is already in progress, and streams the
+ * progress until it completes. The controllers own the reassignment, so a caller that disconnects does not affect it,
+ * and one that asks again at any broker sees the current progress. Byte counts come from the partition's leader, which
+ * is the only broker that tracks them.
  */
 import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
 import { AdminService } from '@fleetmq/gen/controller/admin';
@@ -80,7 +81,10 @@ export class Migrations {
     while (!signal.aborted) {
       const stage = this.#stageOf(ask);
       if (stage.kind === 'to-start') {
-        throw new DomainError('REASSIGNMENT_NOT_FOUND', `the move of ${ask.topic}-${ask.partition} was cancelled`);
+        throw new DomainError(
+          'REASSIGNMENT_NOT_FOUND',
+          `the reassignment of ${ask.topic}-${ask.partition} was canceled`,
+        );
       }
       if (stage.kind !== 'done') last = (await this.#copied(ask, signal)) ?? last;
       first ??= last;

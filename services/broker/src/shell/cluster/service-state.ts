@@ -1,4 +1,6 @@
-/** What a broker says of itself, in readiness and grpc.health.v1, by the state that the controllers have it in. */
+/**
+ * Derives the broker's readiness and grpc.health.v1 status from the state that the controllers have recorded for it.
+ */
 import type { HealthState, Readiness } from '@fleetmq/shared/runtime';
 import type { NodeListener } from '../node.ts';
 import type { LinkState } from './controller-link.ts';

@@ -1,7 +1,8 @@
 /**
- * The mark of a clean stop: a file that is there exactly when the last life of this folder closed all its logs in order. It
- * is taken away, durably, before anything else is done with the folder; a crash therefore always looks like one (P14). It holds
- * the broker epoch of that life, by which the controllers know a folder that was restored from an older image (KIP-966).
+ * The clean shutdown marker, a file that exists only if the last incarnation to use this directory closed all its logs
+ * cleanly. It is durably removed before anything else touches the directory, so a crash always looks like a crash
+ * (P14). It contains that incarnation's broker epoch, which lets the controllers detect a directory restored from an
+ * older image (KIP-966).
  */
 import type { BrokerEpoch, Disk } from '@fleetmq/shared';
 

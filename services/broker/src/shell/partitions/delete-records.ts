@@ -1,6 +1,6 @@
 /**
- * DeleteRecords: the leader moves its log start, and answers once every in-sync replica has moved its own, and these are enough: only
- * then no later leader can bring the records back.
+ * DeleteRecords: the leader advances its log start, and responds once every in-sync replica has done the same and the
+ * ISR is large enough. Only then can no later leader bring the records back.
  */
 import type { ListenerName } from '@fleetmq/metadata';
 import { DomainError, type Timers, type TopicPartitionName, toOffset } from '@fleetmq/shared';
@@ -63,16 +63,18 @@ function untilShared(
       timer.cancel();
       signal.removeEventListener('abort', onAbort);
       if (why === undefined) resolve();
-      else reject(new DomainError('TIMEOUT', `${why}: records of ${replica.name} below ${before} may come back`));
+      else reject(new DomainError('TIMEOUT', `${why}: records of ${replica.name} below offset ${before} may reappear`));
     };
     const look = (): void => {
       const { leader } = replica.state;
-      if (leader?.leaderEpoch !== leaderEpoch) end('leadership has moved');
+      if (leader?.leaderEpoch !== leaderEpoch) end('the leader changed');
       else if (leader.isStartShared(before)) end(undefined);
     };
-    const onAbort = (): void => end('the call has ended');
+    const onAbort = (): void => end('the call was canceled');
     const stopWatching = replica.onFollowerNews(look);
-    const timer = timers.after(timeoutMs, () => end(`not every in-sync replica has followed within ${timeoutMs} ms`));
+    const timer = timers.after(timeoutMs, () =>
+      end(`not every in-sync replica confirmed the deletion within ${timeoutMs} ms`),
+    );
     signal.addEventListener('abort', onAbort, { once: true });
     if (signal.aborted) onAbort();
     else look();

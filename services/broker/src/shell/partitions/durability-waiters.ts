@@ -1,6 +1,6 @@
 /**
- * Those who wait until a follower's log is durable up to some offset, in the order of their offsets. Each is told exactly once:
- * that it is so, or why it will not be.
+ * Callers waiting for a follower's log to be durable up to an offset, ordered by offset. Each is notified exactly once,
+ * of success or of an error.
  */
 import type { DomainError } from '@fleetmq/shared';
 

@@ -1,6 +1,7 @@
 /**
- * The folders of the logs of this broker: one per partition, named by topic id and number. Jobs on one folder run one after
- * the other; folders that belong to no partition are put aside and removed after a while, never at once (J3, J7).
+ * Manages this broker's log directories, one per partition, named by topic ID and partition number. Jobs on one
+ * directory run sequentially. A directory that belongs to no partition is set aside and deleted after a delay, never
+ * immediately (J3, J7).
  */
 import { type Clock, type Disk, isDomainError, type Logger } from '@fleetmq/shared';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
@@ -45,7 +46,7 @@ export class LogFolders {
     for (const name of await this.#options.disk.list(logsFolder)) {
       const match = folderName.exec(name);
       if (match === null || isHeld(match[1] as string, Number(match[2]))) continue;
-      this.#options.logger.warn({ folder: name }, 'a log without a partition is put aside');
+      this.#options.logger.warn({ folder: name }, 'setting aside a log that belongs to no partition');
       await this.run(name, () => this.setAside(name));
     }
   }
@@ -115,7 +116,7 @@ export class LogFolders {
     const before = this.#jobs.get(folder) ?? Promise.resolve();
     const running = before.then(job).catch((error: unknown) => {
       if (!isDomainError(error)) throw error;
-      this.#options.logger.error({ folder, code: error.code, reason: error.message }, 'a job on a log folder failed');
+      this.#options.logger.error({ folder, code: error.code, reason: error.message }, 'log directory job failed');
       return undefined;
     });
     const settled = running.then(() => {

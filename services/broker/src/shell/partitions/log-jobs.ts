@@ -1,4 +1,4 @@
-/** Jobs that change one log, such as to cut it: they run one after the other. */
+/** Runs the jobs that modify one log, such as truncation, sequentially. */
 export class LogJobs {
   #last: Promise<void> = Promise.resolve();
   #count = 0;

@@ -1,4 +1,4 @@
-/** A log as the replication rules look at it. */
+/** The view of a log that the replication rules use. */
 import type { EpochEntry, PartitionLog } from '@fleetmq/log';
 import type { LeaderEpoch } from '@fleetmq/shared';
 import type { FollowerLog } from '../../domain/follower.ts';

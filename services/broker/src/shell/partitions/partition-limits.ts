@@ -1,4 +1,4 @@
-/** Bounds of what one broker holds, with their defaults. */
+/** The limits on a broker's partitions, with their defaults. */
 export interface PartitionLimits {
   /** Replicas on this broker; more are not opened and reported as failed. Default 4,000. */
   readonly partitionsMax: number;

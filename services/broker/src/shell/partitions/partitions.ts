@@ -1,13 +1,14 @@
 /**
- * The replicas of this broker: one for each partition that the metadata gives it, until they take it away. Their logs are
- * opened and closed by replica-logs.ts. Folders are named by topic id and number, never by a topic's name, so no name
- * reaches a path and a topic that was created anew never meets the files of the old one.
+ * Manages this broker's replicas, one for each partition that the metadata assigns to it. replica-logs.ts opens and
+ * closes their logs, and only one job at a time modifies a partition's directory. Directories are named by topic ID and
+ * partition number, so a topic name never reaches a path and a recreated topic never sees its predecessor's files.
  *
- * Nothing is deleted because it is missing from a snapshot: such a folder is put aside (log-folders.ts). What a live event
- * takes away is removed at once. A log that failed or was found damaged is rebuilt from the leader, but only once this
- * replica is neither in sync nor eligible, for until then it may be the last copy, and once the leader has said that it does not count
- * the failed log any more: what that had confirmed must not let an empty one into the ISR (P14). One job at a time per partition
- * changes its folder.
+ * A live metadata event that removes a replica deletes its log immediately. A log that is merely missing from a
+ * snapshot is set aside instead (log-folders.ts).
+ *
+ * A failed or corrupt log is rebuilt from the leader once two conditions hold. The replica must be neither in sync nor
+ * eligible, because until then it may be the last copy. The leader must also have confirmed that it no longer counts
+ * the failed log, whose confirmations must not let an empty log into the ISR (P14).
  */
 import { isOutOfRoom } from '@fleetmq/log';
 import {
@@ -122,7 +123,7 @@ export class Partitions {
     if (replica?.state.leader !== undefined) return replica;
     if (assigned.leaderId !== localId) throw notLeader(image, topic, assigned, listener);
     replica?.openLog();
-    throw new DomainError('NOT_AVAILABLE', `this broker does not lead ${topic}-${partition} yet, or no longer`, {
+    throw new DomainError('NOT_AVAILABLE', `this broker is not currently the leader of ${topic}-${partition}`, {
       retryAfterMs: 50,
     });
   }
@@ -193,8 +194,8 @@ export class Partitions {
       const error = failure ?? damage;
       const add = (reason: string, needsNewEpoch = false) => failed.push({ topicId, partition, reason, needsNewEpoch });
       if (error !== undefined) add(error.message);
-      else if (isSpoilt) add('records were undone: no room on the disk, or for open files', true);
-      else if (isStuck) add('the disk does not answer: records wait for it');
+      else if (isSpoilt) add('append rolled back: out of disk space or file descriptors', true);
+      else if (isStuck) add('disk not responding; writes are stalled');
     }
     return failed;
   }
@@ -275,7 +276,12 @@ export class Partitions {
     this.#replicas.set(topicId, replicas);
     this.#count++;
     if (this.#count > limits.partitionsMax) {
-      replica.onLogFailure(new DomainError('LIMIT_EXCEEDED', `${limits.partitionsMax} partitions are held already`));
+      replica.onLogFailure(
+        new DomainError(
+          'LIMIT_EXCEEDED',
+          `this broker already holds the maximum of ${limits.partitionsMax} partitions`,
+        ),
+      );
       return;
     }
     void this.#folders.run(folderOf(replica), () => this.#logs.open(replica));
@@ -334,7 +340,7 @@ export class Partitions {
     void this.#folders.run(folder, async () => {
       await this.#logs.close(replica);
       await this.#folders.remove(folder);
-      this.#options.logger.info({ partition: replica.name, topicId: replica.topicId }, 'a log was removed');
+      this.#options.logger.info({ partition: replica.name, topicId: replica.topicId }, 'log removed');
     });
   }
 
@@ -345,7 +351,9 @@ export class Partitions {
   #rebuild(replica: Replica): void {
     const { logger, image } = this.#options;
     const isWhole = hadNoRoom(replica);
-    const what = isWhole ? 'a log that had no room is opened again' : 'a failed log is rebuilt from its leader';
+    const what = isWhole
+      ? 'reopening a log that ran out of disk space or file descriptors'
+      : 'rebuilding a failed log from the leader';
     logger.warn({ partition: replica.name, reason: replica.failure?.message }, what);
     const folder = folderOf(replica);
     void this.#folders.run(folder, async () => {

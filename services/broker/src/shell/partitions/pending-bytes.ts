@@ -1,4 +1,7 @@
-/** Bytes of one log that wait for the disk: charged to the budget of all logs, and the sign by which a disk is known that does not answer. */
+/**
+ * Tracks one log's bytes that are waiting for the disk. They are charged to the budget shared by all logs, and are also
+ * used to detect a stalled disk.
+ */
 import type { ByteBudget } from '../byte-budget.ts';
 
 /** No disk that is well takes so long, however busy it is. */

@@ -1,7 +1,7 @@
 /**
- * The logs of replicas: opens and closes them, at most `opensMax` at once, and configures them. Opening and closing are jobs of
- * the log's folder (log-folders.ts), one after the other. A log that cannot be opened, or fails later, is the replica's failure and
- * nobody else's.
+ * Opens, closes and configures the replicas' logs, with at most `opensMax` at a time. Opening and closing run
+ * sequentially as jobs on the log's directory (log-folders.ts). A log that cannot be opened, or that fails later,
+ * affects only its own replica.
  */
 import { type LogConfig, OpenSegments, openLog, type PartitionLog, TailMemory } from '@fleetmq/log';
 import type { MetadataImage, TopicConfig } from '@fleetmq/metadata';
@@ -90,7 +90,7 @@ export class ReplicaLogs {
       return replica.failure === undefined;
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      this.#options.logger.warn({ partition: replica.name, reason: error.message }, 'a log was not closed cleanly');
+      this.#options.logger.warn({ partition: replica.name, reason: error.message }, 'log was not closed cleanly');
       return false;
     }
   }
@@ -130,12 +130,12 @@ export class ReplicaLogs {
   #report(replica: Replica, { recovery }: PartitionLog): void {
     this.#reportFlushPolicy(replica);
     if (recovery.cutBytes === 0) return;
-    this.#options.logger.warn({ partition: replica.name, ...recovery }, 'a torn tail was cut');
+    this.#options.logger.warn({ partition: replica.name, ...recovery }, 'truncated a torn write at the end of the log');
   }
 
   #reportFlushPolicy({ name: partition, config: { flushPolicy } }: Replica): void {
     if (flushPolicy === 'fsync') return;
-    const text = 'acknowledged records of this partition can be lost with the power';
+    const text = 'a power failure can lose acknowledged records of this partition';
     this.#options.logger.warn({ partition, flushPolicy }, text);
   }
 
@@ -147,10 +147,7 @@ export class ReplicaLogs {
   }
 
   #onFailure(replica: Replica, error: DomainError): void {
-    this.#options.logger.error(
-      { partition: replica.name, code: error.code, reason: error.message },
-      'a log has failed',
-    );
+    this.#options.logger.error({ partition: replica.name, code: error.code, reason: error.message }, 'log failed');
     replica.onLogFailure(error);
   }
 

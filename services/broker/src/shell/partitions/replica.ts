@@ -1,10 +1,10 @@
 /**
- * One replica on this broker: its log, its role, and those who wait for it. The one place where events of the log, of the
- * followers and of the controllers meet; everything here runs to completion without waiting, except the jobs that change
- * the log (truncation, reset), which run one after the other.
+ * One replica on this broker: its log, its role and the requests waiting on it. Events from the log, the followers and
+ * the controllers all meet here. Everything runs synchronously except the jobs that modify the log (truncation and
+ * reset), which run sequentially.
  *
- * Invariants: while the log has failed the role is offline; whoever waits is told exactly once, by progress, by an error or
- * by its deadline; an error after the append never claims that nothing was written (P5).
+ * Invariants: a replica whose log has failed is offline; each waiter completes exactly once, through progress, an error
+ * or its deadline; an error after the append never claims that nothing was written (P5).
  */
 import type { PartitionLog } from '@fleetmq/log';
 import type { TopicConfig, UncleanElection } from '@fleetmq/metadata';
@@ -124,7 +124,7 @@ export class Replica {
   }
 
   attach(log: PartitionLog): void {
-    assert(this.#log === undefined, `${this.name} has a log already`);
+    assert(this.#log === undefined, `${this.name} already has a log`);
     this.#log = log;
     this.state.onLogOpened(log.endOffset);
   }
@@ -239,7 +239,7 @@ export class Replica {
   /** The log is dead (P21): no ack any more, and leadership has to go. */
   onLogFailure(error: DomainError): void {
     if (this.#failure !== undefined) return;
-    const text = `the log of ${this.name} is closed after an error: ${error.message}`;
+    const text = `the log of ${this.name} was closed after an error: ${error.message}`;
     this.#failure = new DomainError(error.code === 'CORRUPT_LOG' ? 'CORRUPT_LOG' : 'STORAGE_FAILED', text, {
       cause: error,
     });

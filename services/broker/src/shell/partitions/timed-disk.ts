@@ -1,4 +1,7 @@
-/** A disk whose files tell how long each sync took, for metrics, and each write that is one. Everything else goes straight through. */
+/**
+ * Wraps a disk to measure the duration of each sync and synchronous write, for metrics. Other calls pass straight
+ * through.
+ */
 import type { Clock, Disk, DiskFile } from '@fleetmq/shared';
 
 export function timedDisk(disk: Disk, clock: Clock, onSync: (durationMs: number) => void): Disk {

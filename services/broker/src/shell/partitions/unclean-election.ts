@@ -1,9 +1,10 @@
 /**
- * How the logs of a partition are opened that has had an unclean election (P11). The log of the elected replica is the partition from
- * then on. To cut the others to it would not do: retention and compaction may have gone by records that are lost now. So they count
- * as failed, and like any such log they are put aside and copied anew, but only on the word of a leader that works.
+ * Opens the logs of a partition that has had an unclean election (P11), after which the elected replica's log is
+ * authoritative. Truncating the other logs to match it is not enough, because their retention and compaction may have
+ * acted on records that are now lost. They are treated as failed instead: like any failed log, they are set aside and
+ * rebuilt, but only once a working leader confirms it.
  *
- * An empty file `unclean-EPOCH` in its folder says that a log is of the history since that election.
+ * An empty `unclean-EPOCH` file in a log's directory marks the log as belonging to the history since that election.
  */
 import type { LeaderStamp, PartitionLog } from '@fleetmq/log';
 import type { UncleanElection } from '@fleetmq/metadata';
@@ -28,7 +29,7 @@ export async function joinHistory(log: PartitionLog, election: UncleanElection, 
     if ((await disk.list(path)).some((name) => epochOfMark(name) >= leaderEpoch)) return;
     if (leaderId === localId) await abortOpen(log, { leaderEpoch, appendTimeMs: Math.floor(clock.wallMs()) });
     else if (log.endOffset > 0) {
-      const text = `it is from before the unclean election of broker ${leaderId}, and is to be copied anew`;
+      const text = `the log predates the unclean election of broker ${leaderId} and must be rebuilt`;
       throw new DomainError('CORRUPT_LOG', text);
     }
     await disk.writeFileAtomic(`${path}/${markPrefix}${leaderEpoch}`, new Uint8Array(0));

@@ -1,7 +1,7 @@
 /**
- * High watermarks that outlive the process. They are knowledge, not state: a watermark that was true once is true for ever,
- * so an old file, or none, only costs a new leader the time to ask its followers. The file is replaced whole, and a damaged
- * one counts as absent.
+ * Persists high watermarks across restarts. They are only hints: a watermark that was once valid stays valid, so a
+ * stale or missing file merely costs a new leader the time to ask its followers. The file is replaced as a whole, and a
+ * corrupt one is treated as missing.
  */
 import type { UncleanElection } from '@fleetmq/metadata';
 import { type Checksum, type Disk, isDomainError, type Logger, viewOf, WireReader, WireWriter } from '@fleetmq/shared';
@@ -79,7 +79,7 @@ export class WatermarkFile {
     } catch (error) {
       if (!isDomainError(error)) throw error;
       // They are only knowledge that saves time: the old ones stay true.
-      logger.warn({ code: error.code, reason: error.message }, 'the high watermarks could not be written down');
+      logger.warn({ code: error.code, reason: error.message }, 'could not save the high watermarks');
     }
   }
 

@@ -1,4 +1,4 @@
-/** The question of a heartbeat between two brokers (SendHeartbeat): whether the other one is there, under its registration. */
+/** Sends a heartbeat to another broker (SendHeartbeat) to check that it is alive under the expected registration. */
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import { apiVersion } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
@@ -13,7 +13,8 @@ export async function askPeer(
 ): Promise<void> {
   const { addressOf, transportOf, clusterId, localId, brokerEpoch, metadataVersion } = options;
   const address = addressOf(peer.brokerId);
-  if (address === undefined) throw new DomainError('NOT_AVAILABLE', `it is not known where broker ${peer.brokerId} is`);
+  if (address === undefined)
+    throw new DomainError('NOT_AVAILABLE', `the address of broker ${peer.brokerId} is unknown`);
   const { message } = await transportOf(address.url).unary(
     BrokerReplicationService.method.sendHeartbeat,
     signal,
@@ -32,6 +33,6 @@ export async function askPeer(
   if (message.brokerEpoch >= BigInt(peer.brokerEpoch)) return;
   throw new DomainError(
     'STALE_BROKER_EPOCH',
-    `broker ${peer.brokerId} answers under registration ${message.brokerEpoch}`,
+    `broker ${peer.brokerId} responded with a different broker epoch, ${message.brokerEpoch}`,
   );
 }

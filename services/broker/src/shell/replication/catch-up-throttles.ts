@@ -1,6 +1,6 @@
 /**
- * The bounds on what is sent to followers that are not in sync: one for all of them together, and one for each move of replicas
- * that has its own. A message has to keep to both. What in-sync followers get is bound by neither.
+ * Throttles replication to out-of-sync followers. One throttle covers all of them, and a reassignment can have its own
+ * as well, in which case a message must satisfy both. In-sync followers are never throttled.
  */
 import type { Clock } from '@fleetmq/shared';
 import { Throttle } from '../../domain/throttle.ts';

@@ -1,7 +1,7 @@
 /**
- * What an answer of a follower does to the feed that it is for: how far the follower has come, where the search for its place
- * goes on, or why it is left alone for a while. What a follower has confirmed in an earlier life counts nothing (P14), and what
- * its log had confirmed before it failed does not either.
+ * Applies a follower's response to its feed, which records the follower's progress, continues the search for the
+ * divergence point or pauses the feed. Confirmations from an earlier incarnation of the follower do not count (P14),
+ * nor do those from a log that has since failed.
  */
 import { backoffMs, type ErrorName } from '@fleetmq/shared';
 import type { ReplicateAnswer } from '../../wire/replicate.ts';
@@ -69,7 +69,7 @@ export class FeedAnswers {
     const mayPass = answer.errorCode !== undefined && passing.has(answer.errorCode) && count < passesWithin;
     if (mayPass || (count & (count - 1)) !== 0) return;
     const fields = { follower: followerId, partition: replica.name, code: answer.errorCode, failures: count };
-    this.#options.logger.warn({ ...fields, reason: answer.errorMessage }, 'a follower refuses replication');
+    this.#options.logger.warn({ ...fields, reason: answer.errorMessage }, 'follower rejected replication');
   }
 
   #retryDelay(feed: Feed): number {

@@ -1,9 +1,9 @@
 /**
- * The messages of one link: reads what a feed sends next from its log, and puts the leader's knowledge around it. One at a time,
- * for the numbers rise in the order in which the messages go.
+ * Builds the messages of one link by reading a feed's next batches from its log and adding the leader's state. Messages
+ * are built one at a time, because their sequence numbers must increase in send order.
  *
- * The world may move while the disk is read: what no longer follows the feed's place is not sent. A disk that fails to read
- * pauses the feed and is the replica's to judge.
+ * The feed can change during the disk read, and batches that no longer match its position are not sent. A failed read
+ * pauses the feed and is left to the replica to handle.
  */
 import type { ReadAnswer } from '@fleetmq/log';
 import { isDomainError } from '@fleetmq/shared';
@@ -118,7 +118,7 @@ export class FeedMessages {
       return undefined;
     }
     const fields = { partition: feed.replica.name, code: error.code, reason: error.message };
-    this.#options.logger.warn(fields, 'the log cannot be read for a follower');
+    this.#options.logger.warn(fields, 'could not read the log for a follower');
     feed.progress.pause(this.#options.clock.monotonicMs() + this.#options.limits.retry.maxMs);
     this.#parts.ticker.at(feed.progress.pausedUntilMs);
     feed.replica.onReadFailure(error);

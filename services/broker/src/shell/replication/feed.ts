@@ -1,7 +1,8 @@
 /**
- * One partition as it is fed to one follower: the replica, and its place in the follower's log (domain/progress.ts). It
- * says what comes next and whether that is still so; the link (follower-link.ts) reads, sends, and takes the answers.
- * A feed lives as long as one leader epoch, and as the follower is a replica: another one begins anew.
+ * A feed replicates one partition to one follower. It holds the replica and the follower's position
+ * (domain/progress.ts), and decides what to send next and whether that is still valid. The link (follower-link.ts) does
+ * the reading, sending and receiving. A feed lasts for one leader epoch, and only while the follower remains a replica;
+ * its successor starts from scratch.
  */
 import type { PartitionLog, ReadAnswer, ReadRequest } from '@fleetmq/log';
 import { FrameCursor } from '@fleetmq/record';

@@ -1,12 +1,13 @@
 /**
- * One follower broker as this leader sees it: one ReplicateStream, and for each partition a feed (feed.ts). One loop reads
- * from the logs and sends, another takes the answers.
+ * The leader's link to one follower broker: a single ReplicateStream, with a feed (feed.ts) for each partition. One
+ * loop reads the logs and sends, and another receives the responses.
  *
- * Feeds that have something to send take turns (send-turns.ts). Bytes that wait are bounded by the windows of the feeds, by
- * those of the link, and by the transport's send buffer.
- * A lost stream costs nothing but time: the feeds probe again, and the stream is opened anew with a backoff. Meanwhile, and
- * until the next answer, the follower is silent: it does not count as caught up. A stream on which nothing comes, not even
- * an answer to a heartbeat, is lost (peer-heartbeat.ts).
+ * Feeds with data to send take turns (send-turns.ts). Pending bytes are bounded by the feeds' windows, the link's
+ * windows and the transport's send buffer.
+ *
+ * Losing the stream costs only time: it is reopened with a backoff, and the feeds probe again. Until its next response,
+ * the follower does not count as caught up. A stream is considered lost when nothing arrives, not even a heartbeat
+ * response (peer-heartbeat.ts).
  */
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import { backoffMs, DomainError, isDomainError } from '@fleetmq/shared';
@@ -66,7 +67,7 @@ export class FollowerLink {
       onSilent: ({ code, message }) => {
         options.logger.warn(
           { follower: brokerId, code, reason: message },
-          'a follower is silent: its stream is given up',
+          'follower not responding; closing its stream',
         );
         this.#call?.close();
       },
@@ -151,7 +152,7 @@ export class FollowerLink {
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'replication stops'));
+    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'replication is shutting down'));
     this.#call?.close();
     this.#endPause?.();
     await this.#running;
@@ -196,7 +197,7 @@ export class FollowerLink {
       if (!isDomainError(error)) throw error;
       if (!this.#stopping.signal.aborted) {
         const fields = { follower: this.#brokerId, url: address.url, code: error.code, reason: error.message };
-        logger.debug(fields, 'the stream to a follower has ended');
+        logger.debug(fields, 'replication stream to a follower ended');
       }
     } finally {
       this.#call = undefined;

@@ -1,12 +1,13 @@
 /**
- * The follower's side of replication: takes messages of leaders and answers each once what it carried is durable. Messages of
- * one partition are handled in the order in which they came; those that only append are handled at once, those that cut or
- * reset the log become jobs of the replica, and what comes behind them waits there.
+ * The follower's side of replication. It receives messages from leaders and responds to each once its batches are
+ * durable. A partition's messages are handled in arrival order. Appends run immediately, while truncations and resets
+ * become replica jobs, and later messages queue behind them. domain/follower.ts decides what to do with each message,
+ * and never truncates below the replica's own high watermark (P13).
  *
- * Who sends what: another cluster, another target, an older registration or an older leader epoch is refused and changes
- * nothing (P12). What to do with a message is decided in domain/follower.ts; truncation never goes below the own watermark
- * (P13). An answer is durable: the end that it names counts for the leader's watermark. A log that has failed confirms nothing
- * more, and every leader is told at once, unasked: an idle partition would not find out.
+ * A message for another cluster or broker, or from an older registration or leader epoch, is rejected and changes
+ * nothing (P12). The end offset in a response is durable and counts toward the leader's high watermark. A failed log
+ * confirms nothing more, and every leader is notified immediately, because the leader of an idle partition would not
+ * otherwise find out.
  */
 
 import type { PartitionLog } from '@fleetmq/log';
@@ -41,11 +42,11 @@ interface FinishedStep {
 
 /** A full disk may undo what was not durable before the cut begins: then batches are missing below it, and are to be sent again. */
 function assertReaches(log: PartitionLog, cutAt: number): void {
-  assert(log.endOffset <= cutAt, `the log ends at ${log.endOffset}, cut at ${cutAt}`);
+  assert(log.endOffset <= cutAt, `the log ends at ${log.endOffset}, but was truncated at ${cutAt}`);
   if (log.endOffset === cutAt) return;
   throw new DomainError(
     'NOT_AVAILABLE',
-    `there was no room: the log ends at ${log.endOffset}, before the cut at ${cutAt}`,
+    `out of disk space or file descriptors: the log ends at ${log.endOffset}, before the truncation point ${cutAt}`,
   );
 }
 
@@ -97,7 +98,7 @@ export class ReplicationReceiver {
     if (brokerEpoch() === 0) throw new DomainError('NOT_AVAILABLE', 'this broker is not registered yet');
     const known = knownEpochOf(message.leaderId);
     if (message.leaderBrokerEpoch < known) {
-      const text = `broker ${message.leaderId} is known under registration ${known}, not ${message.leaderBrokerEpoch}`;
+      const text = `broker ${message.leaderId} has epoch ${known}, not ${message.leaderBrokerEpoch}`;
       throw new DomainError('STALE_BROKER_EPOCH', text);
     }
   }
@@ -105,7 +106,7 @@ export class ReplicationReceiver {
   #replicaOf(message: ReplicateMessage): Replica {
     const replica = this.#options.partitions.find(message.topicId, message.partition);
     if (replica === undefined) {
-      const text = `partition ${message.partition} of topic ${message.topicId} is not known here (yet)`;
+      const text = `this broker does not know partition ${message.partition} of topic ${message.topicId}, or not yet`;
       throw new DomainError('PARTITION_NOT_FOUND', text, { retriable: true });
     }
     return replica;
@@ -116,7 +117,10 @@ export class ReplicationReceiver {
     const log = replica.openLog();
     const { state } = replica;
     if (message.leaderEpoch < state.leaderEpoch) {
-      throw new DomainError('STALE_EPOCH', `leader epoch ${state.leaderEpoch} is known, not ${message.leaderEpoch}`);
+      throw new DomainError(
+        'STALE_EPOCH',
+        `stale leader epoch ${message.leaderEpoch}: the current one is ${state.leaderEpoch}`,
+      );
     }
     replica.observeLeader(message.leaderId, message.leaderEpoch);
     if (state.role === 'leader' || (state.leaderId !== 0 && state.leaderId !== message.leaderId)) {
@@ -125,7 +129,9 @@ export class ReplicationReceiver {
     }
     if (message.sincePartitionEpoch > (state.assignment?.partitionEpoch ?? 0)) {
       // It may have been removed before: then this log goes, too, as soon as that is known here.
-      const text = `${replica.name} is known here in an epoch before ${message.sincePartitionEpoch}, which its leader goes by`;
+      const text =
+        `this broker's metadata for ${replica.name} has not reached partition epoch ` +
+        `${message.sincePartitionEpoch}, which its leader requires`;
       throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 50 });
     }
     return log;
@@ -161,7 +167,7 @@ export class ReplicationReceiver {
       const epoch = state.leaderEpoch;
       if (step.kind === 'append' && step.truncateTo !== undefined) {
         this.#noteCut(replica, message, step.truncateTo, log.endOffset);
-        assert(step.truncateTo >= state.highWatermark, `a cut at ${step.truncateTo} is below the watermark`);
+        assert(step.truncateTo >= state.highWatermark, `truncation at ${step.truncateTo} is below the high watermark`);
         await log.truncateTo(step.truncateTo as Offset);
         assertReaches(log, step.truncateTo);
       } else if (step.kind === 'reset') {
@@ -169,7 +175,7 @@ export class ReplicationReceiver {
         const { producerState } = message;
         await log.resetTo(step.startOffset as Offset, producerState.length === 0 ? undefined : producerState);
       }
-      if (state.leaderEpoch !== epoch) throw new DomainError('STALE_EPOCH', 'a newer leader came meanwhile');
+      if (state.leaderEpoch !== epoch) throw new DomainError('STALE_EPOCH', 'a newer leader has taken over');
       if (step.kind === 'reset') state.onReset(step.startOffset);
       this.#finish(replica, { log, message, step, answer, lease });
       lease?.release();
@@ -203,7 +209,7 @@ export class ReplicationReceiver {
       replica.onAppended();
     }
     const { matchedEnd } = step;
-    assert(matchedEnd <= log.endOffset, `matched up to ${matchedEnd}, the log ends at ${log.endOffset}`);
+    assert(matchedEnd <= log.endOffset, `matched up to ${matchedEnd}, but the log ends at ${log.endOffset}`);
     replica.whenDurable(matchedEnd, (error) => {
       if (error !== undefined) {
         answer(this.#refusal(message, error));
@@ -245,7 +251,9 @@ export class ReplicationReceiver {
   #noteCut(replica: Replica, message: ReplicateMessage, at: number, endOffset: number): void {
     this.#options.logger.info(
       { partition: replica.name, leader: message.leaderId, leaderEpoch: message.leaderEpoch, at, endOffset },
-      message.reset ? 'the log begins anew, as its leader asks' : 'the log is cut where it parts from its leader',
+      message.reset
+        ? "resetting the log at the leader's request"
+        : 'truncating the log where it diverges from the leader',
     );
   }
 

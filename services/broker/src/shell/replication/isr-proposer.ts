@@ -1,10 +1,11 @@
 /**
- * Carries ISR proposals of the partitions that this broker leads to the controllers, and their answers back. A proposal is
- * sent until it has an answer: while it is unanswered the partition counts old and proposed members (P7).
+ * Sends ISR proposals to the controllers for the partitions that this broker leads, and applies the responses. A
+ * proposal is retried until it gets a response, and meanwhile the partition counts both the current and the proposed
+ * members (P7).
  *
- * An attempt that ended without an answer may still succeed; that is noted before the next one is sent. One proposal per
- * partition is under way at a time, and at most `callsMax` in all. Partitions are looked at periodically while one of them is
- * not settled; while all are, nothing is looked at until somebody calls `wake`.
+ * An attempt that got no response may still succeed, which is recorded before the next attempt. At most one proposal
+ * per partition is in flight, and at most `callsMax` in total. Partitions are checked periodically while any is
+ * unsettled. Once all have settled, checks stop until `wake` is called.
  */
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import { apiVersion, type MetadataImage, mayJoinIsr } from '@fleetmq/metadata';
@@ -68,7 +69,7 @@ export class IsrProposer {
 
   stop(): void {
     this.#alarm[Symbol.dispose]();
-    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the broker stops'));
+    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the broker is shutting down'));
   }
 
   /** Finds what to propose, and proposes it. When to look again. */
@@ -140,7 +141,7 @@ export class IsrProposer {
   #onAccepted({ name }: Replica, { members }: IsrProposal, sizeBefore: number): void {
     const kind = members.length < sizeBefore ? 'shrink' : 'expand';
     this.#options.onChange(kind);
-    this.#options.logger.info({ partition: name, inSyncReplicas: members }, `the in-sync replicas ${kind}`);
+    this.#options.logger.info({ partition: name, inSyncReplicas: members }, `ISR ${kind} accepted`);
   }
 
   #onError(replica: Replica, proposal: IsrProposal, error: DomainError): void {
@@ -153,7 +154,7 @@ export class IsrProposer {
     replica.state.leader?.isr.refuse(proposal);
     this.#pausedUntilMs.set(replica, this.#options.clock.monotonicMs() + refusalPauseMs);
     const fields = { partition: replica.name, members: proposal.members, code: error.code, reason: error.message };
-    this.#options.logger.warn(fields, 'the controllers refuse a change of the in-sync replicas');
+    this.#options.logger.warn(fields, 'the controllers rejected an ISR change');
   }
 }
 

@@ -1,4 +1,4 @@
-/** What the leader's side of replication is given: bounds, and the ways to the followers. */
+/** The options of the leader's side of replication: its limits and its connections to followers. */
 import type { Logger, Random, Timers } from '@fleetmq/shared';
 import type { LaneTransport } from '@fleetmq/shared/runtime';
 import type { ProgressLimits } from '../../domain/progress.ts';

@@ -1,6 +1,7 @@
 /**
- * Moves of partitions whose leader this broker is: how fast they may go, and how far they have come, which it alone knows. For
- * replication, for the heartbeat to the controllers, and for whoever waits for a move.
+ * Tracks the throttle and progress of reassignments for the partitions that this broker leads, since only the leader
+ * knows their progress. It is used by replication, by the heartbeat to the controllers and by callers waiting for a
+ * reassignment.
  */
 import { addingReplicas, type MetadataImage, type PartitionImage } from '@fleetmq/metadata';
 import type { BrokerId, TopicId } from '@fleetmq/shared';

@@ -1,11 +1,11 @@
 /**
- * Whether the broker at the other end of a stream is there: while nothing comes from it, it is asked, once per period; one
- * that does not answer in time is silent. So a link that is cut without a word is noticed within `heartbeatMs` +
- * `heartbeatTimeoutMs`, also when there is nothing to replicate.
+ * Detects whether the broker at the other end of a stream is alive. While the stream is idle, it sends one heartbeat
+ * per period, and a peer that does not respond in time is considered unresponsive. A silently broken link is therefore
+ * detected within `heartbeatMs` + `heartbeatTimeoutMs`, even with nothing to replicate.
  *
- * One timer, and one question at a time. What comes on the stream counts as an answer, so a busy link asks nothing. On a slow line
- * the answer waits behind a long batch: each time that silence ends a stream, the next ones are borne with for twice as long, so that the
- * batch arrives in the end.
+ * There is one timer and at most one heartbeat in flight. Any message on the stream counts as a response, so a busy
+ * link sends no heartbeats. On a slow network, the response can queue behind a large batch, so the timeout doubles each
+ * time that it ends a stream, until the batch gets through.
  */
 import { type Clock, DomainError, isDomainError, type Timer, type Timers } from '@fleetmq/shared';
 
@@ -86,7 +86,7 @@ export class PeerHeartbeat {
     if (askedAtMs - this.#wasSilentAtMs > patienceMs) this.#patience = 1;
     const timeoutMs = limits.heartbeatTimeoutMs * this.#patience;
     this.#timer = timers.after(timeoutMs, () => {
-      asking.abort(new DomainError('TIMEOUT', `no heartbeat was answered within ${timeoutMs} ms`));
+      asking.abort(new DomainError('TIMEOUT', `no heartbeat response within ${timeoutMs} ms`));
     });
     try {
       await ask(asking.signal);

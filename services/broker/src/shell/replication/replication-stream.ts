@@ -1,7 +1,7 @@
 /**
- * The follower's end of a ReplicateStream: hands each message to the receiver and sends the answers as they become durable.
- * Messages that are not answered yet are bounded in bytes; beyond that the stream is not read. Answers that nobody asked for are
- * one per replica that fails.
+ * The follower's end of a ReplicateStream. It passes each message to the receiver and sends each response once the data
+ * is durable. It stops reading the stream when the unacknowledged messages reach a byte limit. It also sends one
+ * unsolicited response for each replica that fails.
  */
 import type { BufferPool } from '@fleetmq/shared';
 import { decodeReplicate, encodeReplicateAnswer, type ReplicateAnswer } from '../../wire/replicate.ts';

@@ -1,10 +1,10 @@
 /**
- * The leader's side of replication: one link per follower broker, over which all partitions that this broker leads and the
- * other follows are pushed. This file decides which partition is fed over which link; a link (follower-link.ts) moves bytes.
+ * The leader's side of replication. Each follower broker has one link, which pushes all the partitions that it follows
+ * from this broker. This file assigns partitions to links, and follower-link.ts transfers the data.
  *
- * A feed exists exactly while this broker leads the partition and the other broker is one of its replicas. Watermarks that
- * moved without new data are sent by a tick, so that a busy partition does not send two messages where one will do. The tick
- * runs only while there may be some, or a feed pauses.
+ * A feed exists exactly while this broker leads the partition and the other broker is one of its replicas. A high
+ * watermark that advances without new data is sent on a periodic tick, so that a busy partition does not send two
+ * messages where one will do. The tick runs only while such an update may be pending or a feed is paused.
  */
 import { Alarm } from '../alarm.ts';
 import type { Replica } from '../partitions/replica.ts';

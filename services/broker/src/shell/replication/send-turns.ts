@@ -1,10 +1,10 @@
 /**
- * Whose turn it is on a link: the feeds that have something to send, each at most once, so that no partition starves another.
- * Feeds of in-sync followers go first, for acknowledgments wait for them; those that catch up have a window of their own, so
- * that what they have under way does not stand before the others, and keep to the throttles.
+ * Schedules the feeds on a link. Each feed with data to send is queued at most once, so no partition starves another.
+ * In-sync feeds go first, because acknowledgments wait for them. Feeds that are catching up are throttled and have a
+ * separate window, so that their in-flight data does not block the others.
  *
- * Invariant: `inFlightBytes` of a lane is the sum over the `laneBytes` of its feeds. A feed that gets in sync changes the lane, be it
- * in the middle of an answer, and is held up by no throttle any more.
+ * Invariant: a lane's `inFlightBytes` is the sum of its feeds' `laneBytes`. A feed that becomes in sync switches lanes,
+ * even while a response is being handled, and is no longer throttled.
  */
 import type { CatchUpThrottles } from './catch-up-throttles.ts';
 import type { Feed } from './feed.ts';

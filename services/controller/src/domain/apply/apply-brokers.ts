@@ -1,14 +1,16 @@
 /**
- * Commands about brokers: registration, fencing, service, draining, removal; and what follows for the partitions that the
- * broker holds (`elect.ts` has those rules).
+ * Applies the broker commands (register, fence, unfence, drain and remove) and their effects on the broker's
+ * partitions, for which `elect.ts` has the rules.
  *
- * States: a registration makes the broker `fenced`; it is unfenced once it has caught up (`active`), drained before it
- * stops (`draining`; one that an operator has drained, in every life), and fenced when it is not heard of. Every registration is a life of its own, whose epoch is the index
- * of its log entry; commands for an older life are refused with STALE_BROKER_EPOCH.
- * A broker that comes back without a clean shutdown, or with another data folder, counts for no ISR until a live leader
- * has seen it catch up; when no in-sync replica is left, its log is proven in another way (`apply-proven.ts`). A new data
- * folder under the id of a last in-sync replica is refused, since it would lead with nothing (KIP-966). `lost-logs.ts` has what
- * a registration tells of the disk.
+ * A broker is `fenced` when it registers, becomes `active` once it has caught up, is `draining` before it stops, and is
+ * fenced again if its heartbeats stop. A broker that an operator has drained stays `draining` across restarts. Each
+ * registration is a new incarnation whose epoch is the index of its log entry. Commands for an older incarnation are
+ * rejected with STALE_BROKER_EPOCH.
+ *
+ * A broker that returns after an unclean shutdown, or with a different data directory, does not count toward any ISR
+ * until a live leader has seen it catch up. If no in-sync replica is left, `apply-proven.ts` verifies its log instead.
+ * The last in-sync replica cannot register with a new data directory, because it would lead with an empty log
+ * (KIP-966). `lost-logs.ts` works out what a registration reveals about the disk.
  */
 import {
   type BrokerImage,
@@ -159,10 +161,10 @@ export function applyUnregisterBroker(
   if (broker.state !== 'fenced') {
     throw new DomainError(
       'INVALID_REQUEST',
-      `broker ${brokerId} is ${broker.state}: stop it first, and wait until its session has ended`,
+      `broker ${brokerId} is ${broker.state}: stop it first, and wait for its session to expire`,
     );
   }
-  refuseIfLastInSync(view, brokerId, 'is unregistered');
+  refuseIfLastInSync(view, brokerId, 'were unregistered');
   refuseIfTarget(view, brokerId, 'unregistered');
   const brokers = brokerStatesOf(view, brokerId, undefined);
   const partitions = changedPartitions({ view, brokerId, brokers, context }, (partition) =>
@@ -185,7 +187,7 @@ export function requireLife(view: MetadataView, life: BrokerLife): BrokerImage {
 
 export function requireBroker(view: MetadataView, brokerId: BrokerId): BrokerImage {
   const broker = view.broker(brokerId);
-  if (broker === undefined) throw new DomainError('BROKER_NOT_FOUND', `no broker ${brokerId} is registered`);
+  if (broker === undefined) throw new DomainError('BROKER_NOT_FOUND', `broker ${brokerId} is not registered`);
   return broker;
 }
 
@@ -225,10 +227,11 @@ function checkNewDisk(view: MetadataView, before: BrokerImage): void {
   if (before.state !== 'fenced') {
     throw new DomainError(
       'DUPLICATE_REQUEST',
-      `broker ${before.brokerId} is ${before.state} with another data folder: give this broker another id`,
+      `broker ${before.brokerId} is already ${before.state} with a different ` +
+        'data directory: give this broker a different ID',
     );
   }
-  refuseIfLastInSync(view, before.brokerId, 'starts with another data folder');
+  refuseIfLastInSync(view, before.brokerId, 'started with a different data directory');
 }
 
 function refuseIfLastInSync(view: MetadataView, brokerId: BrokerId, what: string): void {
@@ -240,8 +243,8 @@ function refuseIfLastInSync(view: MetadataView, brokerId: BrokerId, what: string
   const name = formatTopicPartition(view.topicById(first.topicId)?.name ?? first.topicId, first.partition);
   throw new DomainError(
     'INVALID_REQUEST',
-    `broker ${brokerId} is the last in-sync replica of ${last.length} partitions, among them ${name}: their records ` +
-      `would be lost if it ${what}; bring its data folder back, or delete these topics`,
+    `broker ${brokerId} is the last in-sync replica of ${last.length} partitions, including ${name}, whose ` +
+      `records would be lost if it ${what}: restore its data directory, or delete these topics`,
   );
 }
 
@@ -252,7 +255,7 @@ export function refuseIfTarget(view: MetadataView, brokerId: BrokerId, what: str
   const name = formatTopicPartition(view.topicById(first.topicId)?.name ?? first.topicId, first.partition);
   throw new DomainError(
     'REASSIGNMENT_IN_PROGRESS',
-    `reassignment ${first.move.reassignmentId} moves ${name} to broker ${brokerId}, so that it cannot be ${what}`,
+    `broker ${brokerId} cannot be ${what} while reassignment ${first.move.reassignmentId} is moving ${name} to it`,
   );
 }
 

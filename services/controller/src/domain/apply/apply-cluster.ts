@@ -1,9 +1,9 @@
 /**
- * Commands about what holds for the whole cluster: its id, the levels of its features, and the producer ids given out.
+ * Applies the cluster-wide commands, which set the cluster ID, raise feature levels and allocate producer IDs.
  *
- * Invariants: the id is set once; levels only rise, and only to what every registered broker knows; a producer id is given
- * out once. Whether the controllers know a level is asked before it is proposed (`shell/feature-admin.ts`): they are not part
- * of these metadata.
+ * Invariants: the cluster ID is set once; a feature level only increases, and only to a level that every registered
+ * broker supports; a producer ID is allocated once. Controllers are not part of this metadata, so
+ * `shell/metadata/feature-admin.ts` checks that they support a level before proposing it.
  */
 import { compareText, levelOf, unsupportedFeature } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
@@ -19,7 +19,7 @@ export function applyAllocateProducerIds(view: MetadataView, command: AllocatePr
   const first = view.cluster.nextProducerId;
   const nextProducerId = first + BigInt(command.count);
   if (command.count < 1 || nextProducerId > producerIdMax) {
-    throw new DomainError('INVALID_REQUEST', `${command.count} producer ids from ${first} on cannot be given out`);
+    throw new DomainError('INVALID_REQUEST', `cannot allocate ${command.count} producer IDs starting at ${first}`);
   }
   return {
     events: [{ kind: 'cluster-changed', cluster: { ...view.cluster, nextProducerId } }],
@@ -32,7 +32,7 @@ export function applySetClusterId(view: MetadataView, command: SetClusterId): Ap
   const { clusterId } = view.cluster;
   if (clusterId === command.clusterId) return { events: [], result: undefined };
   if (clusterId !== '' || command.clusterId === '') {
-    throw new DomainError('WRONG_CLUSTER', `the cluster is named "${clusterId}" and stays so`);
+    throw new DomainError('WRONG_CLUSTER', `the cluster ID is already "${clusterId}" and cannot be changed`);
   }
   const { features, firstProducerId: nextProducerId = view.cluster.nextProducerId } = command;
   const cluster = { ...view.cluster, clusterId: command.clusterId, features, nextProducerId };
@@ -45,7 +45,10 @@ export function applySetFeatures(view: MetadataView, command: SetFeatures): Appl
   for (const [name, level] of command.levels) {
     const now = levelOf(before, name);
     if (level < now) {
-      throw new DomainError('INVALID_REQUEST', `${name} is at level ${now}: levels only rise, ${level} is lower`);
+      throw new DomainError(
+        'INVALID_REQUEST',
+        `cannot lower ${name} from level ${now} to ${level}: feature levels only increase`,
+      );
     }
     if (level > now) features.set(name, level);
   }

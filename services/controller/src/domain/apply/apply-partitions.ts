@@ -1,11 +1,10 @@
 /**
- * Commands about one partition: the leader's change of its in-sync replicas, the hand-over of a leadership, and what follows
- * from a log that has failed.
+ * Applies the single-partition commands: a leader's ISR change, a leadership transfer and a log failure.
  *
- * The first two are compare-and-set: a leader that was deposed, restarted or overtaken by another change is refused and changes
- * nothing (KIP-497). A broker joins the ISR only when it is active and under the registration that the leader saw
- * (KIP-841, KIP-903); leaders come from the ISR alone. The change that brings the last target replica of a move into the ISR
- * ends the move.
+ * The first two are compare-and-set, so a request from a leader that was deposed, restarted or overtaken by another
+ * change is rejected and has no effect (KIP-497). A broker joins the ISR only if it is active and still has the
+ * registration that the leader saw (KIP-841, KIP-903). Leaders come only from the ISR. The ISR change that adds the
+ * last target replica of a reassignment also completes that reassignment.
  */
 import { mayJoinIsr, type PartitionImage, requireLevel, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, formatTopicPartition, type PartitionEpoch, type TopicId } from '@fleetmq/shared';
@@ -60,7 +59,7 @@ export function applyElectLeader(view: MetadataView, command: ElectLeader): Appl
   }
   const target = command.targetId === 0 ? partition.replicas[0] : command.targetId;
   if (target === undefined || !partition.replicas.includes(target)) {
-    throw new DomainError('INVALID_REQUEST', `broker ${target} is no replica of ${name}`);
+    throw new DomainError('INVALID_REQUEST', `broker ${target} is not a replica of ${name}`);
   }
   if (target === partition.leaderId) return { events: [], result: partition };
   const state = view.broker(target)?.state;
@@ -77,7 +76,7 @@ export function applyFailReplica(
   command: FailReplica,
   { timestampMs }: ApplyContext,
 ): Applied<undefined> {
-  requireLevel(view.cluster.features, { name: 'metadata.version', level: 3, what: 'giving up a replica' });
+  requireLevel(view.cluster.features, { name: 'metadata.version', level: 3, what: 'reporting a failed replica' });
   const { partition } = requirePartition(view, command.topicId, command.partition);
   requireLife(view, command);
   const brokers = brokerStatesOf(view);
@@ -116,14 +115,17 @@ export function requirePartition(
 function checkMembers(view: MetadataView, command: ChangeIsr, partition: PartitionImage, name: string): void {
   const ids = command.inSyncReplicas.map(({ brokerId }) => brokerId);
   if (new Set(ids).size !== ids.length) {
-    throw new DomainError('INVALID_REQUEST', `the new ISR of ${name} names a broker twice: ${ids.join(', ')}`);
+    throw new DomainError('INVALID_REQUEST', `the new ISR of ${name} lists a broker twice: ${ids.join(', ')}`);
   }
   if (!ids.includes(command.brokerId)) {
-    throw new DomainError('INVALID_REQUEST', `the new ISR of ${name} lacks its leader ${command.brokerId}`);
+    throw new DomainError(
+      'INVALID_REQUEST',
+      `the new ISR of ${name} does not include its leader, broker ${command.brokerId}`,
+    );
   }
   for (const member of command.inSyncReplicas) {
     if (!partition.replicas.includes(member.brokerId)) {
-      throw new DomainError('INVALID_REQUEST', `broker ${member.brokerId} is no replica of ${name}`);
+      throw new DomainError('INVALID_REQUEST', `broker ${member.brokerId} is not a replica of ${name}`);
     }
     const broker = requireLife(view, member);
     if (!mayJoinIsr(broker) && !partition.inSyncReplicas.includes(member.brokerId)) {

@@ -1,8 +1,11 @@
 /**
- * Leaders for partitions of which no in-sync replica could lead without proof: all of them came back from an unclean stop. A
- * log that was opened is whole up to the end that it had recorded as durable (a shorter one does not open), so every in-sync
- * or eligible replica whose log is open has all committed records. The controllers' leader chooses the one with the highest
- * (last epoch, end) of those who have told theirs (`proven-logs.ts`); this command checks that it still holds (P14).
+ * Elects leaders for partitions whose in-sync replicas have all returned from an unclean shutdown, so that none can
+ * lead until its log is verified.
+ *
+ * A log opens only if it is intact up to the end that it had recorded as durable, so every in-sync or eligible replica
+ * with an open log has all committed records. Among the replicas that have reported, the controller leader chooses the
+ * one with the highest (last epoch, end offset) in `proven-logs.ts`. This command checks that the choice still holds
+ * (P14).
  */
 import type { MetadataEvent, PartitionImage } from '@fleetmq/metadata';
 import { noBroker, requireLevel } from '@fleetmq/metadata';
@@ -19,7 +22,11 @@ export function applyElectProven(
   { replicas }: ElectProven,
   { timestampMs }: ApplyContext,
 ): Applied<undefined> {
-  requireLevel(view.cluster.features, { name: 'metadata.version', level: 3, what: 'electing proven replicas' });
+  requireLevel(view.cluster.features, {
+    name: 'metadata.version',
+    level: 3,
+    what: 'electing a leader after log recovery',
+  });
   const tally = new MoveTally();
   const changes = new Map<PartitionImage, PartitionImage>();
   for (const replica of replicas) {

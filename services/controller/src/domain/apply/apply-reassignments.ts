@@ -1,7 +1,7 @@
 /**
- * Commands that move replicas to other brokers: a reassignment of many partitions begins as a whole or not at all, and can
- * be cancelled. `moves.ts` has what a move is; it goes on with every change of an ISR (`apply-partitions.ts`) and of a broker
- * (`apply-brokers.ts`).
+ * Applies the commands that start and cancel reassignments. A reassignment of several partitions starts for all of them
+ * or for none. `moves.ts` has the per-partition rules, which run again on every ISR change (`apply-partitions.ts`) and
+ * broker change (`apply-brokers.ts`).
  */
 import { type MetadataEvent, type PartitionImage, requireLevel } from '@fleetmq/metadata';
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
@@ -19,12 +19,12 @@ export function applyStartReassignment(
 ): Applied<undefined> {
   const { reassignmentId, moves, bytesPerSecondMax } = command;
   if (reassignmentId === '' || view.reassignment(reassignmentId) !== undefined) {
-    throw new DomainError('INVALID_REQUEST', `reassignment id "${reassignmentId}" is empty or taken`);
+    throw new DomainError('INVALID_REQUEST', `reassignment ID "${reassignmentId}" is empty or already in use`);
   }
   if (bytesPerSecondMax !== undefined) {
     requireLevel(view.cluster.features, { name: 'metadata.version', level: 3, what: 'throttling a reassignment' });
   }
-  if (moves.length === 0) throw new DomainError('INVALID_REQUEST', 'a reassignment without partitions');
+  if (moves.length === 0) throw new DomainError('INVALID_REQUEST', 'a reassignment needs at least one partition');
   const stateOf = statesOf(view);
   const seen = new Set<PartitionImage>();
   const events: MetadataEvent[] = [];
@@ -32,7 +32,7 @@ export function applyStartReassignment(
   for (const move of moves) {
     const before = checkMove(view, move);
     if (seen.has(before)) {
-      throw new DomainError('INVALID_REQUEST', `partition ${move.topicId}/${move.partition} is named twice`);
+      throw new DomainError('INVALID_REQUEST', `partition ${move.topicId}/${move.partition} is listed twice`);
     }
     seen.add(before);
     const partition = sentOff(before, { reassignmentId, targetReplicas: move.targetReplicas }, stateOf);
@@ -81,7 +81,7 @@ export function applyCancelReassignment(
 export function requireReassignment(view: MetadataView, reassignmentId: string) {
   const reassignment = view.reassignment(reassignmentId);
   if (reassignment !== undefined) return reassignment;
-  throw new DomainError('REASSIGNMENT_NOT_FOUND', `there is no reassignment "${reassignmentId.slice(0, 64)}"`);
+  throw new DomainError('REASSIGNMENT_NOT_FOUND', `reassignment "${reassignmentId.slice(0, 64)}" does not exist`);
 }
 
 function checkMove(view: MetadataView, move: ReplicaMove): PartitionImage {
@@ -91,23 +91,26 @@ function checkMove(view: MetadataView, move: ReplicaMove): PartitionImage {
   if (!equalIds(partition.replicas, move.sourceReplicas)) {
     throw new DomainError(
       'STALE_EPOCH',
-      `${name} has the replicas ${partition.replicas.join(', ')}, not ${move.sourceReplicas.join(', ')}`,
+      `${name} has replicas ${partition.replicas.join(', ')}, not ${move.sourceReplicas.join(', ')}`,
     );
   }
   const { targetReplicas } = move;
   if (targetReplicas.length === 0 || new Set(targetReplicas).size !== targetReplicas.length) {
     throw new DomainError(
       'INVALID_REQUEST',
-      `${name} cannot have the replicas [${targetReplicas.join(', ')}]: at least one, each of another broker`,
+      `invalid replicas [${targetReplicas.join(', ')}] for ${name}: expected one or more distinct brokers`,
     );
   }
   const unknown = targetReplicas.find((brokerId) => view.broker(brokerId) === undefined);
-  if (unknown !== undefined) throw new DomainError('BROKER_NOT_FOUND', `no broker ${unknown} is registered`);
+  if (unknown !== undefined) throw new DomainError('BROKER_NOT_FOUND', `broker ${unknown} is not registered`);
   return partition;
 }
 
 /** REASSIGNMENT_IN_PROGRESS. */
 export function refuseIfMoving({ move }: PartitionImage, name: string): void {
   if (move === undefined) return;
-  throw new DomainError('REASSIGNMENT_IN_PROGRESS', `${name} is moved by reassignment ${move.reassignmentId}`);
+  throw new DomainError(
+    'REASSIGNMENT_IN_PROGRESS',
+    `${name} is already being moved by reassignment ${move.reassignmentId}`,
+  );
 }

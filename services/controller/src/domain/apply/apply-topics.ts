@@ -1,10 +1,10 @@
 /**
- * Commands about topics and settings. Names, assignments and counts are checked again here, because the metadata may have
- * changed since the command was proposed; limits and the values of settings are checked before (`plan.ts`), because they
- * depend on the node's options and version, and every node must decide alike.
+ * Applies the topic and settings commands. Names, assignments and counts are validated again here, because the metadata
+ * may have changed since the command was proposed. Limits and setting values are validated only beforehand, in
+ * `plan.ts`, because they depend on a node's options and version and every node must reach the same result here.
  *
- * Invariants: a name belongs to one topic; all partitions of a call have the same number of replicas, each a registered
- * broker; a new partition begins with leader epoch 1 and partition epoch 1, and its ISR is what is active of its replicas.
+ * Invariants: topic names are unique; all partitions in a request have the same number of replicas, each on a
+ * registered broker; a new partition starts with leader epoch 1, partition epoch 1 and an ISR of its active replicas.
  */
 import {
   compareText,
@@ -32,13 +32,16 @@ import type { Applied, ApplyContext, MetadataView } from '../view.ts';
 export function applyCreateTopic(view: MetadataView, command: CreateTopic): Applied<undefined> {
   const { name, topicId, assignments } = command;
   if (!isTopicName(name)) {
-    throw new DomainError('INVALID_REQUEST', `"${name.slice(0, 260)}" is no topic name: 1 to 249 of A-Z a-z 0-9 . _ -`);
+    throw new DomainError(
+      'INVALID_REQUEST',
+      `invalid topic name "${name.slice(0, 260)}": expected 1 to 249 characters from A-Z a-z 0-9 . _ -`,
+    );
   }
   if (view.topicByName(name) !== undefined) {
-    throw new DomainError('TOPIC_ALREADY_EXISTS', `topic ${name} exists already`);
+    throw new DomainError('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`);
   }
   if (topicId === '' || view.topicById(topicId) !== undefined) {
-    throw new DomainError('INVALID_REQUEST', `topic id "${topicId}" is empty or taken`);
+    throw new DomainError('INVALID_REQUEST', `topic ID "${topicId}" is empty or already in use`);
   }
   checkAssignments(view, assignments, assignments[0]?.length ?? 0);
   const topic: TopicImage = {
@@ -112,7 +115,7 @@ function alterClusterConfig(
 /** Throws TOPIC_NOT_FOUND. */
 export function requireTopic(view: MetadataView, topicId: TopicId): TopicImage {
   const topic = view.topicById(topicId);
-  if (topic === undefined) throw new DomainError('TOPIC_NOT_FOUND', `no topic has the id "${topicId}"`);
+  if (topic === undefined) throw new DomainError('TOPIC_NOT_FOUND', `topic with ID "${topicId}" does not exist`);
   return topic;
 }
 
@@ -128,23 +131,23 @@ export function alteredConfig(
 }
 
 function checkAssignments(view: MetadataView, assignments: readonly Assignment[], replicationFactor: number): void {
-  if (assignments.length === 0) throw new DomainError('INVALID_REQUEST', 'no partition is asked for');
+  if (assignments.length === 0) throw new DomainError('INVALID_REQUEST', 'at least one partition is required');
   for (const [position, replicas] of assignments.entries()) {
     if (replicas.length === 0 || replicas.length !== replicationFactor) {
       throw new DomainError(
         'INVALID_REPLICATION_FACTOR',
-        `assignment ${position} has ${replicas.length} replicas; all partitions of a topic have the same number, ` +
-          `here ${replicationFactor}, and at least 1`,
+        `assignment ${position} has ${replicas.length} replicas, but every partition of a topic ` +
+          `needs the same number (${replicationFactor} here) and at least 1`,
       );
     }
     if (new Set(replicas).size !== replicas.length) {
-      throw new DomainError('INVALID_REQUEST', `assignment ${position} names a broker twice: ${replicas.join(', ')}`);
+      throw new DomainError('INVALID_REQUEST', `assignment ${position} lists a broker twice: ${replicas.join(', ')}`);
     }
     const unknown = replicas.find((brokerId) => view.broker(brokerId) === undefined);
     if (unknown !== undefined) {
       throw new DomainError(
         'BROKER_NOT_FOUND',
-        `assignment ${position} names broker ${unknown}, which is not registered`,
+        `assignment ${position} lists broker ${unknown}, which is not registered`,
       );
     }
   }
@@ -172,7 +175,10 @@ function newPartition(
   const active = replicas.filter((brokerId) => stateOf(brokerId) === 'active');
   const inSyncReplicas = membersOf(replicas, active);
   if (inSyncReplicas.length === 0) {
-    throw new DomainError('NOT_AVAILABLE', `no broker of partition ${partition} is active: ${replicas.join(', ')}`);
+    throw new DomainError(
+      'NOT_AVAILABLE',
+      `none of the brokers assigned to partition ${partition} is active: ${replicas.join(', ')}`,
+    );
   }
   return {
     topicId,

@@ -1,8 +1,11 @@
 /**
- * Which leaderships go back to their preferred replicas, the first of each assignment, over which leaders are spread evenly.
- * After failures and restarts they lie elsewhere; in-sync replicas that are in service take them back. Pure: metadata in,
- * commands out, each of which compares the leader epoch that it was made for. A partition without a leader is left alone:
- * its preferred replica would lead it, if it could.
+ * Plans preferred leader elections. The preferred leader is the first replica in an assignment, and these are spread
+ * evenly over the brokers. Failures and restarts move leadership elsewhere, and a preferred replica takes it back once
+ * it is in sync and in service.
+ *
+ * The planner is pure: it turns metadata into commands, each conditional on the leader epoch that it was planned for.
+ * It skips leaderless partitions, because the preferred replica would already lead them if it could.
+ *
  * Source: Kafka's auto.leader.rebalance.enable and leader.imbalance.per.broker.percentage.
  */
 import { noBroker, type PartitionImage } from '@fleetmq/metadata';
@@ -34,7 +37,9 @@ export interface ElectedLeader {
  */
 export function requireLed({ leaderId }: PartitionImage, { topic, partition }: TopicPartition): void {
   if (leaderId !== noBroker) return;
-  const text = `nobody leads ${formatTopicPartition(topic, partition)}: it gets a leader by itself as soon as it can have one`;
+  const text =
+    `${formatTopicPartition(topic, partition)} has no leader: one is ` +
+    'elected automatically as soon as a replica can lead';
   throw new DomainError('NOT_AVAILABLE', text);
 }
 

@@ -1,11 +1,15 @@
 /**
- * Where new partitions go. For each partition a set of brokers is chosen, then its order: the first is the preferred
- * leader. Deterministic: equal load gives equal assignments.
+ * Places new partitions on brokers. For each partition it chooses a set of brokers and then orders them, with the
+ * preferred leader first. The result is deterministic: the same load gives the same assignments.
  *
- * Rules, in this order: brokers in service before fenced ones; a rack that has fewer of the partition's replicas; a broker
- * that holds fewer replicas; a turn that moves on with each partition, so that equal brokers take turns and the pairs vary.
- * Within the set the broker that leads least comes first. All of the cluster's load counts, not only this topic's.
- * Cost: partitions x replicas x brokers.
+ * Brokers are ranked by these rules, in order:
+ * 1. Brokers in service come before fenced ones.
+ * 2. Racks with fewer of the partition's replicas come first.
+ * 3. Brokers with fewer replicas come first.
+ * 4. Ties are broken by a rotation that advances with each partition, so that the pairings vary.
+ *
+ * Within the set, the broker that leads the fewest partitions comes first. Load is counted across the cluster, not just
+ * this topic. The cost is partitions x replicas x brokers.
  */
 import { type BrokerId, DomainError } from '@fleetmq/shared';
 import type { Assignment } from '../commands.ts';
@@ -51,7 +55,8 @@ export function placePartitions(request: PlacementRequest): readonly Assignment[
   if (replicationFactor < 1 || replicationFactor > brokers.length) {
     throw new DomainError(
       'INVALID_REPLICATION_FACTOR',
-      `replication factor ${replicationFactor} is outside 1..${brokers.length}, the number of registered brokers`,
+      `invalid replication factor ${replicationFactor}: expected 1 to ` +
+        `${brokers.length}, the number of registered brokers`,
     );
   }
   const candidates = candidatesOf(brokers);

@@ -88,7 +88,10 @@ describe('plans of moves', () => {
       const plan = () => planReassignment(machine.image, [wish('t0', target)]);
       if (refused === undefined) assert.deepEqual(plan()[0]?.targetReplicas, target);
       else
-        assert.throws(plan, { code: 'INVALID_REQUEST', message: /^broker 4 is fenced .*: start it, or name another$/ });
+        assert.throws(plan, {
+          code: 'INVALID_REQUEST',
+          message: /^broker 4 is fenced .*: start it, or choose another broker$/,
+        });
     }
   });
 
@@ -135,7 +138,7 @@ describe('plans of moves', () => {
     assert.throws(() => planEmptying(machine.image, id(1)), {
       code: 'INVALID_REPLICATION_FACTOR',
       message:
-        't0-0 has 3 replicas, and without broker 1 the brokers in service are 2: lower its replication factor first, or ' +
+        't0-0 has 3 replicas, but only 2 brokers are in service without broker 1: lower its replication factor first, or ' +
         'start another broker',
     });
   });
@@ -148,8 +151,8 @@ describe('plans of moves', () => {
     assert.throws(replicasOf, {
       code: 'INVALID_REQUEST',
       message:
-        'broker 1 is away, and nobody else has all records of 2 of its partitions, among them t1-0: start it again, or delete ' +
-        'their topics if it is lost; then empty it',
+        'broker 1 is down and has the only complete copy of 2 partitions, including t1-0: restart it, or delete ' +
+        'their topics if it is lost, and then move its replicas',
     });
     for (const topic of [2, 3]) machine.do({ kind: 'delete-topic', topicId: topicId(topic) });
     assert.deepEqual(replicasOf(), ['t0']);
@@ -166,7 +169,7 @@ describe('plans of moves', () => {
       const machine = cluster(3, [source]);
       assert.equal(machine.move(target, 'r'), 'ok');
       if (typeof expected === 'string') {
-        const message = 'reassignment r moves t0-0 to broker 2, so that it cannot be emptied';
+        const message = 'broker 2 cannot be emptied while reassignment r is moving t0-0 to it';
         assert.throws(() => planEmptying(machine.image, id(2)), { code: expected, message });
       } else assert.deepEqual(planEmptying(machine.image, id(2)), expected);
     }

@@ -1,8 +1,10 @@
 /**
- * From a wish to move replicas to a plan: which partition gets which brokers. Where the caller names them, they are checked;
- * where not, they are chosen so that little moves: a replica stays where it is unless its broker is out of service, has a
- * rack-mate among the partition's replicas that another broker would not have, or holds at least two replicas more than
- * another broker would. Deterministic: equal metadata give equal plans. Runs on the leader before the command is proposed.
+ * Turns a reassignment request into a plan that gives each partition its brokers. It runs on the leader before the
+ * command is proposed, and the same metadata always gives the same plan.
+ *
+ * Brokers that the caller names are validated. Otherwise they are chosen to move little data. A replica stays where it
+ * is unless its broker is out of service, shares a rack with another of the partition's replicas when another broker
+ * would not, or holds at least two more replicas than another broker.
  */
 import { noBroker, type PartitionImage, replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, formatTopicPartition, type TopicPartition } from '@fleetmq/shared';
@@ -36,7 +38,10 @@ export interface PlannedMove extends ReplicaMove {
 /** Partitions that would stay as they are are left out. In the order of the wishes. */
 export function planReassignment(view: MetadataView, wishes: readonly ReassignmentTarget[]): readonly PlannedMove[] {
   if (wishes.length < 1 || wishes.length > movesMax) {
-    throw new DomainError('INVALID_REQUEST', `${wishes.length} partitions: a reassignment has 1 to ${movesMax}`);
+    throw new DomainError(
+      'INVALID_REQUEST',
+      `a reassignment must have 1 to ${movesMax} partitions, got ${wishes.length}`,
+    );
   }
   const planner = new Planner(view);
   const seen = new Set<PartitionImage>();
@@ -44,7 +49,7 @@ export function planReassignment(view: MetadataView, wishes: readonly Reassignme
     const topic = requireTopicByName(view, topicPartition.topic);
     const { partition } = requirePartition(view, topic.topicId, topicPartition.partition);
     const name = formatTopicPartition(topic.name, partition.partition);
-    if (seen.has(partition)) throw new DomainError('INVALID_REQUEST', `${name} is named twice`);
+    if (seen.has(partition)) throw new DomainError('INVALID_REQUEST', `${name} is listed twice`);
     seen.add(partition);
     refuseIfMoving(partition, name);
     const target =
@@ -73,8 +78,9 @@ export function planEmptying(view: MetadataView, brokerId: BrokerId): readonly P
     if (length > planner.usable.length) {
       throw new DomainError(
         'INVALID_REPLICATION_FACTOR',
-        `${formatTopicPartition(topic.name, partition.partition)} has ${length} replicas, and without broker ${brokerId} the ` +
-          `brokers in service are ${planner.usable.length}: lower its replication factor first, or start another broker`,
+        `${formatTopicPartition(topic.name, partition.partition)} has ${length} replicas, but ` +
+          `only ${planner.usable.length} brokers are in service without broker ${brokerId}: lower ` +
+          'its replication factor first, or start another broker',
       );
     }
     return moveTo(topic, partition, planner.choose(partition, length));
@@ -87,7 +93,7 @@ function refuseFenced(view: MetadataView, target: Assignment, { replicas }: Part
   if (away === undefined) return;
   throw new DomainError(
     'INVALID_REQUEST',
-    `broker ${away} is fenced and can get no replicas: start it, or name another`,
+    `broker ${away} is fenced and cannot receive replicas: start it, or choose another broker`,
   );
 }
 
@@ -102,8 +108,8 @@ function refuseIfNeeded(view: MetadataView, brokerId: BrokerId): void {
   const name = formatTopicPartition(view.topicById(first.topicId)?.name ?? first.topicId, first.partition);
   throw new DomainError(
     'INVALID_REQUEST',
-    `broker ${brokerId} is away, and nobody else has all records of ${needed.length} of its partitions, among them ${name}: ` +
-      'start it again, or delete their topics if it is lost; then empty it',
+    `broker ${brokerId} is down and has the only complete copy of ${needed.length} partitions, including ` +
+      `${name}: restart it, or delete their topics if it is lost, and then move its replicas`,
   );
 }
 
@@ -118,7 +124,8 @@ function checkMinInsync({ name, config }: TopicImage, replicationFactor: number)
   if (minInsync <= replicationFactor) return;
   throw new DomainError(
     'INVALID_REPLICATION_FACTOR',
-    `topic ${name} has min.insync.replicas ${minInsync}: ${replicationFactor} replicas could never take a write`,
+    `topic ${name} has min.insync.replicas ${minInsync}, so it could never ` +
+      `accept a write with ${replicationFactor} replicas`,
   );
 }
 

@@ -1,4 +1,4 @@
-/** Brokers that an operator has forgotten for good. Planned on the leader, carried out as a command. */
+/** Permanently removes a broker at an operator's request. The leader plans the removal and proposes it as a command. */
 import type { Logger } from '@fleetmq/shared';
 import { planRemoval, type Removal } from '../../domain/removal.ts';
 import type { Proposals } from '../raft/propose.ts';
@@ -22,6 +22,6 @@ export class BrokerRemoval {
     const { leader, proposals, logger } = this.#options;
     const command = await leader.plan({ signal, validateOnly: false }, (image) => planRemoval(image, removal));
     await proposals.propose(command, signal);
-    logger.info({ audit: true, broker: removal.brokerId, force: removal.force }, 'a broker was removed');
+    logger.info({ audit: true, broker: removal.brokerId, force: removal.force }, 'broker removed');
   }
 }

@@ -210,7 +210,7 @@ test('P14: a process with a copy of the data folder does not take the place of a
   using cluster = new Cluster(true);
   await cluster.pass(3_000, [1, 2, 3]);
   const before = cluster.machine.life(1);
-  await assert.rejects(cluster.register(1, false), { code: 'NOT_AVAILABLE', message: /^broker 1 runs already/ });
+  await assert.rejects(cluster.register(1, false), { code: 'NOT_AVAILABLE', message: /^broker 1 is already running/ });
   assert.deepEqual(cluster.machine.life(1), before);
   // One that has stopped in order is back at once, one that was killed as soon as it has missed its heartbeats.
   await cluster.register(1, true);

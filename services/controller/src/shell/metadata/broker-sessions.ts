@@ -1,9 +1,10 @@
 /**
- * The lives of brokers, on the leader: registrations, heartbeats, and the fencing of those that are silent.
+ * Manages broker sessions on the leader: registration, heartbeats, and fencing when a session expires.
  *
- * Heartbeats are not in the log: only what they lead to is (fence, unfence, drain, hand over). The clock is monotonic; after
- * an election, and after a pause of this process, every broker has a whole session again, because its silence may be ours.
- * `domain/liveness.ts` decides who is overdue, `domain/apply-brokers.ts` what follows from it.
+ * Heartbeats are not written to the log; only their consequences are (fence, unfence, drain and leadership transfer).
+ * Sessions use the monotonic clock. After an election, or a pause of this process, every broker gets a full session
+ * timeout, because the missed heartbeats may be this node's fault. `domain/liveness.ts` decides which sessions have
+ * expired, and `domain/apply/apply-brokers.ts` applies the result.
  */
 import type { BrokerImage } from '@fleetmq/metadata';
 import {
@@ -169,7 +170,8 @@ export class BrokerSessions implements Disposable {
     const where = before.endpoints.map(({ host, port }) => `${host}:${port}`).join(', ');
     throw new DomainError(
       'NOT_AVAILABLE',
-      `broker ${before.brokerId} runs already, at ${where}, with the same data folder or a copy of it: stop one of them`,
+      `broker ${before.brokerId} is already running at ${where} with the same ` +
+        'data directory or a copy of it: stop one of the two',
       { retryAfterMs: heartbeatMs },
     );
   }
@@ -196,7 +198,7 @@ export class BrokerSessions implements Disposable {
 
   async #unfence({ brokerId, brokerEpoch }: BrokerImage, signal: AbortSignal): Promise<void> {
     await this.#options.proposals.propose({ kind: 'unfence-broker', brokerId, brokerEpoch }, signal);
-    this.#options.logger.info({ broker: brokerId, brokerEpoch }, 'a broker is in service');
+    this.#options.logger.info({ broker: brokerId, brokerEpoch }, 'broker unfenced');
   }
 
   /** Once, and again while something can still be handed over or left. */
@@ -206,7 +208,7 @@ export class BrokerSessions implements Disposable {
     const isTold = state === 'draining' && (stopping === true || metadataLevel(view) < 3);
     if (state === 'fenced' || (isTold && drainWork(view, broker).ready === 0)) return;
     await this.#options.proposals.propose({ kind: 'drain-broker', brokerId, brokerEpoch, stopping: true }, signal);
-    if (!isTold) this.#options.logger.info({ broker: brokerId }, 'a broker hands over its leaderships');
+    if (!isTold) this.#options.logger.info({ broker: brokerId }, 'broker draining; transferring its leaderships');
   }
 
   /** The replica can do nothing for this partition any more: another one leads it, and it is not eligible. */
@@ -241,7 +243,7 @@ export class BrokerSessions implements Disposable {
     if (this.#handingOver === undefined) {
       const attempt = { atMs: nowMs, wasInVain: false };
       this.#handingOver = attempt;
-      this.#options.logger.warn({}, 'no broker is heard: another controller is to lead');
+      this.#options.logger.warn({}, 'no heartbeats from any broker; transferring controller leadership');
       void this.#options.handOver().then((isDone) => {
         attempt.wasInVain ||= !isDone;
       });
@@ -259,7 +261,10 @@ export class BrokerSessions implements Disposable {
     try {
       const isDone = await this.#tryPropose({ kind: 'elect-proven', replicas });
       if (isDone)
-        logger.warn({ partitions: replicas.length }, 'replicas that stopped uncleanly lead, proven by their logs');
+        logger.warn(
+          { partitions: replicas.length },
+          'elected leaders by their recovered logs after an unclean shutdown',
+        );
     } finally {
       this.#isElecting = false;
     }
@@ -269,7 +274,8 @@ export class BrokerSessions implements Disposable {
     this.#fencing.add(brokerId);
     try {
       const isFenced = await this.#tryPropose({ kind: 'fence-broker', brokerId, brokerEpoch });
-      if (isFenced) this.#options.logger.warn({ broker: brokerId, brokerEpoch }, 'a broker was silent and is fenced');
+      if (isFenced)
+        this.#options.logger.warn({ broker: brokerId, brokerEpoch }, 'broker fenced after missing its heartbeats');
     } finally {
       this.#fencing.delete(brokerId);
     }
@@ -282,7 +288,7 @@ export class BrokerSessions implements Disposable {
       return true;
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      this.#options.logger.info({ error, command: command.kind }, 'a command about a broker was not carried out');
+      this.#options.logger.info({ error, command: command.kind }, 'broker command failed');
       return false;
     }
   }

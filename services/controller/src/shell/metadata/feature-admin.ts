@@ -1,8 +1,10 @@
 /**
- * Levels of features as calls: what is in use, what every node knows, and bringing higher levels into use. Brokers say what
- * they know when they register; controllers are asked, since the log does not hold it. Between the question and the command a
- * controller may only come (and is asked then, see `member-changes.ts`), not lose what it knows but by a downgrade of its
- * software, which then refuses to run on (`state-machine.ts`).
+ * Serves the feature level calls, which report the levels in use and the levels that every node supports, and enable
+ * higher ones. Brokers report their supported levels when they register. The log does not record what controllers
+ * support, so they are queried.
+ *
+ * A controller that joins between that query and the command is checked as it joins (`member-changes.ts`). An existing
+ * one can lose support for a level only through a software downgrade, and it then refuses to run (`state-machine.ts`).
  */
 import { type FeatureLevels, type MetadataImage, supportedFeatures } from '@fleetmq/metadata';
 import type { Logger, LogIndex } from '@fleetmq/shared';
@@ -50,7 +52,7 @@ export class FeatureAdmin {
       previewCommand(image(), command, (appliedIndex() + 1) as LogIndex);
     } else {
       await proposals.propose(command, signal);
-      logger.info({ audit: true, levels: Object.fromEntries(command.levels) }, 'levels of features came into use');
+      logger.info({ audit: true, levels: Object.fromEntries(command.levels) }, 'feature levels raised');
     }
     return await this.#report(signal);
   }
@@ -72,7 +74,7 @@ export class FeatureAdmin {
       return { node, features: (await this.#options.ask(address, signal)).features };
     } catch (error) {
       signal.throwIfAborted();
-      this.#options.logger.debug({ error, node }, 'a controller does not say what it knows');
+      this.#options.logger.debug({ error, node }, "could not get a controller's supported feature levels");
       return { node, features: undefined };
     }
   }

@@ -1,4 +1,4 @@
-/** Work that becomes a command of its own for each item: a bounded number of them is under way. */
+/** Runs one command per item, with a limit on how many are in flight. */
 const underWayMax = 64;
 
 /** Results in the order of the items. */

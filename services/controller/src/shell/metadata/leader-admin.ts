@@ -1,7 +1,7 @@
 /**
- * Leaderships that are handed over: as an operator wishes, and, where that is switched on, again and again so that the
- * preferred replicas lead (KIP-460). Each partition is a command of its own, and succeeds or fails alone; a bounded number of
- * them is under way. `domain/balance.ts` says which are due.
+ * Transfers partition leadership, either at an operator's request or, if enabled, periodically to restore preferred
+ * leaders (KIP-460). Each partition is a separate command that succeeds or fails independently, and a limited number
+ * are in flight. `domain/planning/balance.ts` chooses the partitions.
  */
 import type { MetadataImage, PartitionImage } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, isDomainError, type Logger, type Timers } from '@fleetmq/shared';
@@ -57,7 +57,10 @@ export class LeaderAdmin implements Disposable {
   /** In the order of the choices; without any, all that are due. INVALID_REQUEST for too many. */
   async elect(choices: readonly LeaderChoice[], signal: AbortSignal): Promise<readonly ElectedLeader[]> {
     if (choices.length > choicesMax) {
-      throw new DomainError('INVALID_REQUEST', `${choices.length} partitions: there may be ${choicesMax} at once`);
+      throw new DomainError(
+        'INVALID_REQUEST',
+        `too many partitions in one request: ${choices.length} (limit ${choicesMax})`,
+      );
     }
     const image = await this.#options.leader.confirmed(signal);
     const wanted =
@@ -98,7 +101,7 @@ export class LeaderAdmin implements Disposable {
     }
     // Beforehand: it may be carried out although this node never hears of that.
     const fields = { audit: true, ...topicPartition, broker: targetId, inSyncReplicas };
-    logger.warn(fields, 'an unclean election is asked for: acknowledged records may be lost');
+    logger.warn(fields, 'unclean election requested; acknowledged records may be lost');
     return unclean;
   }
 
@@ -118,7 +121,7 @@ export class LeaderAdmin implements Disposable {
         ),
       );
       const count = done.reduce<number>((sum, each) => sum + each, 0);
-      if (due.length > 0) logger.info({ due: due.length, done: count }, 'preferred replicas lead again');
+      if (due.length > 0) logger.info({ due: due.length, done: count }, 'preferred leaders restored');
     } finally {
       this.#isBalancing = false;
     }

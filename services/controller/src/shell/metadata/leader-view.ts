@@ -1,7 +1,8 @@
 /**
- * The metadata as the leader knows them, for whoever plans or refuses by them. A leader that was deposed may not know it yet:
- * what it would refuse is looked at again on metadata that a quorum has confirmed (ReadIndex), so that nobody is told that
- * a topic exists which the leader's successor has deleted. What it accepts needs no confirmation: the log decides.
+ * The leader's view of the metadata, for planning and validating commands. A deposed leader may not know that it is
+ * deposed, so every rejection is checked again against metadata that a quorum has confirmed (ReadIndex). Otherwise a
+ * client could be told that a topic exists after the new leader has deleted it. Accepted requests need no confirmation,
+ * because the log decides their outcome.
  */
 import type { MetadataImage } from '@fleetmq/metadata';
 import { isDomainError } from '@fleetmq/shared';

@@ -1,11 +1,13 @@
 /**
- * WatchMetadata: every change of the metadata, to any number of brokers and gateways, from any controller.
+ * WatchMetadata: streams every metadata change from any controller to any number of brokers and gateways.
  *
- * The newest changes are kept in one bounded history that all watchers share; a watcher is a cursor into it, so a slow one
- * costs nothing and holds up nobody. One that asks for a version before the history gets a snapshot, in parts. One that
- * falls behind the history while it is being served is dropped with an error, and comes back.
- * Invariants: a watcher sees each change once, in order, none skipped; versions never go back: a node that is behind the
- * watcher waits, then sends it away. A node that knows no leader sends nothing, since it may be cut off, and then ends.
+ * Recent changes are kept in one bounded history, and each watcher is only a cursor into it, so a slow watcher costs
+ * nothing and delays no other. A watcher that starts before the history gets a snapshot, in parts. One that falls out
+ * of the history while streaming is disconnected with an error and reconnects.
+ *
+ * Invariants: a watcher sees every change exactly once and in order. Its version never decreases: a node that lags the
+ * watcher waits to catch up, and fails the watch if it does not. A node that knows no leader may be partitioned, so it
+ * sends nothing and eventually ends the watch.
  */
 import type { MetadataEvent } from '@fleetmq/metadata';
 import { encodeEvents, type SnapshotPages } from '@fleetmq/metadata/wire';
@@ -110,9 +112,10 @@ export class MetadataFeed {
   /** `fromVersion` 0: a snapshot first. Ends with NOT_AVAILABLE, LIMIT_EXCEEDED, or when the signal aborts. */
   async *watch(request: { fromVersion: number; watcher: string }, signal: AbortSignal): AsyncGenerator<WatchMessage> {
     const { watchersMax, logger } = this.#options;
-    if (this.#watchers >= watchersMax) throw new DomainError('LIMIT_EXCEEDED', `${watchersMax} watches are open`);
+    if (this.#watchers >= watchersMax)
+      throw new DomainError('LIMIT_EXCEEDED', `too many open watches (limit ${watchersMax})`);
     this.#watchers++;
-    logger.debug(request, 'a metadata watch begins');
+    logger.debug(request, 'metadata watch started');
     try {
       let cursor = request.fromVersion;
       if (cursor > 0) {
@@ -142,11 +145,17 @@ export class MetadataFeed {
     let toldMembers = this.#memberChanges;
     while (!signal.aborted) {
       if (cursor < this.#floor) {
-        throw new DomainError('NOT_AVAILABLE', `this watch is ${this.#floor - cursor} versions behind: begin again`);
+        throw new DomainError(
+          'NOT_AVAILABLE',
+          `this watch has fallen ${this.#floor - cursor} versions behind the retained history: restart it`,
+        );
       }
       const next = this.#changesAfter(cursor);
       // Otherwise this loop would look for them for ever.
-      assert(next !== undefined || this.#options.view().version <= cursor, 'the feed lacks changes that the image has');
+      assert(
+        next !== undefined || this.#options.view().version <= cursor,
+        'the feed is missing changes that the image has',
+      );
       if (next !== undefined) {
         toldLeader = leadership.leaderId;
         yield next;
@@ -238,13 +247,16 @@ export class MetadataFeed {
   async #catchUp(version: number, signal: AbortSignal): Promise<void> {
     const { view } = this.#options;
     if (await this.#hasPatience(() => view().version >= version, signal)) return;
-    throw new DomainError('NOT_AVAILABLE', `this controller is at version ${view().version}, not yet at ${version}`);
+    throw new DomainError(
+      'NOT_AVAILABLE',
+      `this controller is at version ${view().version} and has not reached ${version}`,
+    );
   }
 
   async #requireLeader(signal: AbortSignal): Promise<void> {
     const { leadership, patienceMs } = this.#options;
     if (await this.#hasPatience(() => leadership.leaderId !== 0, signal)) return;
-    throw new DomainError('NOT_AVAILABLE', `this controller has known no leader for ${patienceMs} ms`);
+    throw new DomainError('NOT_AVAILABLE', `this controller has had no leader for ${patienceMs} ms`);
   }
 
   /** Whether it has come to pass in time. NOT_AVAILABLE at once where it will not, since this controller is no member. */
@@ -253,7 +265,7 @@ export class MetadataFeed {
     await this.#waitFor(() => condition() || !isMember(), patienceMs, signal);
     signal.throwIfAborted();
     if (condition() || isMember()) return condition();
-    throw new DomainError('NOT_AVAILABLE', 'this controller is no member of the quorum: ask another one');
+    throw new DomainError('NOT_AVAILABLE', 'this controller is not a member of the quorum: try another one');
   }
 
   /** False when the time is up, or the signal aborts. */

@@ -1,6 +1,6 @@
 /**
- * Moves of replicas as calls: planned on the leader, carried out as commands, watched by whoever asked. What moves is in the
- * metadata, so a watch may end and another one, on the next leader too, goes on where it was.
+ * Serves the reassignment calls. The leader plans a reassignment, proposes it as a command and streams its progress to
+ * the caller. The state is in the metadata, so a new watch can resume where another ended, even on a new leader.
  */
 import {
   equalValues,
@@ -104,7 +104,8 @@ export class ReassignmentAdmin {
    * this controller leads no more: the caller goes on at another one. LIMIT_EXCEEDED.
    */
   async *watch(reassignmentId: string, signal: AbortSignal): AsyncGenerator<WatchedReassignment> {
-    if (this.#watchers >= watchersMax) throw new DomainError('LIMIT_EXCEEDED', `${watchersMax} watches are open`);
+    if (this.#watchers >= watchersMax)
+      throw new DomainError('LIMIT_EXCEEDED', `too many open watches (limit ${watchersMax})`);
     this.#watchers++;
     try {
       yield* this.#follow(reassignmentId, signal);
@@ -133,7 +134,7 @@ export class ReassignmentAdmin {
 
   #plan(call: CallOptions, plan: (image: MetadataImage) => readonly PlannedMove[]): Promise<readonly PlannedMove[]> {
     return this.#options.leader.plan(call, (image) => {
-      requireLevel(image.cluster.features, { name: 'metadata.version', level: 2, what: 'moving replicas' });
+      requireLevel(image.cluster.features, { name: 'metadata.version', level: 2, what: 'reassigning replicas' });
       return plan(image);
     });
   }
@@ -165,7 +166,7 @@ export class ReassignmentAdmin {
       };
       const onAbort = (): void => {
         end();
-        reject(new DomainError('CANCELLED', 'the caller gave up'));
+        reject(new DomainError('CANCELLED', 'canceled by the caller'));
       };
       this.#wakers.add(onWake);
       signal.addEventListener('abort', onAbort, { once: true });

@@ -1,9 +1,10 @@
 /**
- * Holds the metadata image and folds the log into it: each committed command exactly once, in the log's order. One owner,
- * the Raft driver, calls `apply` and `restore`; everybody else reads.
+ * Owns the metadata image and applies each committed command to it exactly once, in log order. Only the Raft driver
+ * calls `apply` and `restore`; everything else reads.
  *
- * Invariants: the image's version is the index of the last command that changed something; a refused command changes
- * nothing; events reach listeners after the image has them, in order. An entry that cannot be decoded stops the node.
+ * Invariants: the image's version is the index of the last command that changed something; a rejected command changes
+ * nothing; listeners receive events in order, after the image has been updated. An entry that cannot be decoded stops
+ * the node.
  */
 import { type MetadataEvent, type MetadataImage, supportedFeatures, unsupportedFeature } from '@fleetmq/metadata';
 import { SnapshotPages } from '@fleetmq/metadata/wire';
@@ -80,7 +81,10 @@ export class StateMachine {
 
   /** A committed entry. A no-op only moves the index; a configuration change brings the membership along. */
   apply(entry: Entry): void {
-    assert(entry.index === this.#appliedIndex + 1, `entry ${entry.index} is applied behind ${this.#appliedIndex}`);
+    assert(
+      entry.index === this.#appliedIndex + 1,
+      `entry ${entry.index} applied out of order, after ${this.#appliedIndex}`,
+    );
     this.#appliedIndex = entry.index;
     this.#appliedTerm = entry.term;
     const isCommand = entry.type === 'EntryNormal' && entry.data.length > 0;

@@ -1,6 +1,6 @@
 /**
- * Where each controller is reached: what the controllers have agreed on, else what `quorum.peers` says, which is how a quorum
- * begins. Who is among the agreed members, and nobody else, is listed once there are any.
+ * Resolves controller addresses from the replicated membership, falling back to `quorum.peers`, which bootstraps the
+ * quorum. Once the replicated membership has any members, only those are listed.
  */
 import type { Member, Membership } from '../../domain/membership.ts';
 import type { PeerAddress } from '../../domain/peers.ts';

@@ -1,4 +1,4 @@
-/** What a controller at some address says of itself and of its quorum (GetConfiguration), for whoever is not its peer yet. */
+/** Queries the controller at an address about itself and its quorum (GetConfiguration), before it is a peer. */
 import { createClient, type Transport } from '@connectrpc/connect';
 import { ControllerRaftService, type GetConfigurationResponse } from '@fleetmq/gen/controller/raft';
 import { apiVersion } from '@fleetmq/metadata';
@@ -22,9 +22,13 @@ export async function askController(
     );
   } catch (cause) {
     signal.throwIfAborted();
-    throw new DomainError('INVALID_REQUEST', `no controller answers at ${place}: start it first (quorum.join = true)`, {
-      cause,
-    });
+    throw new DomainError(
+      'INVALID_REQUEST',
+      `no controller is responding at ${place}: start it first, with quorum.join = true`,
+      {
+        cause,
+      },
+    );
   }
   const { controllerId, diskId, clusterId, state, features, appliedIndex, configuration } = answer;
   const { voters = [], votersOutgoing = [], learners = [], learnersNext = [] } = configuration ?? {};

@@ -1,6 +1,7 @@
 /**
- * The cluster's id: random, chosen by the first leader that finds none, agreed on in the log, and then written into this
- * node's data folder, so that the folder can never serve another cluster. Until the log has it nothing may register.
+ * Establishes the cluster ID. The first leader that finds none picks a random one and commits it to the log. Each node
+ * then writes it to its data directory, so that the directory can never serve another cluster. Nothing may register
+ * until the log has the ID.
  */
 import { supportedFeatures } from '@fleetmq/metadata';
 import { DomainError, isDomainError, type Logger, type Random, randomId } from '@fleetmq/shared';
@@ -43,7 +44,7 @@ export class ClusterName {
     if (clusterId === '') {
       // This leader's first try may have failed, on a full disk.
       this.#nameIfNobodyDid();
-      throw new DomainError('NOT_AVAILABLE', 'the cluster has no id yet: a quorum is being formed', {
+      throw new DomainError('NOT_AVAILABLE', 'the cluster has no ID yet: the quorum is still forming', {
         retryAfterMs: 100,
       });
     }
@@ -82,11 +83,11 @@ export class ClusterName {
       const firstProducerId = firstProducerIdOf(clusterId);
       const features = supportedFeatures;
       await this.#options.proposals.propose({ kind: 'set-cluster-id', clusterId, features, firstProducerId });
-      this.#options.logger.info({ clusterId }, 'the cluster has got its id');
+      this.#options.logger.info({ clusterId }, 'cluster ID assigned');
     } catch (error) {
       if (!isDomainError(error)) throw error;
       // Another leader was faster, this one leads no more, or it will be asked again.
-      this.#options.logger.info({ error }, 'the cluster was not named by this node');
+      this.#options.logger.info({ error }, 'this node did not assign the cluster ID');
     } finally {
       this.#isNaming = false;
     }

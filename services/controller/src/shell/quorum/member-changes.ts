@@ -1,12 +1,15 @@
 /**
- * Changes of the quorum's members, on the leader: adding a learner, promoting it once it has caught up, putting it in the
- * place of a voter, removing a member, and writing down the disks of the first voters.
+ * Changes the quorum's membership on the leader. It adds a learner, promotes it once it has caught up, replaces a voter
+ * with it, removes a member, and records the disks of the initial voters.
  *
- * One change at a time (`conf-proposals.ts`). Who is to be promoted, and in whose place, stands in the log: a new leader goes on
- * where the old one stopped. A replacement is one joint change, entered and left explicitly, so that the quorum is never
- * larger or smaller by it (dissertation, section 4.3); the one that goes is a member, with its address, until it is left.
- * A leader that shall go hands over first and names its successor; it never removes itself unless it is forced to, or has
- * nobody to hand over to.
+ * Changes are made one at a time (`conf-proposals.ts`). The log records which learner to promote and which voter it
+ * replaces, so a new leader resumes where the old one stopped. A replacement is a single joint change that is entered
+ * and left explicitly, so the quorum never grows or shrinks along the way (section 4.3). The outgoing controller stays
+ * a member, with its address, until the joint configuration is left.
+ *
+ * A leader that is being removed first transfers leadership and names its successor. It removes itself only if the
+ * removal is forced or no other controller can take over.
+ *
  * Source: Ongaro, dissertation (2014), chapter 4.
  */
 import { type FeatureLevels, requireLevel, unsupportedFeature } from '@fleetmq/metadata';
@@ -157,7 +160,7 @@ export class MemberChanges implements Disposable {
     const refused = refusalToRemove({ controllerId, voters, learners, isActive, force });
     if (refused !== undefined) throw refused;
     if (controllerId === this.#options.controllerId) await this.#handOver(force, signal);
-    if (force) logger.warn({ audit: true, controller: controllerId, voters }, 'the removal of a controller is forced');
+    if (force) logger.warn({ audit: true, controller: controllerId, voters }, 'forcing the removal of a controller');
     const next = withoutMember(this.#current(), controllerId);
     const step = oneStep('ConfChangeRemoveNode', controllerId);
     await this.#options.proposals.propose(step, next, { what: `removing controller ${controllerId}`, signal });
@@ -197,7 +200,7 @@ export class MemberChanges implements Disposable {
     if (request.controllerId !== 0 && request.controllerId !== controllerId) {
       throw new DomainError(
         'INVALID_REQUEST',
-        `controller ${controllerId}, not ${request.controllerId}, is at ${place}`,
+        `the controller at ${place} has ID ${controllerId}, not ${request.controllerId}`,
       );
     }
     const ours = this.#options.clusterId();
@@ -208,8 +211,8 @@ export class MemberChanges implements Disposable {
     if (state === 'member' && memberOf(this.#current(), controllerId)?.diskId !== diskId) {
       throw new DomainError(
         'INVALID_REQUEST',
-        `controller ${controllerId} at ${place} is a member of a quorum already: start it with quorum.join = true and an ` +
-          'empty data folder',
+        `controller ${controllerId} at ${place} is already a member of a quorum: start ` +
+          'it with quorum.join = true and an empty data directory',
       );
     }
     return member;
@@ -231,7 +234,7 @@ export class MemberChanges implements Disposable {
       await quorum.transferLeadership(0, signal);
     } catch (error) {
       if (!force) throw error;
-      logger.warn({ audit: true, error }, 'nobody took over: the leader removes itself');
+      logger.warn({ audit: true, error }, 'no controller took over; the leader is removing itself');
       return;
     }
     // Its successor does the rest.
@@ -254,7 +257,7 @@ export class MemberChanges implements Disposable {
     const { membership, driver, identity, controllerId } = this.#options;
     const diskOf = (id: number): string | undefined => identity.diskOf(id);
     const next = withDisks(membership(), memberIds(driver.confState), { ownId: controllerId, diskOf });
-    if (next !== undefined) this.#propose(oneStep('ConfChangeUpdateNode', controllerId), next, 'noting disks');
+    if (next !== undefined) this.#propose(oneStep('ConfChangeUpdateNode', controllerId), next, 'recording disk IDs');
   }
 
   #promoteWhoIsReady(): void {
@@ -295,7 +298,7 @@ export class MemberChanges implements Disposable {
       ],
     };
     const next = withoutPromotion(this.#current(), id);
-    this.#propose(step, next, `controller ${id} takes the place of controller ${replacedId}`);
+    this.#propose(step, next, `replacing controller ${replacedId} with controller ${id}`);
   }
 
   #leaveJoint(): void {
@@ -317,7 +320,7 @@ export class MemberChanges implements Disposable {
     this.#handingOver = true;
     quorum
       .transferLeadership(0, new AbortController().signal)
-      .catch((error: unknown) => logger.info({ error }, 'the leadership was not handed over: again soon'))
+      .catch((error: unknown) => logger.info({ error }, 'leadership transfer failed; will retry'))
       .finally(() => {
         this.#handingOver = false;
       });
@@ -327,7 +330,7 @@ export class MemberChanges implements Disposable {
   /** A change that nobody waits for: if it does not come through, the next look sees that. */
   #propose(step: ConfStep, next: Membership, what: string): void {
     const { proposals, logger } = this.#options;
-    const failed = (error: unknown): void => logger.info({ error }, `${what} did not work: again soon`);
+    const failed = (error: unknown): void => logger.info({ error }, `${what} failed; will retry`);
     try {
       proposals.propose(step, next, { what, signal: new AbortController().signal }).catch(failed);
     } catch (error) {

@@ -1,10 +1,11 @@
 /**
- * What this node is to the quorum: a member, one that waits to be added, or one that was removed.
+ * Tracks whether this node is a member of the quorum, is waiting to be added or has been removed.
  *
- * A removed node mostly never hears of it: it is not sent anything any more. It finds out in one of three ways: it applies
- * its own removal, a member refuses its vote and says why, or, when it has no vote to ask for, it asks the members after a
- * silence. From then on it stays quiet: it starts no elections, knows no leader, and says so; its disk never comes back.
- * A node that is asked first and removed later is told the truth by any member that has applied the removal, so one is enough.
+ * A removed node is usually not told, because the others stop sending to it. It finds out in one of three ways: it
+ * applies its own removal, a member rejects its vote request and gives the reason, or, if it is not a voter, it queries
+ * the members after a period of silence. Any member that has applied the removal reports it correctly, so one such
+ * response is enough. The node then stays idle: it starts no elections and reports no leader, and its disk can never
+ * rejoin.
  */
 import { type ConfState, isMember } from '@fleetmq/raft';
 import type { Logger, LogIndex, Timer, Timers } from '@fleetmq/shared';
@@ -65,7 +66,7 @@ export class MemberStatus implements AsyncDisposable {
   check(): void {
     const { controllerId, diskId, confState, membership } = this.#options;
     const isOut = confState().voters.length > 0 && !isMember(confState(), controllerId);
-    if (isOut || isRetired(membership(), controllerId, diskId)) this.removed('it has applied its removal');
+    if (isOut || isRetired(membership(), controllerId, diskId)) this.removed('applied its own removal');
   }
 
   /** Somebody who must know says so. */
@@ -73,7 +74,7 @@ export class MemberStatus implements AsyncDisposable {
     if (this.#isRemoved) return;
     this.#isRemoved = true;
     this.#ticker.cancel();
-    this.#options.logger.warn({ why }, 'this controller was removed from the quorum and stays quiet from here on');
+    this.#options.logger.warn({ why }, 'this controller was removed from the quorum and will stay idle');
     this.#options.onRemoved();
   }
 
@@ -95,10 +96,10 @@ export class MemberStatus implements AsyncDisposable {
         const { appliedIndex: theirs, memberIds } = await ask(address, this.#stopping.signal);
         // One that counts this node may have been removed before it, and not know more: the others are asked, too.
         if (theirs < appliedIndex() || memberIds.length === 0 || memberIds.includes(controllerId)) continue;
-        this.removed(`controller ${address.controllerId} says so`);
+        this.removed(`reported by controller ${address.controllerId}`);
         return;
       } catch (error) {
-        logger.debug({ error, controller: address.controllerId }, 'a member does not answer');
+        logger.debug({ error, controller: address.controllerId }, 'quorum member not responding');
       }
     }
   }

@@ -1,5 +1,6 @@
 /**
- * The quorum as operators see and steer it: who votes, how far each has come, who leads, and handing the leadership over.
+ * The operator's interface to the quorum. It reports the voters, their progress and the leader, and transfers
+ * leadership.
  */
 import { type EntryId, type Message, memberIds, type RaftStatus } from '@fleetmq/raft';
 import { type Clock, DomainError, type Logger, type LogIndex, type Term, type Timers } from '@fleetmq/shared';
@@ -111,7 +112,7 @@ export class Quorum {
   requireLeaderOfTerm(message: Message): void {
     const { lead, term } = this.#options.driver.summary();
     if (message.from === lead && message.term === term) return;
-    throw new DomainError('STALE_EPOCH', `controller ${message.from} does not lead term ${term}`);
+    throw new DomainError('STALE_EPOCH', `controller ${message.from} is not the leader of term ${term}`);
   }
 
   /** `target` 0: the most advanced voter. Resolves when another node leads. NOT_ENOUGH_REPLICAS, NOT_AVAILABLE: it does not. */
@@ -123,7 +124,7 @@ export class Quorum {
     if (chosen === undefined) {
       throw new DomainError('NOT_ENOUGH_REPLICAS', 'no other voter is active', { retriable: false });
     }
-    if (!voters.includes(chosen)) throw new DomainError('INVALID_REQUEST', `controller ${chosen} does not vote`);
+    if (!voters.includes(chosen)) throw new DomainError('INVALID_REQUEST', `controller ${chosen} is not a voter`);
     if (chosen === controllerId) return { leaderId: controllerId, term: leadership.term };
     driver.transferLeader(chosen);
     // The core gives up after an election timeout; the new leader may need as long again to be heard of.

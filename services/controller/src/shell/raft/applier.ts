@@ -1,7 +1,7 @@
 /**
- * Folds what is committed into the state machine and into the configuration of the quorum: each entry once, in order. A
- * snapshot that is installed replaces both before any later entry is applied. Nothing here waits for a disk but a leader,
- * for the note that a change of members is committed.
+ * Applies committed entries to the state machine and the quorum configuration, once each and in order. An installed
+ * snapshot replaces both before any later entry is applied. The only wait for the disk is on a leader, which first
+ * records that a membership change is committed.
  */
 import {
   type ConfChange,
@@ -94,6 +94,6 @@ export class Applier {
     const isUpdate = change.kind === 'one-step' && change.type === 'ConfChangeUpdateNode';
     if (!isUpdate) this.#options.onMembers();
     this.#confState = confState;
-    this.#options.logger.info({ index: entry.index, ...confState }, 'the quorum has a new configuration');
+    this.#options.logger.info({ index: entry.index, ...confState }, 'quorum configuration changed');
   }
 }

@@ -1,9 +1,11 @@
 /**
- * Changes of the quorum's configuration as promises: one at a time, each with the whole membership as of after it.
+ * Proposes quorum configuration changes and returns a promise for each. A change carries the complete resulting
+ * membership.
  *
- * A change is proposed only when the one before is applied, or certainly lost; until then others are refused (NOT_AVAILABLE,
- * to be repeated). It takes effect when it is applied (packages/raft/src/membership/membership.ts), and is answered then. While the
- * configuration is a joint one, nothing but leaving it is proposed.
+ * A change is proposed only after the previous one has been applied or is certainly lost. Until then, others are
+ * rejected with NOT_AVAILABLE and can be retried. A change takes effect, and its promise resolves, when it is applied
+ * (packages/raft/src/membership/membership.ts). In a joint configuration, the only allowed change is to leave it.
+ *
  * Source: Ongaro, dissertation (2014), sections 4.1 and 4.3.
  */
 import type { ConfChange, Entry, JointConfChange, OneStepConfChange } from '@fleetmq/raft';
@@ -40,12 +42,12 @@ export class ConfProposals implements Disposable {
   constructor(options: ConfProposalsOptions) {
     this.#options = options;
     options.leadership.addListener(({ isLeader }) => {
-      if (!isLeader) this.#lost('this controller does not lead any more');
+      if (!isLeader) this.#lost('this controller is no longer the leader');
     });
   }
 
   [Symbol.dispose](): void {
-    this.#lost('this controller is stopping');
+    this.#lost('this controller is shutting down');
   }
 
   get isBusy(): boolean {
@@ -72,12 +74,12 @@ export class ConfProposals implements Disposable {
     const pending = this.#pending;
     if (pending === undefined || entry.index < pending.index) return;
     if (entry.index === pending.index && entry.term === pending.term && entry.type !== 'EntryNormal') pending.done();
-    else pending.fail(new DomainError('PROPOSAL_DROPPED', `${pending.what}: another change came first`));
+    else pending.fail(new DomainError('PROPOSAL_DROPPED', `${pending.what}: superseded by another change`));
   }
 
   /** Another snapshot took the place of the log: what became of the change is not known. */
   restored(): void {
-    this.#lost('this controller was behind');
+    this.#lost('this controller fell behind and installed a snapshot');
   }
 
   #refuseWhileBusy(step: ConfStep): void {
@@ -101,8 +103,8 @@ export class ConfProposals implements Disposable {
         timer.cancel();
         reject(unknownOutcome(what, why));
       };
-      const onAbort = (): void => giveUp('the caller gave up');
-      const timer = timers.after(timeoutMs, () => giveUp(`no answer in ${timeoutMs} ms`));
+      const onAbort = (): void => giveUp('canceled by the caller');
+      const timer = timers.after(timeoutMs, () => giveUp(`no response within ${timeoutMs} ms`));
       const end = (): void => {
         timer.cancel();
         signal.removeEventListener('abort', onAbort);
@@ -126,11 +128,11 @@ export class ConfProposals implements Disposable {
 }
 
 function busy(what: string): DomainError {
-  return new DomainError('NOT_AVAILABLE', `${what} is not finished: one change of the quorum at a time`, {
+  return new DomainError('NOT_AVAILABLE', `${what} is still in progress: the quorum allows one change at a time`, {
     retryAfterMs: 100,
   });
 }
 
 function unknownOutcome(what: string, why: string): DomainError {
-  return new DomainError('TIMEOUT', `${what}: ${why}; whether it will be carried out is unknown`);
+  return new DomainError('TIMEOUT', `${what}: ${why}; the outcome is unknown`);
 }

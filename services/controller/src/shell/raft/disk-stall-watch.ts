@@ -1,6 +1,7 @@
 /**
- * Lets another controller lead when the disk of the leader hangs. The others commit without it, but it applies nothing that is not on
- * its own disk: no command would be answered until that comes back. And nobody would take over, since heartbeats need no disk.
+ * Gives up leadership when the leader's disk hangs. The other controllers can commit without it, but it applies only
+ * entries that are on its own disk, so no command would complete. Heartbeats need no disk, so no other controller would
+ * start an election either.
  */
 import type { Logger, Timer, Timers } from '@fleetmq/shared';
 
@@ -34,7 +35,7 @@ export class DiskStallWatch implements Disposable {
     const { writeMs, handOver, logger } = this.#options;
     if (this.#isHandingOver || writeMs() < patienceMs) return;
     this.#isHandingOver = true;
-    logger.warn({ writeMs: writeMs() }, 'the disk does not answer');
+    logger.warn({ writeMs: writeMs() }, 'disk not responding');
     await handOver();
     this.#isHandingOver = false;
   }

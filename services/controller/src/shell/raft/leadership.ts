@@ -1,8 +1,9 @@
 /**
- * Who leads the controllers, as this node knows it, and whether this node may act as leader.
+ * Tracks which controller this node believes is the leader, and whether this node may act as leader.
  *
- * States: follower (of somebody or nobody) -> elected -> ready, once an entry of its own term is applied: only then does its
- * metadata hold everything that earlier leaders answered. Back to follower at any time. Listeners hear of each change.
+ * States: follower (with or without a leader) -> elected -> ready. A node is ready once it has applied an entry from
+ * its own term, because only then does its metadata include everything that earlier leaders acknowledged. It can become
+ * a follower again at any time. Listeners are notified of each change.
  */
 import { DomainError, type Term } from '@fleetmq/shared';
 import { ConditionWaiters, type Patience } from '../condition-waiters.ts';
@@ -88,7 +89,9 @@ export class LeadershipState {
   requireReady(): void {
     if (this.#isReady) return;
     if (this.isLeader) {
-      throw new DomainError('NOT_AVAILABLE', 'this controller has just been elected', { retryAfterMs: 50 });
+      throw new DomainError('NOT_AVAILABLE', 'this controller has just been elected and is not ready yet', {
+        retryAfterMs: 50,
+      });
     }
     throw this.notLeader();
   }
@@ -96,9 +99,9 @@ export class LeadershipState {
   notLeader(): DomainError {
     const leaderHint = this.hint;
     if (leaderHint === undefined) {
-      return new DomainError('NOT_LEADER', 'no leader of the controllers is known', { retryAfterMs: 100 });
+      return new DomainError('NOT_LEADER', 'no controller leader is known', { retryAfterMs: 100 });
     }
-    return new DomainError('NOT_LEADER', `the controllers are led by ${leaderHint}`, { leaderHint });
+    return new DomainError('NOT_LEADER', `the controller leader is at ${leaderHint}`, { leaderHint });
   }
 
   #tell(): void {

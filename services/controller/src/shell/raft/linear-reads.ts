@@ -1,7 +1,7 @@
 /**
- * Linearizable reads on the leader: a read sees every command that was answered before it began (ReadIndex, Raft thesis
- * section 6.4). A quorum confirms the leadership, then this node waits until it has applied the index that was named.
- * A read lives and dies with the leadership: it fails with NOT_LEADER, never with an old answer. Never a lease.
+ * Linearizable reads on the leader, which see every command acknowledged before they began (ReadIndex, Raft thesis
+ * section 6.4). A quorum confirms the leadership, and this node then waits until it has applied the read index. If
+ * leadership is lost, the read fails with NOT_LEADER rather than return stale data. Leases are never used.
  */
 import { noIndex, type ReadState } from '@fleetmq/raft';
 import { DomainError, type LogIndex, type Timers, viewOf } from '@fleetmq/shared';
@@ -45,9 +45,9 @@ export class LinearReads {
       leadership.requireReady();
       signal?.throwIfAborted();
       const number = this.#next++;
-      const onAbort = (): void => read.fail(new DomainError('CANCELLED', 'the caller gave up'));
+      const onAbort = (): void => read.fail(new DomainError('CANCELLED', 'canceled by the caller'));
       const timer = timers.after(timeoutMs, () => {
-        read.fail(new DomainError('NOT_AVAILABLE', `no quorum confirmed a read within ${timeoutMs} ms`));
+        read.fail(new DomainError('NOT_AVAILABLE', `the quorum did not confirm the read within ${timeoutMs} ms`));
       });
       const end = (): void => {
         this.#reads.delete(number);
@@ -91,7 +91,7 @@ export class LinearReads {
   }
 
   close(): void {
-    this.#failAll(new DomainError('SHUTTING_DOWN', 'this controller is stopping'));
+    this.#failAll(new DomainError('SHUTTING_DOWN', 'this controller is shutting down'));
   }
 
   #failAll(error: DomainError): void {

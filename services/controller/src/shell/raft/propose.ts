@@ -1,10 +1,12 @@
 /**
- * A command as a promise: proposed to the log, settled with what the state machine answered when it was applied here.
+ * Proposes a command to the log and returns a promise for the state machine's result when this node applies it.
  *
- * An accepted proposal has a place (index, term). If another leader's entry is applied at that index, the command is lost
- * for certain (PROPOSAL_DROPPED). If the leadership, the deadline or the caller ends first, nobody knows (TIMEOUT): the entry
- * may still be committed. Proposals under way are bounded; more are refused with LIMIT_EXCEEDED. What brokers need has a bound
- * of its own: thousands of topics that are created at once must not keep a dead broker in service, nor the other way round.
+ * An accepted proposal has a position (index, term). If another leader's entry is applied at that index, the command is
+ * certainly lost (PROPOSAL_DROPPED). If leadership is lost, the deadline passes or the caller cancels first, the
+ * outcome is unknown (TIMEOUT), because the entry may still commit.
+ *
+ * Proposals beyond the in-flight limit are rejected with LIMIT_EXCEEDED. Broker commands have a separate limit, so that
+ * creating thousands of topics at once cannot delay fencing a dead broker, or the reverse.
  */
 import { assert, type Clock, DomainError, type LogIndex, type Term, type Timers } from '@fleetmq/shared';
 import type { Outcome } from '../../domain/apply/apply.ts';
@@ -65,7 +67,7 @@ export class Proposals {
   constructor(options: ProposalsOptions) {
     this.#options = options;
     options.leadership.addListener((leadership) => {
-      if (!leadership.isLeader) this.#failAll('this controller does not lead any more');
+      if (!leadership.isLeader) this.#failAll('this controller is no longer the leader');
     });
   }
 
@@ -87,7 +89,7 @@ export class Proposals {
       found = { answer: answer() };
     });
     if ('error' in outcome) throw outcome.error;
-    assert(found !== undefined, `${command.kind} was carried out without an answer`);
+    assert(found !== undefined, `${command.kind} was applied without a result`);
     return found.answer;
   }
 
@@ -106,7 +108,9 @@ export class Proposals {
     signal?.throwIfAborted();
     const waiting = brokerKinds.has(command.kind) ? this.#ofBrokers : this.#pending.size - this.#ofBrokers;
     if (waiting >= pendingMax) {
-      throw new DomainError('LIMIT_EXCEEDED', `${waiting} commands wait for the quorum`, { retryAfterMs: 100 });
+      throw new DomainError('LIMIT_EXCEEDED', `too many commands are waiting for the quorum (${waiting})`, {
+        retryAfterMs: 100,
+      });
     }
     const refused = refusal();
     if (refused !== undefined) throw refused;
@@ -114,7 +118,7 @@ export class Proposals {
     if (bytes.length > commandBytesMax) {
       throw new DomainError(
         'REQUEST_TOO_LARGE',
-        `the command has ${bytes.length} bytes; the limit is ${commandBytesMax}`,
+        `the command is too large: ${bytes.length} bytes (limit ${commandBytesMax})`,
       );
     }
     const data = joinEntryData({ timestampMs: Math.floor(clock.wallMs()), command: bytes });
@@ -131,19 +135,21 @@ export class Proposals {
       pending.settle(outcome);
       return;
     }
-    pending.fail(new DomainError('PROPOSAL_DROPPED', `${pending.kind}: another leader's command took its place`));
+    pending.fail(new DomainError('PROPOSAL_DROPPED', `${pending.kind}: superseded by another leader's command`));
   }
 
   close(): void {
-    this.#failAll('this controller is stopping');
+    this.#failAll('this controller is shutting down');
   }
 
   #wait({ kind, place, signal, onDone }: Waiting): Promise<Outcome<unknown>> {
     const { timers, timeoutMs } = this.#options;
     const ofBrokers = brokerKinds.has(kind) ? 1 : 0;
     return new Promise((resolve, reject) => {
-      const onAbort = (): void => pending.fail(unknownOutcome(kind, 'the caller gave up'));
-      const timer = timers.after(timeoutMs, () => pending.fail(unknownOutcome(kind, `no answer in ${timeoutMs} ms`)));
+      const onAbort = (): void => pending.fail(unknownOutcome(kind, 'canceled by the caller'));
+      const timer = timers.after(timeoutMs, () =>
+        pending.fail(unknownOutcome(kind, `no response within ${timeoutMs} ms`)),
+      );
       const end = (): void => {
         this.#pending.delete(place.index);
         this.#ofBrokers -= ofBrokers;
@@ -175,5 +181,5 @@ export class Proposals {
 }
 
 function unknownOutcome(kind: string, why: string): DomainError {
-  return new DomainError('TIMEOUT', `${kind}: ${why}; whether it will be carried out is unknown`);
+  return new DomainError('TIMEOUT', `${kind}: ${why}; the outcome is unknown`);
 }

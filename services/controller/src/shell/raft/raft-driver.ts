@@ -1,15 +1,17 @@
 /**
- * Drives the Raft core: THE loop that takes each Ready. Nobody else calls the core, but for its own applier.
+ * Drives the Raft core. This is the only loop that consumes each Ready, and nothing else calls the core except its
+ * applier.
  *
- * The order of duties (packages/raft/src/ready.ts has the reasons):
- *  1. Writes (MsgStorageAppend) go to one queue (write-queue.ts). Answers that rest on a write leave when it is durable: to
- *     peers, or back into the core.
- *  2. Other messages leave at once, unless their term is newer than the durable one (term-gate.ts).
- *  3. Committed entries, which are durable here, are applied at once (applier.ts), on a leader a change of members once it
- *     is noted that it is committed.
- *  4. Now and then the state machine's snapshot replaces the log's beginning (snapshot-maker.ts).
- * Any failure of a write, and any broken invariant, stops the driver for good (`onFatal`): what is on disk is not known,
- * and a restart recovers. Failpoints between the steps cost one comparison when they are off.
+ * It handles a Ready in this order, for the reasons given in packages/raft/src/ready.ts:
+ * 1. Writes (MsgStorageAppend) go to one queue (write-queue.ts). Responses that depend on a write are released once it
+ *    is durable, either to peers or back into the core.
+ * 2. Other messages are sent immediately, unless their term is newer than the durable one (term-gate.ts).
+ * 3. Committed entries that are durable locally are applied immediately (applier.ts). A leader applies a membership
+ *    change only after recording that it is committed.
+ * 4. Periodically, a snapshot of the state machine replaces the start of the log (snapshot-maker.ts).
+ *
+ * A failed write or a broken invariant stops the driver permanently (`onFatal`), because the state on disk is unknown;
+ * a restart recovers it. Disabled failpoints between the steps cost one comparison each.
  */
 import {
   appendThread,
@@ -204,7 +206,7 @@ export class RaftDriver {
   }
 
   #call<Result>(call: () => Result): Result {
-    if (this.#isStopped) throw new DomainError('SHUTTING_DOWN', 'this controller is stopping');
+    if (this.#isStopped) throw new DomainError('SHUTTING_DOWN', 'this controller is shutting down');
     try {
       return call();
     } catch (error) {
@@ -287,7 +289,7 @@ export class RaftDriver {
 
   #fail(error: unknown): void {
     if (this.#isStopped) return;
-    this.#options.logger.error({ error }, 'the Raft driver stops');
+    this.#options.logger.error({ error }, 'Raft driver stopped by a fatal error');
     this.#halt();
     this.#options.onFatal(error);
   }

@@ -1,16 +1,19 @@
 /**
- * Who may speak Raft with this node: members of the same cluster, meant for this node and for its disk, from the disk that
- * the member has. A member whose disk was wiped is a stranger: it has forgotten its votes, and counting it again could elect
- * two leaders of one term. The disks are those that the controllers have agreed on; a first member, whose disk nobody has
- * named yet, keeps the one that it first spoke from, in `peers.json`, durable before its first message is taken.
+ * Checks the identity of Raft peers. A message must come from a member of the same cluster, from that member's known
+ * disk, and be addressed to this node and this disk. A member whose disk was wiped is rejected: it has forgotten its
+ * votes, and counting it again could elect two leaders in one term. Disk IDs come from the replicated membership. An
+ * initial member whose disk is not recorded there yet is pinned to the first disk that it sends from, which is made
+ * durable in `peers.json` before its first message is accepted.
  *
- * This node may be behind, and then it meets members that it has not heard of:
- *  - one that is named by a change in its log which is not applied yet counts as a member;
- *  - a leader's messages are taken, or this node could never catch up: who leads has had its disk checked by its voters;
- *  - a vote may go to a candidate whose log is ahead of this node's, where the change that made it a member must stand.
- * A node that waits to be added takes messages that name its disk alone: who does not know the disk of a first voter that was
- * removed since would take the new controller of that id for the old one.
- * Answers are taken from members alone. A node that does not know its cluster yet leaves the name empty, which matches any.
+ * A lagging node can meet members that it does not know yet, so:
+ * - A node added by an unapplied change in this node's log counts as a member.
+ * - A leader's messages are accepted, or this node could never catch up. The leader's voters have checked its disk.
+ * - A vote may go to a candidate whose log is ahead of this node's, since that log must hold the change that added it.
+ *
+ * A node that is waiting to be added accepts only messages that name its disk. Otherwise a sender that never learned
+ * the disk of a removed initial voter would mistake a new controller with the same ID for the old one. Responses are
+ * accepted only from members. A node that does not know its cluster ID yet sends an empty one, which matches any.
+ *
  * Source: Ongaro, dissertation (2014), sections 4.1 and 4.2.
  */
 import { create } from '@bufbuild/protobuf';
@@ -108,21 +111,27 @@ export class RaftIdentity {
 
   #addressed(envelope: RaftEnvelope | undefined): RaftEnvelope {
     const { controllerId, diskId, clusterId } = this.#options;
-    if (envelope === undefined) throw new DomainError('INVALID_REQUEST', 'a Raft message has no envelope');
+    if (envelope === undefined) throw new DomainError('INVALID_REQUEST', 'the Raft message has no envelope');
     const ours = clusterId();
     if (ours !== '' && envelope.clusterId !== '' && envelope.clusterId !== ours) {
-      throw new DomainError('WRONG_CLUSTER', `a message of cluster ${envelope.clusterId} came to cluster ${ours}`);
+      throw new DomainError(
+        'WRONG_CLUSTER',
+        `a message from cluster ${envelope.clusterId} was sent to cluster ${ours}`,
+      );
     }
     if (envelope.targetId !== controllerId) {
-      throw new DomainError('WRONG_TARGET', `a message for controller ${envelope.targetId} came to ${controllerId}`);
+      throw new DomainError(
+        'WRONG_TARGET',
+        `a message for controller ${envelope.targetId} was sent to controller ${controllerId}`,
+      );
     }
     const { targetDiskId } = envelope;
     if (targetDiskId !== diskId && (targetDiskId !== '' || this.#isJoining)) {
-      const named = targetDiskId === '' ? 'no disk' : `disk ${targetDiskId}`;
+      const named = targetDiskId === '' ? 'an unspecified disk' : `disk ${targetDiskId}`;
       throw new DomainError(
         'WRONG_TARGET',
-        `a message for ${named} of controller ${controllerId} came to its disk ${diskId}: a controller with a new disk ` +
-          'must be removed and added anew',
+        `a message for ${named} of controller ${controllerId} reached its disk ${diskId}: a ` +
+          'controller with a new disk must be removed and added again',
       );
     }
     return envelope;
@@ -167,13 +176,13 @@ export class RaftIdentity {
       case 'unknown':
         return new DomainError(
           'UNAUTHORIZED',
-          `controller ${senderId} is not among the members that controller ${this.#options.controllerId} knows`,
+          `controller ${senderId} is not a member known to controller ${this.#options.controllerId}`,
         );
       default:
         return new DomainError(
           'UNAUTHORIZED',
-          `controller ${senderId} comes with disk ${senderDiskId}, but had ${this.diskOf(senderId)}: a wiped disk has ` +
-            'forgotten its votes and must join as a new controller',
+          `controller ${senderId} now has disk ${senderDiskId} instead of ${this.diskOf(senderId)}: a ` +
+            'wiped disk has forgotten its votes and must join as a new controller',
         );
     }
   }
@@ -196,15 +205,17 @@ export class RaftIdentity {
 
   /** The disk that counts from here on. */
   async #remember(senderId: number, diskId: string): Promise<string> {
-    if (diskId === '')
-      throw new DomainError('INVALID_REQUEST', `controller ${senderId} does not say which disk it has`);
+    if (diskId === '') throw new DomainError('INVALID_REQUEST', `controller ${senderId} did not send its disk ID`);
     const saved = this.#saving.then(async () => {
       if (this.#disks.has(senderId)) return;
       const disks = new Map(this.#disks).set(senderId, diskId);
       const { disk, path, checksum } = this.#options;
       await disk.writeFileAtomic(path, encodeDisks(disks, checksum));
       this.#disks.set(senderId, diskId);
-      this.#options.logger.info({ controller: senderId, diskId }, 'a controller spoke for the first time');
+      this.#options.logger.info(
+        { controller: senderId, diskId },
+        'first message from a controller; recorded its disk ID',
+      );
     });
     // Whoever waits for this one sees its failure; the next one tries again.
     this.#saving = saved.catch(() => undefined);
@@ -245,5 +256,5 @@ function crcOf(disks: Record<string, unknown>, checksum: Checksum): number {
 }
 
 function damaged(path: string, cause?: unknown): DomainError {
-  return new DomainError('CORRUPT_LOG', `${path} is damaged: bring it back from a copy of this disk`, { cause });
+  return new DomainError('CORRUPT_LOG', `${path} is corrupt: restore it from a copy of this disk`, { cause });
 }

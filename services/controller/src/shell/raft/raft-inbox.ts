@@ -1,9 +1,9 @@
 /**
- * Raft messages that come in as calls: each is stepped, and what the core sends back for it becomes the call's answer.
+ * Receives Raft messages as RPCs. Each is stepped into the core, and the core's reply becomes the RPC's response.
  *
- * The core's answers are complete in themselves (term, index, verdict), so an answer may go to any waiting call of its
- * sender and kind: the oldest one gets it. When no answer comes the call ends with a lost message's status; Raft tolerates
- * loss, doubles and reordering. An answer that nobody waits for is dropped. Waiting calls are bounded per sender and kind.
+ * Replies are self-contained (term, index and result), so one can complete any waiting call of the same peer and kind,
+ * and the oldest gets it. A call that gets no reply fails as a lost message, and a reply with no waiting call is
+ * dropped. Raft tolerates loss, duplication and reordering. The number of waiting calls is limited per peer and kind.
  */
 import type { Message, MessageType } from '@fleetmq/raft';
 import { assert, DomainError, type Timers } from '@fleetmq/shared';
@@ -50,11 +50,14 @@ export class RaftInbox {
     this.#waiters.set(key, waiters);
     return new Promise((resolve, reject) => {
       if (waiters.size >= waitersMax) {
-        throw new DomainError('LIMIT_EXCEEDED', `${waiters.size} calls of controller ${message.from} wait`);
+        throw new DomainError(
+          'LIMIT_EXCEEDED',
+          `too many calls from controller ${message.from} are waiting (${waiters.size})`,
+        );
       }
-      const onAbort = (): void => drop('the caller gave up');
+      const onAbort = (): void => drop('canceled by the caller');
       const timeoutMs = options.timeoutMs ?? answerTimeoutMs;
-      const timer = timers.after(timeoutMs, () => drop(`no answer in ${timeoutMs} ms`));
+      const timer = timers.after(timeoutMs, () => drop(`no response within ${timeoutMs} ms`));
       const end = (): void => {
         waiters.delete(waiter);
         if (waiters.size === 0 && this.#waiters.get(key) === waiters) this.#waiters.delete(key);
@@ -63,7 +66,7 @@ export class RaftInbox {
       };
       const drop = (why: string): void => {
         end();
-        reject(new DomainError('PROPOSAL_DROPPED', `${message.type} of controller ${message.from}: ${why}`));
+        reject(new DomainError('PROPOSAL_DROPPED', `${message.type} from controller ${message.from}: ${why}`));
       };
       const waiter: Waiter = {
         resolve: (answer) => {
@@ -83,7 +86,7 @@ export class RaftInbox {
   /** What the core sends back. */
   answer(message: Message): void {
     const kinds = answered[message.type];
-    assert(kinds !== undefined, `${message.type} answers no call`);
+    assert(kinds !== undefined, `${message.type} is not a response to any call`);
     for (const kind of kinds) {
       const oldest = this.#waiters.get(keyOf(message.to, kind))?.values().next().value;
       if (oldest === undefined) continue;

@@ -1,10 +1,10 @@
 /**
- * Appends, or heartbeats, on their way to one other controller. While a call is under way, what the core sends next comes
- * together here and leaves as one message: many proposals cost few calls, and many reads few rounds of heartbeats.
+ * Queues the appends, or the heartbeats, for one peer. Messages that the core sends while a call is in flight are
+ * merged into one, so many proposals need few calls and many reads need few heartbeat rounds.
  *
- * Appends that follow each other become one; a younger heartbeat takes an older one's place, as it says all that still
- * matters. Order is kept. A call that stays unanswered holds up the next one for `patienceMs` only: a message may be lost
- * while later ones arrive, and followers must hear of their leader. Calls under way and messages that wait are bounded.
+ * Consecutive appends are combined, a newer heartbeat supersedes an older one, and order is preserved. An unanswered
+ * call delays the next for at most `patienceMs`, because one message can be lost while later ones arrive, and followers
+ * must keep hearing from their leader. Both in-flight calls and queued messages are bounded.
  */
 import { type Message, payloadSize } from '@fleetmq/raft';
 import type { Timers } from '@fleetmq/shared';

@@ -1,10 +1,10 @@
 /**
- * Raft messages that go out, as calls to the other controllers. What a call answers is stepped; what fails is a lost
- * message, which the core is told about so that it sends less to a node that is away.
+ * Sends Raft messages to other controllers as RPCs. A response is stepped into the core, after the same identity checks
+ * as a request. A failed call is reported to the core as a lost message, so that it sends less to an unreachable node.
  *
- * Appends and heartbeats go through an outbox per node and kind (`raft-outbox.ts`). Other calls under way are bounded per
- * node and kind: beyond that messages are dropped, never queued, because the core repeats what matters. Snapshots have a way
- * of their own (`snapshot-sender.ts`). Answers are checked like requests.
+ * Appends and heartbeats go through one outbox per node and kind (`raft-outbox.ts`). Other calls have an in-flight
+ * limit per node and kind. Messages beyond it are dropped rather than queued, because the core resends what matters.
+ * Snapshots take a separate path (`snapshot-sender.ts`).
  */
 import { type CallOptions, type Client, createClient, type Transport } from '@connectrpc/connect';
 import {
@@ -85,7 +85,8 @@ export class RaftPeers implements AsyncDisposable {
     if (this.#stopping.signal.aborted) return;
     if (!this.#isMeant(message)) return;
     if (message.type === 'MsgApp' || message.type === 'MsgHeartbeat') {
-      if (!this.#outbox(message).send(message)) this.#lost(message, new DomainError('LIMIT_EXCEEDED', 'too many wait'));
+      if (!this.#outbox(message).send(message))
+        this.#lost(message, new DomainError('LIMIT_EXCEEDED', 'too many queued messages'));
       return;
     }
     const isSnapshot = message.type === 'MsgSnap';
@@ -94,7 +95,7 @@ export class RaftPeers implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const outbox of this.#outboxes.values()) outbox.close();
-    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'this controller is stopping'));
+    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'this controller is shutting down'));
     await Promise.all(this.#running);
   }
 
@@ -116,7 +117,7 @@ export class RaftPeers implements AsyncDisposable {
   async #track(sending: Promise<void>): Promise<void> {
     // Only a broken invariant of the core gets here, and the driver has stopped the node for it.
     const call = sending.catch((error: unknown) =>
-      this.#options.logger.error({ error }, 'a Raft answer broke the core'),
+      this.#options.logger.error({ error }, 'the Raft core failed on a response'),
     );
     this.#running.add(call);
     await call;
@@ -127,7 +128,7 @@ export class RaftPeers implements AsyncDisposable {
     const key = `${message.to} ${message.type}`;
     const open = this.#open.get(key) ?? 0;
     if (open >= (callsMax[message.type] ?? 1)) {
-      this.#lost(message, new DomainError('LIMIT_EXCEEDED', `${open} calls are open`));
+      this.#lost(message, new DomainError('LIMIT_EXCEEDED', `too many calls in flight (${open})`));
       return;
     }
     this.#open.set(key, open + 1);
@@ -213,7 +214,7 @@ export class RaftPeers implements AsyncDisposable {
   async #check(expected: number, envelope: RaftEnvelope | undefined): Promise<void> {
     const sender = await this.#options.identity.check(envelope);
     if (sender !== expected) {
-      throw new DomainError('WRONG_TARGET', `controller ${sender} answers at the address of ${expected}`);
+      throw new DomainError('WRONG_TARGET', `controller ${sender} responded at the address of controller ${expected}`);
     }
     this.#options.onHeard(sender);
   }
@@ -224,8 +225,8 @@ export class RaftPeers implements AsyncDisposable {
     // A node that is away is no news; one that refuses this node is.
     const isRefusal = isDomainError(error) && refusals.has(error.code);
     const fields = { error, controller: message.to, message: message.type };
-    if (isRefusal) logger.warn(fields, 'a controller refuses our messages');
-    else logger.debug(fields, 'a Raft message was lost');
+    if (isRefusal) logger.warn(fields, "a controller is rejecting this node's messages");
+    else logger.debug(fields, 'Raft message lost');
     driver.reportUnreachable(message.to);
   }
 }

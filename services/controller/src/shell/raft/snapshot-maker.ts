@@ -1,7 +1,9 @@
 /**
- * Makes the snapshots that replace the log's beginning: every so many entries or bytes, and soon after each configuration
- * change, since a new member begins with a snapshot that knows it. One at a time; it is prepared in slices, so that it holds up
- * nothing else. One that fails does not stop the node, and is tried again a second later: what a snapshot lacks is in the log.
+ * Creates the snapshots that replace the start of the log. One is taken after a set number of entries or bytes, and
+ * soon after each configuration change, because a new member must start from a snapshot that includes it.
+ *
+ * Snapshots are built one at a time, in slices, so that they block nothing else. A failure does not stop the node,
+ * because the log still has the entries; the snapshot is retried a second later.
  */
 import { type ConfState, type Entry, payloadSize } from '@fleetmq/raft';
 import type { Clock, Logger, Timer, Timers } from '@fleetmq/shared';
@@ -143,11 +145,11 @@ export class SnapshotMaker {
       () => {
         const writeMs = clock.monotonicMs() - encodedMs;
         this.#last = { bytes: snapshot.data.length, encodeMs, writeMs };
-        logger.info({ index, ...this.#last }, 'made a snapshot');
+        logger.info({ index, ...this.#last }, 'snapshot created');
       },
       // If the log itself was hit, the next append says so.
       (error: unknown) => {
-        logger.error({ error, index }, 'could not make a snapshot');
+        logger.error({ error, index }, 'could not create a snapshot');
         this.#logBytes += logBytes;
         this.#retryLater(wasDue);
       },

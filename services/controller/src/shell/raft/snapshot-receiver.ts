@@ -1,9 +1,10 @@
 /**
- * A snapshot that comes in as a stream of chunks: collected, checked chunk by chunk and as a whole, then handed on as one
- * MsgSnap. It is stepped only when all of it is here and good, so a transfer that breaks off leaves this node as it was; the
- * storage makes it durable before the core answers. What has arrived of one that broke off is kept in memory until another
- * snapshot comes: the sender asks for it with a header alone, and goes on from there.
- * Bounded: one snapshot at a time, from whichever leader; a newer one wins.
+ * Receives a snapshot as a stream of chunks, verifies each chunk and the whole, and passes it on as one MsgSnap. Only a
+ * complete, valid snapshot is stepped, so an interrupted transfer leaves this node unchanged. The storage makes it
+ * durable before the core responds.
+ *
+ * A partial snapshot stays in memory until a different one arrives. The sender asks how much was received by sending
+ * only a header, and resumes from there. At most one snapshot is held, from any leader, and a newer one replaces it.
  */
 import type { InstallSnapshotHeader, InstallSnapshotRequest, RaftEnvelope } from '@fleetmq/gen/controller/raft';
 import { checkVersion } from '@fleetmq/metadata/wire';
@@ -56,7 +57,7 @@ export class SnapshotReceiver {
     const header = await this.#header(iterator);
     const { envelope: sender } = header;
     const from = await this.#options.identity.check(sender, { kind: 'leader' });
-    this.#receiving?.abort(new DomainError('CANCELLED', 'another transfer takes its place'));
+    this.#receiving?.abort(new DomainError('CANCELLED', 'superseded by another snapshot transfer'));
     const replaced = new AbortController();
     this.#receiving = replaced;
     const incoming = this.#incomingOf(header);
@@ -66,7 +67,7 @@ export class SnapshotReceiver {
       return { sender, message: undefined, receivedBytes };
     this.#incoming = undefined;
     if (this.#options.checksum.crc32(data) !== header.crc32) {
-      throw new DomainError('INVALID_REQUEST', `the snapshot of ${data.length} bytes fails its checksum`);
+      throw new DomainError('INVALID_REQUEST', `checksum mismatch in the snapshot (${data.length} bytes)`);
     }
     return { sender, message: this.#message(header, from, data), receivedBytes };
   }
@@ -74,7 +75,8 @@ export class SnapshotReceiver {
   async #header(iterator: AsyncIterator<InstallSnapshotRequest>): Promise<InstallSnapshotHeader> {
     const first = await iterator.next();
     const part = first.done === true ? undefined : first.value.part;
-    if (part?.case !== 'header') throw new DomainError('INVALID_REQUEST', 'a snapshot begins without its header');
+    if (part?.case !== 'header')
+      throw new DomainError('INVALID_REQUEST', 'the snapshot stream does not start with a header');
     checkVersion(part.value.version);
     return part.value;
   }
@@ -82,9 +84,12 @@ export class SnapshotReceiver {
   /** The same snapshot goes on; any other begins anew. */
   #incomingOf(header: InstallSnapshotHeader): Incoming {
     const { snapshotBytesMax } = this.#options;
-    const size = toSafeInteger<number>(header.sizeBytes, 'size of the snapshot');
+    const size = toSafeInteger<number>(header.sizeBytes, 'snapshot size');
     if (size > snapshotBytesMax) {
-      throw new DomainError('REQUEST_TOO_LARGE', `the snapshot has ${size} bytes; the limit is ${snapshotBytesMax}`);
+      throw new DomainError(
+        'REQUEST_TOO_LARGE',
+        `the snapshot is too large: ${size} bytes (limit ${snapshotBytesMax})`,
+      );
     }
     const key = [header.snapshotIndex, header.snapshotTerm, size, header.crc32].join();
     if (this.#incoming?.key !== key) this.#incoming = { key, data: new Uint8Array(size), receivedBytes: 0 };
@@ -101,21 +106,21 @@ export class SnapshotReceiver {
     for (let next = await iterator.next(); next.done !== true; next = await iterator.next()) {
       signal.throwIfAborted();
       const { part } = next.value;
-      if (part.case !== 'chunk') throw new DomainError('INVALID_REQUEST', 'a snapshot has a second header');
+      if (part.case !== 'chunk') throw new DomainError('INVALID_REQUEST', 'the snapshot stream has a second header');
       const { data } = part.value;
       // The first one may lie anywhere in what is here already.
-      const begin = toSafeInteger<number>(part.value.position, 'begin of a chunk');
+      const begin = toSafeInteger<number>(part.value.position, 'chunk offset');
       if (
         begin !== (position ?? Math.min(begin, incoming.receivedBytes)) ||
         begin + data.length > incoming.data.length
       ) {
         throw new DomainError(
           'INVALID_REQUEST',
-          `a chunk of the snapshot begins at ${begin}; ${position ?? incoming.receivedBytes} bytes are here`,
+          `a snapshot chunk starts at byte ${begin}, expected ${position ?? incoming.receivedBytes}`,
         );
       }
       if (this.#options.checksum.crc32(data) !== part.value.crc32) {
-        throw new DomainError('INVALID_REQUEST', `the chunk at ${begin} of the snapshot fails its checksum`);
+        throw new DomainError('INVALID_REQUEST', `checksum mismatch in the snapshot chunk at byte ${begin}`);
       }
       incoming.data.set(data, begin);
       position = begin + data.length;
@@ -126,7 +131,7 @@ export class SnapshotReceiver {
 
   #message(header: InstallSnapshotHeader, from: number, data: Uint8Array): Message {
     const { configuration } = header;
-    if (configuration === undefined) throw new DomainError('INVALID_REQUEST', 'a snapshot has no configuration');
+    if (configuration === undefined) throw new DomainError('INVALID_REQUEST', 'the snapshot has no configuration');
     return createMessage('MsgSnap', {
       from,
       to: this.#options.controllerId,

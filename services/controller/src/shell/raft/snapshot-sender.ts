@@ -1,9 +1,10 @@
 /**
- * Snapshots on their way to other controllers: in checksummed chunks, at a bounded rate so that heartbeats and entries to
- * the same node get through, one per node, a newer one in place of an older. A transfer that broke off goes on where it was:
- * the receiver is asked how much it has kept, with a header alone, before chunks are sent again.
- * A receiver that takes no chunk for `stallTimeoutMs`, or does not answer in `answerTimeoutMs` after the last one, is given up,
- * and the core is told so.
+ * Sends snapshots to other controllers in checksummed chunks, at a limited rate so that heartbeats and entries to the
+ * same node still get through. Each node has at most one transfer, and a newer snapshot replaces an older one. To
+ * resume an interrupted transfer, the sender first sends only a header to learn how much the receiver has kept.
+ *
+ * A transfer is abandoned, and the core is notified, if the receiver accepts no chunk for `stallTimeoutMs` or does not
+ * respond within `answerTimeoutMs` of the last one.
  */
 import { create } from '@bufbuild/protobuf';
 import type { Client } from '@connectrpc/connect';
@@ -63,7 +64,7 @@ export class SnapshotSender {
     const { driver, logger, checksum } = this.#options;
     const { to } = message;
     const snapshot = message.snapshot as Snapshot;
-    this.#running.get(to)?.abort(new DomainError('CANCELLED', 'a newer snapshot takes its place'));
+    this.#running.get(to)?.abort(new DomainError('CANCELLED', 'superseded by a newer snapshot'));
     const replaced = new AbortController();
     this.#running.set(to, replaced);
     const isOver = AbortSignal.any([stopping, replaced.signal]);
@@ -77,7 +78,7 @@ export class SnapshotSender {
     } catch (error) {
       if (isOver.aborted) return;
       this.#broken.set(to, transfer.crc32);
-      logger.warn({ error, controller: to }, 'a snapshot did not arrive');
+      logger.warn({ error, controller: to }, 'snapshot transfer failed');
       driver.reportSnapshot(to, 'failed');
     } finally {
       if (this.#running.get(to) === replaced) this.#running.delete(to);
@@ -89,10 +90,13 @@ export class SnapshotSender {
     const { message, snapshot, crc32 } = transfer;
     const from = this.#broken.get(message.to) === crc32 ? await this.#receivedBytes(transfer, signal) : 0;
     const fields = { controller: message.to, index: snapshot.index, bytes: snapshot.data.length, from };
-    logger.info(fields, from === 0 ? 'sending a snapshot' : 'a snapshot goes on where it broke off');
+    logger.info(fields, from === 0 ? 'sending a snapshot' : 'resuming an interrupted snapshot transfer');
     const response = await this.#call(transfer, from, signal);
     if (response.success || response.matchIndex > 0n) return response;
-    throw new DomainError('NOT_AVAILABLE', `controller ${message.to} has kept ${response.receivedBytes} bytes only`);
+    throw new DomainError(
+      'NOT_AVAILABLE',
+      `controller ${message.to} kept only ${response.receivedBytes} bytes of the snapshot`,
+    );
   }
 
   /** Where to go on. The last byte is sent again in any case, since a header alone is a question. */
@@ -106,10 +110,10 @@ export class SnapshotSender {
     const { client, check, timers, stallTimeoutMs, answerTimeoutMs } = this.#options;
     const { message, giveUp } = transfer;
     const timeOut = (what: string) => (): void => giveUp.abort(new DomainError('TIMEOUT', what));
-    let patience = timers.after(stallTimeoutMs, timeOut(`no chunk was taken for ${stallTimeoutMs} ms`));
+    let patience = timers.after(stallTimeoutMs, timeOut(`no chunk was accepted for ${stallTimeoutMs} ms`));
     const onProgress = (isLast: boolean): void => {
       patience.cancel();
-      const [ms, what] = isLast ? [answerTimeoutMs, 'no answer'] : [stallTimeoutMs, 'no chunk was taken'];
+      const [ms, what] = isLast ? [answerTimeoutMs, 'no response'] : [stallTimeoutMs, 'no chunk was accepted'];
       patience = timers.after(ms, timeOut(`${what} for ${ms} ms`));
     };
     try {

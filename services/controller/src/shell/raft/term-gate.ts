@@ -1,6 +1,6 @@
 /**
- * What leaves for other nodes, and when: at once, unless its term is newer than the durable one. No message leaves under a
- * term that a crash could take back (P24): it is held until that term is durable.
+ * Holds back an outgoing message until its term is durable, so that no message reveals a term that a crash could undo
+ * (P24). All other messages are sent immediately.
  */
 import type { Message } from '@fleetmq/raft';
 import type { Term } from '@fleetmq/shared';

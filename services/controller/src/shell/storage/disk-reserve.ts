@@ -1,7 +1,8 @@
 /**
- * Keeps room on the disk for what must go on when it is full: votes, hand-overs, the entries of other leaders. Ordinary
- * commands are refused with DISK_FULL before the reserve is touched (P22). Measured now and then, off the path of commands.
- * A leader that has to refuse them hands over to one that may have room, and tries again as long as it has none and leads.
+ * Reserves disk space for what must keep working on a full disk: votes, leadership transfers and other leaders'
+ * entries. Ordinary commands are rejected with DISK_FULL before the reserve is used (P22). Free space is measured
+ * periodically, off the command path. A leader that is out of space transfers leadership to a controller that may have
+ * some, and keeps trying for as long as it is both full and the leader.
  */
 import { type Disk, DomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
 
@@ -41,7 +42,7 @@ export class DiskReserve implements Disposable {
   refusal(): DomainError | undefined {
     const { reserveBytes } = this.#options;
     if (!this.#isLow) return undefined;
-    const text = `the controller's disk has ${this.#freeBytes} bytes left, and ${reserveBytes} are kept in reserve`;
+    const text = `the controller's disk has ${this.#freeBytes} bytes free, and ${reserveBytes} are reserved`;
     return new DomainError('DISK_FULL', text, { retryAfterMs: 2_000 });
   }
 
@@ -52,13 +53,10 @@ export class DiskReserve implements Disposable {
       this.#freeBytes = await this.#options.disk.freeBytes();
       this.#lowChecks = this.#isLow ? this.#lowChecks + 1 : 0;
       if (this.#lowChecks % checksPerHandOver !== 1) return;
-      this.#options.logger.warn(
-        { freeBytes: this.#freeBytes },
-        'the disk is nearly full: ordinary commands are refused',
-      );
+      this.#options.logger.warn({ freeBytes: this.#freeBytes }, 'disk nearly full; rejecting ordinary commands');
       await this.#options.handOver();
     } catch (error) {
-      this.#options.logger.warn({ error }, 'cannot measure the free space of the disk');
+      this.#options.logger.warn({ error }, 'could not measure free disk space');
     } finally {
       this.#isChecking = false;
     }

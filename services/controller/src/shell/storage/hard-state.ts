@@ -1,10 +1,12 @@
 /**
- * Term and vote on disk: two small files with the same content, each with a sequence number and a checksum.
+ * Stores the term and vote in two small, identical files, each with a sequence number and a checksum.
  *
- * A change is written to the first file, made durable, then to the second, made durable; only then is it answered. So a
- * crash tears at most one of them, and the newer good copy counts. When neither is good the node has forgotten whom it
- * voted for: it must not vote again, and `load` refuses with CORRUPT_LOG. Commit is not here: it may lag.
- * Layout (little endian): "FMQHARD1", sequence, term, vote (8 bytes each), CRC-32 of all that.
+ * A change is written and synced to the first file, then to the second, and only then acknowledged. A crash can
+ * therefore tear at most one copy, and the newer valid copy wins. If neither is valid, the node has forgotten its vote
+ * and must not vote again, so `load` fails with CORRUPT_LOG. The commit index is not stored here, because it may safely
+ * lag.
+ *
+ * Layout (little-endian): "FMQHARD1", sequence, term and vote (8 bytes each), then a CRC-32 of all of these.
  */
 import type { HardState } from '@fleetmq/raft';
 import {
@@ -61,8 +63,8 @@ export class HardStateFiles {
     if (newest === undefined) {
       throw new DomainError(
         'CORRUPT_LOG',
-        `neither ${paths.join(' nor ')} has a right checksum: this node does not know whom it voted for and must not ` +
-          'vote; bring one of them back from a copy of this disk, or replace the node',
+        `neither ${paths.join(' nor ')} has a valid checksum, so this node has lost its vote and must not ` +
+          'vote again: restore one of them from a copy of this disk, or replace the node',
       );
     }
     // Equal again before anything else is written, so that the next change may tear either of them.

@@ -110,10 +110,10 @@ describe('Raft storage', () => {
     const { journal } = await runScript();
     const disk = new MemoryDisk(filesAfter(journal));
     for (const copy of ['raft/hard-state.0', 'raft/hard-state.1']) (disk.files.get(copy) as Uint8Array)[20]! ^= 1;
-    await assert.rejects(openStorage(disk), /whom it voted for/);
+    await assert.rejects(openStorage(disk), /has lost its vote/);
     disk.files.delete('raft/hard-state.0');
     disk.files.delete('raft/hard-state.1');
-    await assert.rejects(openStorage(disk), /whom it voted for/);
+    await assert.rejects(openStorage(disk), /has lost its vote/);
   });
 
   test('P20: a folder that lacks its mark is made anew only if nothing was promised in it', async () => {
@@ -173,8 +173,8 @@ describe('Raft storage', () => {
       await segment.truncate(emptyBytes);
       await segment.sync();
       if (failsFirst) disk.journal.push({ kind: 'failed-sync', path: 'raft/wal/end' });
-      await assert.rejects(openStorage(disk), /its end is damaged/);
-      await assert.rejects(openStorage(new MemoryDisk(durableFilesAfter(disk.journal))), /its end is damaged/);
+      await assert.rejects(openStorage(disk), /its tail is corrupt/);
+      await assert.rejects(openStorage(new MemoryDisk(durableFilesAfter(disk.journal))), /its tail is corrupt/);
     }
   });
 
@@ -186,7 +186,7 @@ describe('Raft storage', () => {
     disk.syncFailure = undefined;
     assert.equal((await openStorage(disk)).lastIndex(), 2);
     disk.files.get('raft/wal/0000000001.wal')?.fill(0, -4);
-    await assert.rejects(openStorage(disk), /its end is damaged/);
+    await assert.rejects(openStorage(disk), /its tail is corrupt/);
   });
 
   test('P21: after a failed fsync nothing is accepted any more', async () => {

@@ -1,13 +1,15 @@
 /**
- * What the Raft core needs on disk: ballot (term and vote), log, snapshots. Implements the core's `RaftStorage` from memory
- * and makes every write durable before it counts.
+ * The Raft core's persistent state: the ballot (term and vote), the log and the snapshots. It serves the core's
+ * `RaftStorage` from memory and makes every write durable before it counts.
  *
- * Order of one write: snapshot, ballot, log. So the log never holds an entry of a term that the ballot does not know, and
- * a snapshot that was installed is there before the log is emptied for it. `persist` resolves only when all of it is durable;
- * answers that rest on it leave after that. After the first failure every further write is refused, and the node stops.
- * A new node starts from a snapshot that holds the first configuration; the file `format`, written last, says that the
- * folder is complete. One caller at a time; calls that overlap are put in a row, but for files of own snapshots, which are
- * written beside.
+ * A write stores the snapshot, then the ballot, then the log. The log therefore never has an entry from a later term
+ * than the ballot, and an installed snapshot is on disk before the log is reset for it. `persist` resolves only when
+ * all three are durable, and dependent responses are sent after that. After one failure, all further writes are
+ * rejected and the node stops.
+ *
+ * A new node starts from a snapshot of the initial configuration. The `format` file is written last and marks the
+ * directory as complete. Overlapping calls are serialized, except that locally created snapshot files are written
+ * concurrently.
  */
 import {
   type ConfState,
@@ -111,8 +113,9 @@ export class DiskRaftStorage implements RaftStorage {
     if (lastEntry !== undefined && lastEntry.term > hardState.ballot.term) {
       throw new DomainError(
         'CORRUPT_LOG',
-        `the log has an entry of term ${lastEntry.term}, but the vote file knows term ${hardState.ballot.term} only: ` +
-          'the files are of different times, and this node must not vote with them',
+        `the log has an entry from term ${lastEntry.term}, but the vote file is only at term ` +
+          `${hardState.ballot.term}: the files are from different points in time, so this node must not vote ` +
+          'with them',
       );
     }
     const lastIndex = lastEntry?.index ?? snapshot.index;
@@ -255,18 +258,15 @@ function joinSnapshotAndLog(
 ): { snapshot: Snapshot; entries: readonly Entry[]; isCutOff: boolean } {
   const snapshot = snapshots[0];
   if (snapshot === undefined) {
-    throw new DomainError(
-      'CORRUPT_LOG',
-      'no snapshot of the metadata is readable: bring one back, or replace the node',
-    );
+    throw new DomainError('CORRUPT_LOG', 'no metadata snapshot is readable: restore one, or replace the node');
   }
   const { entries, base } = recovered;
   const first = entries[0]?.index ?? base + 1;
   if (first > snapshot.index + 1) {
     throw new DomainError(
       'CORRUPT_LOG',
-      `the newest readable snapshot ends at ${snapshot.index} and the log begins at ${first}: a snapshot is damaged or ` +
-        'missing; bring it back, or replace the node',
+      `the newest readable snapshot ends at ${snapshot.index}, but the log starts at ${first}, so ` +
+        'a snapshot is corrupt or missing: restore it, or replace the node',
     );
   }
   const same = entries[snapshot.index - first];
@@ -288,13 +288,13 @@ async function refuseIfUsed(disk: Disk, folder: string, checksum: Checksum): Pro
     if (ballot.term <= firstTerm && ballot.vote === 0) continue;
     throw new DomainError(
       'CORRUPT_LOG',
-      `${folder}/format is missing, but this node has voted in term ${ballot.term}: bring the file back`,
+      `${folder}/format is missing, but this node has voted in term ${ballot.term}: restore the file`,
     );
   }
   // The log is made after the ballot.
   if (isBallotThere || (await disk.list(`${folder}/wal`)).length === 0) return;
   throw new DomainError(
     'CORRUPT_LOG',
-    `${folder}/format and the vote files are missing, but there is a log: bring them back, or replace the node`,
+    `${folder}/format and the vote files are missing, but a log exists: restore them, or replace the node`,
   );
 }

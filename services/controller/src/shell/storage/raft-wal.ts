@@ -1,12 +1,15 @@
 /**
- * The write-ahead log as files: segments named by their number, the last of them open for appending. `wal-format.ts` has
- * the bytes and the recovery; this file has the order of the system calls.
+ * The files of the write-ahead log: numbered segments, the last of which is open for appending. This file orders the
+ * system calls, and `wal-format.ts` defines the bytes and the recovery.
  *
- * Invariants: one append at a time, each one batch: written, then made durable, then acknowledged; a new segment is durable
- * in its folder before anything is written to it; segments go only from the front, and only when all of their entries are
- * in a durable snapshot. After the first failure every further call is refused: what is on disk is not known any more.
- * The file `end` holds the number of the last durable batch, written after it and at each start, without a sync: when the
- * log is found to end before that, its tail was damaged, not torn.
+ * Invariants:
+ * - Appends run one at a time. Each is one batch that is written, synced and then acknowledged.
+ * - A new segment's directory entry is durable before anything is written to it.
+ * - Segments are deleted only from the front, and only when a durable snapshot covers all their entries.
+ * - After one failure, every further call is rejected, because the state on disk is unknown.
+ *
+ * The `end` file holds the number of the last durable batch. It is written, without a sync, after each batch and at
+ * startup. A log that ends before that batch has a corrupt tail, not a torn write.
  */
 import type { Entry } from '@fleetmq/raft';
 import { type Checksum, type Disk, type DiskFile, DomainError, type Logger, viewOf } from '@fleetmq/shared';
@@ -91,9 +94,12 @@ export class RaftWal {
     await refuseIfShorter(endFile, recovered, checksum);
     const segments = recovered.segments.map(({ segment, lastIndex }): Segment => ({ segment, lastIndex }));
     const last = recovered.segments[recovered.segments.length - 1];
-    if (last === undefined) throw new DomainError('CORRUPT_LOG', `${folder} has no segment of the write-ahead log`);
+    if (last === undefined) throw new DomainError('CORRUPT_LOG', `${folder} contains no write-ahead log segment`);
     if (recovered.tornBytes > 0) {
-      logger.warn({ segment: last.segment, bytes: recovered.tornBytes }, 'cutting a torn write off the log');
+      logger.warn(
+        { segment: last.segment, bytes: recovered.tornBytes },
+        'truncating a torn write at the end of the log',
+      );
     }
     const { lastBatch, entries, base } = recovered;
     const lastIndex = entries[entries.length - 1]?.index ?? base;
@@ -156,7 +162,7 @@ export class RaftWal {
         this.#closed.shift();
         removed++;
       }
-      if (removed > 0) this.#options.logger.debug({ removed, index }, 'removed segments of the log');
+      if (removed > 0) this.#options.logger.debug({ removed, index }, 'log segments removed');
     });
   }
 
@@ -188,7 +194,9 @@ export class RaftWal {
 
   async #guarded(work: () => Promise<void>): Promise<void> {
     if (this.#failure !== undefined) {
-      throw new DomainError('STORAGE_FAILED', 'the write-ahead log is closed after an error', { cause: this.#failure });
+      throw new DomainError('STORAGE_FAILED', 'the write-ahead log was closed after an error', {
+        cause: this.#failure,
+      });
     }
     try {
       await work();
@@ -231,8 +239,8 @@ async function refuseIfShorter(endFile: DiskFile, recovered: RecoveredWal, check
     await endFile.sync();
     throw new DomainError(
       'CORRUPT_LOG',
-      `the write-ahead log ends with batch ${recovered.lastBatch}, but batch ${noted} was durable: its end is damaged; ` +
-        'bring the file back from a copy of this disk, or replace the node',
+      `the write-ahead log ends at batch ${recovered.lastBatch}, but batch ${noted} was durable, so its ` +
+        'tail is corrupt: restore the file from a copy of this disk, or replace the node',
     );
   }
 }

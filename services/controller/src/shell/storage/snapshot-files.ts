@@ -1,11 +1,11 @@
 /**
- * Snapshots of the state machine on disk. A file is written whole, under a temporary name, made durable, renamed, and its
- * folder made durable (`Disk.writeFileAtomic`): it is there whole or not at all. The two newest are kept; the log keeps
- * what lies behind the older one, so that one damaged snapshot is no loss.
+ * Stores state machine snapshots on disk. A file appears completely or not at all: it is written under a temporary
+ * name, synced and renamed, and its directory is then synced (`Disk.writeFileAtomic`). The two newest snapshots are
+ * kept, along with the log after the older one, so one corrupt snapshot loses nothing.
  *
- * Layout: "FMQSNAP1", length of the head (4 bytes), head (varints: index, term, then voters, learners, outgoing voters,
- * next learners, each with its count, then auto leave, then the length of the data), CRC-32 of head and data, data.
- * Numbers are little endian. The file's name is its index in 20 digits.
+ * Layout: "FMQSNAP1", the header length (4 bytes), the header, a CRC-32 of the header and data, and the data. The
+ * header consists of varints: index; term; voters, learners, outgoing voters and next learners, each with a count; auto
+ * leave; and the data length. Numbers are little-endian. The file name is the snapshot's index in 20 digits.
  */
 import type { ConfState, Snapshot } from '@fleetmq/raft';
 import {
@@ -50,7 +50,7 @@ export class SnapshotFiles {
         snapshots.push(snapshot);
         continue;
       }
-      this.#logger.error({ path }, 'a snapshot is damaged and is not used');
+      this.#logger.error({ path }, 'ignoring a corrupt snapshot');
       // Out of the way, or it would count as one of the two that are kept.
       await this.#disk.rename(path, `${path}.damaged`);
       await this.#disk.syncFolder(this.#folder);
@@ -62,7 +62,10 @@ export class SnapshotFiles {
   async requireRoom(dataBytes: number): Promise<void> {
     const freeBytes = await this.#disk.freeBytes();
     if (freeBytes >= dataBytes + spareBytes) return;
-    throw new DomainError('DISK_FULL', `a snapshot of ${dataBytes} bytes has no room: ${freeBytes} bytes are left`);
+    throw new DomainError(
+      'DISK_FULL',
+      `not enough disk space for a snapshot of ${dataBytes} bytes (${freeBytes} bytes free)`,
+    );
   }
 
   /** Durable when it resolves. Returns the index from which the log must be kept. */

@@ -1,20 +1,27 @@
 /**
- * The bytes of the controllers' write-ahead log, and what is left of them after a crash. Pure: recovery is a function of
- * the bytes of the segment files.
+ * The format of the controllers' write-ahead log, and its crash recovery, which is a pure function of the segments'
+ * bytes.
  *
- * A segment is a run of records. A record is
- *   length  4 bytes  of the body (little endian)
- *   crc     4 bytes  CRC-32 of the length's bytes and the body
+ * A segment is a sequence of records:
+ *
+ *   length  4 bytes  length of the body (little-endian)
+ *   crc     4 bytes  CRC-32 of the length field and the body
  *   body             kind (1 byte: 1 start, 2 entry, 3 commit, 4 reset; plus 128 in the last record of a batch),
  *                    batch number (varint), then by kind:
- *                    start: format version, segment number, index of the last entry before; entry: term, index, type, data; commit: index; reset: index, term
- * A batch is what one append wrote and one fsync made durable; batches are numbered without a gap across segments. A start
- * record opens each segment. An entry replaces whatever the log held from its index on. A reset empties the log: a
- * snapshot that ends at this entry took its place.
+ *                      start:  format version, segment number, index of the preceding entry
+ *                      entry:  term, index, type, data
+ *                      commit: index
+ *                      reset:  index, term
  *
- * A batch is written only after the one before is durable. So a damaged record whose batch is followed by a later batch
- * was durable once: that is corruption (CORRUPT_LOG), and nothing is cut. Only what lies behind the last whole batch of
- * the last segment is a torn tail, never acknowledged to anybody, and is cut. A batch counts whole or not at all.
+ * A batch is what one append wrote and one fsync made durable. Batches are numbered consecutively across segments. Each
+ * segment opens with a start record. An entry replaces whatever the log held from its index onward. A reset empties the
+ * log, because a snapshot that ends at the given entry has replaced it.
+ *
+ * A batch is written only after the previous one is durable, so an invalid record that is followed by a later batch was
+ * once durable. That is corruption (CORRUPT_LOG), and nothing is truncated. Only the bytes after the last complete
+ * batch of the last segment are a torn tail, which was never acknowledged and is truncated. A batch counts entirely or
+ * not at all.
+ *
  * Compare: etcd's wal package; Alagappan et al., "Protocol-Aware Recovery for Consensus-Based Storage" (FAST 2018).
  */
 import type { Entry, EntryType } from '@fleetmq/raft';
@@ -115,7 +122,7 @@ function decodeBody(body: Uint8Array): Omit<Framed, 'next'> {
     default:
       throw new DomainError(
         'CORRUPT_LOG',
-        `the write-ahead log has a record of kind ${first}; a newer version wrote it`,
+        `the write-ahead log has a record of unknown kind ${first}, written by a newer version`,
       );
   }
 }
@@ -125,7 +132,7 @@ function decodeEntry(reader: WireReader, body: Uint8Array): Entry {
   const index = reader.varint() as LogIndex;
   const type = entryTypes[reader.varint()];
   if (type === undefined)
-    throw new DomainError('CORRUPT_LOG', `entry ${index} of the write-ahead log has no known type`);
+    throw new DomainError('CORRUPT_LOG', `entry ${index} of the write-ahead log has an unknown type`);
   return { term, index, type, data: body.slice(reader.position) };
 }
 
@@ -167,11 +174,11 @@ export function recoverWal(files: readonly SegmentBytes[], checksum: Checksum): 
     const isLast = position === files.length - 1;
     const before = files[position - 1];
     if (before !== undefined && file.segment !== before.segment + 1) {
-      throw corrupt(file.segment, 0, `follows segment ${before.segment}: one between them is missing`);
+      throw corrupt(file.segment, 0, `follows segment ${before.segment}, so a segment between them is missing`);
     }
     const read = readSegment(file, { checksum, lastBatch: position === 0 ? undefined : lastBatch, log });
     if (read.end < file.bytes.length) {
-      if (!isLast) throw corrupt(file.segment, read.end, 'is damaged, and a later segment follows');
+      if (!isLast) throw corrupt(file.segment, read.end, 'is corrupt and is not the last segment');
       refuseIfDurable(file, read, checksum);
       tornBytes = file.bytes.length - read.end;
     }
@@ -202,8 +209,7 @@ function readSegment(
     const framed = readRecord(bytes, position, context.checksum);
     if (framed === undefined) return { tail, end, lastBatch, lastIndex };
     const isFirst = position === 0;
-    if (isFirst !== (framed.record.kind === 'start'))
-      throw corrupt(segment, position, 'has a start record out of place');
+    if (isFirst !== (framed.record.kind === 'start')) throw corrupt(segment, position, 'has a misplaced start record');
     if (framed.record.kind === 'start') checkStart(framed.record, segment);
     const isContinued = pending.length > 0;
     const expected = lastBatch + 1;
@@ -213,7 +219,7 @@ function readSegment(
       throw corrupt(
         segment,
         position,
-        `has batch ${framed.batch} where ${expected} ${isContinued ? 'goes on' : 'begins'}`,
+        `has batch ${framed.batch} where batch ${expected} should ${isContinued ? 'continue' : 'begin'}`,
       );
     }
     if (isFree) lastBatch = framed.batch - 1;
@@ -233,9 +239,9 @@ function readSegment(
 
 function checkStart(record: Extract<WalRecord, { kind: 'start' }>, segment: number): void {
   if (record.version !== walVersion) {
-    throw corrupt(segment, 0, `has format ${record.version}; this version reads format ${walVersion}`);
+    throw corrupt(segment, 0, `has format ${record.version}, but this version reads format ${walVersion}`);
   }
-  if (record.segment !== segment) throw corrupt(segment, 0, `says that it is segment ${record.segment}`);
+  if (record.segment !== segment) throw corrupt(segment, 0, `identifies itself as segment ${record.segment}`);
 }
 
 /** A whole record of a batch behind the torn one proves that the torn one was durable once. */
@@ -244,7 +250,7 @@ function refuseIfDurable(file: SegmentBytes, read: ReadSegment, checksum: Checks
   for (let position = read.end; position + headBytes < bytes.length; position++) {
     const framed = readRecord(bytes, position, checksum);
     if (framed !== undefined && framed.batch > read.lastBatch + 1) {
-      throw corrupt(segment, read.end, `is damaged, and batch ${framed.batch} follows at byte ${position}`);
+      throw corrupt(segment, read.end, `is corrupt before batch ${framed.batch}, which is at byte ${position}`);
     }
   }
 }
@@ -274,7 +280,11 @@ class ReplayedLog {
     const first = this.entries[0];
     const position = first === undefined ? 0 : Math.max(0, entry.index - first.index);
     if (position > this.entries.length) {
-      throw corrupt(segment, 0, `has entry ${entry.index} where ${(first?.index ?? 0) + this.entries.length} is next`);
+      throw corrupt(
+        segment,
+        0,
+        `has entry ${entry.index} where ${(first?.index ?? 0) + this.entries.length} was expected`,
+      );
     }
     this.entries.length = position;
     this.entries.push(entry);
@@ -284,7 +294,7 @@ class ReplayedLog {
 function corrupt(segment: number, position: number, what: string): DomainError {
   return new DomainError(
     'CORRUPT_LOG',
-    `segment ${segment} of the write-ahead log ${what} (byte ${position}): this node must not vote with it; ` +
-      'bring the file back from a copy of this disk, or replace the node',
+    `segment ${segment} of the write-ahead log ${what} (byte ${position}), and this node must not ` +
+      'vote with it: restore the file from a copy of this disk, or replace the node',
   );
 }

@@ -1,7 +1,7 @@
 /**
- * The queue of disk writes beside the loop of the Raft driver: worked off in order, and what waits is made durable together.
- * It knows nothing of what rests on a write: that is told when the write is durable, and not at all after a failure, which
- * `run` throws.
+ * The queue of disk writes that runs alongside the Raft driver's loop. Writes are processed in order, and those that
+ * are queued together share one sync. The queue does not know what depends on a write; it only reports when the write
+ * is durable. After a failure it reports nothing, and `run` throws.
  */
 import type { Message } from '@fleetmq/raft';
 import { assert, type Clock, Ring } from '@fleetmq/shared';
@@ -37,7 +37,7 @@ export class WriteQueue {
 
   /** A MsgStorageAppend. */
   push(write: Message): void {
-    assert(this.#writes.push(write), `${this.#writes.capacity} writes wait for the disk`);
+    assert(this.#writes.push(write), `the write queue is full (${this.#writes.capacity} writes pending)`);
     this.#wake?.();
   }
 
