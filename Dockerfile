@@ -11,6 +11,7 @@ COPY packages/log/package.json packages/log/
 COPY packages/metadata/package.json packages/metadata/
 COPY packages/raft/package.json packages/raft/
 COPY packages/record/package.json packages/record/
+COPY packages/security/package.json packages/security/
 COPY packages/shared/package.json packages/shared/
 COPY services/broker/package.json services/broker/
 COPY services/controller/package.json services/controller/

@@ -319,6 +319,19 @@ importers:
         specifier: 0.0.13
         version: 0.0.13
 
+  packages/security:
+    dependencies:
+      '@fleetmq/metadata':
+        specifier: workspace:*
+        version: link:../metadata
+      '@fleetmq/shared':
+        specifier: workspace:*
+        version: link:../shared
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+
   packages/shared:
     dependencies:
       '@bufbuild/protobuf':
@@ -499,6 +512,9 @@ importers:
       '@fleetmq/raft':
         specifier: workspace:*
         version: link:../../packages/raft
+      '@fleetmq/security':
+        specifier: workspace:*
+        version: link:../../packages/security
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../../packages/shared

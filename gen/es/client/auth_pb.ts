@@ -2,7 +2,7 @@
 // @generated from file client/auth.proto (package rustmq.client, syntax proto3)
 /* eslint-disable */
 
-// Logging in (SASL exchange) and session tokens.
+// Logins and tokens.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -12,13 +12,15 @@ import type { AuthenticationRequestSchema, AuthenticationResponseSchema } from "
 import { file_common_metadata } from "../common/metadata_pb.ts";
 import type { ApiVersion } from "../common/types_pb.ts";
 import { file_common_types } from "../common/types_pb.ts";
+import type { Duration, Timestamp } from "@bufbuild/protobuf/wkt";
+import { file_google_protobuf_duration, file_google_protobuf_timestamp } from "@bufbuild/protobuf/wkt";
 import type { Message } from "@bufbuild/protobuf";
 
 /**
  * Describes the file client/auth.proto.
  */
 export const file_client_auth: GenFile = /*@__PURE__*/
-  fileDesc("ChFjbGllbnQvYXV0aC5wcm90bxINcnVzdG1xLmNsaWVudCI7Cg1Mb2dvdXRSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24iVQoOTG9nb3V0UmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkysQEKC0F1dGhTZXJ2aWNlElsKDEF1dGhlbnRpY2F0ZRIkLnJ1c3RtcS5jb21tb24uQXV0aGVudGljYXRpb25SZXF1ZXN0GiUucnVzdG1xLmNvbW1vbi5BdXRoZW50aWNhdGlvblJlc3BvbnNlEkUKBkxvZ291dBIcLnJ1c3RtcS5jbGllbnQuTG9nb3V0UmVxdWVzdBodLnJ1c3RtcS5jbGllbnQuTG9nb3V0UmVzcG9uc2ViBnByb3RvMw", [file_common_errors, file_common_metadata, file_common_types]);
+  fileDesc("ChFjbGllbnQvYXV0aC5wcm90bxINcnVzdG1xLmNsaWVudCI7Cg1Mb2dvdXRSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24iVQoOTG9nb3V0UmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkiWgoFR3JhbnQSEQoJb3BlcmF0aW9uGAEgASgJEhUKDXJlc291cmNlX3R5cGUYAiABKAkSFQoNcmVzb3VyY2VfbmFtZRgDIAEoCRIQCghwcmVmaXhlZBgEIAEoCCKlAQoSQ3JlYXRlVG9rZW5SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEiMKBXNjb3BlGAMgAygLMhQucnVzdG1xLmNsaWVudC5HcmFudBIrCghsaWZldGltZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiKYAQoTQ3JlYXRlVG9rZW5SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgV0b2tlbhgDIAEoCRItCgpleHBpcmVzX2luGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIjsKDVdob0FtSVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbiLdAQoOV2hvQW1JUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSEQoJcHJpbmNpcGFsGAMgASgJEg4KBmdyb3VwcxgEIAMoCRIOCgZtZXRob2QYBSABKAkSLgoKZXhwaXJlc19hdBgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASIwoFc2NvcGUYByADKAsyFC5ydXN0bXEuY2xpZW50LkdyYW50IkUKF0xpc3RMb2dpbk1ldGhvZHNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24isgEKGExpc3RMb2dpbk1ldGhvZHNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIVCg1zZWN1cml0eV9tb2RlGAMgASgJEg8KB21ldGhvZHMYBCADKAkSKQoEb2lkYxgFIAEoCzIbLnJ1c3RtcS5jbGllbnQuT2lkY1Byb3ZpZGVyIlMKDE9pZGNQcm92aWRlchIOCgZpc3N1ZXIYASABKAkSEAoIYXVkaWVuY2UYAiABKAkSEQoJY2xpZW50X2lkGAMgASgJEg4KBnNjb3BlcxgEIAMoCTKzAwoLQXV0aFNlcnZpY2USWwoMQXV0aGVudGljYXRlEiQucnVzdG1xLmNvbW1vbi5BdXRoZW50aWNhdGlvblJlcXVlc3QaJS5ydXN0bXEuY29tbW9uLkF1dGhlbnRpY2F0aW9uUmVzcG9uc2USRQoGTG9nb3V0EhwucnVzdG1xLmNsaWVudC5Mb2dvdXRSZXF1ZXN0Gh0ucnVzdG1xLmNsaWVudC5Mb2dvdXRSZXNwb25zZRJUCgtDcmVhdGVUb2tlbhIhLnJ1c3RtcS5jbGllbnQuQ3JlYXRlVG9rZW5SZXF1ZXN0GiIucnVzdG1xLmNsaWVudC5DcmVhdGVUb2tlblJlc3BvbnNlEkUKBldob0FtSRIcLnJ1c3RtcS5jbGllbnQuV2hvQW1JUmVxdWVzdBodLnJ1c3RtcS5jbGllbnQuV2hvQW1JUmVzcG9uc2USYwoQTGlzdExvZ2luTWV0aG9kcxImLnJ1c3RtcS5jbGllbnQuTGlzdExvZ2luTWV0aG9kc1JlcXVlc3QaJy5ydXN0bXEuY2xpZW50Lkxpc3RMb2dpbk1ldGhvZHNSZXNwb25zZWIGcHJvdG8z", [file_common_errors, file_common_metadata, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * Ends a session.
@@ -27,7 +29,7 @@ export const file_client_auth: GenFile = /*@__PURE__*/
  */
 export type LogoutRequest = Message<"rustmq.client.LogoutRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version. Absent means 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
@@ -42,20 +44,20 @@ export const LogoutRequestSchema: GenMessage<LogoutRequest> = /*@__PURE__*/
   messageDesc(file_client_auth, 0);
 
 /**
- * Result of a logout.
+ * The result of Logout.
  *
  * @generated from message rustmq.client.LogoutResponse
  */
 export type LogoutResponse = Message<"rustmq.client.LogoutResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * What went wrong and what to do next.
    *
    * @generated from field: string error_message = 2;
    */
@@ -70,13 +72,336 @@ export const LogoutResponseSchema: GenMessage<LogoutResponse> = /*@__PURE__*/
   messageDesc(file_client_auth, 1);
 
 /**
- * The only service, beside health, that answers without credentials.
+ * One permission in the scope of a token.
+ *
+ * @generated from message rustmq.client.Grant
+ */
+export type Grant = Message<"rustmq.client.Grant"> & {
+  /**
+   * "READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE" or "ALL".
+   *
+   * @generated from field: string operation = 1;
+   */
+  operation: string;
+
+  /**
+   * As in an ACL: "topic", "group", "transactional_id", "cluster", "user" or "token".
+   *
+   * @generated from field: string resource_type = 2;
+   */
+  resourceType: string;
+
+  /**
+   * A name, a prefix, or "*" for every resource of the type.
+   *
+   * @generated from field: string resource_name = 3;
+   */
+  resourceName: string;
+
+  /**
+   * Whether resource_name is a prefix.
+   *
+   * @generated from field: bool prefixed = 4;
+   */
+  prefixed: boolean;
+};
+
+/**
+ * Describes the message rustmq.client.Grant.
+ * Use `create(GrantSchema)` to create a new message.
+ */
+export const GrantSchema: GenMessage<Grant> = /*@__PURE__*/
+  messageDesc(file_client_auth, 2);
+
+/**
+ * Creates a scoped token. It acts as the caller, and allows only what both its scope and the caller's ACLs allow.
+ *
+ * @generated from message rustmq.client.CreateTokenRequest
+ */
+export type CreateTokenRequest = Message<"rustmq.client.CreateTokenRequest"> & {
+  /**
+   * The API version. Absent means 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * Identifies the client in logs, metrics and quotas.
+   *
+   * @generated from field: string client_id = 2;
+   */
+  clientId: string;
+
+  /**
+   * 1 to 32 grants.
+   *
+   * @generated from field: repeated rustmq.client.Grant scope = 3;
+   */
+  scope: Grant[];
+
+  /**
+   * How long the token is valid. The default is 15 minutes.
+   *
+   * @generated from field: google.protobuf.Duration lifetime = 4;
+   */
+  lifetime?: Duration | undefined;
+};
+
+/**
+ * Describes the message rustmq.client.CreateTokenRequest.
+ * Use `create(CreateTokenRequestSchema)` to create a new message.
+ */
+export const CreateTokenRequestSchema: GenMessage<CreateTokenRequest> = /*@__PURE__*/
+  messageDesc(file_client_auth, 3);
+
+/**
+ * The result of CreateToken.
+ *
+ * @generated from message rustmq.client.CreateTokenResponse
+ */
+export type CreateTokenResponse = Message<"rustmq.client.CreateTokenResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * What went wrong and what to do next.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * The token as text, ready for the header "authorization: Bearer TOKEN".
+   *
+   * @generated from field: string token = 3;
+   */
+  token: string;
+
+  /**
+   * How long the token is valid.
+   *
+   * @generated from field: google.protobuf.Duration expires_in = 4;
+   */
+  expiresIn?: Duration | undefined;
+};
+
+/**
+ * Describes the message rustmq.client.CreateTokenResponse.
+ * Use `create(CreateTokenResponseSchema)` to create a new message.
+ */
+export const CreateTokenResponseSchema: GenMessage<CreateTokenResponse> = /*@__PURE__*/
+  messageDesc(file_client_auth, 4);
+
+/**
+ * Asks for the caller's identity.
+ *
+ * @generated from message rustmq.client.WhoAmIRequest
+ */
+export type WhoAmIRequest = Message<"rustmq.client.WhoAmIRequest"> & {
+  /**
+   * The API version. Absent means 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+};
+
+/**
+ * Describes the message rustmq.client.WhoAmIRequest.
+ * Use `create(WhoAmIRequestSchema)` to create a new message.
+ */
+export const WhoAmIRequestSchema: GenMessage<WhoAmIRequest> = /*@__PURE__*/
+  messageDesc(file_client_auth, 5);
+
+/**
+ * The caller's identity.
+ *
+ * @generated from message rustmq.client.WhoAmIResponse
+ */
+export type WhoAmIResponse = Message<"rustmq.client.WhoAmIResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * What went wrong and what to do next.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * The principal as ACLs name it, such as "User:alice". In open mode it is "User:ANONYMOUS".
+   *
+   * @generated from field: string principal = 3;
+   */
+  principal: string;
+
+  /**
+   * The caller's groups as ACLs name them. They begin with "Group:".
+   *
+   * @generated from field: repeated string groups = 4;
+   */
+  groups: string[];
+
+  /**
+   * How the caller authenticated: "password", "certificate", "oidc", or "none" in open mode.
+   *
+   * @generated from field: string method = 5;
+   */
+  method: string;
+
+  /**
+   * When the credentials expire. Absent in open mode.
+   *
+   * @generated from field: google.protobuf.Timestamp expires_at = 6;
+   */
+  expiresAt?: Timestamp | undefined;
+
+  /**
+   * The scope of a scoped token. Empty for all other credentials.
+   *
+   * @generated from field: repeated rustmq.client.Grant scope = 7;
+   */
+  scope: Grant[];
+};
+
+/**
+ * Describes the message rustmq.client.WhoAmIResponse.
+ * Use `create(WhoAmIResponseSchema)` to create a new message.
+ */
+export const WhoAmIResponseSchema: GenMessage<WhoAmIResponse> = /*@__PURE__*/
+  messageDesc(file_client_auth, 6);
+
+/**
+ * Asks how a client can log in.
+ *
+ * @generated from message rustmq.client.ListLoginMethodsRequest
+ */
+export type ListLoginMethodsRequest = Message<"rustmq.client.ListLoginMethodsRequest"> & {
+  /**
+   * The API version. Absent means 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+};
+
+/**
+ * Describes the message rustmq.client.ListLoginMethodsRequest.
+ * Use `create(ListLoginMethodsRequestSchema)` to create a new message.
+ */
+export const ListLoginMethodsRequestSchema: GenMessage<ListLoginMethodsRequest> = /*@__PURE__*/
+  messageDesc(file_client_auth, 7);
+
+/**
+ * The ways to log in.
+ *
+ * @generated from message rustmq.client.ListLoginMethodsResponse
+ */
+export type ListLoginMethodsResponse = Message<"rustmq.client.ListLoginMethodsResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * What went wrong and what to do next.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * "open" or "secured". An open cluster needs no login.
+   *
+   * @generated from field: string security_mode = 3;
+   */
+  securityMode: string;
+
+  /**
+   * Those of "SCRAM-SHA-256", "PLAIN", "certificate" and "oidc" that this listener accepts.
+   *
+   * @generated from field: repeated string methods = 4;
+   */
+  methods: string[];
+
+  /**
+   * Present if "oidc" is among the methods.
+   *
+   * @generated from field: rustmq.client.OidcProvider oidc = 5;
+   */
+  oidc?: OidcProvider | undefined;
+};
+
+/**
+ * Describes the message rustmq.client.ListLoginMethodsResponse.
+ * Use `create(ListLoginMethodsResponseSchema)` to create a new message.
+ */
+export const ListLoginMethodsResponseSchema: GenMessage<ListLoginMethodsResponse> = /*@__PURE__*/
+  messageDesc(file_client_auth, 8);
+
+/**
+ * The OpenID Connect provider whose access tokens the cluster accepts as bearer tokens.
+ *
+ * @generated from message rustmq.client.OidcProvider
+ */
+export type OidcProvider = Message<"rustmq.client.OidcProvider"> & {
+  /**
+   * The issuer URL.
+   *
+   * @generated from field: string issuer = 1;
+   */
+  issuer: string;
+
+  /**
+   * The audience that tokens must have.
+   *
+   * @generated from field: string audience = 2;
+   */
+  audience: string;
+
+  /**
+   * The public client ID for interactive logins. Empty if none is configured.
+   *
+   * @generated from field: string client_id = 3;
+   */
+  clientId: string;
+
+  /**
+   * The OAuth scopes that an interactive login requests.
+   *
+   * @generated from field: repeated string scopes = 4;
+   */
+  scopes: string[];
+};
+
+/**
+ * Describes the message rustmq.client.OidcProvider.
+ * Use `create(OidcProviderSchema)` to create a new message.
+ */
+export const OidcProviderSchema: GenMessage<OidcProvider> = /*@__PURE__*/
+  messageDesc(file_client_auth, 9);
+
+/**
+ * Served by gateways and on the client listener of brokers. Authenticate and ListLoginMethods need no credentials.
+ * Every other call carries a token in the header "authorization: Bearer TOKEN", or uses a client certificate.
  *
  * @generated from service rustmq.client.AuthService
  */
 export const AuthService: GenService<{
   /**
-   * One step of a login; SCRAM-SHA-256 (RFC 5802, RFC 7677) takes two, PLAIN one.
+   * Performs one step of a login. SCRAM-SHA-256 (RFC 5802, RFC 7677) takes two steps, and PLAIN takes one.
    *
    * @generated from rpc rustmq.client.AuthService.Authenticate
    */
@@ -86,7 +411,7 @@ export const AuthService: GenService<{
     output: typeof AuthenticationResponseSchema;
   },
   /**
-   * Ends the session of the token that the call carries.
+   * Revokes the token that the call carries, on every node.
    *
    * @generated from rpc rustmq.client.AuthService.Logout
    */
@@ -94,6 +419,36 @@ export const AuthService: GenService<{
     methodKind: "unary";
     input: typeof LogoutRequestSchema;
     output: typeof LogoutResponseSchema;
+  },
+  /**
+   * Creates a short-lived token that is limited to some resources and operations, for example for a browser.
+   *
+   * @generated from rpc rustmq.client.AuthService.CreateToken
+   */
+  createToken: {
+    methodKind: "unary";
+    input: typeof CreateTokenRequestSchema;
+    output: typeof CreateTokenResponseSchema;
+  },
+  /**
+   * Returns the identity of the caller.
+   *
+   * @generated from rpc rustmq.client.AuthService.WhoAmI
+   */
+  whoAmI: {
+    methodKind: "unary";
+    input: typeof WhoAmIRequestSchema;
+    output: typeof WhoAmIResponseSchema;
+  },
+  /**
+   * Returns the ways in which a client can log in.
+   *
+   * @generated from rpc rustmq.client.AuthService.ListLoginMethods
+   */
+  listLoginMethods: {
+    methodKind: "unary";
+    input: typeof ListLoginMethodsRequestSchema;
+    output: typeof ListLoginMethodsResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_client_auth, 0);

@@ -7,6 +7,7 @@
  */
 import type { BrokerId, TopicId } from '@fleetmq/shared';
 import { equalValues } from './equal.ts';
+import { type SecurityEntry, securityKey } from './security.ts';
 import type {
   BrokerImage,
   ClusterImage,
@@ -25,7 +26,9 @@ export type MetadataEvent =
   | { readonly kind: 'partition-changed'; readonly partition: PartitionImage }
   | { readonly kind: 'cluster-changed'; readonly cluster: ClusterImage }
   | { readonly kind: 'reassignment-changed'; readonly reassignment: ReassignmentImage }
-  | { readonly kind: 'reassignment-removed'; readonly reassignmentId: string };
+  | { readonly kind: 'reassignment-removed'; readonly reassignmentId: string }
+  | { readonly kind: 'security-changed'; readonly entry: SecurityEntry }
+  | { readonly kind: 'security-removed'; readonly key: string };
 
 /**
  * Events that turn `before` into `after`, in an order that keeps every step valid: removed topics first (a name may have
@@ -58,6 +61,13 @@ export function differenceOf(before: MetadataSnapshotImage, after: MetadataSnaps
   }
   for (const reassignment of changed(before.reassignments, after.reassignments, (each) => each.reassignmentId)) {
     events.push({ kind: 'reassignment-changed', reassignment });
+  }
+  const securityAfter = byKey(after.security ?? [], securityKey);
+  for (const key of (before.security ?? []).map(securityKey)) {
+    if (!securityAfter.has(key)) events.push({ kind: 'security-removed', key });
+  }
+  for (const entry of changed(before.security ?? [], after.security ?? [], securityKey)) {
+    events.push({ kind: 'security-changed', entry });
   }
   return events;
 }

@@ -10,6 +10,7 @@
 import { assert, type BrokerId, type MetadataVersion, type TopicId, unreachable } from '@fleetmq/shared';
 import { type MetadataEvent, partitionKey } from './events.ts';
 import { type BrokerHolding, Holdings } from './holdings.ts';
+import { SecurityImage, type SecurityView } from './security-image.ts';
 import {
   type BrokerImage,
   type ClusterImage,
@@ -40,6 +41,7 @@ export class MetadataImage {
   /** The partitions that move, by their keys. */
   readonly #moving = new Map<string, PartitionImage>();
   readonly #reassignments = new Map<string, ReassignmentImage>();
+  readonly #security = new SecurityImage();
   #sortedBrokers: readonly BrokerImage[] | undefined;
   #sortedTopics: readonly TopicImage[] | undefined;
   /** Names of topics that have changed since they were sorted. */
@@ -62,6 +64,7 @@ export class MetadataImage {
       ...topics,
       ...partitions,
       ...reassignments,
+      ...(snapshot.security ?? []).map((entry): MetadataEvent => ({ kind: 'security-changed', entry })),
     ]);
     return image;
   }
@@ -73,6 +76,11 @@ export class MetadataImage {
 
   get cluster(): ClusterImage {
     return this.#cluster;
+  }
+
+  /** Users, ACLs, quotas, token keys and revoked sessions. */
+  get security(): SecurityView {
+    return this.#security;
   }
 
   broker(brokerId: BrokerId): BrokerImage | undefined {
@@ -164,6 +172,7 @@ export class MetadataImage {
   /** All of it, sorted by ids. */
   snapshot(): MetadataSnapshotImage {
     const topics = [...this.#topics.values()].sort((left, right) => compareText(left.topicId, right.topicId));
+    const security = this.#security.all();
     return {
       version: this.#version,
       cluster: this.#cluster,
@@ -171,6 +180,7 @@ export class MetadataImage {
       topics,
       partitions: topics.flatMap((topic) => this.partitions(topic.topicId)),
       reassignments: this.reassignments(),
+      ...(security.length > 0 && { security }),
     };
   }
 
@@ -201,6 +211,12 @@ export class MetadataImage {
         return;
       case 'reassignment-removed':
         this.#reassignments.delete(event.reassignmentId);
+        return;
+      case 'security-changed':
+        this.#security.put(event.entry);
+        return;
+      case 'security-removed':
+        this.#security.remove(event.key);
         return;
       default:
         unreachable(event);

@@ -16,6 +16,8 @@ export type { BrokerHolding } from './holdings.ts';
 export { MetadataImage } from './image.ts';
 export { groupsTopic, isInternalTopic, partitionOfId, transactionsTopic } from './internal-topics.ts';
 export { joinSnapshotParts, snapshotParts } from './parts.ts';
+export * from './security.ts';
+export type { SecurityView } from './security-image.ts';
 export {
   describeClusterConfig,
   describeTopicConfig,

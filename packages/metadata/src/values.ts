@@ -14,6 +14,7 @@ import type {
   PartitionId,
   TopicId,
 } from '@fleetmq/shared';
+import type { SecurityEntry } from './security.ts';
 
 /** Which listener of a node an address belongs to. */
 export type ListenerName = 'client' | 'internal' | 'ops';
@@ -134,6 +135,8 @@ export interface MetadataSnapshotImage {
   readonly topics: readonly TopicImage[];
   readonly partitions: readonly PartitionImage[];
   readonly reassignments: readonly ReassignmentImage[];
+  /** Absent if there are none. */
+  readonly security?: readonly SecurityEntry[];
 }
 
 /** The id that stands for "no broker". */

@@ -11,6 +11,7 @@ import {
 } from '@fleetmq/gen/controller/metadata_log';
 import { emptyCluster, type MetadataEvent, type MetadataSnapshotImage } from '@fleetmq/metadata';
 import { DomainError, type MetadataVersion, toSafeInteger, unreachable } from '@fleetmq/shared';
+import { securityEntryFromProto, securityEntryToProto } from './security.ts';
 import {
   brokerFromMessage,
   brokerIdFromProto,
@@ -48,6 +49,10 @@ function eventCase(event: MetadataEvent): EventMessage['event'] {
       return { case: 'reassignmentChanged', value: reassignmentStateMessage(event.reassignment) };
     case 'reassignment-removed':
       return { case: 'reassignmentRemoved', value: event.reassignmentId };
+    case 'security-changed':
+      return { case: 'securityChanged', value: securityEntryToProto(event.entry) };
+    case 'security-removed':
+      return { case: 'securityRemoved', value: event.key };
     default:
       return unreachable(event);
   }
@@ -73,6 +78,10 @@ export function eventFromProto(message: EventMessage): MetadataEvent {
       return { kind: 'reassignment-changed', reassignment: reassignmentFromMessage(event.value) };
     case 'reassignmentRemoved':
       return { kind: 'reassignment-removed', reassignmentId: event.value };
+    case 'securityChanged':
+      return { kind: 'security-changed', entry: securityEntryFromProto(event.value) };
+    case 'securityRemoved':
+      return { kind: 'security-removed', key: event.value };
     case undefined:
       throw new DomainError(
         'UNSUPPORTED_VERSION',
@@ -91,6 +100,7 @@ export function snapshotToProto(snapshot: MetadataSnapshotImage): MetadataSnapsh
     topics: snapshot.topics.map(topicStateMessage),
     partitions: snapshot.partitions.map(partitionStateMessage),
     reassignments: snapshot.reassignments.map(reassignmentStateMessage),
+    security: (snapshot.security ?? []).map(securityEntryToProto),
   });
 }
 
@@ -102,5 +112,6 @@ export function snapshotFromProto(message: MetadataSnapshot): MetadataSnapshotIm
     topics: message.topics.map(topicFromMessage),
     partitions: message.partitions.map(partitionFromMessage),
     reassignments: message.reassignments.map(reassignmentFromMessage),
+    ...(message.security.length > 0 && { security: message.security.map(securityEntryFromProto) }),
   };
 }

@@ -16,6 +16,7 @@ import {
 } from '@fleetmq/metadata';
 import { concatBytes, type TopicId, WireWriter } from '@fleetmq/shared';
 import { PartitionWriter } from './partition-bytes.ts';
+import { securityEntryToProto } from './security.ts';
 import { brokerStateMessage, clusterStateMessage, reassignmentStateMessage, topicStateMessage } from './values.ts';
 
 interface Page {
@@ -27,6 +28,7 @@ interface Page {
 /** Number of the field in MetadataSnapshot. */
 const partitionsField = 5;
 const piecePartitions = 1_000;
+const pieceSecurityEntries = 200;
 
 export class SnapshotPages {
   readonly #image: MetadataImage;
@@ -35,6 +37,8 @@ export class SnapshotPages {
   readonly #pages = new Map<number, Page>();
   /** The others. */
   readonly #stale = new Set<number>();
+  /** Undefined after a security entry has changed. */
+  #security: readonly Uint8Array[] | undefined;
 
   constructor(image: MetadataImage) {
     this.#image = image;
@@ -52,6 +56,7 @@ export class SnapshotPages {
         noted = topicId;
       } else if (event.kind === 'topic-changed') this.#noteTopic(event.topic.topicId);
       else if (event.kind === 'topic-removed') this.#forgetTopic(event.topicId);
+      else if (event.kind === 'security-changed' || event.kind === 'security-removed') this.#security = undefined;
     }
   }
 
@@ -76,6 +81,7 @@ export class SnapshotPages {
         ...(membership === undefined ? {} : { membership }),
         reassignments: this.#image.reassignments().map(reassignmentStateMessage),
       }),
+      ...this.#securityPieces(),
     ]);
   }
 
@@ -89,7 +95,8 @@ export class SnapshotPages {
     const reassignments = encodeFields({ reassignments: this.#image.reassignments().map(reassignmentStateMessage) });
     const parts: Uint8Array[][] = [[head, brokers, reassignments]];
     let bytes = brokers.length + reassignments.length;
-    for (const piece of this.#upToDate().flatMap(({ topics, partitions }) => [topics, ...partitions])) {
+    const pages = this.#upToDate().flatMap(({ topics, partitions }) => [topics, ...partitions]);
+    for (const piece of [...pages, ...this.#securityPieces()]) {
       if (bytes > 0 && bytes + piece.length > bytesMax) {
         parts.push([head]);
         bytes = 0;
@@ -98,6 +105,19 @@ export class SnapshotPages {
       bytes += piece.length;
     }
     return parts;
+  }
+
+  #securityPieces(): readonly Uint8Array[] {
+    if (this.#security !== undefined) return this.#security;
+    const entries = this.#image.security.all();
+    const pieces: Uint8Array[] = [];
+    for (let from = 0; from < entries.length; from += pieceSecurityEntries) {
+      pieces.push(
+        encodeFields({ security: entries.slice(from, from + pieceSecurityEntries).map(securityEntryToProto) }),
+      );
+    }
+    this.#security = pieces;
+    return pieces;
   }
 
   #head(brokers: readonly BrokerImage[]): Uint8Array {

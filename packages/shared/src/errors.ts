@@ -185,6 +185,7 @@ export const errorCatalogue = {
     false,
     'retry CommitTransaction to get the next epoch; the transaction can no longer be aborted',
   ),
+  USER_NOT_FOUND: entry(46, 'not_found', false, 'check the name against the list of users'),
 } as const satisfies Record<string, ErrorEntry>;
 
 export type ErrorName = keyof typeof errorCatalogue;

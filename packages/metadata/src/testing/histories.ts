@@ -10,6 +10,7 @@ import type {
 } from '@fleetmq/shared';
 import fc from 'fast-check';
 import { type BrokerImage, type MetadataEvent, MetadataImage, type PartitionImage, type TopicImage } from '../index.ts';
+import { type SecurityEntry, securityKey } from '../security.ts';
 
 export interface Step {
   readonly version: MetadataVersion;
@@ -27,6 +28,8 @@ interface Choice {
     | 'cluster'
     | 'reassignment'
     | 'reassignment-gone'
+    | 'security'
+    | 'security-gone'
     | 'nothing';
   readonly which: number;
   readonly value: number;
@@ -44,6 +47,9 @@ const whats = [
   'cluster',
   'reassignment',
   'reassignment-gone',
+  'security',
+  'security',
+  'security-gone',
   'nothing',
 ];
 const choice = fc.record({
@@ -112,6 +118,10 @@ function eventsOf(image: MetadataImage, { what, which, value }: Choice, index: n
       ];
     case 'reassignment-gone':
       return [{ kind: 'reassignment-removed', reassignmentId: `r${which}` }];
+    case 'security':
+      return [{ kind: 'security-changed', entry: someSecurityEntry(which, value, index) }];
+    case 'security-gone':
+      return [{ kind: 'security-removed', key: securityKey(someSecurityEntry(which, value, index)) }];
     case 'nothing':
       return [];
   }
@@ -181,4 +191,34 @@ export function somePartition(topicId: TopicId, partition: number, value: number
       ? { move: { reassignmentId: 'r', sourceReplicas: replicas.slice(0, 1), targetReplicas: replicas.slice(1) } }
       : {}),
   };
+}
+
+function someSecurityEntry(which: number, value: number, index: number): SecurityEntry {
+  const bytes = new Uint8Array(32).fill(value);
+  const name = `n${which % 2}`;
+  const entries: SecurityEntry[] = [
+    { kind: 'user', name, iterations: 4_096, salt: bytes, storedKey: bytes, serverKey: bytes, version: index },
+    {
+      kind: 'acl',
+      principal: 'User:*',
+      host: '*',
+      operation: 'READ',
+      allow: true,
+      resourceType: 'topic',
+      resourceName: name,
+      prefixed: false,
+      sequence: index,
+    },
+    {
+      kind: 'quota',
+      user: name,
+      clientId: '',
+      produceBytesPerSecond: value,
+      consumeBytesPerSecond: 0,
+      requestMsPerSecond: 0.5,
+    },
+    { kind: 'token-key', keyId: which, secret: bytes, createdAtMs: value },
+    { kind: 'revocation', sessionId: name, principal: 'User:a', expiresAtMs: value },
+  ];
+  return entries[value % entries.length];
 }

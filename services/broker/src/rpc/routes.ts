@@ -78,6 +78,9 @@ function streamingRoutes(): ServiceRoutes {
 function authRoutes(): ServiceRoutes {
   return typedRoutes(AuthService, {
     authenticate: () => unimplemented('Authenticate'),
+    createToken: () => unimplemented('CreateToken'),
+    whoAmI: () => unimplemented('WhoAmI'),
+    listLoginMethods: () => unimplemented('ListLoginMethods'),
     logout: () => unimplemented('Logout'),
   });
 }

@@ -5,7 +5,7 @@
  * A command says what shall happen and under which condition (epochs, counts); `apply.ts` decides. It holds everything
  * that was chosen at random or by a clock when it was proposed (ids, assignments), so that every node decides alike.
  */
-import type { EndpointImage, FeatureLevels, PartitionImage } from '@fleetmq/metadata';
+import type { EndpointImage, FeatureLevels, PartitionImage, SecurityEntry } from '@fleetmq/metadata';
 import type {
   BrokerEpoch,
   BrokerId,
@@ -190,6 +190,16 @@ export interface ElectUnclean {
   readonly partitionEpoch: PartitionEpoch;
 }
 
+/** Removes and then stores users, ACLs, quotas, token keys and revocations, in one step. */
+export interface AlterSecurity {
+  readonly kind: 'alter-security';
+  readonly put: readonly SecurityEntry[];
+  /** Keys from `securityKey`. */
+  readonly remove: readonly string[];
+  /** The command has no effect if a user exists. */
+  readonly onlyIfNoUsers: boolean;
+}
+
 export type MetadataCommand =
   | RegisterBroker
   | FenceBroker
@@ -209,7 +219,8 @@ export type MetadataCommand =
   | SetFeatures
   | ElectProven
   | ElectUnclean
-  | FailReplica;
+  | FailReplica
+  | AlterSecurity;
 
 export interface ProducerIdBlock {
   readonly first: bigint;
@@ -230,6 +241,8 @@ export interface CommandResults {
   'elect-unclean': PartitionImage;
   'allocate-producer-ids': ProducerIdBlock;
   'cancel-reassignment': CancelledMoves;
+  /** The number of entries removed. */
+  'alter-security': number;
 }
 
 export type ResultOf<Command extends MetadataCommand> = Command['kind'] extends keyof CommandResults

@@ -1,4 +1,4 @@
-/** AdminService: topics, the cluster's state, moves of replicas, controllers, features. Users, access rules and quotas are not built yet. */
+/** AdminService: topics, the cluster's state, moves of replicas, controllers, features, users, ACLs and quotas. */
 import { create } from '@bufbuild/protobuf';
 import type { ServiceImpl } from '@connectrpc/connect';
 import {
@@ -54,8 +54,9 @@ import {
 import { featuresToProto } from '../wire/features.ts';
 import { electedLeaderToProto, leaderChoiceFromProto } from '../wire/leaders.ts';
 import { listReassignments, plannedMoveToProto, wishFromProto } from '../wire/reassignments.ts';
+import { type SecurityCallsOptions, securityCalls } from './admin-security.ts';
 
-export interface AdminRoutesOptions {
+export interface AdminRoutesOptions extends SecurityCallsOptions {
   readonly image: () => MetadataImage;
   readonly topics: TopicAdmin;
   readonly sessions: BrokerSessions;
@@ -131,15 +132,7 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
         metadataVersion: BigInt(image().version),
       });
     },
-    upsertScramUser: () => refuse('SCRAM users'),
-    deleteScramUser: () => refuse('SCRAM users'),
-    listScramUsers: () => refuse('SCRAM users'),
-    createAcls: () => refuse('access rules'),
-    deleteAcls: () => refuse('access rules'),
-    listAcls: () => refuse('access rules'),
-    evaluateAcl: () => refuse('access rules'),
-    setQuotas: () => refuse('quotas'),
-    listQuotas: () => refuse('quotas'),
+    ...securityCalls(options),
   });
 }
 
@@ -281,8 +274,4 @@ function controllerCalls({ reads, quorum, members }: AdminRoutesOptions): Contro
       return create(TransferControllerResponseSchema, { leaderId, term: BigInt(term) });
     },
   };
-}
-
-function refuse(what: string): never {
-  throw new DomainError('UNIMPLEMENTED', `${what} are not built yet`);
 }

@@ -15,8 +15,16 @@ import {
   type RegisterBrokerCommand,
   type ReplicaMove as ReplicaMoveMessage,
 } from '@fleetmq/gen/controller/metadata_log';
+import type { AlterSecurityCommand } from '@fleetmq/gen/controller/security_state';
 import { compareText } from '@fleetmq/metadata';
-import { brokerIdFromProto, endpointFromProto, endpointToProto, topicIdFromProto } from '@fleetmq/metadata/wire';
+import {
+  brokerIdFromProto,
+  endpointFromProto,
+  endpointToProto,
+  securityEntryFromProto,
+  securityEntryToProto,
+  topicIdFromProto,
+} from '@fleetmq/metadata/wire';
 import {
   type BrokerEpoch,
   DomainError,
@@ -28,6 +36,7 @@ import {
   unreachable,
 } from '@fleetmq/shared';
 import type {
+  AlterSecurity,
   Assignment,
   BrokerLife,
   ChangeIsr,
@@ -53,16 +62,8 @@ export function decodeCommand(bytes: Uint8Array): MetadataCommand {
 
 function commandCase(command: MetadataCommand): CommandCase {
   switch (command.kind) {
-    case 'register-broker': {
-      const { endpoints, features, previousBrokerEpoch, ...rest } = command;
-      const value = {
-        ...rest,
-        previousBrokerEpoch: BigInt(previousBrokerEpoch),
-        endpoints: endpoints.map(endpointToProto),
-        features: toObject(features),
-      };
-      return { case: 'registerBroker', value };
-    }
+    case 'register-broker':
+      return { case: 'registerBroker', value: registerToProto(command) };
     case 'fence-broker':
       return { case: 'fenceBroker', value: lifeToProto(command) };
     case 'unfence-broker':
@@ -130,6 +131,8 @@ function commandCase(command: MetadataCommand): CommandCase {
       const { topicId, partition, targetId, partitionEpoch } = command;
       return { case: 'electUnclean', value: { topicId, partition, targetId, partitionEpoch } };
     }
+    case 'alter-security':
+      return { case: 'alterSecurity', value: securityToProto(command) };
     case 'set-features':
       return { case: 'setFeatures', value: { levels: toObject(command.levels) } };
     default:
@@ -204,6 +207,8 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
       return failureFromProto(command.value);
     case 'electUnclean':
       return uncleanFromProto(command.value);
+    case 'alterSecurity':
+      return securityFromProto(command.value);
     case 'setFeatures':
       return { kind: 'set-features', levels: toMap(command.value.levels) };
     case undefined:
@@ -214,6 +219,23 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
     default:
       return unreachable(command);
   }
+}
+
+function registerToProto({ endpoints, features, previousBrokerEpoch, ...rest }: RegisterBroker) {
+  return {
+    ...rest,
+    previousBrokerEpoch: BigInt(previousBrokerEpoch),
+    endpoints: endpoints.map(endpointToProto),
+    features: toObject(features),
+  };
+}
+
+function securityToProto({ put, remove, onlyIfNoUsers }: AlterSecurity) {
+  return { put: put.map(securityEntryToProto), remove: [...remove], onlyIfNoUsers };
+}
+
+function securityFromProto({ put, remove, onlyIfNoUsers }: AlterSecurityCommand): AlterSecurity {
+  return { kind: 'alter-security', put: put.map(securityEntryFromProto), remove, onlyIfNoUsers };
 }
 
 function drainToProto(command: DrainBroker) {

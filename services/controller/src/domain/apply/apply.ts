@@ -22,6 +22,7 @@ import { applyAllocateProducerIds, applySetClusterId, applySetFeatures } from '.
 import { applyChangeIsr, applyElectLeader, applyFailReplica } from './apply-partitions.ts';
 import { applyElectProven } from './apply-proven.ts';
 import { applyCancelReassignment, applyStartReassignment } from './apply-reassignments.ts';
+import { applyAlterSecurity } from './apply-security.ts';
 import { applyAddPartitions, applyAlterConfig, applyCreateTopic, applyDeleteTopic } from './apply-topics.ts';
 
 export type Outcome<Result> =
@@ -93,6 +94,8 @@ function decide(view: MetadataView, command: MetadataCommand, context: ApplyCont
       return applyFailReplica(view, command, context);
     case 'set-features':
       return applySetFeatures(view, command);
+    case 'alter-security':
+      return applyAlterSecurity(view, command, context);
     default:
       return unreachable(command);
   }

@@ -1,0 +1,73 @@
+/** Security entries of the metadata log, to and from their messages. */
+import { create, type Message } from '@bufbuild/protobuf';
+import { type SecurityEntry as EntryMessage, SecurityEntrySchema } from '@fleetmq/gen/controller/security_state';
+import type { AclOperation, ResourceType, SecurityEntry } from '@fleetmq/metadata';
+import { DomainError } from '@fleetmq/shared';
+
+export function securityEntryToProto(entry: SecurityEntry): EntryMessage {
+  switch (entry.kind) {
+    case 'user':
+      return create(SecurityEntrySchema, {
+        entry: { case: 'user', value: { ...entry, version: BigInt(entry.version) } },
+      });
+    case 'acl':
+      return create(SecurityEntrySchema, {
+        entry: { case: 'acl', value: { ...entry, sequence: BigInt(entry.sequence) } },
+      });
+    case 'quota': {
+      const produceBytesPerSecond = BigInt(entry.produceBytesPerSecond);
+      const consumeBytesPerSecond = BigInt(entry.consumeBytesPerSecond);
+      const value = { ...entry, produceBytesPerSecond, consumeBytesPerSecond };
+      return create(SecurityEntrySchema, { entry: { case: 'quota', value } });
+    }
+    case 'token-key': {
+      const value = { ...entry, createdAtMs: BigInt(entry.createdAtMs) };
+      return create(SecurityEntrySchema, { entry: { case: 'tokenKey', value } });
+    }
+    case 'revocation': {
+      const value = { ...entry, expiresAtMs: BigInt(entry.expiresAtMs) };
+      return create(SecurityEntrySchema, { entry: { case: 'revocation', value } });
+    }
+  }
+}
+
+/** Throws UNSUPPORTED_VERSION for a kind of entry that this version does not know. */
+export function securityEntryFromProto({ entry }: EntryMessage): SecurityEntry {
+  switch (entry.case) {
+    case 'user':
+      return { kind: 'user', ...fieldsOf(entry.value), version: Number(entry.value.version) };
+    case 'acl':
+      return {
+        kind: 'acl',
+        ...fieldsOf(entry.value),
+        operation: entry.value.operation as AclOperation,
+        resourceType: entry.value.resourceType as ResourceType,
+        sequence: Number(entry.value.sequence),
+      };
+    case 'quota':
+      return {
+        kind: 'quota',
+        ...fieldsOf(entry.value),
+        produceBytesPerSecond: Number(entry.value.produceBytesPerSecond),
+        consumeBytesPerSecond: Number(entry.value.consumeBytesPerSecond),
+      };
+    case 'tokenKey':
+      return { kind: 'token-key', ...fieldsOf(entry.value), createdAtMs: Number(entry.value.createdAtMs) };
+    case 'revocation':
+      return { kind: 'revocation', ...fieldsOf(entry.value), expiresAtMs: Number(entry.value.expiresAtMs) };
+    case undefined:
+      throw new DomainError(
+        'UNSUPPORTED_VERSION',
+        'the metadata has a security entry of an unknown kind: upgrade this node',
+      );
+  }
+}
+
+/** Copies the bytes fields, which are views of a receive buffer or of a whole snapshot. */
+function fieldsOf<Value extends Message>({ $typeName, $unknown, ...fields }: Value): Omit<Value, keyof Message> {
+  const copied = Object.entries(fields).map(([name, value]) => [
+    name,
+    value instanceof Uint8Array ? Uint8Array.from(value) : value,
+  ]);
+  return Object.fromEntries(copied);
+}

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { AclIndex } from './acl-index.ts';
+import { canonicalHost, checkAcl } from './validate.ts';
+
+const rule = (fields) =>
+  checkAcl({
+    principal: 'User:alice',
+    host: '*',
+    operation: 'READ',
+    allow: true,
+    resourceType: 'topic',
+    resourceName: 'orders',
+    prefixed: false,
+    ...fields,
+  });
+const alice = { principal: 'User:alice', groups: ['Group:staff'], host: '10.0.0.1' };
+
+for (const [what, rules, access, allowed] of [
+  ['the default is deny', [], {}, false],
+  ['a literal rule allows', [{}], {}, true],
+  ['a literal rule is no prefix', [{ resourceName: 'order' }], {}, false],
+  ['a prefix allows', [{ resourceName: 'ord', prefixed: true }], {}, true],
+  ['another principal', [{ principal: 'User:bob' }], {}, false],
+  ['a group', [{ principal: 'Group:staff' }], {}, true],
+  ['a user named like the group', [{ principal: 'User:staff' }], {}, false],
+  ['any user', [{ principal: 'User:*' }], {}, true],
+  ['this host', [{ host: '::ffff:10.0.0.1' }], {}, true],
+  ['another host', [{ host: '10.0.0.2' }], {}, false],
+  ['another resource type', [{ resourceType: 'group' }], {}, false],
+  ['READ does not imply WRITE', [{}], { operation: 'WRITE' }, false],
+  ['READ implies DESCRIBE', [{}], { operation: 'DESCRIBE' }, true],
+  ['CREATE does not imply DESCRIBE', [{ operation: 'CREATE' }], { operation: 'DESCRIBE' }, false],
+  ['deny wins', [{ operation: 'ALL' }, { principal: 'User:*', resourceName: '*', allow: false }], {}, false],
+  ['denying READ leaves DESCRIBE', [{ operation: 'ALL' }, { allow: false }], { operation: 'DESCRIBE' }, true],
+  ['denying READ denies ALL', [{ operation: 'ALL' }, { allow: false }], { operation: 'ALL' }, false],
+  ['a wildcard skips internal topics', [{ resourceName: '*' }], { resourceName: '__groups' }, false],
+  [
+    'a prefix skips internal topics',
+    [{ resourceName: '__groups', prefixed: true }],
+    { resourceName: '__groups' },
+    false,
+  ],
+  ['an internal topic by name', [{ resourceName: '__groups' }], { resourceName: '__groups' }, true],
+  ['the cluster', [{ resourceType: 'cluster', resourceName: '' }], { resourceType: 'cluster' }, true],
+]) {
+  test(`ACLs: ${what}`, () => {
+    const request = { operation: 'READ', resourceType: 'topic', resourceName: 'orders', ...access };
+    assert.equal(new AclIndex(rules.map(rule)).decide(alice, request).allowed, allowed);
+  });
+}
+
+for (const [fields, message] of [
+  [{ principal: 'alice' }, /invalid principal "alice"/],
+  [{ host: 'db.example' }, /invalid host/],
+  [{ host: '10.0.0.0/8' }, /invalid host/],
+  [{ host: '10.0.0.01' }, /invalid host/],
+  [{ operation: 'PRODUCE' }, /invalid operation/],
+  [{ resourceType: 'queue' }, /invalid resource type/],
+  [{ resourceName: '' }, /invalid resource name/],
+  [{ resourceName: 'orders*' }, /without "\*"/],
+]) {
+  test(`refused: ${JSON.stringify(fields)}`, () =>
+    assert.throws(() => rule(fields), { code: 'INVALID_REQUEST', message }));
+}
+
+test('an IPv6 address has one spelling', () => {
+  assert.equal(canonicalHost('2001:DB8:0:0::01'), '2001:db8::1');
+  assert.equal(canonicalHost('[::1]'), '::1');
+});

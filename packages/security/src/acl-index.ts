@@ -1,0 +1,72 @@
+/**
+ * Evaluates ACLs. The default is deny, and a matching deny rule wins over every allow rule. As in Kafka, allowing READ,
+ * WRITE, ALTER or DELETE also allows DESCRIBE. Only a rule that names an internal topic exactly can allow access to it.
+ */
+import { type AclOperation, type AclRule, type Grant, isInternalTopic, type ResourceType } from '@fleetmq/metadata';
+
+/** The identity that ACLs are matched against. */
+export interface AclSubject {
+  /** Such as `User:alice`. */
+  readonly principal: string;
+  /** Such as `Group:analysts`. */
+  readonly groups: readonly string[];
+  /** The client's IP address, in the form of `canonicalHost`. */
+  readonly host: string;
+}
+
+/** One operation on one resource. The name of the cluster is ignored. */
+export interface Access {
+  readonly operation: AclOperation;
+  readonly resourceType: ResourceType;
+  readonly resourceName: string;
+}
+
+export interface Decision {
+  readonly allowed: boolean;
+  /** Undefined if no rule matches. */
+  readonly decidedBy: AclRule | undefined;
+}
+
+const implyingDescribe: ReadonlySet<AclOperation> = new Set(['READ', 'WRITE', 'ALTER', 'DELETE']);
+
+/** An immutable set of rules, indexed by principal. Build a new one when the rules change. */
+export class AclIndex {
+  readonly #byPrincipal: ReadonlyMap<string, readonly AclRule[]>;
+
+  constructor(rules: readonly AclRule[]) {
+    this.#byPrincipal = Map.groupBy(rules, (rule) => rule.principal);
+  }
+
+  decide({ principal, groups, host }: AclSubject, access: Access): Decision {
+    let allowedBy: AclRule | undefined;
+    for (const name of [principal, ...groups, 'User:*']) {
+      for (const rule of this.#byPrincipal.get(name) ?? []) {
+        if (rule.host !== '*' && rule.host !== host) continue;
+        if (rule.allow) allowedBy ??= covers(rule, access) ? rule : undefined;
+        else if (denies(rule, access)) return { allowed: false, decidedBy: rule };
+      }
+    }
+    return { allowed: allowedBy !== undefined, decidedBy: allowedBy };
+  }
+}
+
+/** Whether an allow rule, or a grant in a token's scope, permits the access. */
+export function covers(grant: Grant, access: Access): boolean {
+  const isImplied = access.operation === 'DESCRIBE' && implyingDescribe.has(grant.operation);
+  if (!isImplied && grant.operation !== 'ALL' && grant.operation !== access.operation) return false;
+  if (!matchesResource(grant, access)) return false;
+  const isInternal = access.resourceType === 'topic' && isInternalTopic(access.resourceName);
+  return !isInternal || (!grant.prefixed && grant.resourceName === access.resourceName);
+}
+
+/** A request for ALL operations is denied by a rule that denies any one of them. */
+function denies(rule: Grant, access: Access): boolean {
+  const matches = rule.operation === 'ALL' || access.operation === 'ALL' || rule.operation === access.operation;
+  return matches && matchesResource(rule, access);
+}
+
+function matchesResource({ resourceType, resourceName, prefixed }: Grant, access: Access): boolean {
+  if (resourceType !== access.resourceType) return false;
+  if (prefixed) return access.resourceName.startsWith(resourceName);
+  return resourceName === '*' || resourceName === access.resourceName;
+}

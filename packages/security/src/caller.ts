@@ -1,0 +1,21 @@
+/** An authenticated client. Authentication produces it, gateways forward it, and every node authorizes by it. */
+import type { Grant } from '@fleetmq/metadata';
+import type { AclSubject } from './acl-index.ts';
+
+export interface Caller extends AclSubject {
+  readonly method: 'password' | 'certificate' | 'oidc';
+  /** When the token or certificate expires, in milliseconds since the epoch. Open streams end at this time. */
+  readonly expiresAtMs: number;
+  /** Present for a scoped token, which allows only what both its scope and the principal's ACLs allow. */
+  readonly scope?: readonly Grant[];
+  /** Present for a token that this cluster issued. */
+  readonly session?: Session;
+}
+
+/** What can revoke a token before it expires. */
+export interface Session {
+  /** Logout revokes this ID. */
+  readonly id: string;
+  /** The `version` of the user's credential at login, so that a new password revokes the token. 0 without a password. */
+  readonly userVersion: number;
+}

@@ -1,0 +1,68 @@
+/**
+ * Validates ACLs and grants, and brings them into canonical form. A rule that could never match is refused, because a
+ * mistyped deny rule would otherwise protect nothing without anyone noticing. Every function throws INVALID_REQUEST.
+ */
+import { type AclRule, aclOperations, type Grant, resourceTypes } from '@fleetmq/metadata';
+import { DomainError } from '@fleetmq/shared';
+
+export interface GrantInput {
+  readonly operation: string;
+  readonly resourceType: string;
+  readonly resourceName: string;
+  readonly prefixed: boolean;
+}
+
+type AclInput = GrantInput & Pick<AclRule, 'principal' | 'host' | 'allow'>;
+
+const nameLengthMax = 249;
+/** An OIDC principal contains its issuer's URL. */
+const principalLengthMax = 512;
+
+export function checkAcl(acl: AclInput): AclRule {
+  const host = acl.host === '' || acl.host === '*' ? '*' : canonicalHost(acl.host);
+  if (host === undefined) throw invalid('host', acl.host, 'an IP address or "*"');
+  return { principal: checkPrincipal(acl.principal), host, allow: acl.allow, ...checkGrant(acl) };
+}
+
+export function checkGrant(grant: GrantInput): Grant {
+  const { resourceName, prefixed } = grant;
+  const operation = aclOperations.find((name) => name === grant.operation.toUpperCase());
+  if (operation === undefined) throw invalid('operation', grant.operation, `one of ${aclOperations.join(', ')}`);
+  const resourceType = resourceTypes.find((name) => name === grant.resourceType.toLowerCase());
+  if (resourceType === undefined)
+    throw invalid('resource type', grant.resourceType, `one of ${resourceTypes.join(', ')}`);
+  if (resourceType === 'cluster') {
+    if (!['', '*', 'cluster'].includes(resourceName)) throw invalid('cluster name', resourceName, '"*" or no name');
+    return { operation, resourceType, resourceName: '*', prefixed: false };
+  }
+  if (resourceName === '' || resourceName.length > nameLengthMax) {
+    throw invalid('resource name', resourceName, `1 to ${nameLengthMax} characters, or "*" for every ${resourceType}`);
+  }
+  if (resourceName.includes('*') && (prefixed || resourceName !== '*')) {
+    throw invalid('resource name', resourceName, '"*" alone, or a name or prefix without "*"');
+  }
+  return { operation, resourceType, resourceName, prefixed };
+}
+
+export function checkPrincipal(principal: string): string {
+  if (/^(User|Group):\P{Cc}+$/u.test(principal) && principal !== 'Group:*' && principal.length <= principalLengthMax)
+    return principal;
+  throw invalid('principal', principal, '"User:NAME", "Group:NAME" or "User:*"');
+}
+
+/** Returns an IP address in the one spelling that rules are matched by, or undefined if the text is not an address. */
+export function canonicalHost(address: string): string | undefined {
+  const ipv4 = address.replace(/^::ffff:/i, '');
+  if (/^((25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(\.(?!$)|$)){4}$/.test(ipv4)) return ipv4;
+  const ipv6 = address.replace(/^\[(.*)\]$/, '$1');
+  return /^[\da-f:.]+$/i.test(ipv6) && URL.canParse(`http://[${ipv6}]`)
+    ? new URL(`http://[${ipv6}]`).hostname.slice(1, -1)
+    : undefined;
+}
+
+function invalid(what: string, value: string, expected: string): DomainError {
+  return new DomainError(
+    'INVALID_REQUEST',
+    `invalid ${what} ${JSON.stringify(value.slice(0, 80))}: expected ${expected}`,
+  );
+}

@@ -1,0 +1,84 @@
+/**
+ * The command that changes users, ACLs, quotas, token keys and revocations. Its entries were validated before it was
+ * proposed. This file enforces what depends on the current state: the feature level and the number of entries.
+ */
+import {
+  type MetadataEvent,
+  requireLevel,
+  type SecurityEntry,
+  type SecurityKind,
+  type SecurityView,
+  securityKey,
+} from '@fleetmq/metadata';
+import { DomainError } from '@fleetmq/shared';
+import type { AlterSecurity } from '../commands.ts';
+import type { Applied, ApplyContext, MetadataView } from '../view.ts';
+
+/** Every node holds all entries in memory. These limits are part of the state machine, so they cannot be settings. */
+const entriesMax: Readonly<Record<SecurityKind, number>> = {
+  user: 10_000,
+  acl: 100_000,
+  quota: 10_000,
+  'token-key': 100,
+  revocation: 20_000,
+};
+/** Keeps one principal from using up the revocations of all others. */
+const revocationsPerPrincipalMax = 1_000;
+/** A revocation outlives its tokens by this long, in case a node's clock is behind. */
+const clockSkewMs = 3_600_000;
+
+/** The result is the number of `remove` keys that existed. */
+export function applyAlterSecurity(view: MetadataView, command: AlterSecurity, context: ApplyContext): Applied<number> {
+  const { security } = view;
+  requireLevel(view.cluster.features, { name: 'metadata.version', level: 6, what: 'changing users, ACLs or quotas' });
+  if (command.onlyIfNoUsers && security.list('user').length > 0) return { events: [], result: 0 };
+
+  const removed = new Set(command.remove.filter((key) => security.has(key)));
+  const result = removed.size;
+  if (command.put.some(({ kind }) => kind === 'revocation')) {
+    for (const entry of security.list('revocation')) {
+      if (entry.expiresAtMs + clockSkewMs < context.timestampMs) removed.add(securityKey(entry));
+    }
+  }
+  const put = new Map<string, SecurityEntry>();
+  let sequence = security.list('acl').at(-1)?.sequence ?? 0;
+  for (const entry of command.put) {
+    const key = securityKey(entry);
+    if (entry.kind === 'user') put.set(key, { ...entry, version: context.index });
+    else if (entry.kind !== 'acl') put.set(key, entry);
+    else if (!put.has(key) && (!security.has(key) || removed.has(key)))
+      put.set(key, { ...entry, sequence: ++sequence });
+  }
+  checkCapacity(security, put, removed);
+  const events: MetadataEvent[] = [
+    ...Array.from(removed, (key) => ({ kind: 'security-removed', key }) as const),
+    ...Array.from(put.values(), (entry) => ({ kind: 'security-changed', entry }) as const),
+  ];
+  return { events, result };
+}
+
+function checkCapacity(
+  security: SecurityView,
+  put: ReadonlyMap<string, SecurityEntry>,
+  removed: ReadonlySet<string>,
+): void {
+  for (const [kind, added] of Map.groupBy(put.values(), (entry) => entry.kind)) {
+    const kept = security
+      .list(kind)
+      .filter((entry) => !put.has(securityKey(entry)) && !removed.has(securityKey(entry)));
+    const entries = [...kept, ...added];
+    if (entries.length > entriesMax[kind]) {
+      throw new DomainError(
+        'LIMIT_EXCEEDED',
+        `a cluster can hold at most ${entriesMax[kind]} entries of kind "${kind}"`,
+      );
+    }
+    for (const entry of added) {
+      if (entry.kind !== 'revocation') continue;
+      const own = entries.filter((each) => each.kind === 'revocation' && each.principal === entry.principal);
+      if (own.length <= revocationsPerPrincipalMax) continue;
+      const text = `${entry.principal} has logged out of ${revocationsPerPrincipalMax} sessions that have not expired yet`;
+      throw new DomainError('LIMIT_EXCEEDED', `${text}; change the password to revoke all sessions`);
+    }
+  }
+}

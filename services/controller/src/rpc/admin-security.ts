@@ -1,0 +1,80 @@
+/** The AdminService calls for users, ACLs and quotas. They also work in open mode, so that a cluster can be prepared for secured mode. */
+import type { ServiceImpl } from '@connectrpc/connect';
+import type { AdminService } from '@fleetmq/gen/controller/admin';
+import { compareText, type QuotaEntry, type SecurityEntry, type SecurityId, securityKey } from '@fleetmq/metadata';
+import { AclIndex, canonicalHost, checkAcl } from '@fleetmq/security';
+import { DomainError } from '@fleetmq/shared';
+import type { LeaderView } from '../shell/metadata/leader-view.ts';
+import type { Proposals } from '../shell/raft/propose.ts';
+import { aclsFromProto, quotasFromProto, quotaToProto, scramMechanism, userFromProto } from '../wire/security.ts';
+
+export interface SecurityCallsOptions {
+  readonly leader: LeaderView;
+  readonly proposals: Pick<Proposals, 'propose'>;
+}
+
+type SecurityCalls = Pick<
+  ServiceImpl<typeof AdminService>,
+  | 'upsertScramUser'
+  | 'deleteScramUser'
+  | 'listScramUsers'
+  | 'createAcls'
+  | 'deleteAcls'
+  | 'listAcls'
+  | 'evaluateAcl'
+  | 'setQuotas'
+  | 'listQuotas'
+>;
+
+export function securityCalls({ leader, proposals }: SecurityCallsOptions): SecurityCalls {
+  const alter = async (put: readonly SecurityEntry[], remove: readonly SecurityId[], signal: AbortSignal) => {
+    const command = { kind: 'alter-security', put, remove: remove.map(securityKey), onlyIfNoUsers: false } as const;
+    const deletedCount = await proposals.propose(command, signal);
+    return { deletedCount, metadataVersion: BigInt(leader.image.version) };
+  };
+  const confirmed = async (signal: AbortSignal) => (await leader.confirmed(signal)).security;
+  return {
+    upsertScramUser: (request, { signal }) => alter([userFromProto(request)], [], signal),
+    async deleteScramUser({ name }, { signal }) {
+      const result = await alter([], [{ kind: 'user', name }], signal);
+      if (result.deletedCount > 0) return result;
+      throw new DomainError('USER_NOT_FOUND', `user ${JSON.stringify(name.slice(0, 249))} does not exist`);
+    },
+    async listScramUsers(_request, { signal }) {
+      const users = (await confirmed(signal)).list('user');
+      return { users: users.map(({ name, iterations }) => ({ name, iterations, mechanism: scramMechanism })) };
+    },
+    createAcls: ({ acls }, { signal }) => alter(aclsFromProto(acls), [], signal),
+    deleteAcls: ({ acls }, { signal }) => alter([], aclsFromProto(acls), signal),
+    async listAcls(filter, { signal }) {
+      const fields = (['principal', 'resourceType', 'resourceName'] as const).filter((field) => filter[field] !== '');
+      const acls = (await confirmed(signal)).list('acl');
+      return { acls: acls.filter((acl) => fields.every((field) => acl[field] === filter[field])) };
+    },
+    async evaluateAcl(request, { signal }) {
+      const { principal, host, ...access } = checkAcl({ ...request, allow: true, prefixed: false });
+      const subject = { principal, groups: request.groups, host: canonicalHost(host) ?? '' };
+      const { allowed, decidedBy } = new AclIndex((await confirmed(signal)).list('acl')).decide(subject, access);
+      return { allowed, ...(decidedBy !== undefined && { decidedBy }) };
+    },
+    setQuotas(request, { signal }) {
+      // If a request names a quota twice, the last one counts.
+      const quotas = [...new Map(quotasFromProto(request.quotas).map((quota) => [securityKey(quota), quota])).values()];
+      return alter(
+        quotas.filter(hasLimit),
+        quotas.filter((quota) => !hasLimit(quota)),
+        signal,
+      );
+    },
+    async listQuotas(_request, { signal }) {
+      const quotas = (await confirmed(signal))
+        .list('quota')
+        .toSorted((left, right) => compareText(left.user, right.user) || compareText(left.clientId, right.clientId));
+      return { quotas: quotas.map(quotaToProto) };
+    },
+  };
+}
+
+function hasLimit(quota: QuotaEntry): boolean {
+  return quota.produceBytesPerSecond + quota.consumeBytesPerSecond + quota.requestMsPerSecond > 0;
+}
