@@ -40,7 +40,13 @@ import type {
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from './call-bounds.ts';
 import { is } from './check-options.ts';
 import type { CallBounds, Metadata } from './metadata.ts';
-import { deleteRecordsBefore, findOffsets, type PartitionRef, type Position } from './offsets.ts';
+import {
+  deleteRecordsBefore,
+  listOffsets,
+  type PartitionListing,
+  type PartitionRef,
+  type Position,
+} from './offsets.ts';
 import { checkBody } from './rpc/errors.ts';
 
 const pageSize = 1000;
@@ -388,7 +394,7 @@ export class Admin {
     target: string | readonly PartitionRef[],
     position: Position,
     given: CallBounds = {},
-  ): Promise<readonly OffsetListing[]> {
+  ): Promise<readonly PartitionListing[]> {
     const options = checkReadBounds('listOffsets()', given);
     const bounds = this.#calls.bounds(options);
     const partitions: readonly PartitionRef[] =
@@ -399,8 +405,7 @@ export class Admin {
           }))
         : checkPartitions('listOffsets()', target, {});
     const questions = partitions.map((ref) => ({ ...ref, position }));
-    const offsets = await findOffsets(this.#metadata, this.#clientId, questions, bounds);
-    return partitions.map(({ topic, partition }, index) => ({ topic, partition, offset: offsets[index] as Offset }));
+    return await listOffsets(this.#metadata, this.#clientId, questions, bounds);
   }
 
   /**

@@ -15,7 +15,7 @@ export type {
   ClusterConfigDescription,
 } from './admin/cluster-config.ts';
 export type { Features, UpdateFeaturesOptions } from './admin/features.ts';
-export type { GroupDescription, Groups, ResetOptions } from './admin/groups.ts';
+export type { GroupDescription, Groups, ListGroupsOptions, ResetOptions } from './admin/groups.ts';
 export type { Leaders, WantedLeader } from './admin/leaders.ts';
 export type {
   CancelledReassignment,
@@ -52,7 +52,7 @@ export type { ConsumerOptions } from './consumer/options.ts';
 export type { Until } from './consumer/progress.ts';
 export { type ConsumedBatch, ConsumedRecord } from './consumer/record.ts';
 export type { CallBounds, Entrance } from './metadata.ts';
-export type { Isolation, PartitionRef, Position } from './offsets.ts';
+export type { Isolation, PartitionListing, PartitionRef, Position } from './offsets.ts';
 export { murmur2, partitionOfKey } from './producer/murmur2.ts';
 export type { CompressionName, DeliveryReport, ProducerOptions, RetryReport } from './producer/options.ts';
 export type { Partitioner } from './producer/partitioner.ts';
