@@ -6,7 +6,7 @@ import type { Codecs } from '@fleetmq/record';
 import { type Checksum, type Clock, DomainError, type Timers } from '@fleetmq/shared';
 import { Admin } from './admin.ts';
 import { checkCloseBounds, checkReadBounds } from './call-bounds.ts';
-import { checkOptions, is, type Rules } from './check-options.ts';
+import { checkOptions, is, type Rules, show } from './check-options.ts';
 import { type Consumer, createConsumer } from './consumer/consumer.ts';
 import { GroupConsumer } from './consumer/group/group-consumer.ts';
 import type { GroupConsumerOptions } from './consumer/group/options.ts';
@@ -163,7 +163,13 @@ export class Client implements AsyncDisposable {
    */
   consumer<Key = Uint8Array, Value = Uint8Array>(options: ConsumerOptions<Key, Value>): Consumer<Key, Value>;
   consumer<Key, Value>(options: ConsumerOptions<Key, Value> | GroupConsumerOptions<Key, Value>): Consumer<Key, Value> {
-    const requestTimeoutMs = options?.requestTimeoutMs ?? this.#timeoutMs;
+    if (typeof options !== 'object' || options === null) {
+      throw new DomainError(
+        'INVALID_REQUEST',
+        `consumer() was given ${show(options)}, expected an object with a topic`,
+      );
+    }
+    const requestTimeoutMs = options.requestTimeoutMs ?? this.#timeoutMs;
     return this.#own<Consumer<Key, Value>>('consumer', (deps) =>
       isOfGroup(options)
         ? new GroupConsumer({ ...options, requestTimeoutMs }, deps)
@@ -173,7 +179,7 @@ export class Client implements AsyncDisposable {
 
   /**
    * Shuts down in order: closes the consumers, waits for open transactions, flushes the producers, and disconnects. Handlers
-   * that are still running can therefore send their results.
+   * that are still running can therefore send their results. The body of a `for await` loop is awaited only with `timeoutMs`.
    *
    * By default each step has its own timeout: a consumer's `closeTimeoutMs`, `transactionTimeoutMs`, and each record's
    * `deliveryTimeoutMs`. `timeoutMs` replaces them with one total, of which the last 20% is reserved for the flush.

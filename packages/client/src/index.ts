@@ -51,6 +51,7 @@ export type { TransactedPosition } from './consumer/group/transacted.ts';
 export type { ConsumerOptions } from './consumer/options.ts';
 export type { Until } from './consumer/progress.ts';
 export { type ConsumedBatch, ConsumedRecord } from './consumer/record.ts';
+export { type OnUnreadable, UnreadableBatchError } from './consumer/unreadable.ts';
 export type { CallBounds, Entrance } from './metadata.ts';
 export type { Isolation, PartitionListing, PartitionRef, Position } from './offsets.ts';
 export { murmur2, partitionOfKey } from './producer/murmur2.ts';

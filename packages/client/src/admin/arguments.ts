@@ -35,6 +35,7 @@ export function checkChanges(call: string, changes: ConfigChanges): { set: Recor
 /** The other fields of the client's results that name a partition, which callers pass back as they are. */
 const resultKeys = [
   'offset',
+  'sizeBytes',
   'timestampMs',
   'nextOffset',
   'highWatermark',

@@ -61,6 +61,7 @@ test('refuses invalid records, and sends nothing', async () => {
     ...['', true, [], '2026-01-01'].map((timestamp) => [() => producer.send('t', 'v', { timestamp }), /timestamp is/]),
     [() => producer.flush({ timeout: 5 }), /did you mean timeoutMs/],
     [() => producer.close(5000), /given 5000/],
+    [() => client.consumer('t'), /given "t"/],
   ]);
   assert.deepEqual([producer.buffered.records, cluster.seen.length], [0, 0]);
 });

@@ -203,7 +203,7 @@ export class PartitionQueue {
     const halves = packer.halve(entry.batch);
     if (halves === undefined) return false;
     // What their callers hear if the time is over before they are sent.
-    const text = `not sent before the deadline, in smaller batches than before: ${refusal.message}`;
+    const text = `the deadline passed while a refused batch was being split and resent: ${refusal.message}`;
     const unsent = new DomainError('NOT_AVAILABLE', text, { cause: refusal });
     this.window.halve(entry, [halves.first, halves.second], halves.first.recordCount, unsent);
     return true;

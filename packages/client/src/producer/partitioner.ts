@@ -74,7 +74,7 @@ export function fixedPartition(
   if (!Number.isInteger(chosen) || chosen < 0 || chosen >= partitionCount) {
     throw new DomainError(
       'PARTITION_NOT_FOUND',
-      `topic ${topic.name} has ${partitionCount} partitions, not number ${show(chosen)}`,
+      `topic ${topic.name} has no partition ${show(chosen)}: it has ${partitionCount} partitions`,
     );
   }
   return chosen;

@@ -380,7 +380,7 @@ class TransactionIdentity implements Identities {
 
   acquire(broken: ProducerIdentity | undefined): Promise<ProducerIdentity> {
     if (broken === undefined) return Promise.resolve(this.#identity);
-    const text = `a write of ${this.transactionalId} was lost, so that its transaction is aborted`;
+    const text = `a write of ${this.transactionalId} failed, so its transaction is aborted`;
     this.lastError = new DomainError('OUT_OF_ORDER_SEQUENCE', text);
     return Promise.reject(this.lastError);
   }

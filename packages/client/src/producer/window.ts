@@ -278,6 +278,6 @@ export function finalError(entry: WindowEntry<unknown>, error: DomainError): Dom
     return new DomainError('TIMEOUT', text, { retriable: false, cause: error });
   }
   if (entry.identity === undefined || !isSequenceError(error)) return error;
-  const text = `not written before the deadline, nor were the records before these: ${error.message}`;
+  const text = `not written before the deadline, because earlier records were not written either: ${error.message}`;
   return new DomainError('NOT_AVAILABLE', text, { cause: error });
 }

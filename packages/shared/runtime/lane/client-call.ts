@@ -123,7 +123,7 @@ export class ClientCall {
     const length = this.#checkedLength(message);
     const waiting = this.#waitingBytes();
     if (waiting + length > 2 * this.#options.sendBufferBytes && waiting > 0) {
-      throw new DomainError('LIMIT_EXCEEDED', `${waiting} bytes wait to be sent: wait for drained()`);
+      throw new DomainError('LIMIT_EXCEEDED', `the send buffer is full (${waiting} bytes): wait for drained()`);
     }
     if (this.#stream === undefined) {
       this.#held.push(message);
@@ -183,7 +183,7 @@ export class ClientCall {
     const { method, peer } = this.#options;
     const outcomeUnknown = this.#stream !== undefined;
     const text = outcomeUnknown
-      ? `${methodPath(method)} has no answer after ${Math.ceil(timeoutMs)} ms; its outcome is unknown`
+      ? `${methodPath(method)} got no response within ${Math.ceil(timeoutMs)} ms; its outcome is unknown`
       : `cannot reach ${peer} in time`;
     this.fail(new DomainError('TIMEOUT', text, { outcomeUnknown }));
   }
@@ -242,7 +242,7 @@ export class ClientCall {
   #onEnd(): void {
     const status = this.#status.current;
     if (status === undefined) {
-      throw new DomainError('NOT_AVAILABLE', 'the answer ends without a gRPC status', { outcomeUnknown: true });
+      throw new DomainError('NOT_AVAILABLE', 'the response ended without a gRPC status', { outcomeUnknown: true });
     }
     if (status.error === undefined) this.#options.receiver.finish();
     this.#finish(status.error);

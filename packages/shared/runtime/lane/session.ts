@@ -170,7 +170,7 @@ export class LaneSession {
     });
     session.on('error', noteFailure);
     const timer = setTimeout(() => {
-      cut(connection, new Error(`no HTTP/2 answer within ${this.#options.connectTimeoutMs} ms`));
+      cut(connection, new Error(`no HTTP/2 response within ${this.#options.connectTimeoutMs} ms`));
     }, this.#options.connectTimeoutMs);
     session.once('connect', () => {
       if (session.destroyed) return;
@@ -214,7 +214,7 @@ export class LaneSession {
       answerBy = undefined;
       // Any byte that came since is a sign of life: over a slow line the answer comes behind others, and after GOAWAY no PING goes out.
       if (socket.bytesRead !== bytesAsked) return;
-      cut(connection, new Error(`no sign of life within ${patience.ms} ms`));
+      cut(connection, new Error(`no response to a PING within ${patience.ms} ms`));
       patience.noteLoss();
     };
     const look = (): void => {
