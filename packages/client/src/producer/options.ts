@@ -1,12 +1,10 @@
 /** The options of a producer, with their defaults and limits. They are checked once, when the producer is created. */
 import { type BuildOptions, type Codecs, codecId, requireCodec } from '@fleetmq/record';
 import { DomainError, type Random } from '@fleetmq/shared';
-import { checkOptions, checkValue, is, type Rules, show, timerMsMax } from '../check-options.ts';
+import { checkOptions, is, type Rules, show } from '../check-options.ts';
 import type { Serde } from '../serde.ts';
 import type { Partitioner } from './partitioner.ts';
 import { type Acks, checkAcks } from './wire.ts';
-
-export { timerMsMax };
 
 export type CompressionName = keyof typeof codecId;
 
@@ -169,11 +167,6 @@ export function withDefaults<Key, Value>(options: ProducerOptions<Key, Value>, c
     requestTimeoutMs: options.requestTimeoutMs ?? 30_000,
     idempotent: options.idempotent ?? true,
   };
-}
-
-export function inRange(name: string, value: number, min: number, max: number): number {
-  checkValue(name, value, is.number(min, max));
-  return value;
 }
 
 function buildOptions(compression: CompressionName, codecs: Codecs): BuildOptions {
