@@ -31,6 +31,7 @@ export {
   topicSettingNames,
   topicSettings,
   unknownTopicSetting,
+  validateClusterConfig,
   validateTopicConfig,
 } from './settings.ts';
 export {

@@ -190,6 +190,11 @@ export function normalizeTopicConfig(config: ReadonlyMap<string, string>): Map<s
   return new Map([...config].map(([name, value]) => [name, normalizeValue(name, value)]));
 }
 
+/** Throws INVALID_CONFIG if a cluster-wide default for topics is invalid. */
+export function validateClusterConfig(config: ReadonlyMap<string, string>): void {
+  normalizeTopicConfig(config);
+}
+
 /** Throws INVALID_CONFIG if a topic's own settings are invalid, or its min.insync.replicas exceeds its replication factor. */
 export function validateTopicConfig(config: ReadonlyMap<string, string>, replicationFactor: number): void {
   const minInsync = normalizeTopicConfig(config).get('min.insync.replicas');
