@@ -1,17 +1,19 @@
 /**
- * Codecs through the whole fleet: batches lie on disk as their producer compressed them, go out as they lie to a reader that
- * takes the codec, and inflated to one that does not. Checked on the bytes: the compressed batch that a reader gets equals the one
- * in the segment file.
+ * Compression through a gateway and a broker. A batch is stored as its producer compressed it, served unchanged to a reader
+ * that accepts the codec, and decompressed for one that does not.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { fromBinary } from '@bufbuild/protobuf';
+import { zstdCompressSync } from 'node:zlib';
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { createClient } from '@connectrpc/connect';
 import { ConsumerService, FetchPartitionResponseSchema } from '@fleetmq/gen/client/consumer';
+import { ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
-import type { CompressionType } from '@fleetmq/gen/common/types';
+import { AcknowledgmentLevel, type CompressionType, RecordBatchSchema } from '@fleetmq/gen/common/types';
+import { seededRandom } from '@fleetmq/shared';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 
@@ -33,7 +35,7 @@ describe('codecs', () => {
   });
 
   for (const [compression, id] of Object.entries(codecs) as [keyof typeof codecs, CompressionType][]) {
-    test(`${compression}: stored and served as it lies, inflated for a reader that does not take it`, async () => {
+    test(`${compression}: stored and served unchanged, and decompressed for a reader without the codec`, async () => {
       const topic = `codec-${compression}`;
       const created = await fleet.client.admin.createTopic(topic, { partitions: 1, replicationFactor: 1 });
       {
@@ -70,4 +72,21 @@ describe('codecs', () => {
       assert.deepEqual(read, values);
     });
   }
+
+  test('the largest batch that is acknowledged fits the response to a reader without the codec', async () => {
+    const topicPartition = { topic: 'x'.repeat(249), partition: 0 };
+    await fleet.client.admin.createTopic(topicPartition.topic, { partitions: 1, replicationFactor: 1 });
+    const produce = async (recordBytes) => {
+      const value = new Uint8Array(recordBytes - 10);
+      value.set(seededRandom(1).bytes(20_000));
+      const records = toBinary(RecordBatchSchema, create(RecordBatchSchema, { records: [{ value }] }));
+      const batch = { compressionType: codecs.zstd, compressedRecords: zstdCompressSync(records), recordCount: 1 };
+      const request = { partitions: [{ topicPartition, batch }], acks: AcknowledgmentLevel.ACK_ALL };
+      return (await createClient(ProducerService, transport).produceBatch(request)).partitions[0].errorCode;
+    };
+    assert.equal(await produce(4_128_769), ErrorCode.RECORD_TOO_LARGE);
+    assert.equal(await produce(4_128_768), ErrorCode.OK);
+    const { partitions } = await createClient(ConsumerService, transport).fetch({ partitions: [{ topicPartition }] });
+    assert.equal(partitions[0].batches[0].records[0].value.length, 4_128_758);
+  });
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromBinary } from '@bufbuild/protobuf';
 import { FetchPartitionResponseSchema } from '@fleetmq/gen/client/consumer';
-import { tableChecksum } from '@fleetmq/shared';
+import { seededRandom, tableChecksum } from '@fleetmq/shared';
 import { BatchBuilder } from './builder.ts';
 import { nodeCodecs } from './codecs/node.ts';
 import { clipGap, emptiedFrame, gapBytes, gapFrame, isGap, thinnedFrame } from './compact.ts';
@@ -112,4 +112,20 @@ test('a gap is clipped in place', () => {
       [3000, 3001, 7],
     ],
   );
+});
+
+test('compaction does not write a batch that readers would refuse', async () => {
+  // Without the first record, the second compresses by more than the ratio limit.
+  const builder = new BatchBuilder({ recordBytesMax: 4_000_000 });
+  builder.append(text.encode('noise'), seededRandom(1).bytes(20_000));
+  builder.append(text.encode('zeros'), new Uint8Array(3_500_000));
+  const codec = nodeCodecs.get(2);
+  const { bytes } = builder.build({ codec }, tableChecksum);
+  const cursor = cursorOn(joinFrame(sealFrame({ bytes, recordCount: 2 }, leader, tableChecksum)));
+  const batch = openBatch(cursor.bytes.subarray(cursor.batchStart), readers);
+  const thinned = thinnedFrame(batch, cursor.trailer, ({ offset }) => offset === 1001, {
+    codec,
+    checksum: tableChecksum,
+  });
+  await assert.rejects(thinned, { code: 'UNSUPPORTED_CODEC', message: /decompression limits/ });
 });

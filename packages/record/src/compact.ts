@@ -9,13 +9,22 @@
  *
  * The idempotency key goes with the first record that goes: its content can no longer be compared.
  */
-import { type Checksum, concatBytes, WireReader, WireWriter, wireVarint, writePaddedVarint } from '@fleetmq/shared';
+import {
+  type Checksum,
+  concatBytes,
+  DomainError,
+  WireReader,
+  WireWriter,
+  wireVarint,
+  writePaddedVarint,
+} from '@fleetmq/shared';
 import type { Codec } from './compression.ts';
 import type { OpenBatch } from './decode.ts';
 import { encodeHeader } from './encode.ts';
 import type { FrameCursor } from './frames.ts';
 import { type BatchHeader, readTrailer, type Trailer } from './header.ts';
 import { batchField, batchMagic, checksumBytes, codecId, frameBytesMin, recordField, trailerBytes } from './layout.ts';
+import { inflationCap, storedInflationLimits } from './limits.ts';
 import { type RecordView, viewRecords } from './record-view.ts';
 import { joinFrame, type LeaderFields, sealFrame } from './seal.ts';
 
@@ -70,7 +79,10 @@ export function emptiedFrame(header: BatchHeader, trailer: Trailer, checksum: Ch
   return joinFrame(sealFrame({ bytes, recordCount: 0, lastOffsetDelta }, trailer, checksum));
 }
 
-/** The batch with those records alone that `keep` takes, at least one. `codec`: that of the batch, undefined for none. */
+/**
+ * Returns the frame with only the records that `keep` selects, of which there must be at least one. `codec` is that of the
+ * batch, if any. Throws UNSUPPORTED_CODEC if the codec cannot write a frame that readers accept; the batch must then stay intact.
+ */
 export async function thinnedFrame(
   batch: OpenBatch,
   trailer: Trailer,
@@ -81,6 +93,13 @@ export async function thinnedFrame(
   const leader = { ...trailer };
   const kept = collect(batch, keep);
   const carried = codec === undefined ? kept.bytes : await compress(codec, kept.bytes);
+  // The remaining records may compress far better than the batch did, and `offset_delta` makes each of them longer.
+  if (codec !== undefined && kept.bytes.length > inflationCap(carried.length, storedInflationLimits)) {
+    throw new DomainError(
+      'UNSUPPORTED_CODEC',
+      `the compacted ${codec.name} batch would exceed the decompression limits`,
+    );
+  }
   const header = encodeHeader({
     ...batch.header,
     ...kept.facts,

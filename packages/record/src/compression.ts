@@ -16,10 +16,17 @@ export interface Codec {
   /** Throws UNSUPPORTED_CODEC where the library can only inflate. */
   compress(bytes: Uint8Array): Uint8Array;
   /**
+   * Returns an upper bound on the decompressed size, from the frame's headers alone. Throws what `decompress` would, if the
+   * headers show it.
+   */
+  sizeBound(bytes: Uint8Array, maxOutputBytes: number): number;
+  /**
    * Throws RECORD_TOO_LARGE for more than `maxOutputBytes`, and CORRUPT_BATCH or an error of its library for what is no
    * frame of the codec: call it through `inflateRecords`, which makes DomainErrors of all.
    */
   decompress(bytes: Uint8Array, maxOutputBytes: number): Uint8Array;
+  /** Given a frame that `decompress` has accepted, throws CORRUPT_BATCH if a stricter decoder of the codec would not. */
+  checkPortable?(bytes: Uint8Array): void;
   /** The same work on another thread; absent where there is none, as in browsers. */
   readonly background?: BackgroundCodec;
 }
@@ -60,7 +67,10 @@ export function requireCodec(codecs: Codecs, id: number): Codec {
 
 /** What a codec answers when its output would be above the cap. */
 export function overInflationCap(name: string, maxOutputBytes: number): DomainError {
-  return new DomainError('RECORD_TOO_LARGE', `a ${name} batch inflates to more than ${maxOutputBytes} bytes`);
+  return new DomainError(
+    'RECORD_TOO_LARGE',
+    `the ${name} batch decompresses to more than the limit of ${maxOutputBytes} bytes`,
+  );
 }
 
 /** Whether so many bytes are compressed on another thread. */
@@ -104,5 +114,7 @@ function checkCap(codec: Codec, inflated: Uint8Array, cap: number): Uint8Array {
 }
 
 function asInflationError(codec: Codec, error: unknown): DomainError {
-  return isDomainError(error) ? error : corruptBatch(`${codec.name} cannot read the compressed records`, error);
+  if (isDomainError(error)) return error;
+  const reason = (error as Error).message;
+  return corruptBatch(`the ${codec.name} data is corrupt or needs a dictionary: ${reason}`, error);
 }

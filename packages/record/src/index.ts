@@ -39,3 +39,4 @@ export {
 } from './record-view.ts';
 export { frameSize, joinFrame, type LeaderFields, type SealableBatch, type SealedFrame, sealFrame } from './seal.ts';
 export { type ValidatedBatch, validateProduced } from './validate.ts';
+export { type CompressedRecords, inspectCompressed, verifyCompressed } from './verify.ts';

@@ -5,7 +5,7 @@
  * Nothing is inflated beyond the output cap and the ratio cap, and inflated bytes pass the same structure check as those of
  * an uncompressed producer, so a compressed batch cannot smuggle in what validate.ts would have refused.
  */
-import { type Checksum, concatBytes } from '@fleetmq/shared';
+import { type Checksum, concatBytes, DomainError, isDomainError } from '@fleetmq/shared';
 import { type Codecs, inflateRecords, requireCodec } from './compression.ts';
 import { checkInflated } from './decode.ts';
 import { encodeHeader } from './encode.ts';
@@ -40,8 +40,9 @@ export function inflateFrame(frame: Uint8Array, options: InflateOptions): Uint8A
 }
 
 /**
- * A stretch of frames for a reader that takes only `accepted` codecs: frames that it takes go through as they are.
- * Returns the input itself when nothing had to be inflated. `frames` is how many are in the answer.
+ * Decompresses the frames whose codec is not `accepted` and passes the others through. Returns the input itself if nothing
+ * changed, and the number of frames returned. The result ends before an unreadable batch. If that batch is the first, the
+ * error names the offset to resume from.
  */
 export function inflateFrames(
   bytes: Uint8Array,
@@ -56,9 +57,11 @@ export function inflateFrames(
   while (nextValidFrame(cursor, options.checksum)) {
     const codec = readBatchHeader(bytes, cursor.batchStart, cursor.end).compressionType;
     const taken = codec === codecId.none || options.accepted.has(codec);
-    const frame = taken ? [bytes.subarray(cursor.start, cursor.end)] : inflateCurrent(cursor, options);
-    const length = frame.reduce((sum, piece) => sum + piece.length, 0);
-    if (frames > 0 && total + length > answerBytesMax) {
+    const frame = taken
+      ? [bytes.subarray(cursor.start, cursor.end)]
+      : inflateUnlessUnreadable(cursor, options, frames === 0);
+    const length = frame?.reduce((sum, piece) => sum + piece.length, 0) ?? 0;
+    if (frame === undefined || (frames > 0 && total + length > answerBytesMax)) {
       changed = true;
       break;
     }
@@ -70,7 +73,23 @@ export function inflateFrames(
   return { bytes: changed ? concatBytes(pieces) : bytes, frames };
 }
 
-/** The frame in pieces: megabytes are copied once, into the answer. */
+function inflateUnlessUnreadable(
+  cursor: FrameCursor,
+  options: InflateOptions,
+  isFirst: boolean,
+): readonly Uint8Array[] | undefined {
+  try {
+    return inflateCurrent(cursor, options);
+  } catch (error) {
+    if (!isDomainError(error)) throw error;
+    if (!isFirst) return undefined;
+    const { baseOffset, endOffset } = cursor.trailer;
+    const text = `cannot read offsets ${baseOffset} to ${endOffset - 1}: ${error.message}; to skip them, resume from offset ${endOffset}`;
+    throw new DomainError(error.code, text, { cause: error });
+  }
+}
+
+/** Returns the frame in pieces, so that its records are copied only once, into the response. */
 function inflateCurrent(cursor: FrameCursor, options: InflateOptions): readonly Uint8Array[] {
   const { bytes, start, batchStart, end, trailer } = cursor;
   const limits = options.limits ?? defaultInflationLimits;
@@ -80,7 +99,7 @@ function inflateCurrent(cursor: FrameCursor, options: InflateOptions): readonly 
   const records = inflateRecords(requireCodec(options.codecs, header.compressionType), carried, limits);
   const count = checkInflated(records, limits);
   if (count !== trailer.recordCount)
-    throw corruptBatch(`record_count is ${trailer.recordCount}, ${count} were inflated`);
+    throw corruptBatch(`record_count is ${trailer.recordCount}, but the batch has ${count} records`);
   const { checksum } = options;
   const batchHeader = encodeHeader({ ...header, compressionType: codecId.none, crc: checksum.crc32(records) });
   const ends = frameEnds(

@@ -43,6 +43,15 @@ export const defaultInflationLimits: InflationLimits = {
   recordsMax: 100_000,
 };
 
+/**
+ * The limits for a batch that is about to be stored. A reader without the codec receives the records decompressed, in a
+ * response that gateways and most gRPC clients limit to 4 MiB, so 64 KiB are left for the rest of that response.
+ */
+export const storedInflationLimits: InflationLimits = {
+  ...defaultInflationLimits,
+  inflatedBytesMax: defaultInflationLimits.inflatedBytesMax - 64 * 1024,
+};
+
 /** Bytes that `carriedBytes` of compressed records may become. */
 export function inflationCap(carriedBytes: number, limits: InflationLimits): number {
   return Math.min(limits.inflatedBytesMax, Math.max(limits.ratioFreeBytes, carriedBytes * limits.ratioMax));

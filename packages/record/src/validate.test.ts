@@ -191,6 +191,7 @@ test('any order of fields is accepted, and counts may be left out', () => {
           idempotencyKey: 'key',
           crc: crcOf('x', 'y', 'z'),
           bytesCrc: undefined,
+          compressed: undefined,
         },
       );
     }),

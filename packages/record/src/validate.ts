@@ -13,6 +13,7 @@ import { type BatchHeader, carriedExtent, readBatchHeader, recordsChecksum } fro
 import { attribute, batchMagic, codecId, sequenceModulus } from './layout.ts';
 import { type BatchLimits, corruptBatch } from './limits.ts';
 import { checkRecords } from './record-check.ts';
+import type { CompressedRecords } from './verify.ts';
 
 /** A batch that may be appended. */
 export interface ValidatedBatch {
@@ -34,6 +35,8 @@ export interface ValidatedBatch {
   readonly crc: number;
   /** CRC-32 of `bytes`; undefined when nothing of it was known yet. */
   readonly bytesCrc: number | undefined;
+  /** Present if the batch is compressed. It must pass `verifyCompressed` before a broker appends it. */
+  readonly compressed?: CompressedRecords | undefined;
 }
 
 /** Record bytes below this many are read twice rather than combined: that is faster, and simpler. */
@@ -54,10 +57,11 @@ export function validateProduced(bytes: Uint8Array, limits: BatchLimits, checksu
   const recordCount = checkCount(bytes, header, limits);
   checkProducer(header, limits);
   const crc = checkCrc(bytes, header, checksum);
+  const { compressionType: codec, compressedStart, compressedEnd } = header;
   return {
     bytes,
     recordCount,
-    codec: header.compressionType,
+    codec,
     maxTimestampMs: header.maxTimestampMs,
     producerId: header.producerId,
     producerEpoch: header.producerEpoch,
@@ -66,6 +70,10 @@ export function validateProduced(bytes: Uint8Array, limits: BatchLimits, checksu
     idempotencyKey: header.idempotencyKey,
     crc,
     bytesCrc: crc === 0 ? undefined : crcAround(bytes, header, crc, checksum),
+    compressed:
+      codec === codecId.none
+        ? undefined
+        : { codec, bytes: bytes.subarray(compressedStart, compressedEnd), recordCount },
   };
 }
 

@@ -10,3 +10,8 @@ declare module 'lz4js' {
     targetIndex: number,
   ): number;
 }
+
+declare module 'lz4js/xxh32.js' {
+  /** Returns the unsigned xxHash32 of `length` bytes from `index`. */
+  export function hash(seed: number, bytes: Uint8Array, index: number, length: number): number;
+}

@@ -23,14 +23,15 @@ import {
 import { type BackgroundCodec, type Codec, type Codecs, codecsOf, overInflationCap } from '../compression.ts';
 import { codecId } from '../layout.ts';
 import { corruptBatch } from '../limits.ts';
-import { readLz4Frame } from './lz4-frame.ts';
+import { lz4SizeBound, readLz4Frame } from './lz4-frame.ts';
 import { readSnappyLength } from './snappy-block.ts';
 import * as web from './web.ts';
-import { readZstdFrame } from './zstd-frame.ts';
+import { readZstdFrame, zstdSizeBound } from './zstd-frame.ts';
+import { checkZstdLiterals } from './zstd-literals.ts';
 
 /**
- * From where on another thread is worth it. Handing over costs this one 10 to 60 microseconds, and the result is there up to 100
- * later; to compress 8 KiB costs 40 to 70, 32 KiB 180, and to inflate 16 KiB of compressed bytes 45 to 100 (docs/internals/data-path.md).
+ * The sizes from which another thread is worthwhile. A handoff costs this thread 10 to 60 µs and adds up to 100 µs of latency.
+ * Compressing 8 KiB costs 40 to 70 µs and 32 KiB 180 µs; decompressing 16 KiB of input costs 45 to 100 µs (docs/internals/data-path.md).
  */
 const compressFrom = 32 * 1024;
 const decompressFrom = 16 * 1024;
@@ -47,7 +48,7 @@ function plainBytes(buffer: Buffer): Uint8Array {
 
 function expectSize(name: string, inflated: Buffer, expected: number): Uint8Array {
   if (inflated.length !== expected)
-    throw corruptBatch(`${name} made ${inflated.length} bytes, ${expected} were declared`);
+    throw corruptBatch(`the ${name} frame declares ${expected} bytes but holds ${inflated.length}`);
   return plainBytes(inflated);
 }
 
@@ -56,8 +57,11 @@ function lz4By(addon: typeof import('lz4-napi')): Codec {
     id: codecId.lz4,
     name: 'lz4',
     compress: (bytes) => plainBytes(addon.compressFrameSync(bufferOf(bytes))),
+    sizeBound: lz4SizeBound,
     decompress(bytes, maxOutputBytes) {
-      const { inflatedBytes } = readLz4Frame(bytes, maxOutputBytes);
+      const { inflatedBytes, hasEmptyBlock } = readLz4Frame(bytes, maxOutputBytes);
+      // The addon takes an empty block for the end of the frame.
+      if (hasEmptyBlock) return web.lz4.decompress(bytes, maxOutputBytes);
       return expectSize('lz4', addon.decompressFrameSync(bufferOf(bytes)), inflatedBytes);
     },
     background: {
@@ -65,7 +69,8 @@ function lz4By(addon: typeof import('lz4-napi')): Codec {
       decompressFrom,
       compress: async (bytes) => plainBytes(await addon.compressFrame(bytes)),
       async decompress(bytes, maxOutputBytes) {
-        const { inflatedBytes } = readLz4Frame(bytes, maxOutputBytes);
+        const { inflatedBytes, hasEmptyBlock } = readLz4Frame(bytes, maxOutputBytes);
+        if (hasEmptyBlock) return web.lz4.decompress(bytes, maxOutputBytes);
         return expectSize('lz4', await addon.decompressFrame(bytes), inflatedBytes);
       },
     },
@@ -77,6 +82,7 @@ function snappyBy(addon: typeof import('snappy')): Codec {
     id: codecId.snappy,
     name: 'snappy',
     compress: (bytes) => plainBytes(addon.compressSync(bytes)),
+    sizeBound: readSnappyLength,
     decompress(bytes, maxOutputBytes) {
       const length = readSnappyLength(bytes, maxOutputBytes);
       return expectSize('snappy', addon.uncompressSync(bytes, { asBuffer: true }) as Buffer, length);
@@ -99,9 +105,9 @@ const zlibCompress = promisify<Uint8Array, ZstdOptions, Buffer>(zstdCompress);
 const zlibDecompress = promisify<Uint8Array, ZstdOptions, Buffer>(zstdDecompress);
 
 /**
- * The output in one chunk, which it never fills (ZSTD_COMPRESSBOUND in zstd.h): where it fills one, node:zlib asks for the rest
- * and gets one more, empty frame behind it, which readers refuse. A further chunk would also be one more trip to another
- * thread. The size is declared since readers without it must inflate piece by piece.
+ * Uses one output chunk that is never filled (ZSTD_COMPRESSBOUND in zstd.h). If a chunk fills exactly, node:zlib asks for more
+ * and appends an empty frame, which readers refuse. Each extra chunk would also cost a trip to another thread. The content
+ * size is declared so that readers can decompress in one pass.
  */
 function zstdOptionsFor(length: number): ZstdOptions {
   const mostBytes = length + (length >> 8) + Math.max(0, (128 * 1024 - length) >> 11);
@@ -113,6 +119,8 @@ export const zstdByZlib: Codec = {
   id: codecId.zstd,
   name: 'zstd',
   compress: (bytes) => plainBytes(zstdCompressSync(bytes, zstdOptionsFor(bytes.length))),
+  sizeBound: zstdSizeBound,
+  checkPortable: checkZstdLiterals,
   decompress(bytes, maxOutputBytes) {
     const { contentBytes, options } = readZstdClaim(bytes, maxOutputBytes);
     try {
@@ -127,9 +135,8 @@ export const zstdByZlib: Codec = {
     compress: async (bytes) => plainBytes(await zlibCompress(bytes, zstdOptionsFor(bytes.length))),
     async decompress(bytes, maxOutputBytes) {
       const { contentBytes, options } = readZstdClaim(bytes, maxOutputBytes);
-      const chunk = contentBytes === undefined ? {} : { chunkSize: contentBytes + 64 };
       try {
-        return expectZstdSize(await zlibDecompress(bytes, { ...options, ...chunk }), contentBytes, maxOutputBytes);
+        return expectZstdSize(await zlibDecompress(bytes, options), contentBytes, maxOutputBytes);
       } catch (error) {
         throw asZstdError(error, maxOutputBytes);
       }
@@ -142,9 +149,12 @@ function readZstdClaim(
   maxOutputBytes: number,
 ): { readonly contentBytes: number | undefined; readonly options: ZstdOptions } {
   const { contentBytes, contentBytesMax } = readZstdFrame(bytes, maxOutputBytes);
-  // zlib stops one byte above what may come, so that too much is told from damage; it refuses a limit of 0.
-  const maxOutputLength = (contentBytes ?? Math.min(contentBytesMax, maxOutputBytes)) + 1;
-  return { contentBytes, options: { maxOutputLength, params: { [constants.ZSTD_d_windowLogMax]: windowLogMax } } };
+  // One byte more than expected distinguishes excess output from corruption. node:zlib also refuses a limit of 0.
+  const maxOutputLength = Math.min(contentBytesMax, maxOutputBytes) + 1;
+  // With room for the whole content, libzstd decodes in a single pass, and so accepts the same frames as zstd-napi.
+  const chunk = contentBytes === undefined ? {} : { chunkSize: contentBytes + 64 };
+  const params = { [constants.ZSTD_d_windowLogMax]: windowLogMax };
+  return { contentBytes, options: { ...chunk, maxOutputLength, params } };
 }
 
 function expectZstdSize(inflated: Buffer, contentBytes: number | undefined, maxOutputBytes: number): Uint8Array {
@@ -185,9 +195,11 @@ export const zstd: Codec =
         id: codecId.zstd,
         name: 'zstd',
         compress: (bytes) => plainBytes(zstdAddon.compress(bytes)),
+        sizeBound: zstdSizeBound,
+        checkPortable: checkZstdLiterals,
         decompress(bytes, maxOutputBytes) {
           const { contentBytes } = readZstdFrame(bytes, maxOutputBytes);
-          // Without a declared size the addon would grow without a cap: zlib has one.
+          // Without a declared size the addon's output is unlimited, whereas node:zlib takes a limit.
           if (contentBytes === undefined) return zstdByZlib.decompress(bytes, maxOutputBytes);
           return expectSize('zstd', zstdAddon.decompress(bytes), contentBytes);
         },

@@ -1,45 +1,56 @@
 /**
- * Codecs for browsers, in JavaScript: lz4js and snappyjs both ways, fzstd inflating only (compressing with it is
- * UNSUPPORTED_CODEC). They read what `codecs/node.ts` writes and the other way round.
+ * Codecs in JavaScript, for browsers and for Node without addons: lz4js, snappyjs and fzstd, which can only decompress.
  *
- * None of the libraries caps its output or checks its input well, so sizes and back references are checked before.
+ * None of the libraries limits its output or checks its input well, so this file does. The LZ4 and snappy decoders must
+ * accept exactly what the addons accept, because a broker verifies batches with whichever it has.
  */
 /// <reference path="./lz4js.d.ts" />
 /// <reference path="./snappyjs.d.ts" />
-import { concatBytes, DomainError } from '@fleetmq/shared';
+import { concatBytes, DomainError, viewOf } from '@fleetmq/shared';
 import { Decompress, decompress as inflateZstd } from 'fzstd';
 import * as lz4js from 'lz4js';
+import { hash as xxHash32 } from 'lz4js/xxh32.js';
 import * as snappyjs from 'snappyjs';
 import { type Codec, type Codecs, codecsOf, overInflationCap } from '../compression.ts';
 import { codecId } from '../layout.ts';
-import { readLz4Frame } from './lz4-frame.ts';
-import { readSnappyLength } from './snappy-block.ts';
-import { readZstdFrame } from './zstd-frame.ts';
+import { corruptBatch } from '../limits.ts';
+import { type Lz4Block, type Lz4Frame, lz4SizeBound, readLz4Frame } from './lz4-frame.ts';
+import { expectSnappyLength, readSnappyLength } from './snappy-block.ts';
+import { readZstdFrame, withFullWindow, zstdSizeBound } from './zstd-frame.ts';
 
 export const lz4: Codec = {
   id: codecId.lz4,
   name: 'lz4',
   compress: compressLz4,
+  sizeBound: lz4SizeBound,
   decompress(bytes, maxOutputBytes) {
-    // Block by block: the frame function of lz4js looks for block checksums in the wrong place.
-    const { blocks, inflatedBytes } = readLz4Frame(bytes, maxOutputBytes);
-    const inflated = new Uint8Array(inflatedBytes);
+    // Block by block, because the frame function of lz4js looks for block checksums in the wrong place.
+    const frame = readLz4Frame(bytes, maxOutputBytes);
+    const inflated = new Uint8Array(frame.inflatedBytes);
     let at = 0;
-    for (const { start, end, stored } of blocks) {
+    for (const { start, end, stored } of frame.blocks) {
       if (stored) inflated.set(bytes.subarray(start, end), at);
       at = stored ? at + end - start : lz4js.decompressBlock(bytes, inflated, start, end - start, at);
     }
+    if (!hasValidChecksums(bytes, frame, inflated)) throw corruptBatch('the lz4 frame fails one of its checksums');
     return inflated;
   },
 };
 
-/** Frame headers for independent blocks, by maximum block size: the magic number, FLG, BD and the header checksum. */
-const lz4Headers = [
-  { blockBytesMax: 2 ** 16, header: [0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82] },
-  { blockBytesMax: 2 ** 18, header: [0x04, 0x22, 0x4d, 0x18, 0x60, 0x50, 0xfb] },
-  { blockBytesMax: 2 ** 20, header: [0x04, 0x22, 0x4d, 0x18, 0x60, 0x60, 0x51] },
-  { blockBytesMax: 2 ** 22, header: [0x04, 0x22, 0x4d, 0x18, 0x60, 0x70, 0x73] },
-] as const;
+function hasValidChecksums(bytes: Uint8Array, frame: Lz4Frame, inflated: Uint8Array): boolean {
+  const view = viewOf(bytes);
+  const isBlockValid = ({ start, end }: Lz4Block): boolean =>
+    xxHash32(0, bytes, start, end - start) === view.getUint32(end, true);
+  return (
+    headerChecksum(bytes.subarray(4, frame.headerBytes - 1)) === bytes[frame.headerBytes - 1] &&
+    (!frame.blockChecksum || frame.blocks.every(isBlockValid)) &&
+    (!frame.contentChecksum || xxHash32(0, inflated, 0, inflated.length) === view.getUint32(bytes.length - 4, true))
+  );
+}
+
+function headerChecksum(descriptor: Uint8Array): number {
+  return (xxHash32(0, descriptor, 0, descriptor.length) >>> 8) & 0xff;
+}
 
 /** lz4js can start a match closer to the end of a block than the format allows. Decoders refuse that only in a full block. */
 const lz4BlockMargin = 16;
@@ -49,15 +60,18 @@ const lz4BlockMargin = 16;
  * So each block is compressed separately and given our own header.
  */
 function compressLz4(bytes: Uint8Array): Uint8Array {
-  const { blockBytesMax, header } =
-    lz4Headers.find((each) => bytes.length <= each.blockBytesMax - lz4BlockMargin) ?? lz4Headers[3];
-  const step = blockBytesMax - lz4BlockMargin;
+  const capacityOf = (sizeId: number): number => 2 ** (8 + 2 * sizeId) - lz4BlockMargin;
+  const sizeId = [4, 5, 6].find((id) => bytes.length <= capacityOf(id)) ?? 7;
+  const step = capacityOf(sizeId);
+  // Version 1, with independent blocks.
+  const descriptor = Uint8Array.of(0x60, sizeId << 4);
+  const header = Uint8Array.of(0x04, 0x22, 0x4d, 0x18, ...descriptor, headerChecksum(descriptor));
   const endMark = new Uint8Array(4);
   const blocks: Uint8Array[] = [];
   for (let at = 0; at < bytes.length; at += step) {
     blocks.push(lz4js.compress(bytes.subarray(at, at + step)).subarray(header.length, -endMark.length));
   }
-  return concatBytes([Uint8Array.from(header), ...blocks, endMark]);
+  return concatBytes([header, ...blocks, endMark]);
 }
 
 /** snappyjs tests its input with `instanceof`, which fails for an array from another realm, as under jsdom. */
@@ -69,8 +83,9 @@ export const snappy: Codec = {
   id: codecId.snappy,
   name: 'snappy',
   compress: (bytes) => snappyjs.compress(inThisRealm(bytes)),
+  sizeBound: readSnappyLength,
   decompress(bytes, maxOutputBytes) {
-    readSnappyLength(bytes, maxOutputBytes);
+    expectSnappyLength(bytes, readSnappyLength(bytes, maxOutputBytes));
     return snappyjs.uncompress(inThisRealm(bytes), maxOutputBytes);
   },
 };
@@ -81,14 +96,17 @@ export const zstd: Codec = {
   compress() {
     throw new DomainError('UNSUPPORTED_CODEC', 'browsers can read zstd but not write it: use lz4 or snappy');
   },
+  sizeBound: zstdSizeBound,
   decompress(bytes, maxOutputBytes) {
-    const { contentBytes } = readZstdFrame(bytes, maxOutputBytes);
-    if (contentBytes !== undefined) return inflateZstd(bytes, new Uint8Array(contentBytes));
-    return inflateUndeclared(bytes, maxOutputBytes);
+    const { contentBytes, contentBytesMax } = readZstdFrame(bytes, maxOutputBytes);
+    // libzstd tolerates a frame that declares too small a window, where fzstd would return wrong bytes.
+    const frame = withFullWindow(bytes, Math.min(contentBytesMax, maxOutputBytes));
+    if (contentBytes !== undefined) return inflateZstd(frame, new Uint8Array(contentBytes));
+    return inflateUndeclared(frame, maxOutputBytes);
   },
 };
 
-/** For frames that do not declare their size: counts block by block, and stops at the cap. */
+/** Decompresses a frame without a content size block by block, and stops at the limit. */
 function inflateUndeclared(bytes: Uint8Array, maxOutputBytes: number): Uint8Array {
   const pieces: Uint8Array[] = [];
   let total = 0;
@@ -101,5 +119,5 @@ function inflateUndeclared(bytes: Uint8Array, maxOutputBytes: number): Uint8Arra
   return concatBytes(pieces);
 }
 
-/** All three codecs; zstd inflates only. */
+/** All three codecs; zstd can only decompress. */
 export const webCodecs: Codecs = codecsOf(lz4, zstd, snappy);

@@ -1,10 +1,9 @@
 /**
- * Decompression bombs in each codec. A broker stores a compressed batch without looking into it, so storing one must be cheap;
- * a reader that takes no codec makes it inflate. What is over the caps must be refused before memory is taken, and what is just
- * below them (4 MiB out of 16 KiB, 100,000 records, two million headers) must not hold up anybody else.
+ * Decompression bombs in each codec. A broker must refuse those that exceed its limits or misstate their content. Those just
+ * within the limits (4 MB from 16 KiB, 100,000 records, two million headers) are stored, and neither verifying them nor
+ * decompressing them for a reader without the codec may delay other clients.
  */
 import { AcknowledgmentLevel, type CompressionType } from '@fleetmq/gen/common/types';
-import { isDomainError } from '@fleetmq/shared';
 import {
   type Bomb as Bytes,
   type CodecName,
@@ -14,36 +13,35 @@ import {
   manyRecords,
   zeros,
 } from './bomb-bytes.ts';
-import { atEachDoor, type Door } from './doors.ts';
+import { atEachDoor, codeOf } from './doors.ts';
 import { type HostileOrder, paced, Tally } from './tally.ts';
 
-/** Per door. Each read makes the broker inflate up to 4 MiB. */
+/** Per endpoint. Each call makes the broker decompress up to 4 MiB. */
 const readsPerSecond = 10;
 const storesPerSecond = 10;
 const mebibyte = 1024 * 1024;
-/** Below the 4 MiB that a batch may become and an answer may have. */
-const almostFull = 4 * mebibyte - 4_096;
+/** Just below the size that a batch may decompress to. */
+const almostFull = 4_128_000;
 
-/** What a broker says that has too much to inflate, and a gateway that has found it so for a while. */
+/** The errors of a broker with too much to decompress, and of a gateway that has retried it for a while. */
 const overloaded = ['LIMIT_EXCEEDED', 'NOT_AVAILABLE'];
 
 interface Bomb extends Bytes {
   readonly what: string;
   readonly codec: CompressionType;
-  /** What a reader that takes no codec gets. */
+  /** The expected results of producing it. */
   readonly codes: readonly string[];
 }
 
 function bombsOf(name: CodecName): Bomb[] {
   const codec = codecs[name] as CompressionType;
-  const lie = name === 'lz4' ? ['RECORD_TOO_LARGE', 'CORRUPT_BATCH'] : ['RECORD_TOO_LARGE'];
   const bombs: Omit<Bomb, 'codec'>[] = [
     { what: 'of almost 4 MiB', carried: zeros(name, almostFull), recordCount: 1, codes: ['OK'] },
     { what: 'of many records', ...manyRecords(name), codes: ['OK'] },
     { what: 'of many headers', ...manyHeaders(name, 3_900_000), codes: ['OK'] },
     { what: 'of 5 MiB', carried: zeros(name, 5 * mebibyte), recordCount: 1, codes: ['RECORD_TOO_LARGE'] },
     { what: 'of 20 MiB', carried: zeros(name, 20 * mebibyte), recordCount: 1, codes: ['RECORD_TOO_LARGE'] },
-    { what: 'that lies about its size', carried: lyingSize(name), recordCount: 1, codes: lie },
+    { what: 'that lies about its size', carried: lyingSize(name), recordCount: 1, codes: ['RECORD_TOO_LARGE'] },
     { what: 'that lies about its records', carried: zeros(name, 1_000), recordCount: 9, codes: ['CORRUPT_BATCH'] },
   ];
   return bombs.map((bomb) => ({ ...bomb, what: `${name} bomb ${bomb.what}`, codec }));
@@ -52,46 +50,32 @@ function bombsOf(name: CodecName): Bomb[] {
 export async function bombs(order: HostileOrder): Promise<Tally> {
   const tally = new Tally();
   const all = (Object.keys(codecs) as CodecName[]).flatMap(bombsOf);
+  const readable = all.filter(({ codes }) => codes.includes('OK'));
   const { seconds } = order;
+  const topicPartition = { topic: order.topic, partition: 0 };
   await atEachDoor(order, async (door) => {
-    const offsets = await Promise.all(all.map((bomb) => store(door, order.topic, bomb)));
+    const store = ({ codec, carried, recordCount }: Bomb) =>
+      door.producer.produceBatch({
+        partitions: [{ topicPartition, batch: { compressionType: codec, compressedRecords: carried, recordCount } }],
+        acks: AcknowledgmentLevel.ACK_ALL,
+      });
+    const stored = await Promise.all(readable.map(store));
     await Promise.all([
       paced({ perSecond: readsPerSecond, seconds }, async (index) => {
-        const { what, codes } = all[index % all.length] as Bomb;
-        const fetchOffset = offsets[index % all.length] as bigint;
+        const { what } = readable[index % readable.length] as Bomb;
+        const result = stored[index % readable.length]?.partitions[0];
+        if (result?.errorCode !== 0) throw new Error(`a ${what} was not stored: ${result?.errorMessage}`);
         tally.act();
-        const partitions = [
-          { topicPartition: { topic: order.topic, partition: 0 }, fetchOffset, partitionMaxBytes: 1 },
-        ];
-        tally.expect(`${door.name}: read of a ${what}`, await door.fetchCode({ partitions }), [
-          ...codes,
-          ...overloaded,
-        ]);
+        const partitions = [{ topicPartition, fetchOffset: result.offset, partitionMaxBytes: 1 }];
+        tally.expect(`${door.name}: read of a ${what}`, await door.fetchCode({ partitions }), ['OK', ...overloaded]);
       }),
       paced({ perSecond: storesPerSecond, seconds }, async (index) => {
         const bomb = all[index % all.length] as Bomb;
         tally.act();
-        // A connection on which too many answers wait to be taken may open no more streams.
-        const stored = store(door, order.topic, bomb).then(
-          () => 'stored',
-          (error: unknown) => (isDomainError(error) ? error.code : String(error)),
-        );
-        tally.expect(`${door.name}: a ${bomb.what}`, await stored, ['stored', 'LIMIT_EXCEEDED']);
+        // A connection with too many unread responses may not open more streams.
+        tally.expect(`${door.name}: a ${bomb.what}`, await codeOf(store(bomb)), [...bomb.codes, 'LIMIT_EXCEEDED']);
       }),
     ]);
   });
   return tally;
-}
-
-async function store({ producer }: Door, topic: string, bomb: Bomb): Promise<bigint> {
-  const batch = { compressionType: bomb.codec, compressedRecords: bomb.carried, recordCount: bomb.recordCount };
-  const answer = await producer.produceBatch({
-    partitions: [{ topicPartition: { topic, partition: 0 }, batch }],
-    acks: AcknowledgmentLevel.ACK_ALL,
-  });
-  const [partition] = answer.partitions;
-  if (partition === undefined || partition.errorCode !== 0) {
-    throw new Error(`a ${bomb.what} was not stored: ${partition?.errorMessage}`);
-  }
-  return partition.offset;
 }

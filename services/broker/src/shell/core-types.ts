@@ -37,7 +37,7 @@ export interface CoreOptions {
   readonly disk: Disk;
   readonly checksum: Checksum;
   readonly buffers: BufferPool;
-  readonly inflater: Pick<BatchInflater, 'inflate'>;
+  readonly inflater: BatchInflater;
   readonly watch: MetadataWatch;
   readonly calls: ControllerCalls;
   readonly latest: LatestMetadata;

@@ -1,4 +1,5 @@
 import { defaultBatchLimits } from '@fleetmq/record';
+import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { type BrokerId, randomId } from '@fleetmq/shared';
 import { defaultProduceBounds } from '../domain/produce.ts';
 import { BrokerCalls } from './cluster/broker-calls.ts';
@@ -18,6 +19,7 @@ import { ReaderAdmission } from './fetch/reader-admission.ts';
 import type { Partitions } from './partitions/partitions.ts';
 import { Producer } from './produce/producer.ts';
 import { ProducerIds } from './produce/producer-ids.ts';
+import { VerificationQueue } from './produce/verification-queue.ts';
 import { ReplicationReceiver } from './replication/follower.ts';
 
 export interface HandlerDependencies {
@@ -39,6 +41,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
   const enlister = new Enlister(brokers, peers);
   const producer = new Producer({
     enlister,
+    verification: new VerificationQueue({ codecs: nodeCodecs, inflater: options.inflater, timers, logger }),
     localId,
     partitions,
     checksum,

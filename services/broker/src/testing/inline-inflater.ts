@@ -1,5 +1,5 @@
-/** Inflates at once, on the caller's own thread: in a simulation nothing may settle off its virtual time. */
-import { defaultInflationLimits, inflateFrames } from '@fleetmq/record';
+/** Decompresses on the calling thread, because nothing in a simulation may complete outside virtual time. */
+import { defaultInflationLimits, inflateFrames, verifyCompressed } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { Checksum } from '@fleetmq/shared';
 import type { BatchInflater } from '../shell/fetch/inflater.ts';
@@ -10,5 +10,6 @@ export function createInlineInflater(checksum: Checksum): BatchInflater {
     size: 0,
     inflate: async (bytes, accepted, answerBytesMax) =>
       inflateFrames(bytes, { ...options, accepted: new Set(accepted), answerBytesMax }),
+    verify: async (records) => void verifyCompressed(records, nodeCodecs),
   };
 }

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { getPriority, setPriority } from 'node:os';
 import { describe, test } from 'node:test';
 import { BatchBuilder, codecId, defaultInflationLimits, inflateFrames, joinFrame, sealFrame } from '@fleetmq/record';
 import { lz4, nodeCodecs } from '@fleetmq/record/codecs/node';
@@ -78,5 +80,18 @@ describe('inflater', () => {
     for (const result of await settled)
       assert.equal(result.status === 'rejected' && result.reason.code, 'SHUTTING_DOWN');
     await assert.rejects(inflater.inflate(frameOf(0, 1), noCodecs, noMax), /stopping/);
+  });
+
+  // Last, because a process cannot raise its priority again.
+  test('works at a nice value above 10, and keeps it', {
+    skip: process.platform !== 'linux' && 'reads /proc',
+  }, async () => {
+    const nice = Math.max(11, getPriority());
+    setPriority(nice);
+    const before = readdirSync('/proc/self/task');
+    await using inflater = start();
+    assert.equal((await inflater.inflate(frameOf(0, 1), noCodecs, noMax)).frames, 1);
+    const started = readdirSync('/proc/self/task').filter((id) => !before.includes(id));
+    assert.deepEqual(new Set(started.map((id) => getPriority(Number(id)))), new Set([nice]));
   });
 });

@@ -1,145 +1,178 @@
 /**
- * Inflates batches for readers that do not take their codec, on a thread of its own: a few kilobytes become 4 MiB and two
- * million fields to check, and a reader can ask for them again and again. On the event loop that would hold up everybody.
+ * Decompresses batches on worker threads. A few kilobytes can become 4 MiB with two million fields to check, which would stall
+ * every other client if it ran on the event loop.
  *
- * One job at a time, in order; beyond `waitingMax` that wait a reader is told to come again (LIMIT_EXCEEDED). The thread starts
- * with the first job. When it dies its jobs fail with NOT_AVAILABLE, and the next one starts another.
+ * One thread verifies produced batches. Another, at low priority, serves readers that lack a batch's codec, so that readers
+ * cannot delay writes. Each thread starts with its first job. If it dies, its jobs fail with NOT_AVAILABLE and the next job
+ * starts a new one.
  */
 import { Worker } from 'node:worker_threads';
-import type { InflationLimits } from '@fleetmq/record';
+import type { CompressedRecords, InflationLimits } from '@fleetmq/record';
 import { CountedLease, DomainError, type ErrorName, type Lease, type Logger } from '@fleetmq/shared';
+import { Semaphore } from '../semaphore.ts';
 
-export interface InflationJob {
-  readonly bytes: Uint8Array;
-  /** Ids of the codecs that the reader takes. */
-  readonly accepted: readonly number[];
-  readonly limits: InflationLimits;
-  readonly answerBytesMax: number;
-}
+export type InflationJob =
+  | ({ readonly kind: 'verify' } & CompressedRecords)
+  | {
+      readonly kind: 'inflate';
+      readonly bytes: Uint8Array;
+      /** The IDs of the codecs that the reader accepts. */
+      readonly accepted: readonly number[];
+      readonly limits: InflationLimits;
+      readonly answerBytesMax: number;
+    };
 
 export type InflationResult =
-  | { readonly kind: 'done'; bytes: Uint8Array; readonly frames: number }
+  | { readonly kind: 'done'; readonly inflated?: Inflated }
   | { readonly kind: 'refused'; readonly code: ErrorName; readonly message: string }
   | { readonly kind: 'failed'; readonly message: string };
 
-/** See `inflateFrames`. */
+export interface ThreadOptions {
+  readonly isLowPriority: boolean;
+}
+
+/** The result of `inflateFrames`. */
 export interface Inflated {
   readonly bytes: Uint8Array;
   readonly frames: number;
-  /** The right to the memory of `bytes`, where it is theirs alone. */
+  /** Releasing it frees `bytes`. */
   readonly lease?: Lease | undefined;
 }
 
-/** What readers need of an `Inflater`. */
+/** The input of a method must not change until its promise settles. Both reject with NOT_AVAILABLE if the job is lost. */
 export interface BatchInflater {
-  /** Jobs that wait or run. */
+  /** The number of `inflate` calls that are waiting or running. */
   readonly size: number;
-  /**
-   * `bytes` must not change until this is settled. Rejects with what `inflateFrames` throws, with LIMIT_EXCEEDED when too
-   * many wait, and with NOT_AVAILABLE when the job was lost.
-   */
+  /** Runs `inflateFrames`. Also rejects with LIMIT_EXCEEDED if too many calls are waiting. */
   inflate(bytes: Uint8Array, accepted: Iterable<number>, answerBytesMax: number): Promise<Inflated>;
-}
-
-interface Waiting {
-  readonly job: InflationJob;
-  readonly resolve: (inflated: Inflated) => void;
-  readonly reject: (error: unknown) => void;
+  /** Runs `verifyCompressed`. Waiting calls of different owners take turns, and the caller limits their number. */
+  verify(records: CompressedRecords, owner: object): Promise<void>;
 }
 
 export interface InflaterOptions {
   readonly limits: InflationLimits;
-  /** Jobs that may wait. Default 16. */
+  /** The number of `inflate` calls that may wait. */
   readonly waitingMax: number;
   readonly logger: Logger;
 }
 
-/** Of the thread's heap; what is inflated lies outside of it. */
-const resourceLimits = { maxOldGenerationSizeMb: 128, maxYoungGenerationSizeMb: 16 };
-
-/** Megabytes that a few kilobytes have become go back when they are released, instead of when the garbage collector finds them. */
-function leaseOf(bytes: Uint8Array): Lease | undefined {
-  const buffer = bytes.buffer as ArrayBuffer;
-  // Node 20 has none.
-  if (typeof buffer.transfer !== 'function') return undefined;
-  return new CountedLease(bytes, () => void buffer.transfer(0));
-}
+/** Enough to keep the thread busy while the event loop is. A newcomer waits for at most this many jobs, plus one per owner. */
+const verificationsInFlight = 16;
 
 export class Inflater implements BatchInflater, AsyncDisposable {
   readonly #options: InflaterOptions;
-  readonly #waiting: Waiting[] = [];
-  #running: Waiting | undefined;
-  #thread: Worker | undefined;
-  #isClosed = false;
+  readonly #reading: InflationThread;
+  readonly #verifying: InflationThread;
+  #size = 0;
 
   constructor(options: InflaterOptions) {
     this.#options = options;
+    this.#reading = new InflationThread({ isLowPriority: true }, 1, options.logger);
+    this.#verifying = new InflationThread({ isLowPriority: false }, verificationsInFlight, options.logger);
   }
 
   get size(): number {
-    return this.#waiting.length + (this.#running === undefined ? 0 : 1);
+    return this.#size;
   }
 
-  inflate(bytes: Uint8Array, accepted: Iterable<number>, answerBytesMax: number): Promise<Inflated> {
+  async inflate(bytes: Uint8Array, accepted: Iterable<number>, answerBytesMax: number): Promise<Inflated> {
     const { waitingMax, limits } = this.#options;
-    if (this.#isClosed) return Promise.reject(new DomainError('SHUTTING_DOWN', 'the broker is stopping'));
-    if (this.#waiting.length >= waitingMax) {
-      const text = `${this.#waiting.length} reads wait to be inflated: take the codec of the batches, or come again`;
-      return Promise.reject(new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 100 }));
+    if (this.#size > waitingMax) {
+      const text = `${waitingMax} reads are waiting for decompression (see limits.inflations-waiting); retry, or list the batches' codec in accepted_codecs`;
+      throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 100 });
     }
-    return new Promise((resolve, reject) => {
-      const job = { bytes, accepted: [...accepted], limits, answerBytesMax };
-      this.#waiting.push({ job, resolve, reject });
-      this.#next();
-    });
+    this.#size++;
+    try {
+      const job = { kind: 'inflate', bytes, accepted: [...accepted], limits, answerBytesMax } as const;
+      const inflated = (await this.#reading.run(job, this)) as Inflated;
+      // Frees the memory on release instead of at the next garbage collection.
+      const free = (): void => void (inflated.bytes.buffer as ArrayBuffer).transfer(0);
+      return { ...inflated, lease: new CountedLease(inflated.bytes, free) };
+    } finally {
+      this.#size--;
+    }
+  }
+
+  async verify(records: CompressedRecords, owner: object): Promise<void> {
+    await this.#verifying.run({ kind: 'verify', ...records }, owner);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#isClosed = true;
-    const thread = this.#thread;
-    this.#lose(new DomainError('SHUTTING_DOWN', 'the broker is stopping'));
-    await thread?.terminate();
+    await Promise.all([this.#reading.close(), this.#verifying.close()]);
+  }
+}
+
+/** Limits the thread's heap. Decompressed bytes are allocated outside it. */
+const resourceLimits = { maxOldGenerationSizeMb: 128, maxYoungGenerationSizeMb: 16 };
+
+class InflationThread {
+  readonly #options: ThreadOptions;
+  readonly #turns: Semaphore;
+  readonly #logger: Logger;
+  /** The jobs that the worker has received, in order. */
+  readonly #inFlight: PromiseWithResolvers<Inflated | undefined>[] = [];
+  #worker: Worker | undefined;
+  #isClosed = false;
+
+  constructor(options: ThreadOptions, inFlightMax: number, logger: Logger) {
+    this.#options = options;
+    this.#turns = new Semaphore(inFlightMax);
+    this.#logger = logger;
   }
 
-  #next(): void {
-    if (this.#running !== undefined) return;
-    this.#running = this.#waiting.shift();
-    if (this.#running === undefined) return;
-    this.#thread ??= this.#start();
-    const { job } = this.#running;
-    // A copy, because the memory of what was read is lent, and a view would drag all of its buffer along.
+  run(job: InflationJob, owner: object): Promise<Inflated | undefined> {
+    return this.#turns.run(() => this.#post(job), owner);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    const worker = this.#worker;
+    this.#lose(shuttingDown());
+    await worker?.terminate();
+  }
+
+  #post(job: InflationJob): Promise<Inflated | undefined> {
+    if (this.#isClosed) throw shuttingDown();
+    this.#worker ??= this.#start();
+    // The input is borrowed, so it cannot be transferred, and cloning a view would copy its whole buffer.
     const bytes = new Uint8Array(job.bytes);
-    this.#thread.postMessage({ ...job, bytes }, [bytes.buffer]);
+    this.#worker.postMessage({ ...job, bytes }, [bytes.buffer]);
+    const pending = Promise.withResolvers<Inflated | undefined>();
+    this.#inFlight.push(pending);
+    return pending.promise;
   }
 
   #start(): Worker {
-    const thread = new Worker(new URL('./inflation-thread.ts', import.meta.url), { resourceLimits });
-    thread.unref();
-    thread.on('message', (result: InflationResult) => this.#settle(result));
+    const url = new URL('./inflation-thread.ts', import.meta.url);
+    const worker = new Worker(url, { resourceLimits, workerData: this.#options });
+    worker.unref();
+    worker.on('message', (result: InflationResult) => {
+      // A late result of a dead worker must not settle a job of its successor.
+      if (this.#worker === worker) this.#settle(result);
+    });
     const onEnd = (reason: unknown): void => {
-      if (this.#thread !== thread) return;
-      this.#options.logger.error({ reason: String(reason) }, 'the thread that inflates batches has ended');
-      this.#lose(new DomainError('NOT_AVAILABLE', 'the thread that inflates batches has ended', { retryAfterMs: 100 }));
+      if (this.#worker !== worker) return;
+      this.#logger.error({ reason: String(reason) }, 'decompression thread exited');
+      this.#lose(new DomainError('NOT_AVAILABLE', "the broker's decompression thread exited", { retryAfterMs: 100 }));
     };
-    thread.on('error', onEnd);
-    thread.on('exit', onEnd);
-    return thread;
+    worker.on('error', onEnd);
+    worker.on('exit', onEnd);
+    return worker;
   }
 
   #settle(result: InflationResult): void {
-    const running = this.#running;
-    this.#running = undefined;
-    if (result.kind === 'done') running?.resolve({ ...result, lease: leaseOf(result.bytes) });
-    else if (result.kind === 'refused') running?.reject(new DomainError(result.code, result.message));
-    else running?.reject(new Error(result.message));
-    this.#next();
+    const pending = this.#inFlight.shift();
+    if (result.kind === 'done') pending?.resolve(result.inflated);
+    else if (result.kind === 'refused') pending?.reject(new DomainError(result.code, result.message));
+    else pending?.reject(new Error(result.message));
   }
 
-  /** The thread is gone, and with it all that was meant for it. */
   #lose(error: DomainError): void {
-    this.#thread = undefined;
-    const lost = [...(this.#running === undefined ? [] : [this.#running]), ...this.#waiting.splice(0)];
-    this.#running = undefined;
-    for (const { reject } of lost) reject(error);
+    this.#worker = undefined;
+    for (const { reject } of this.#inFlight.splice(0)) reject(error);
   }
+}
+
+function shuttingDown(): DomainError {
+  return new DomainError('SHUTTING_DOWN', 'the broker is stopping');
 }

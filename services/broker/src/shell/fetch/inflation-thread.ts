@@ -1,33 +1,40 @@
 /**
- * The thread that inflates batches for readers without the codec (see inflater.ts): one job after the other, its bytes in and
- * the answer's bytes out without a copy. It knows nothing of the broker, and holds nothing between two jobs.
+ * The worker thread of `inflater.ts`. It runs one job at a time, returns the results in order, and keeps no state between
+ * jobs. Bytes are transferred in both directions instead of being copied.
  */
-import { constants, setPriority } from 'node:os';
-import { parentPort } from 'node:worker_threads';
-import { inflateFrames } from '@fleetmq/record';
+import { constants, getPriority, setPriority } from 'node:os';
+import { parentPort, workerData } from 'node:worker_threads';
+import { inflateFrames, verifyCompressed } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { isDomainError } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
-import type { InflationJob, InflationResult } from './inflater.ts';
+import type { Inflated, InflationJob, InflationResult, ThreadOptions } from './inflater.ts';
 
-// Of this thread alone where threads have priorities of their own (Linux): the event loop does not wait for a processor because of it.
-if (process.platform === 'linux') setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
+// Only on Linux does each thread have its own priority. A thread may lower it but not raise it, and it may be lower already.
+if ((workerData as ThreadOptions).isLowPriority && process.platform === 'linux') {
+  setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
+}
 
 parentPort?.on('message', (job: InflationJob) => {
   const result = run(job);
-  // What another buffer shares its memory with cannot be given away.
-  if (result.kind === 'done' && result.bytes.byteLength !== result.bytes.buffer.byteLength) {
-    result.bytes = new Uint8Array(result.bytes);
-  }
-  parentPort?.postMessage(result, result.kind === 'done' ? [result.bytes.buffer as ArrayBuffer] : []);
+  const bytes = result.kind === 'done' ? result.inflated?.bytes : undefined;
+  parentPort?.postMessage(result, bytes === undefined ? [] : [bytes.buffer as ArrayBuffer]);
 });
 
-function run({ bytes, accepted, limits, answerBytesMax }: InflationJob): InflationResult {
+function run(job: InflationJob): InflationResult {
   try {
-    const options = { accepted: new Set(accepted), checksum: nodeChecksum, codecs: nodeCodecs, limits, answerBytesMax };
-    return { kind: 'done', ...inflateFrames(bytes, options) };
+    if (job.kind === 'inflate') return { kind: 'done', inflated: inflate(job) };
+    verifyCompressed(job, nodeCodecs);
+    return { kind: 'done' };
   } catch (error) {
     if (isDomainError(error)) return { kind: 'refused', code: error.code, message: error.message };
     return { kind: 'failed', message: error instanceof Error ? (error.stack ?? error.message) : String(error) };
   }
+}
+
+function inflate(job: Extract<InflationJob, { kind: 'inflate' }>): Inflated {
+  const options = { ...job, accepted: new Set(job.accepted), checksum: nodeChecksum, codecs: nodeCodecs };
+  const { bytes, frames } = inflateFrames(job.bytes, options);
+  // Memory that is shared with another buffer cannot be transferred.
+  return { bytes: bytes.byteLength === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes), frames };
 }

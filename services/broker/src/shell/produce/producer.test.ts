@@ -36,6 +36,7 @@ function outcomesOf(
     onProduced: () => undefined,
     onRefused: () => undefined,
     enlister: { enlistPartition },
+    verification: { admit: () => true },
   } as unknown as ProducerOptions);
   const builder = new BatchBuilder();
   builder.append(undefined, new Uint8Array(1));

@@ -35,6 +35,7 @@ import type { ByteBudget } from '../byte-budget.ts';
 import type { Enlister } from '../coordinators/enlister.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
+import type { VerificationQueue } from './verification-queue.ts';
 
 export interface ProducerOptions {
   readonly localId: number;
@@ -44,6 +45,7 @@ export interface ProducerOptions {
   readonly clock: Clock;
   readonly bounds: ProduceBounds;
   readonly enlister: Pick<Enlister, 'enlistPartition'>;
+  readonly verification: Pick<VerificationQueue, 'admit'>;
   /** Limits of batches apart from their size, which is the topic's. */
   readonly batchLimits: BatchLimits;
   /** Throws NOT_AVAILABLE while this broker may not take records: not caught up, fenced, stopping. */
@@ -89,12 +91,12 @@ export class Producer {
       if (ask.records.bytes > maxMessageBytes) throw tooLarge(ask.records.bytes, maxMessageBytes);
       return buildLooseBatch(new WireReader(ask.request), ask.records, ask, this.#wall.steadyMs());
     };
-    this.#append({ ...ask, ...context }, batchOf, tell);
+    this.#submit({ ...ask, ...context }, batchOf, tell);
   }
 
   /** Appends a ready-made batch as it comes. `lease` is of the memory that it lies in. */
   appendBatch(ask: AppendCommand, batch: Uint8Array, tell: TellOutcome, lease?: Lease): void {
-    this.#append(ask, () => batch, tell, lease);
+    this.#submit(ask, () => batch, tell, lease);
   }
 
   /** Writes the marker that ends a transaction in a partition, unless it is there. The outcome is an acknowledgment of ACK_ALL. */
@@ -111,10 +113,29 @@ export class Producer {
     }
   }
 
-  #append(ask: AppendCommand, batchOf: (replica: Replica) => Uint8Array, tell: TellOutcome, lease?: Lease): void {
+  #submit(ask: AppendCommand, batchOf: (replica: Replica) => Uint8Array, tell: TellOutcome, lease?: Lease): void {
+    const { clock, verification } = this.#options;
     try {
       const replica = this.#replicaOf(ask);
-      this.#appendTo(replica, leaderOf(replica), ask, batchOf, tell, lease);
+      const rule = this.#ruleOf(replica, leaderOf(replica), ask);
+      const batch = this.#validate(replica, ask, batchOf(replica));
+      const receivedMs = clock.monotonicMs();
+      const proceed = (refusal: DomainError | undefined): void => {
+        const callMs = ask.callMs === undefined ? undefined : ask.callMs - (clock.monotonicMs() - receivedMs);
+        if (refusal === undefined) this.#resume({ ...ask, callMs }, batch, tell, lease);
+        else this.#refuse(refusal, tell);
+      };
+      if (verification.admit(replica.name, batch, lease, proceed)) this.#append(replica, rule, ask, batch, tell, lease);
+    } catch (error) {
+      this.#refuse(error, tell);
+    }
+  }
+
+  /** Appends a batch that has waited, during which the partition's leader or ISR may have changed. */
+  #resume(ask: AppendCommand, batch: ValidatedBatch, tell: TellOutcome, lease: Lease | undefined): void {
+    try {
+      const replica = this.#replicaOf(ask);
+      this.#append(replica, this.#ruleOf(replica, leaderOf(replica), ask), ask, batch, tell, lease);
     } catch (error) {
       this.#refuse(error, tell);
     }
@@ -133,19 +154,17 @@ export class Producer {
     return replica;
   }
 
-  #appendTo(
+  #append(
     replica: Replica,
-    leader: LeaderState,
+    rule: AckRule,
     ask: AppendCommand,
-    batchOf: (replica: Replica) => Uint8Array,
+    batch: ValidatedBatch,
     tell: TellOutcome,
     lease: Lease | undefined,
   ): void {
-    const rule = this.#ruleOf(replica, leader, ask);
+    const leader = leaderOf(replica);
     const log = replica.openLog();
     const appendTimeMs = this.#wall.steadyMs();
-    const batch = this.#validate(replica, batchOf(replica), appendTimeMs);
-    assertPartOfTransaction(ask.transactionalId ?? '', batch.attributes);
     this.#assertRoom(batch.bytes.length);
     // While the coordinator was asked the name may have gone to another topic, where nobody would end the transaction.
     const isEnlisted = ask.enlistedTopicId === replica.topicId;
@@ -180,7 +199,7 @@ export class Producer {
     const enlisted = { ...ask, enlistedTopicId: replica.topicId };
     lease?.retain();
     this.#options.enlister.enlistPartition(caller, replica, bytes.length, (refusal) => {
-      if (refusal === undefined) this.#append(enlisted, () => bytes, tellWhy, lease);
+      if (refusal === undefined) this.#resume(enlisted, batch, tellWhy, lease);
       else this.#refuse(refusal, tell);
       lease?.release();
     });
@@ -221,12 +240,13 @@ export class Producer {
     });
   }
 
-  #validate(replica: Replica, bytes: Uint8Array, steadyMs: number): ValidatedBatch {
+  #validate(replica: Replica, ask: AppendCommand, bytes: Uint8Array): ValidatedBatch {
     const { batchLimits, checksum, clock } = this.#options;
     const { config } = replica;
     const limits = { ...batchLimits, batchBytesMax: config.maxMessageBytes };
     const batch = validateProduced(bytes, limits, checksum);
-    assertTimestamp(batch.maxTimestampMs, { wallMs: clock.wallMs(), steadyMs }, config);
+    assertTimestamp(batch.maxTimestampMs, { wallMs: clock.wallMs(), steadyMs: this.#wall.steadyMs() }, config);
+    assertPartOfTransaction(ask.transactionalId ?? '', batch.attributes);
     return batch;
   }
 
