@@ -1,6 +1,6 @@
 /**
- * Bad input at the doors of a running fleet: each case gets its own clear error, and the log it was aimed at ends where it
- * ended before. Every case runs through the gateway and straight at the broker that leads the partition.
+ * Sends bad input to a running cluster. Each case must get its own clear error and leave the log unchanged, both
+ * through the gateway and directly at the partition's leader.
  */
 import assert from 'node:assert/strict';
 import http from 'node:http';

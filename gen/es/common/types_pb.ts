@@ -2,7 +2,7 @@
 // @generated from file common/types.proto (package rustmq.common, syntax proto3)
 /* eslint-disable */
 
-// Types that every service shares: identifiers, records, batches.
+// Types that all services share: identifiers, records and batches.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -17,28 +17,28 @@ export const file_common_types: GenFile = /*@__PURE__*/
   fileDesc("ChJjb21tb24vdHlwZXMucHJvdG8SDXJ1c3RtcS5jb21tb24iOQoKQXBpVmVyc2lvbhINCgVtYWpvchgBIAEoDRINCgVtaW5vchgCIAEoDRINCgVwYXRjaBgDIAEoDSIyCg5Ub3BpY1BhcnRpdGlvbhINCgV0b3BpYxgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0iJwoIQnJva2VySWQSCgoCaWQYASABKAkSDwoHcmFja19pZBgCIAEoCSL3AQoGUmVjb3JkEhAKA2tleRgBIAEoDEgAiAEBEhIKBXZhbHVlGAIgASgMSAGIAQESJgoHaGVhZGVycxgDIAMoCzIVLnJ1c3RtcS5jb21tb24uSGVhZGVyEi0KCXRpbWVzdGFtcBgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASGAoQY29tcHJlc3Npb25fdHlwZRgFIAEoDRIYChB0cmFuc2FjdGlvbmFsX2lkGAYgASgMEhkKDG9mZnNldF9kZWx0YRgHIAEoDUgCiAEBQgYKBF9rZXlCCAoGX3ZhbHVlQg8KDV9vZmZzZXRfZGVsdGEiJAoGSGVhZGVyEgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDCLuAwoLUmVjb3JkQmF0Y2gSDQoFbWFnaWMYASABKA0SGAoQY29tcHJlc3Npb25fdHlwZRgCIAEoDRITCgtiYXNlX29mZnNldBgDIAEoBBIZChFsYXN0X29mZnNldF9kZWx0YRgEIAEoBBIzCg9maXJzdF90aW1lc3RhbXAYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEjEKDW1heF90aW1lc3RhbXAYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiYKB3JlY29yZHMYByADKAsyFS5ydXN0bXEuY29tbW9uLlJlY29yZBINCgVjcmMzMhgIIAEoDRIaChJjb21wcmVzc2VkX3JlY29yZHMYCSABKAwSFAoMcmVjb3JkX2NvdW50GAogASgNEhMKC3Byb2R1Y2VyX2lkGAsgASgEEhYKDnByb2R1Y2VyX2Vwb2NoGAwgASgNEhUKDWJhc2Vfc2VxdWVuY2UYDSABKA0SEgoKYXR0cmlidXRlcxgOIAEoDRIXCg9pZGVtcG90ZW5jeV9rZXkYDyABKAkSFAoMbGVhZGVyX2Vwb2NoGBAgASgHEhYKDmFwcGVuZF90aW1lX21zGBEgASgGEhYKDmJhdGNoX2NoZWNrc3VtGBIgASgHKmIKE0Fja25vd2xlZGdtZW50TGV2ZWwSDAoIQUNLX05PTkUQABIOCgpBQ0tfTEVBREVSEAESEAoMQUNLX01BSk9SSVRZEAISCwoHQUNLX0FMTBADEg4KCkFDS19DVVNUT00QBCpqCg9Db21wcmVzc2lvblR5cGUSFAoQQ09NUFJFU1NJT05fTk9ORRAAEhMKD0NPTVBSRVNTSU9OX0xaNBABEhQKEENPTVBSRVNTSU9OX1pTVEQQAhIWChJDT01QUkVTU0lPTl9TTkFQUFkQA2IGcHJvdG8z", [file_google_protobuf_timestamp]);
 
 /**
- * Version of the contract that the sender speaks. Absent means 1.0.0. A server refuses a major above its own with
- * UNSUPPORTED_VERSION and names the versions that it speaks; minor and patch never lead to a refusal.
+ * The version of the contract that the sender uses. The default is 1.0.0. A server refuses a newer major version with
+ * UNSUPPORTED_VERSION and names the versions that it supports. Minor and patch versions never cause a refusal.
  *
  * @generated from message rustmq.common.ApiVersion
  */
 export type ApiVersion = Message<"rustmq.common.ApiVersion"> & {
   /**
-   * Rises when a call changes its meaning.
+   * Increases when a call changes its meaning.
    *
    * @generated from field: uint32 major = 1;
    */
   major: number;
 
   /**
-   * Rises with additions.
+   * Increases with additions.
    *
    * @generated from field: uint32 minor = 2;
    */
   minor: number;
 
   /**
-   * Rises with corrections.
+   * Increases with corrections.
    *
    * @generated from field: uint32 patch = 3;
    */
@@ -59,14 +59,14 @@ export const ApiVersionSchema: GenMessage<ApiVersion> = /*@__PURE__*/
  */
 export type TopicPartition = Message<"rustmq.common.TopicPartition"> & {
   /**
-   * 1 to 249 characters of A-Z a-z 0-9 . _ -; neither "." nor "..". Otherwise INVALID_REQUEST.
+   * 1 to 249 characters from A-Z a-z 0-9 . _ and -, other than "." and "..". Any other name is INVALID_REQUEST.
    *
    * @generated from field: string topic = 1;
    */
   topic: string;
 
   /**
-   * Number of the partition, from 0. PARTITION_NOT_FOUND if the topic has no such partition.
+   * The partition number, starting at 0. PARTITION_NOT_FOUND if the topic has no such partition.
    *
    * @generated from field: uint32 partition = 2;
    */
@@ -81,20 +81,20 @@ export const TopicPartitionSchema: GenMessage<TopicPartition> = /*@__PURE__*/
   messageDesc(file_common_types, 1);
 
 /**
- * Names a broker.
+ * Identifies a broker.
  *
  * @generated from message rustmq.common.BrokerId
  */
 export type BrokerId = Message<"rustmq.common.BrokerId"> & {
   /**
-   * Decimal number of the broker, 1 to 2^31-1. A string because the first contract made it one.
+   * The broker ID, from 1 to 2^31-1, as a decimal string.
    *
    * @generated from field: string id = 1;
    */
   id: string;
 
   /**
-   * Rack (failure domain) of the broker; empty if it has none. Replicas of a partition are spread over racks.
+   * The broker's rack (failure domain), or empty. A partition's replicas are spread across racks.
    *
    * @generated from field: string rack_id = 2;
    */
@@ -109,55 +109,56 @@ export const BrokerIdSchema: GenMessage<BrokerId> = /*@__PURE__*/
   messageDesc(file_common_types, 2);
 
 /**
- * One record. Its offset is the base offset of its batch plus its position, unless offset_delta is present.
+ * One record. Its offset is its batch's base offset plus its position in the batch, unless offset_delta is present.
  *
  * @generated from message rustmq.common.Record
  */
 export type Record = Message<"rustmq.common.Record"> & {
   /**
-   * Decides the partition in a keyed producer, and what compaction keeps. Absent: no key.
+   * Producers choose the partition by the key, and compaction keeps the newest record for each key. May be absent.
    *
    * @generated from field: optional bytes key = 1;
    */
   key?: Uint8Array | undefined;
 
   /**
-   * Absent: a tombstone, which deletes its key in a compacted topic. Empty is a value like any other.
+   * An absent value is a tombstone, which deletes its key in a compacted topic. An empty value is not a tombstone.
    *
    * @generated from field: optional bytes value = 2;
    */
   value?: Uint8Array | undefined;
 
   /**
-   * Free-form headers; order and duplicates are kept. At most 1,000 per record.
+   * Application-defined headers, at most 1,000. Their order and any duplicates are preserved.
    *
    * @generated from field: repeated rustmq.common.Header headers = 3;
    */
   headers: Header[];
 
   /**
-   * When the record came to be, by its producer's clock. Absent: the append time of its batch.
+   * When the record was created, by its producer's clock. If absent, readers use the append time of its batch.
    *
    * @generated from field: google.protobuf.Timestamp timestamp = 4;
    */
   timestamp?: Timestamp | undefined;
 
   /**
-   * Kept from the first contract and ignored: compression is per batch (RecordBatch.compression_type).
+   * Ignored. Compression applies to whole batches: see RecordBatch.compression_type.
    *
    * @generated from field: uint32 compression_type = 5;
    */
   compressionType: number;
 
   /**
-   * Transactional id of the producer; informative, the batch's producer id is what counts.
+   * For information only. The batch's producer_id decides which transaction a record belongs to.
    *
    * @generated from field: bytes transactional_id = 6;
    */
   transactionalId: Uint8Array;
 
   /**
-   * Only in batches with gaps (after compaction): the record's offset minus the batch's base offset.
+   * The record's offset minus its batch's base offset. Only compaction sets it; a producer that does gets
+   * CORRUPT_BATCH.
    *
    * @generated from field: optional uint32 offset_delta = 7;
    */
@@ -178,14 +179,14 @@ export const RecordSchema: GenMessage<Record> = /*@__PURE__*/
  */
 export type Header = Message<"rustmq.common.Header"> & {
   /**
-   * Name.
+   * The name of the header.
    *
    * @generated from field: string key = 1;
    */
   key: string;
 
   /**
-   * Value; any bytes.
+   * The value of the header, which can be any bytes.
    *
    * @generated from field: bytes value = 2;
    */
@@ -200,137 +201,151 @@ export const HeaderSchema: GenMessage<Header> = /*@__PURE__*/
   messageDesc(file_common_types, 4);
 
 /**
- * A batch of records: the unit that is sent, checked, stored, replicated and served. The bytes that a broker stores are
- * the bytes of this message as its producer sent them, followed by the fields that only a leader sets (3, 4, 10, 16, 17
- * and 18, at constant width; protobuf takes the last value of a field). See docs/internals/storage-format.md.
+ * A batch of records: the unit that is sent, validated, stored, replicated and served. A broker stores this message
+ * exactly as its producer sent it, followed by the fields that the leader sets (3, 4, 10, 16, 17 and 18, at a fixed
+ * width). Protobuf keeps the last value of a field. See docs/internals/storage-format.md.
  *
  * @generated from message rustmq.common.RecordBatch
  */
 export type RecordBatch = Message<"rustmq.common.RecordBatch"> & {
   /**
-   * Version of the batch format: 1. 0 is taken as 1; another is refused with UNSUPPORTED_VERSION.
+   * The version of the batch format, which is 1. 0 also means 1, and any other value is UNSUPPORTED_VERSION.
    *
    * @generated from field: uint32 magic = 1;
    */
   magic: number;
 
   /**
-   * A CompressionType: how compressed_records is compressed. Unknown: UNSUPPORTED_CODEC.
+   * The CompressionType of compressed_records. An unknown value is UNSUPPORTED_CODEC.
    *
    * @generated from field: uint32 compression_type = 2;
    */
   compressionType: number;
 
   /**
-   * Offset of the first record. Set by the leader; what a producer sends is ignored.
+   * The offset of the first record. The leader sets it and ignores any value from the producer.
    *
    * @generated from field: uint64 base_offset = 3;
    */
   baseOffset: bigint;
 
   /**
-   * Offset of the last record minus base_offset. 0 or right; otherwise CORRUPT_BATCH.
+   * The offset of the last record minus base_offset. A producer may leave it 0; a wrong value is CORRUPT_BATCH.
    *
    * @generated from field: uint64 last_offset_delta = 4;
    */
   lastOffsetDelta: bigint;
 
   /**
-   * Timestamp of the first record.
+   * The timestamp of the first record.
    *
    * @generated from field: google.protobuf.Timestamp first_timestamp = 5;
    */
   firstTimestamp?: Timestamp | undefined;
 
   /**
-   * Largest timestamp of the batch; used to find offsets by time and for retention. Absent: the append time.
+   * The largest timestamp in the batch, used for retention and to find offsets by time. The default is the append time.
    *
    * @generated from field: google.protobuf.Timestamp max_timestamp = 6;
    */
   maxTimestamp?: Timestamp | undefined;
 
   /**
-   * The records of an uncompressed batch, 1 to 100,000. Empty when compressed_records is used.
+   * The 1 to 100,000 records of an uncompressed batch. Empty when compressed_records is used.
    *
    * @generated from field: repeated rustmq.common.Record records = 7;
    */
   records: Record[];
 
   /**
-   * CRC-32 (IEEE 802.3, zlib's) over the record bytes as they are carried: the wire bytes of all entries of field 7 (tag,
-   * length and content), or the content of compressed_records. 0: none was made. Otherwise it must match: CORRUPT_BATCH.
+   * The CRC-32 (IEEE 802.3, as in zlib) of the record bytes as sent: either the wire bytes of all field 7 entries (tag,
+   * length and content) or the content of compressed_records. 0 means no checksum. A mismatch is CORRUPT_BATCH.
    *
    * @generated from field: uint32 crc32 = 8;
    */
   crc32: number;
 
   /**
-   * The wire bytes of the field 7 entries, compressed as one frame of compression_type (LZ4 frame, zstd frame, raw snappy).
+   * The wire bytes of the field 7 entries, compressed with compression_type. The leader decompresses and checks them
+   * before it stores the batch, and refuses whatever a consumer could not read:
+   *
+   * - RECORD_TOO_LARGE if they decompress to more than 4,128,768 bytes (4 MiB less 64 KiB), or to more than both 3 MiB
+   *   and 256 times their compressed size. Up to 3 MiB is always within these limits.
+   * - CORRUPT_BATCH unless they are exactly one LZ4 frame, one zstd frame or one raw snappy block. Dictionaries,
+   *   skippable or concatenated frames, framed snappy and zstd windows above 8 MiB are not supported.
+   * - CORRUPT_BATCH if the data is truncated or corrupt, a content size or checksum in the frame is wrong, or the
+   *   records would be invalid in an uncompressed batch.
+   *
+   * Content sizes and checksums in the frame are optional, and LZ4 blocks may be linked or independent.
    *
    * @generated from field: bytes compressed_records = 9;
    */
   compressedRecords: Uint8Array;
 
   /**
-   * Number of records. Required when compressed; otherwise 0 or right (CORRUPT_BATCH).
+   * The number of records, at most 100,000. Required in a compressed batch, and otherwise optional. A wrong value is
+   * CORRUPT_BATCH.
    *
    * @generated from field: uint32 record_count = 10;
    */
   recordCount: number;
 
   /**
-   * Idempotent producer's id, from InitTransaction. 0: none.
+   * The ID of an idempotent producer, from InitTransaction, or 0 for none.
    *
    * @generated from field: uint64 producer_id = 11;
    */
   producerId: bigint;
 
   /**
-   * Epoch of the producer id. An older one than the log knows is refused with PRODUCER_FENCED.
+   * The producer's epoch. An epoch older than the newest that the partition has seen is PRODUCER_FENCED.
    *
    * @generated from field: uint32 producer_epoch = 12;
    */
   producerEpoch: number;
 
   /**
-   * Sequence number of the first record, per producer and partition, from 0, modulo 2^31. Refused: OUT_OF_ORDER_SEQUENCE.
+   * The sequence number of the first record. Sequences start at 0 for each producer and partition, and wrap at 2^31. An
+   * unexpected value is OUT_OF_ORDER_SEQUENCE.
    *
    * @generated from field: uint32 base_sequence = 13;
    */
   baseSequence: number;
 
   /**
-   * Bit 0: part of a transaction. Bit 1: control batch, which clients cannot write: the marker that ends the transaction of its
-   * producer in this partition. It has no records, and takes one offset. Bit 2: of a marker: the transaction was aborted.
+   * Bit 0 marks a batch as part of a transaction. Bit 1 marks a control batch, which clients cannot write: it ends its
+   * producer's transaction in this partition, has no records and occupies one offset. Bit 2 is set on a control batch
+   * if the transaction was aborted.
    *
    * @generated from field: uint32 attributes = 14;
    */
   attributes: number;
 
   /**
-   * For callers without a producer id: the same key on the same partition within the window (10 minutes) gets the first
-   * answer again; the same key with other content is DUPLICATE_REQUEST. At most 256 bytes. Transactional records take none.
+   * Deduplicates retries for callers without a producer ID. Repeating a key on the same partition within 10 minutes
+   * returns the original response, or DUPLICATE_REQUEST if the content differs. At most 256 bytes, and not allowed in a
+   * transactional batch.
    *
    * @generated from field: string idempotency_key = 15;
    */
   idempotencyKey: string;
 
   /**
-   * Set by the leader only: its epoch when it appended the batch.
+   * The leader's epoch when it appended the batch. Only the leader sets it.
    *
    * @generated from field: fixed32 leader_epoch = 16;
    */
   leaderEpoch: number;
 
   /**
-   * Set by the leader only: when it appended the batch, in milliseconds since 1970-01-01 UTC.
+   * When the leader appended the batch, in milliseconds since 1970-01-01 UTC. Only the leader sets it.
    *
    * @generated from field: fixed64 append_time_ms = 17;
    */
   appendTimeMs: bigint;
 
   /**
-   * Set by the leader only: CRC-32 over all bytes of the batch before this field's value.
+   * The CRC-32 of all bytes of the batch before this field's value. Only the leader sets it.
    *
    * @generated from field: fixed32 batch_checksum = 18;
    */
@@ -345,41 +360,41 @@ export const RecordBatchSchema: GenMessage<RecordBatch> = /*@__PURE__*/
   messageDesc(file_common_types, 5);
 
 /**
- * When a produce call is answered. docs/using/guarantees.md says what each level may lose.
+ * When a produce call is acknowledged. docs/using/guarantees.md describes what each level can lose.
  *
  * @generated from enum rustmq.common.AcknowledgmentLevel
  */
 export const AcknowledgmentLevel = {
   /**
-   * After the leader has checked and queued the batch. Anything may be lost; an offset in the answer binds nobody.
+   * Once the leader has validated and queued the batch. The batch can be lost, and the returned offset is provisional.
    *
    * @generated from enum value: ACK_NONE = 0;
    */
   ACK_NONE: 0,
 
   /**
-   * After the batch is durable (fdatasync) on the leader.
+   * Once the batch is durable (synced to disk) on the leader.
    *
    * @generated from enum value: ACK_LEADER = 1;
    */
   ACK_LEADER: 1,
 
   /**
-   * Committed, and durable on a majority of the assigned replicas.
+   * Once the batch is committed and durable on a majority of the assigned replicas.
    *
    * @generated from enum value: ACK_MAJORITY = 2;
    */
   ACK_MAJORITY: 2,
 
   /**
-   * Committed, and durable on every in-sync replica, of which there are at least min.insync.replicas.
+   * Once the batch is committed: durable on every in-sync replica, of which there are at least min.insync.replicas.
    *
    * @generated from enum value: ACK_ALL = 3;
    */
   ACK_ALL: 3,
 
   /**
-   * Committed, and durable on custom_ack_count assigned replicas, the leader among them.
+   * Once the batch is committed and durable on custom_ack_count assigned replicas, including the leader.
    *
    * @generated from enum value: ACK_CUSTOM = 4;
    */
@@ -387,7 +402,7 @@ export const AcknowledgmentLevel = {
 } as const;
 
 /**
- * When a produce call is answered. docs/using/guarantees.md says what each level may lose.
+ * When a produce call is acknowledged. docs/using/guarantees.md describes what each level can lose.
  *
  * @generated from enum rustmq.common.AcknowledgmentLevel
  */
@@ -400,7 +415,7 @@ export const AcknowledgmentLevelSchema: GenEnum<AcknowledgmentLevel> = /*@__PURE
   enumDesc(file_common_types, 0);
 
 /**
- * Codecs of a batch.
+ * The compression codecs for a batch. RecordBatch.compressed_records lists the limits.
  *
  * @generated from enum rustmq.common.CompressionType
  */
@@ -435,7 +450,7 @@ export const CompressionType = {
 } as const;
 
 /**
- * Codecs of a batch.
+ * The compression codecs for a batch. RecordBatch.compressed_records lists the limits.
  *
  * @generated from enum rustmq.common.CompressionType
  */

@@ -1,10 +1,10 @@
 /**
- * Builds batches for producers. Records are written into one growing buffer as they come, in their wire form; no object is
- * kept per record. Room for the header lies before them, so that a batch which is not compressed leaves in the memory in which
- * it has grown. A builder is used again after each `build`, and holds no memory while it is empty.
+ * Builds batches for producers. Each record is written in its wire form into one growing buffer, and no object is kept
+ * per record. Space for the header is reserved before the records, so an uncompressed batch is sent from that same
+ * buffer. A builder is reused after each `build`, and holds no memory while it is empty.
  *
- * Invariant: `records` of the result are exactly the bytes that were appended, in order, and what `build` makes
- * `validateProduced` accepts under the same limits.
+ * Invariant: the batch's records are exactly the appended bytes, in order, and `validateProduced` accepts the batch
+ * under the same limits.
  */
 import {
   assert,
@@ -189,7 +189,7 @@ export class BatchBuilder {
     if (this.#count === this.recordsMax || needed > this.recordBytesMax) {
       throw new DomainError(
         'RECORD_TOO_LARGE',
-        `no room for a record of ${more} bytes: ${this.#length} of ${this.recordBytesMax} bytes and ${this.#count} of ${this.recordsMax} records are used`,
+        `a record of ${more} bytes does not fit the batch, which holds ${this.#length} of ${this.recordBytesMax} bytes and ${this.#count} of ${this.recordsMax} records`,
       );
     }
     const bytes = this.#bytes;

@@ -1,8 +1,8 @@
 /**
- * The records of a batch that takes no more, and how they become the batch's bytes: the header before them, or, with a codec,
- * the header and what the codec made of them. Building may take place later than closing, and on another thread.
+ * Holds the records of a batch that is closed to appends, and turns them into the batch's bytes: the header, followed
+ * by the records or their compressed form. Building can happen later than closing, and can compress on another thread.
  *
- * Invariant: the records lie behind `headerRoom` bytes of memory that nobody else writes to until the batch is built.
+ * Invariant: the records follow `headerRoom` bytes of memory that nothing else writes to until the batch is built.
  */
 import { type Checksum, type Lease, varintSize, writeVarint } from '@fleetmq/shared';
 import { type Codec, compressesInBackground } from './compression.ts';

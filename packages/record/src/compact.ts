@@ -1,13 +1,13 @@
 /**
- * What compaction makes of a frame. Offsets never move: a frame that lost records keeps its base offset and its extent, and each
- * record that is left says by `offset_delta` where it was, unless that is its position anyway. Three forms:
+ * Writes the frames that compaction leaves. Offsets never change: a frame that loses records keeps its offset range,
+ * and each remaining record carries an `offset_delta` unless that equals its position. There are three forms:
  *
- *  - thinned: some records are left; header fields as they were, compressed with the same codec;
- *  - emptied: no record is left, but the batch is still known by its producer id, epoch and sequence; its extent says how many
- *    records it had, and so which sequence comes next;
- *  - gap: nothing is left. It may stand for many frames of one leader epoch, and every border inside of it is gone.
+ * - Thinned: some records remain, with the same header fields and codec.
+ * - Emptied: no record remains, but the frame keeps its producer ID, epoch and sequence number. Its offset range gives
+ *   the original record count, and therefore the next sequence number.
+ * - Gap: nothing remains. One gap can replace many frames of one leader epoch, whose boundaries are lost.
  *
- * The idempotency key goes with the first record that goes: its content can no longer be compared.
+ * A batch loses its idempotency key with its first removed record, because its content can no longer be compared.
  */
 import {
   type Checksum,

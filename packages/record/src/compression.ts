@@ -1,8 +1,8 @@
 /**
- * The codec port. Compression is per batch: a codec sees the wire form of all `records` entries at once. Implementations
- * are in `codecs/node.ts` (native) and `codecs/web.ts` (JavaScript); this file decides which codec an id means, on which
- * thread it works, and keeps every inflation below its cap. A codec must never allocate by what its input claims before it
- * has checked the claim.
+ * The codec port. Compression is per batch: a codec sees the wire form of all `records` entries at once. The
+ * implementations are in `codecs/node.ts` (native) and `codecs/web.ts` (JavaScript). This file maps IDs to codecs,
+ * chooses the thread that they run on, and enforces the decompression limits. A codec must check any size that its
+ * input declares before allocating it.
  */
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { codecId } from './layout.ts';
@@ -13,7 +13,7 @@ export interface Codec {
   /** `RecordBatch.compression_type`: 1 lz4, 2 zstd, 3 snappy. */
   readonly id: number;
   readonly name: string;
-  /** Throws UNSUPPORTED_CODEC where the library can only inflate. */
+  /** Throws UNSUPPORTED_CODEC if the library can only decompress. */
   compress(bytes: Uint8Array): Uint8Array;
   /**
    * Returns an upper bound on the decompressed size, from the frame's headers alone. Throws what `decompress` would, if the
@@ -60,12 +60,12 @@ export function requireCodec(codecs: Codecs, id: number): Codec {
   const codec = codecs.get(id);
   if (codec === undefined) {
     const here = [...codecs.values()].map((known) => known.name).join(', ') || 'none';
-    throw new DomainError('UNSUPPORTED_CODEC', `compression type ${id} is not available here; available: ${here}`);
+    throw new DomainError('UNSUPPORTED_CODEC', `compression type ${id} is not supported (available codecs: ${here})`);
   }
   return codec;
 }
 
-/** What a codec answers when its output would be above the cap. */
+/** The error of a codec whose output would exceed the limit. */
 export function overInflationCap(name: string, maxOutputBytes: number): DomainError {
   return new DomainError(
     'RECORD_TOO_LARGE',

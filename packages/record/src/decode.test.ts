@@ -166,7 +166,10 @@ test('a count that does not match the records is refused before a record is show
   assert.throws(() => inflateFrame(lying, { codecs: nodeCodecs, checksum: tableChecksum }), { code: 'CORRUPT_BATCH' });
   // Fields of a batch cannot be smuggled in among the records: here the control bit.
   const smuggled = new WireWriter().raw(entries).varintField(14, 2).finish();
-  assert.throws(() => openBatch(carried(smuggled, 2), options), { code: 'CORRUPT_BATCH', message: /among/ });
+  assert.throws(() => openBatch(carried(smuggled, 2), options), {
+    code: 'CORRUPT_BATCH',
+    message: /may hold only records/,
+  });
   assert.throws(() => openBatch(carried(entries, 2)), { code: 'UNSUPPORTED_CODEC' });
   const plainLie = new WireWriter().raw(entries).varintField(10, 1).finish().slice();
   assert.throws(() => openBatch(plainLie), { code: 'CORRUPT_BATCH' });

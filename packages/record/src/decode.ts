@@ -1,9 +1,9 @@
 /**
- * Opens a batch for reading: its header is read, its checksum and its count are checked, and it is inflated if need be. What lies in
- * it is read by `record-view.ts`, record by record.
+ * Opens a batch for reading: parses its header, verifies its checksum and record count, and decompresses it if
+ * necessary. `record-view.ts` then reads the records one by one.
  *
- * Invariant: a batch has exactly as many records as its header counts; everything else is CORRUPT_BATCH, and no record is shown
- * before that is checked.
+ * Invariant: a batch has exactly as many records as its header declares. Anything else is CORRUPT_BATCH, and no record
+ * is exposed before that check.
  */
 import { type Checksum, type Offset, toOffset } from '@fleetmq/shared';
 import {
@@ -116,7 +116,7 @@ function endOffsetOf(baseOffset: number, lastOffsetDelta: number, recordCount: n
 
 function toOpenBatch(header: BatchHeader, held: Pick<OpenBatch, 'bytes' | 'start' | 'end' | 'recordCount'>): OpenBatch {
   if (header.recordCount !== 0 && header.recordCount !== held.recordCount) {
-    throw corruptBatch(`record_count is ${header.recordCount}, the batch has ${held.recordCount} records`);
+    throw corruptBatch(`record_count is ${header.recordCount}, but the batch has ${held.recordCount} records`);
   }
   const baseOffset = toOffset(header.baseOffset);
   const endOffset = toOffset(endOffsetOf(baseOffset, header.lastOffsetDelta, held.recordCount));
@@ -133,6 +133,7 @@ export function checkInflated(inflated: Uint8Array, limits: InflationLimits): nu
     otherFieldsAllowed: false,
   };
   const count = checkRecords(inflated, 0, inflated.length, rules);
-  if (count > limits.recordsMax) throw corruptBatch(`${count} records are over ${limits.recordsMax}`);
+  if (count > limits.recordsMax)
+    throw corruptBatch(`the batch has ${count} records; the limit is ${limits.recordsMax}`);
   return count;
 }

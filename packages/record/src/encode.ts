@@ -1,6 +1,6 @@
 /**
- * Writes the header fields of a batch. Ours always stand before the records, so that a reader finds them at the front;
- * readers accept any order (header.ts). Fields that only a leader sets are not written here: they are the trailer's.
+ * Writes the header fields of a batch. They always precede the records, although readers accept any order (header.ts).
+ * The fields that only a leader sets belong to the trailer and are not written here.
  */
 import { WireWriter } from '@fleetmq/shared';
 import { batchField, batchMagic } from './layout.ts';

@@ -1,9 +1,9 @@
 /**
- * Walks the frames of a stretch of log: a file, a fetch answer, a replication message. One cursor serves a whole walk, so
- * that no object is made per frame.
+ * Iterates over the frames in part of a log: a file, a fetch response or a replication message. One cursor serves the
+ * whole iteration, so no object is allocated per frame.
  *
- * A frame counts only when its tag, the shortest form of its length, its trailer and (in `checkFrame`) its checksum are all
- * right. The cursor never reads outside its range and never trusts a length beyond `frameBytesMax`.
+ * A frame is valid only if its tag, its length (in shortest form), its trailer and, in `nextValidFrame`, its checksum
+ * are all correct. The cursor never reads outside its range and never trusts a length above `frameBytesMax`.
  */
 import { type Checksum, varintSize } from '@fleetmq/shared';
 import { Trailer } from './header.ts';
@@ -85,7 +85,8 @@ function readLength(bytes: Uint8Array, position: number, limit: number): number 
 export function nextValidFrame(cursor: FrameCursor, checksum: Checksum): boolean {
   const status = cursor.next();
   if (status === 'end') return false;
-  if (status !== 'frame') throw corruptBatch(`no whole frame at byte ${cursor.position} of ${cursor.limit}`);
+  if (status !== 'frame')
+    throw corruptBatch(`incomplete or invalid frame at byte ${cursor.position} of ${cursor.limit}`);
   if (!cursor.hasValidChecksum(checksum)) throw corruptBatch(`the frame at byte ${cursor.start} fails its checksum`);
   return true;
 }
@@ -101,6 +102,7 @@ export function splitFrames(bytes: Uint8Array, checksum: Checksum): Uint8Array[]
 /** The batch inside a frame, head taken off. CORRUPT_BATCH when `frame` is not exactly one valid frame. */
 export function batchOfFrame(frame: Uint8Array, checksum: Checksum): Uint8Array {
   const cursor = new FrameCursor(frame);
-  if (!nextValidFrame(cursor, checksum) || cursor.end !== frame.length) throw corruptBatch('not exactly one frame');
+  if (!nextValidFrame(cursor, checksum) || cursor.end !== frame.length)
+    throw corruptBatch('expected exactly one frame');
   return frame.subarray(cursor.batchStart);
 }

@@ -1,6 +1,6 @@
 /**
- * One batch as two: what a producer makes of one that its topic does not take whole. Records keep their bytes and their order; only the
- * headers are made anew.
+ * Splits a batch in two, as a producer does when a batch is too large for its topic. The records keep their bytes and
+ * order, and only the headers are rebuilt.
  */
 import { ClosedRecords, headerRoom } from './closed-records.ts';
 import { type Codecs, noCodecs } from './compression.ts';

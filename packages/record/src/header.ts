@@ -1,10 +1,12 @@
 /**
- * Reads the header fields of a batch, whatever order its fields have, and the leader's trailer at the end of a frame.
- * Record bytes are stepped over, never decoded: the cost is a few nanoseconds for each record, and one object for the batch.
+ * Reads the header fields of a batch, in any order, and the leader's trailer at the end of a frame. Records are
+ * skipped, not decoded, which costs a few nanoseconds per record and one object per batch.
  *
- * It decides nothing about good and bad beyond "this is protobuf with the fields that we know": rules are in validate.ts.
- * Scalars that come twice count with their last value, as protobuf says; that is what makes the trailer work.
- * Invariant: `recordsStart <= recordsEnd`, and the entries are contiguous exactly when `recordsBytes` is their distance.
+ * This file checks only that the bytes are protobuf with the expected field types; the rules are in validate.ts. As
+ * protobuf specifies, the last value of a repeated scalar wins, and the trailer relies on that.
+ *
+ * Invariant: `recordsStart <= recordsEnd`, and the entries are contiguous exactly when their distance is
+ * `recordsBytes`.
  */
 import { type Checksum, isDomainError, WireReader, wireBytes, wireFixed32, wireFixed64 } from '@fleetmq/shared';
 import { batchField, recordTag, trailerBytes } from './layout.ts';
@@ -98,7 +100,7 @@ export function decodeText(bytes: Uint8Array): string {
   try {
     return utf8.decode(bytes);
   } catch (error) {
-    throw corruptBatch('a string is not UTF-8', error);
+    throw corruptBatch('a string is not valid UTF-8', error);
   }
 }
 
@@ -172,7 +174,7 @@ function readField(reader: WireReader, header: BatchHeader): void {
 function readLeaderOrUnknownField(reader: WireReader, header: BatchHeader, field: number, wireType: number): void {
   switch (field) {
     case 0:
-      throw corruptBatch(`field number 0 at byte ${reader.position}`);
+      throw corruptBatch(`invalid field number 0 at byte ${reader.position}`);
     case batchField.records:
       throw corruptBatch(`records has wire type ${wireType}`);
     case batchField.leaderEpoch:
@@ -217,7 +219,7 @@ function uint53(reader: WireReader, wireType: number, name: string): number {
 
 function uint32(reader: WireReader, wireType: number, name: string): number {
   const value = uint53(reader, wireType, name);
-  if (value > 0xffff_ffff) throw corruptBatch(`${name} ${value} does not fit 32 bits`);
+  if (value > 0xffff_ffff) throw corruptBatch(`${name} ${value} does not fit in 32 bits`);
   return value;
 }
 
@@ -290,7 +292,7 @@ export class Trailer {
 /** The trailer of the frame that ends at `end`. CORRUPT_BATCH when there is none. */
 export function readTrailer(bytes: Uint8Array, end: number = bytes.length): Trailer {
   const trailer = new Trailer();
-  if (!trailer.read(bytes, end)) throw corruptBatch('the batch has no trailer of a leader');
+  if (!trailer.read(bytes, end)) throw corruptBatch("the batch lacks the leader's trailer");
   return trailer;
 }
 

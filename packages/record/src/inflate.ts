@@ -1,9 +1,9 @@
 /**
- * Makes uncompressed frames of compressed ones, for a reader that does not take the codec. The result is another
- * representation of the same records at the same offsets: it has checksums of its own, and it is never stored.
+ * Decompresses stored frames for a reader that does not accept their codec. The result holds the same records at the
+ * same offsets, has its own checksums, and is never stored.
  *
- * Nothing is inflated beyond the output cap and the ratio cap, and inflated bytes pass the same structure check as those of
- * an uncompressed producer, so a compressed batch cannot smuggle in what validate.ts would have refused.
+ * Release 0.1.0 stored compressed batches without verifying them, so the decompression limits and the structure of the
+ * records are checked again here.
  */
 import { type Checksum, concatBytes, DomainError, isDomainError } from '@fleetmq/shared';
 import { type Codecs, inflateRecords, requireCodec } from './compression.ts';
@@ -34,7 +34,7 @@ export interface InflateFramesOptions extends InflateOptions {
  */
 export function inflateFrame(frame: Uint8Array, options: InflateOptions): Uint8Array {
   const cursor = new FrameCursor(frame);
-  if (!nextValidFrame(cursor, options.checksum)) throw corruptBatch('no frame');
+  if (!nextValidFrame(cursor, options.checksum)) throw corruptBatch('expected a frame, but the input is empty');
   const pieces = inflateCurrent(cursor, options);
   return pieces.length === 1 ? (pieces[0] as Uint8Array) : concatBytes(pieces);
 }

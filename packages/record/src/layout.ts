@@ -1,13 +1,14 @@
 /**
- * The layout of a batch, on paper. It names fields and sizes and holds no logic beyond tags.
+ * The layout of a batch: field numbers, tags and sizes.
  *
- * A batch is a protobuf `RecordBatch` (proto/common/types.proto). Its stored form is a FRAME, which is byte for byte an
- * entry of field 6 (`batches`) of a FetchPartitionResponse, so that a stretch of a log file is the body of a fetch answer:
+ * A batch is a protobuf `RecordBatch` (proto/common/types.proto). Its stored form is a frame, which is byte for byte an
+ * entry of field 6 (`batches`) of FetchPartitionResponse. Any run of frames in a log file is therefore the body of a
+ * fetch response:
  *
  *     0x32 | varint length, shortest form | batch as its producer sent it | trailer, 43 bytes
  *
- * The trailer is written by the leader. protobuf takes the last value of a scalar, and a varint may be padded, so the
- * whole is still a plain RecordBatch whose leader fields are these (position from the end of the frame):
+ * The leader writes the trailer. Protobuf keeps the last value of a scalar and allows padded varints, so the result is
+ * still a valid RecordBatch, with the leader's fields at these distances from the end of the frame:
  *
  *     -43  18        8-byte padded varint   base_offset         (field 3)
  *     -34  20        5-byte padded varint   last_offset_delta   (field 4)
@@ -16,8 +17,8 @@
  *     -16  89 01     fixed64                append_time_ms      (field 17)
  *      -6  95 01     fixed32                batch_checksum      (field 18)
  *
- * `batch_checksum` is CRC-32 (IEEE) over all bytes of the batch before its own 4 value bytes, its tag included. A frame is
- * stored once and never changed: followers keep exactly the leader's bytes.
+ * `batch_checksum` is the CRC-32 (IEEE) of all bytes of the batch before its own 4 value bytes, including its tag. A
+ * frame is never changed after it is stored, and followers store exactly the leader's bytes.
  */
 
 /** Field numbers of RecordBatch. */

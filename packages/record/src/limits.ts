@@ -1,6 +1,6 @@
 /**
- * The bounds of a batch. They are checked before anything is stored and before anything is inflated, so that no claim
- * of a sender decides how much memory is taken.
+ * The limits of a batch. They are checked before anything is stored or decompressed, so that a size declared by a
+ * sender never determines how much memory is allocated.
  */
 import { DomainError } from '@fleetmq/shared';
 

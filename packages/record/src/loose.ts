@@ -1,6 +1,6 @@
 /**
- * The records of a batch as loose ones. A record is the same message in ProduceRequest (field 4) as in RecordBatch (field 7),
- * so its bytes are copied and only the tags differ.
+ * Converts the records of a batch to unbatched ones. A record is the same message in ProduceRequest (field 4) as in
+ * RecordBatch (field 7), so the bytes are copied and only the tags change.
  */
 import { WireReader } from '@fleetmq/shared';
 import { batchField, looseRecordTag } from './layout.ts';

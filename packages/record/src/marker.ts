@@ -1,6 +1,7 @@
 /**
- * The marker that ends a transaction in one partition: a control batch without records, which takes one offset. Its producer epoch is that
- * of the producer's next transaction, so that from here on the log refuses whatever still arrives of the one that it ends (KIP-890).
+ * Builds the marker that ends a transaction in one partition: a control batch without records that occupies one offset.
+ * It carries the epoch of the producer's next transaction, so the log refuses late batches from the one that ended
+ * (KIP-890).
  */
 import { encodeHeader } from './encode.ts';
 import { attribute, codecId } from './layout.ts';

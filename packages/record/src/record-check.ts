@@ -1,9 +1,9 @@
 /**
- * Checks that the entries of `records` are Records that every reader of the contract can decode. Without it a single
- * malformed entry would make each fetch answer that holds it unreadable for plain protobuf clients, for ever.
+ * Checks that the entries of `records` are Record messages that any protobuf client can decode. A single malformed
+ * entry would otherwise make every fetch response that contains it permanently unreadable.
  *
- * It looks at structure alone (field types, lengths, UTF-8 of header keys, range of timestamps), allocates nothing for a
- * record, and never decodes keys or values. `offset_delta` belongs to compaction, so a producer may not set it.
+ * Only the structure is checked: field types, lengths, UTF-8 in header keys and the range of timestamps. Nothing is
+ * allocated per record, and keys and values are never decoded. Only compaction may set `offset_delta`.
  */
 import { WireReader, wireBytes, wireVarint } from '@fleetmq/shared';
 import { asCorruptBatch, decodeText } from './header.ts';
@@ -29,7 +29,8 @@ export function checkRecords(bytes: Uint8Array, start: number, end: number, rule
     while (reader.position < end) {
       const tag = reader.varint();
       if (tag !== recordTag) {
-        if (!rules.otherFieldsAllowed) throw corruptBatch(`field of tag ${tag} among compressed records`);
+        if (!rules.otherFieldsAllowed)
+          throw corruptBatch(`compressed_records may hold only records, but has a field with tag ${tag}`);
         reader.skip(tag & 7);
         continue;
       }
@@ -69,12 +70,14 @@ function checkRecord(reader: WireReader, end: number, rules: RecordRules): void 
         reader.skip(wireVarint);
         break;
       default:
-        if (tag < (recordField.offsetDelta + 1) * 8) throw corruptBatch(`a record has a field of tag ${tag}`);
+        if (tag < (recordField.offsetDelta + 1) * 8)
+          throw corruptBatch(`a record has an invalid field with tag ${tag}`);
         if (++unknownFields > rules.unknownFieldsMax) throw corruptBatch('a record has too many unknown fields');
         reader.skip(tag & 7);
     }
   }
-  if (reader.position !== end) throw corruptBatch(`the record before byte ${reader.position} is longer than it says`);
+  if (reader.position !== end)
+    throw corruptBatch(`the record before byte ${reader.position} exceeds its declared length`);
 }
 
 function checkHeader(reader: WireReader, end: number): void {
@@ -82,18 +85,18 @@ function checkHeader(reader: WireReader, end: number): void {
     const tag = reader.varint();
     if (tag === 0x0a) checkText(reader, lengthEnd(reader, end));
     else if (tag === 0x12) reader.position = lengthEnd(reader, end);
-    else if (tag < 24) throw corruptBatch(`a record header has a field of tag ${tag}`);
+    else if (tag < 24) throw corruptBatch(`a record header has an invalid field with tag ${tag}`);
     else reader.skip(tag & 7);
   }
   if (reader.position !== end)
-    throw corruptBatch(`the record header before byte ${reader.position} is longer than it says`);
+    throw corruptBatch(`the record header before byte ${reader.position} exceeds its declared length`);
 }
 
 /** Reads a length and returns where its value ends, which is inside the enclosing message. */
 function lengthEnd(reader: WireReader, outerEnd: number): number {
   const length = reader.varint();
   if (length > outerEnd - reader.position)
-    throw corruptBatch(`a length of ${length} at byte ${reader.position} is too long`);
+    throw corruptBatch(`a length of ${length} at byte ${reader.position} exceeds the enclosing message`);
   return reader.position + length;
 }
 

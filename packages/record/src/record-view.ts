@@ -1,8 +1,9 @@
 /**
- * Walks the records of an open batch and reads them lazily: a RecordView knows where its record lies, and decodes a field when it is
- * asked for. Keys and values are views of the batch's memory (or of the inflated memory): copy what must outlive it.
+ * Iterates over the records of an open batch. A RecordView holds the position of its record and decodes a field on
+ * access. Keys and values are views of the batch's memory, or of the decompressed memory, so copy any that must outlive
+ * it.
  *
- * Invariant: offsets rise from `base_offset` to `base_offset + last_offset_delta`; everything else is CORRUPT_BATCH.
+ * Invariant: offsets increase from `base_offset` to `base_offset + last_offset_delta`. Anything else is CORRUPT_BATCH.
  */
 import { type Offset, WireReader, wireBytes, wireVarint } from '@fleetmq/shared';
 import type { RecordHeader } from './builder.ts';
@@ -75,7 +76,7 @@ function offsetByDelta(batch: OpenBatch, { start, end, offset: previous }: Recor
     return true;
   });
   if (offset <= previous || offset >= batch.endOffset) {
-    throw corruptBatch(`record at offset ${offset} after ${previous}, batch ends at ${batch.endOffset}`);
+    throw corruptBatch(`record offset ${offset} must be above ${previous} and below ${batch.endOffset}`);
   }
   return offset;
 }

@@ -1,8 +1,8 @@
 /**
- * Makes a frame of a validated batch: a head before it and the leader's trailer behind it (layout.ts). The batch itself is
- * neither changed nor copied; the three pieces are written one behind the other with one vectored write.
+ * Turns a validated batch into a frame by adding a length prefix and the leader's trailer (layout.ts). The batch is
+ * neither changed nor copied; one vectored write stores the three pieces.
  *
- * Invariant: what `sealFrame` makes, `FrameCursor` accepts, and `checkFrame` finds its checksum right.
+ * Invariant: `nextValidFrame` accepts every frame that `sealFrame` returns.
  */
 import { assert, type Checksum, varintSize, writePaddedVarint, writeVarint } from '@fleetmq/shared';
 import { checksumBytes, frameBytesMax, frameTag, trailerBytes } from './layout.ts';

@@ -1,6 +1,7 @@
 /**
- * google.protobuf.Timestamp <-> milliseconds since 1970-01-01 UTC. Inside FleetMQ times are numbers of milliseconds; what
- * is finer is cut off. Times outside the years 1 to 9999 are refused, because JSON readers cannot show them.
+ * Converts between google.protobuf.Timestamp and milliseconds since 1970-01-01 UTC, FleetMQ's internal unit. Finer
+ * precision is truncated. Times outside the years 1 to 9999 are refused, because protobuf's JSON format cannot
+ * represent them.
  */
 import { type WireReader, writeVarint } from '@fleetmq/shared';
 import { corruptBatch } from './limits.ts';
@@ -24,7 +25,7 @@ export function readTimestampMs(reader: WireReader, end: number): number {
     else if (tag === nanosTag) nanos = readSigned(reader);
     else reader.skip(tag & 7);
   }
-  if (reader.position !== end) throw corruptBatch('a timestamp is longer than it says');
+  if (reader.position !== end) throw corruptBatch('a timestamp exceeds its declared length');
   if (seconds < secondsMin || seconds > secondsMax || nanos < 0 || nanos > 999_999_999) {
     throw corruptBatch(`timestamp of ${seconds} s and ${nanos} ns is outside the years 1 to 9999`);
   }

@@ -49,8 +49,8 @@ test('what a batch claims must be true, and what only a leader sets must be abse
   refuses('INVALID_REQUEST', /empty/, batchOf(varint(2, 1), varint(10, 1), bytes(9, new Uint8Array(0))));
   refuses('UNSUPPORTED_VERSION', /magic 2/, batchOf(varint(1, 2), ...records('a')));
   refuses('UNSUPPORTED_CODEC', /type 4/, batchOf(varint(2, 4), varint(10, 2), bytes(9, compressed)));
-  refuses('INVALID_REQUEST', /does not go with records/, batchOf(varint(2, 1), ...records('a')));
-  refuses('INVALID_REQUEST', /does not go with compressed/, batchOf(varint(10, 2), bytes(9, compressed)));
+  refuses('INVALID_REQUEST', /cannot be used with records/, batchOf(varint(2, 1), ...records('a')));
+  refuses('INVALID_REQUEST', /cannot be used with compressed/, batchOf(varint(10, 2), bytes(9, compressed)));
   refuses('INVALID_REQUEST', /both/, batchOf(varint(2, 1), bytes(9, compressed), ...records('a')));
   refuses(
     'CORRUPT_BATCH',
@@ -86,7 +86,7 @@ test('what a batch claims must be true, and what only a leader sets must be abse
   refuses('INVALID_REQUEST', /control/, batchOf(varint(14, 2), ...records('a')));
   refuses('INVALID_REQUEST', /control/, batchOf(varint(14, 3), varint(11, 1), ...records('a')));
   refuses('INVALID_REQUEST', /bits/, batchOf(varint(14, 4), ...records('a')));
-  refuses('INVALID_REQUEST', /producer id/, batchOf(varint(14, 1), ...records('a')));
+  refuses('INVALID_REQUEST', /producer ID/, batchOf(varint(14, 1), ...records('a')));
   const keyed = [varint(14, 1), varint(11, 1), bytes(15, text.encode('order-1')), ...records('a')];
   refuses('INVALID_REQUEST', /idempotency_key/, batchOf(...keyed));
   refuses('INVALID_REQUEST', /base_sequence/, batchOf(varint(11, 1), varint(13, 2 ** 31), ...records('a')));
@@ -124,7 +124,7 @@ test('malformed bytes are refused, in the batch and in each record', () => {
   );
   refuses(
     'CORRUPT_BATCH',
-    /too long|malformed/,
+    /exceeds|malformed/,
     batchOf(bytes(7, Uint8Array.of(0x0a, 9, 1)), ...records('aaaaaaaaaaaaaaaaaa')),
   );
   refuses('CORRUPT_BATCH', /tag 8/, inRecord(new WireWriter().varint(8).varint(1)));
@@ -139,9 +139,15 @@ test('malformed bytes are refused, in the batch and in each record', () => {
 });
 
 test('limits hold', () => {
-  refuses('RECORD_TOO_LARGE', /bytes is over 10/, batchOf(...records('a', 'bb')), { batchBytesMax: 10 });
-  refuses('RECORD_TOO_LARGE', /3 records is over 2/, batchOf(...records('a', 'b', 'c')), { recordsMax: 2 });
-  refuses('RECORD_TOO_LARGE', /records is over/, batchOf(varint(2, 1), varint(10, 1_000_000), bytes(9, compressed)));
+  refuses('RECORD_TOO_LARGE', /exceeds max.message.bytes \(10\)/, batchOf(...records('a', 'bb')), {
+    batchBytesMax: 10,
+  });
+  refuses('RECORD_TOO_LARGE', /3 records; the limit is 2/, batchOf(...records('a', 'b', 'c')), { recordsMax: 2 });
+  refuses(
+    'RECORD_TOO_LARGE',
+    /the limit is 100000/,
+    batchOf(varint(2, 1), varint(10, 1_000_000), bytes(9, compressed)),
+  );
   const header = new WireWriter().bytesField(3, new Uint8Array(0)).bytesField(3, new Uint8Array(0)).finish();
   refuses('CORRUPT_BATCH', /more than 1 headers/, batchOf(bytes(7, header)), { headersMax: 1 });
   const unknown = Array.from({ length: 33 }, () => varint(99, 1));

@@ -1,11 +1,10 @@
 /**
- * Decides whether a batch from a producer may be stored. It is all or nothing: either the bytes are taken exactly as they
- * are, or a DomainError says what is wrong and nothing was written.
+ * Decides whether a batch from a producer may be stored. Either its bytes are accepted exactly as they are, or a
+ * DomainError names the fault and nothing is written.
  *
- * Rules: every number that the sender claims must be true (count, deltas, checksum); what only a leader sets must be absent
- * (leader epoch, append time, batch checksum, the control bit); `base_offset` is ignored, because the trailer overrides it.
- * The records of a compressed batch are not looked at: brokers do not inflate what they store, so its `record_count` is
- * believed until a reader inflates it (decode.ts, inflate.ts refuse it there).
+ * The record count, offset delta and checksum must be correct. The leader epoch, append time, batch checksum and
+ * control bit must be absent, because only a leader sets them. `base_offset` is ignored, because the trailer overrides
+ * it. The records of a compressed batch are checked separately, by verify.ts.
  */
 import { type Checksum, combineCrc32, DomainError } from '@fleetmq/shared';
 import { isKnownCodec } from './compression.ts';
@@ -49,7 +48,10 @@ const combinedFrom = 16_384;
  */
 export function validateProduced(bytes: Uint8Array, limits: BatchLimits, checksum: Checksum): ValidatedBatch {
   if (bytes.length > limits.batchBytesMax) {
-    throw new DomainError('RECORD_TOO_LARGE', `batch of ${bytes.length} bytes is over ${limits.batchBytesMax}`);
+    throw new DomainError(
+      'RECORD_TOO_LARGE',
+      `the batch of ${bytes.length} bytes exceeds max.message.bytes (${limits.batchBytesMax})`,
+    );
   }
   const header = readBatchHeader(bytes);
   checkOrigin(header, limits);
@@ -79,12 +81,12 @@ export function validateProduced(bytes: Uint8Array, limits: BatchLimits, checksu
 
 function checkOrigin(header: BatchHeader, limits: BatchLimits): void {
   if (header.magic > batchMagic) {
-    throw new DomainError('UNSUPPORTED_VERSION', `batch magic ${header.magic} is not known; known: ${batchMagic}`);
+    throw new DomainError('UNSUPPORTED_VERSION', `unsupported batch magic ${header.magic}: expected ${batchMagic}`);
   }
   if (header.hasLeaderFields) {
     throw new DomainError(
       'INVALID_REQUEST',
-      'leader_epoch, append_time_ms and batch_checksum are set by the leader alone',
+      'leader_epoch, append_time_ms and batch_checksum may be set only by the leader',
     );
   }
   if (header.unknownFields > limits.unknownFieldsMax) {
@@ -95,9 +97,9 @@ function checkOrigin(header: BatchHeader, limits: BatchLimits): void {
 function checkForm(header: BatchHeader): void {
   const { compressionType, compressedEntries, recordEntries } = header;
   if (!isKnownCodec(compressionType)) {
-    throw new DomainError('UNSUPPORTED_CODEC', `compression type ${compressionType} is not known`);
+    throw new DomainError('UNSUPPORTED_CODEC', `unknown compression type ${compressionType}`);
   }
-  if (compressedEntries > 1) throw corruptBatch('compressed_records comes more than once');
+  if (compressedEntries > 1) throw corruptBatch('compressed_records appears more than once');
   if (compressedEntries > 0 && recordEntries > 0) {
     throw new DomainError('INVALID_REQUEST', 'batch has both records and compressed_records');
   }
@@ -106,7 +108,7 @@ function checkForm(header: BatchHeader): void {
   }
   if ((compressionType === codecId.none) !== (compressedEntries === 0)) {
     const held = compressedEntries === 0 ? 'records' : 'compressed_records';
-    throw new DomainError('INVALID_REQUEST', `compression type ${compressionType} does not go with ${held}`);
+    throw new DomainError('INVALID_REQUEST', `compression type ${compressionType} cannot be used with ${held}`);
   }
 }
 
@@ -115,13 +117,13 @@ function checkCount(bytes: Uint8Array, header: BatchHeader, limits: BatchLimits)
   const count = compressed ? header.recordCount : header.recordEntries;
   if (count === 0) throw new DomainError('INVALID_REQUEST', 'a compressed batch must carry record_count');
   if (count > limits.recordsMax) {
-    throw new DomainError('RECORD_TOO_LARGE', `batch of ${count} records is over ${limits.recordsMax}`);
+    throw new DomainError('RECORD_TOO_LARGE', `the batch has ${count} records; the limit is ${limits.recordsMax}`);
   }
   if (header.recordCount !== 0 && header.recordCount !== count) {
-    throw corruptBatch(`record_count is ${header.recordCount}, the batch has ${count} records`);
+    throw corruptBatch(`record_count is ${header.recordCount}, but the batch has ${count} records`);
   }
   if (header.lastOffsetDelta !== 0 && header.lastOffsetDelta !== count - 1) {
-    throw corruptBatch(`last_offset_delta is ${header.lastOffsetDelta}, ${count} records make it ${count - 1}`);
+    throw corruptBatch(`last_offset_delta is ${header.lastOffsetDelta}, but must be ${count - 1} for ${count} records`);
   }
   if (!compressed) {
     const rules = { ...limits, offsetDeltaAllowed: false, otherFieldsAllowed: true };
@@ -132,17 +134,20 @@ function checkCount(bytes: Uint8Array, header: BatchHeader, limits: BatchLimits)
 
 function checkProducer(header: BatchHeader, limits: BatchLimits): void {
   if ((header.attributes & attribute.control) !== 0) {
-    throw new DomainError('INVALID_REQUEST', 'control batches are written by brokers alone');
+    throw new DomainError('INVALID_REQUEST', 'only brokers can write control batches');
   }
   if (header.attributes > attribute.transactional) {
-    throw new DomainError('INVALID_REQUEST', `attributes ${header.attributes} has bits that are not known`);
+    throw new DomainError('INVALID_REQUEST', `attributes ${header.attributes} has unknown bits set`);
   }
   if (header.attributes === attribute.transactional && header.producerId === 0n) {
-    throw new DomainError('INVALID_REQUEST', 'a transactional batch needs a producer id');
+    throw new DomainError('INVALID_REQUEST', 'a transactional batch needs a producer ID');
   }
   if (header.attributes === attribute.transactional && header.idempotencyKey !== '') {
-    // The key would still answer for the records once they are aborted, and whoever writes them again would write nothing.
-    throw new DomainError('INVALID_REQUEST', 'a transactional batch takes no idempotency_key: its sequence does that');
+    // The key would outlive an abort, so a retry of the records would be dropped as a duplicate.
+    throw new DomainError(
+      'INVALID_REQUEST',
+      'a transactional batch cannot have an idempotency_key; its sequence number prevents duplicates',
+    );
   }
   if (header.baseSequence >= sequenceModulus) {
     throw new DomainError('INVALID_REQUEST', `base_sequence ${header.baseSequence} is outside 0..2^31-1`);
@@ -151,7 +156,7 @@ function checkProducer(header: BatchHeader, limits: BatchLimits): void {
   const key = header.idempotencyKey;
   const short = key.length * 3 <= limits.idempotencyKeyBytesMax;
   if (!short && new TextEncoder().encode(key).length > limits.idempotencyKeyBytesMax) {
-    throw new DomainError('INVALID_REQUEST', `idempotency_key is over ${limits.idempotencyKeyBytesMax} bytes`);
+    throw new DomainError('INVALID_REQUEST', `idempotency_key is longer than ${limits.idempotencyKeyBytesMax} bytes`);
   }
 }
 
@@ -159,7 +164,7 @@ function checkCrc(bytes: Uint8Array, header: BatchHeader, checksum: Checksum): n
   if (header.crc === 0 && header.idempotencyKey === '') return 0;
   const actual = recordsChecksum(bytes, header, checksum);
   if (header.crc !== 0 && header.crc !== actual) {
-    throw corruptBatch(`crc32 is ${hex(header.crc)}, the record bytes make it ${hex(actual)}`);
+    throw corruptBatch(`crc32 is ${hex(header.crc)}, but the CRC-32 of the record bytes is ${hex(actual)}`);
   }
   return actual;
 }

@@ -1,10 +1,11 @@
 /**
- * A broker, put together: a node (shell/node.ts) with its data folder, connections and listeners. Reads top to bottom as the
- * order of the start. A start that fails half-way closes what was open; the stop runs backwards: hand over the leaderships,
- * close the listeners, close the node.
+ * The broker's composition root: a node (shell/node.ts) with its data directory, connections and listeners. The code
+ * follows the order of startup, and a failed start closes whatever it had opened. Shutdown runs in reverse: transfer
+ * leaderships, close the listeners, close the node.
  *
- * The listeners open before the registration, because it names their ports; until the metadata has caught up with the
- * registration they answer NOT_AVAILABLE. No environment is read here, and nothing is global.
+ * The listeners open before the broker registers, because the registration names their ports. They return NOT_AVAILABLE
+ * until the metadata has caught up with the registration. This file reads no environment variables and keeps no global
+ * state.
  */
 import type { EndpointImage } from '@fleetmq/metadata';
 import { defaultInflationLimits } from '@fleetmq/record';
@@ -206,13 +207,13 @@ function checkConfig(config: BrokerConfig): void {
   if (groups['heartbeat-ms'] * 3 > groups['session-timeout-ms']) {
     throw new DomainError(
       'INVALID_CONFIG',
-      `groups.session-timeout-ms = ${groups['session-timeout-ms']} is not three times groups.heartbeat-ms = ${groups['heartbeat-ms']}`,
+      `groups.session-timeout-ms = ${groups['session-timeout-ms']} must be at least three times groups.heartbeat-ms = ${groups['heartbeat-ms']}`,
     );
   }
   if (limits['pending-bytes-per-log'] > limits['pending-bytes']) {
     throw new DomainError(
       'INVALID_CONFIG',
-      `limits.pending-bytes-per-log = ${limits['pending-bytes-per-log']} is above limits.pending-bytes = ${limits['pending-bytes']}`,
+      `limits.pending-bytes-per-log = ${limits['pending-bytes-per-log']} must not exceed limits.pending-bytes = ${limits['pending-bytes']}`,
     );
   }
 }
@@ -221,7 +222,7 @@ function checkConfig(config: BrokerConfig): void {
 function assertReachable({ advertise, listen }: BrokerConfig, listener: keyof Listeners): void {
   const host = advertise[listener].host ?? listen[listener].host;
   if (host !== '0.0.0.0' && host !== '::') return;
-  const text = `nobody else reaches this broker at ${host}: set advertise.${listener}.host to a name or address of this machine`;
+  const text = `other machines cannot reach this broker at ${host}: set advertise.${listener}.host to a name or address of this machine`;
   throw new DomainError('INVALID_CONFIG', text);
 }
 

@@ -1,8 +1,9 @@
 /**
- * Compressed records that become very large: written by hand where a codec's own encoder would not go so far. Each is a whole
- * frame of its codec, so that nothing but the size of what it becomes can be held against it; those that lie say so.
+ * Builds compressed records that expand enormously, byte by byte where a real encoder would not go so far. Each is a
+ * valid frame of its codec, so that only its size can be refused, unless its function says otherwise.
  *
- * Formats: lz4_Frame_format.md, lz4_Block_format.md (github.com/lz4/lz4), RFC 8878 (zstd), format_description.txt (snappy).
+ * Formats: lz4_Frame_format.md, lz4_Block_format.md (github.com/lz4/lz4), RFC 8878 (zstd), format_description.txt
+ * (snappy).
  */
 import { randomBytes } from 'node:crypto';
 import { zstdCompressSync } from 'node:zlib';

@@ -1,4 +1,4 @@
-/** The two entrances of a fleet as typed clients of a hostile caller that speaks gRPC as it should. */
+/** Typed gRPC clients for the gateway and the broker, for abusive clients that follow the protocol. */
 import { create, fromBinary, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { type Client, createClient } from '@connectrpc/connect';
 import { ConsumerService, FetchRequestSchema, FetchResponseSchema } from '@fleetmq/gen/client/consumer';

@@ -1,7 +1,7 @@
 /**
- * Callers whose HTTP/1.1 headers never end: every other one falls silent, the rest add ten bytes per second. A door must say 408
- * and close, however long bytes keep coming. Only the silent ones are sure to hear that: who writes to a closed connection meets
- * a reset, and if that comes before its next read, the answer is lost with the socket (RFC 9112, section 9.6).
+ * Clients whose HTTP/1.1 headers never end: half go silent, and the rest send ten bytes per second. The server must
+ * respond with 408 and close the connection even while bytes keep arriving. Only the silent clients are sure to see the
+ * response, because writing to a closed connection causes a reset that can discard it (RFC 9112, section 9.6).
  */
 import net from 'node:net';
 import { paced, type Tally, within } from './tally.ts';

@@ -1,7 +1,7 @@
 /**
- * Floods of what costs a caller nothing: streams opened and reset (CVE-2023-44487), streams that the server is made to reset
- * (CVE-2025-8671), PING, SETTINGS, empty DATA, CONTINUATION without end (CVE-2024-27316 and its like). A connection that goes
- * on with it is closed with GOAWAY; what stays below the limits is borne.
+ * Floods of frames that cost a client nothing: streams that it opens and resets (CVE-2023-44487), streams that it makes
+ * the server reset (CVE-2025-8671), PING, SETTINGS, empty DATA and endless CONTINUATION (CVE-2024-27316 and similar).
+ * The server closes a connection that exceeds the limits with GOAWAY, and tolerates the others.
  */
 import { flag, frame, frameType, grpcHeaders, RawHttp2, settings, uint32 } from './raw-http2.ts';
 import { type HostileOrder, paced, Tally, within } from './tally.ts';

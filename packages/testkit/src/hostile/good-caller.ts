@@ -1,7 +1,7 @@
 /**
- * The well-behaved caller: small writes and reads through the gateway and straight at the broker, at a fixed rate whatever the
- * answers do (open loop), so that a server that stops for a moment is seen in every call that is sent in it. Time in which this
- * process stood still itself is no server's, and does not count. Remembers what it was promised.
+ * The well-behaved client. It makes small writes and reads through the gateway and directly at the broker, at a fixed
+ * rate regardless of the responses (open loop), so a server stall shows in every call sent during it. Time during which
+ * this process itself stalled is not counted. It remembers every acknowledged record.
  */
 import { type Client, createClient } from '@connectrpc/connect';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';

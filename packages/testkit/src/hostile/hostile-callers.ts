@@ -1,4 +1,4 @@
-/** The process of the hostile callers, as the test sees it; and what a process of the fleet takes meanwhile. */
+/** Controls the process that runs the abusive clients, and watches the servers' memory meanwhile. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';

@@ -1,6 +1,6 @@
 /**
- * Batches that lie about themselves: count, offset delta, checksum, the sizes of records and of what is in them. Each must be
- * refused with the code that says what is wrong, and none may be stored (the test compares the end of the log).
+ * Batches with a false record count, offset delta, checksum or length. Each must be refused with the matching error
+ * code, and none may be stored.
  */
 import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { AcknowledgmentLevel, RecordBatchSchema } from '@fleetmq/gen/common/types';

@@ -1,6 +1,6 @@
 /**
- * Requests whose gRPC frames lie: longer or shorter than the body, over the limit, compressed where nothing is, two in a call
- * that has one. Each is a stream of its own on a shared connection, answered with its own grpc-status.
+ * Requests with invalid gRPC frames: longer or shorter than the body, over the size limit, falsely marked as
+ * compressed, or two in a unary call. Each uses its own stream on a shared connection and gets its own grpc-status.
  */
 import http2 from 'node:http2';
 import { grpcFrame } from './raw-http2.ts';

@@ -1,7 +1,7 @@
 /**
- * HTTP/2 by hand over a socket: only as much of it as it takes to be a bad peer. Frames are written as they are asked for,
- * right or wrong; of what comes back types, RST and GOAWAY codes are counted. Headers are literals without compression
- * (RFC 7541, section 6.2.2), and those of the server are not decoded: whoever wants a status uses a real client.
+ * Just enough HTTP/2 over a socket to act as a bad peer. Frames are written as requested, valid or not, and the frame
+ * types and the RST_STREAM and GOAWAY codes that come back are counted. Request headers are uncompressed literals (RFC
+ * 7541, section 6.2.2). Response headers are not decoded, so use a real client to get a status.
  */
 import net from 'node:net';
 

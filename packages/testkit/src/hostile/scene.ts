@@ -1,4 +1,4 @@
-/** What the hostile callers and the good one find: two topics, and limits that are short, so that each of them is met within seconds. */
+/** The setup for the abusive-client tests: two topics, and limits low enough to be reached within seconds. */
 import type { Client } from '@fleetmq/client/node';
 
 export const topics = { good: 'good', hostile: 'hostile' } as const;

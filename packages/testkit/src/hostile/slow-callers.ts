@@ -1,7 +1,7 @@
 /**
- * Callers that are slow on purpose. Readers open subscriptions and take nothing, or a byte per second; writers send a byte at
- * a time, or begin with headers that never end. None of them may keep memory or a place for longer than the limits say: a
- * reader loses its stream with ENHANCE_YOUR_CALM, a writer its call or its connection.
+ * Deliberately slow clients. Readers open subscriptions and read nothing, or one byte per second. Writers send one byte
+ * at a time, or headers that never end. None may hold memory or a slot beyond the limits: a reader's stream is reset
+ * with ENHANCE_YOUR_CALM, and a writer loses its call or its connection.
  */
 import { create, toBinary } from '@bufbuild/protobuf';
 import { FetchRequestSchema, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';

@@ -1,6 +1,6 @@
 /**
- * What hostile callers got: answers by name, and those that the kind of call should not have got. Load is paced by the clock
- * and not by the answers, as an attacker's is, with a bound on what is under way so that it measures the server and not itself.
+ * Counts the responses that abusive clients receive, and lists the unexpected ones. Load is paced by the clock instead
+ * of by the responses, with a limit on calls in flight so that a run measures the server and not the client.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 

@@ -1,4 +1,4 @@
-/** The process of all hostile callers, so that their work is not that of the good caller: an order in, a report out. */
+/** Runs the abusive clients in their own process, so that they do not stall the well-behaved one. */
 import { bombs } from './bombs.ts';
 import { frameFloods, resetsOnManyConnections, resetsOnOneConnection } from './floods.ts';
 import { lyingBatches } from './lying-batches.ts';

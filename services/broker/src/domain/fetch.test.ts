@@ -50,7 +50,7 @@ test('timestamps are held to the bounds of the topic', () => {
   for (const time of [8_999, 10_101]) {
     assert.throws(() => assertTimestamp(time, clock, bounds), {
       code: 'INVALID_REQUEST',
-      message: /set right the clock/,
+      message: /Correct the producer.s or the broker.s clock/,
     });
   }
   // A wall clock that has just jumped by a day, and one that was wrong at the start and has been set right since.

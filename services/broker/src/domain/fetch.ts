@@ -1,6 +1,6 @@
 /**
- * Bounds of reading: how much, how long, and from where. Nothing at or above the high watermark is ever served (P8); a new
- * leader that does not know its watermark yet says NOT_AVAILABLE rather than an older one (P9).
+ * The limits of a fetch: its size, its wait and its start offset. Nothing at or above the high watermark is ever served
+ * (P8). A new leader that does not know its high watermark yet returns NOT_AVAILABLE instead of an older one (P9).
  */
 import { DomainError } from '@fleetmq/shared';
 import type { LeaderState } from './leader.ts';
@@ -51,7 +51,10 @@ export function assertPartitionCount(count: number, max: number): void {
 /** PERMISSION_DENIED: replicas use ReplicateStream. */
 export function assertConsumer(replicaId: number): void {
   if (replicaId === 0) return;
-  throw new DomainError('UNAUTHORIZED', `replica_id ${replicaId}: only consumers fetch; leave it 0`);
+  throw new DomainError(
+    'UNAUTHORIZED',
+    `replica_id ${replicaId} is not allowed: Fetch serves only consumers, which must leave it 0`,
+  );
 }
 
 /** NOT_AVAILABLE while the leader does not know its watermark yet. */
@@ -59,7 +62,7 @@ export function assertServable(leader: LeaderState): void {
   if (leader.servable) return;
   throw new DomainError(
     'NOT_AVAILABLE',
-    `leader epoch ${leader.leaderEpoch} has just begun: its high watermark is not confirmed by the in-sync replicas yet`,
+    `leader epoch ${leader.leaderEpoch} has just begun, and the in-sync replicas have not confirmed its high watermark yet`,
     { retryAfterMs: 50 },
   );
 }
@@ -67,7 +70,10 @@ export function assertServable(leader: LeaderState): void {
 /** STALE_EPOCH when the reader has heard of a newer leader than this one. */
 export function assertReaderEpoch(readerEpoch: number, leaderEpoch: number): void {
   if (readerEpoch <= leaderEpoch) return;
-  throw new DomainError('STALE_EPOCH', `the reader knows leader epoch ${readerEpoch}, this leader has ${leaderEpoch}`);
+  throw new DomainError(
+    'STALE_EPOCH',
+    `the request has leader epoch ${readerEpoch}, but this broker is still at ${leaderEpoch}`,
+  );
 }
 
 /** OFFSET_OUT_OF_RANGE above the high watermark of a leader: true only if nobody has led after it. */

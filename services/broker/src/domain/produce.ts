@@ -1,9 +1,9 @@
 /**
- * Rules of produce requests that need no log: bounds of what is asked for, and the batch that is made of loose records.
+ * The rules for produce requests that need no log: limits on the request, and building a batch from unbatched records.
  *
- * Loose records are not decoded. A record is the same message in ProduceRequest (field 4) as in RecordBatch (field 7), so
- * making a batch is one copy with another tag byte per record; only the timestamp inside each is looked at, because the
- * batch header names the largest. What is wrong with the records themselves is found by the batch validation behind this.
+ * Unbatched records are not decoded. A record is the same message in ProduceRequest (field 4) as in RecordBatch (field
+ * 7), so building the batch is one copy with a different tag byte per record. Only timestamps are read, because the
+ * batch header holds the largest. Malformed records are caught afterwards, when the batch is validated.
  */
 import { attribute, looseRecordTag, recordTag } from '@fleetmq/record';
 import { DomainError, encodeMs, type WireReader, WireWriter } from '@fleetmq/shared';
@@ -63,8 +63,8 @@ export function assertTimestamp(maxTimestampMs: number, clock: ClockReadings, bo
 function wrongTime(maxTimestampMs: number, distance: string, bound: string): DomainError {
   return new DomainError(
     'INVALID_REQUEST',
-    `timestamp ${maxTimestampMs} is ${distance} the broker's clock, and ${bound}: nothing was written; set right the clock that is ` +
-      "wrong, the producer's or the broker's, or change the setting of the topic",
+    `timestamp ${maxTimestampMs} is ${distance} the broker's clock, and ${bound}; nothing was written. ` +
+      "Correct the producer's or the broker's clock, or change the topic setting",
   );
 }
 
@@ -73,7 +73,7 @@ export function assertPartOfTransaction(transactionalId: string, attributes: num
   if (transactionalId === '' || (attributes & attribute.transactional) !== 0) return;
   throw new DomainError(
     'INVALID_REQUEST',
-    `transactional_id is "${transactionalId.slice(0, 260)}", and the records are not marked as transactional: nothing was written`,
+    `transactional_id is "${transactionalId.slice(0, 260)}", but the records are not marked as transactional; nothing was written`,
   );
 }
 
@@ -153,7 +153,7 @@ export function peekTimestampMs(reader: WireReader, end: number): number {
     if (tag === timestampTag) timestampMs = readTimestampMs(reader);
     else reader.skip(tag & 7);
   }
-  if (reader.position !== end) throw new DomainError('INVALID_REQUEST', 'a record is longer than it says');
+  if (reader.position !== end) throw new DomainError('INVALID_REQUEST', 'a record exceeds its declared length');
   return timestampMs;
 }
 
@@ -169,7 +169,7 @@ function readTimestampMs(reader: WireReader): number {
     else if (tag === 0x10) nanos = BigInt.asIntN(64, reader.varint64());
     else reader.skip(tag & 7);
   }
-  if (reader.position !== end) throw new DomainError('INVALID_REQUEST', 'a timestamp is longer than it says');
+  if (reader.position !== end) throw new DomainError('INVALID_REQUEST', 'a timestamp exceeds its declared length');
   if (seconds < 0n || seconds > 253_402_300_799n || nanos < 0n || nanos > 999_999_999n) return 0;
   return Number(seconds) * 1_000 + Number(nanos / 1_000_000n);
 }

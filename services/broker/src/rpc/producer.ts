@@ -1,4 +1,4 @@
-/** ProducerService: the three produce calls as raw bytes, the rest typed. */
+/** Serves ProducerService. The three produce calls use raw bytes, and the others use generated types. */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { assertEntryCount } from '../domain/produce.ts';

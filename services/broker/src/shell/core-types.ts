@@ -1,3 +1,4 @@
+/** The options and parts of the broker core that core.ts builds. */
 import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
 import type { AnswerMemory, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
 import type { LaneTransport } from '@fleetmq/shared/runtime';

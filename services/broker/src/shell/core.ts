@@ -1,7 +1,7 @@
 /**
- * What stands between the listeners of a broker and its disk, wired together: partitions, replication in both directions,
- * producing, reading, and the link to the controllers. Made whole before anything runs; nothing here opens or calls anything
- * until `follow` is called with metadata that has caught up.
+ * Wires together everything between a broker's listeners and its disk: partitions, both sides of replication, produce,
+ * fetch and the link to the controllers. Nothing is opened or called until `follow` runs with metadata that has caught
+ * up.
  */
 import { endpointOf, type MetadataEvent, type MetadataImage, transactionsTopic } from '@fleetmq/metadata';
 import { authorityOf } from '@fleetmq/metadata/link';
@@ -101,7 +101,6 @@ export function createCore(options: CoreOptions): Core {
     ...handlers,
     ...serving,
     follow: () => followMetadata(options, { link, replicator, partitions, isrProposer: maintenance.isrProposer }),
-    /** From now on nothing new is handlers. */
     beginStop: (): void => {
       life.isStopping = true;
       life.ending.abort(new DomainError('SHUTTING_DOWN', `broker ${localId} is stopping`));
@@ -214,7 +213,7 @@ function createMaintenance(
 
 function createBudgets({ limits }: BrokerConfig, clock: Clock): Budgets {
   return {
-    pending: new ByteBudget('batches that wait for the disk', limits['pending-bytes']),
+    pending: new ByteBudget('batches waiting for the disk', limits['pending-bytes']),
     answers: new AnswerMemory({ bytesMax: limits['answer-bytes'], patienceMs: limits['answer-patience-ms'], clock }),
   };
 }

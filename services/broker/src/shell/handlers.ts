@@ -1,3 +1,6 @@
+/**
+ * Builds the objects that handle requests: the producer, the fetcher, the replication receiver and the coordinators.
+ */
 import { defaultBatchLimits } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { type BrokerId, randomId } from '@fleetmq/shared';

@@ -1,10 +1,10 @@
 /**
- * One broker without its listeners: the copy of the metadata, partitions, replication and the link to the controllers, wired
- * to a data folder and to ports. Reads top to bottom as the order of the start; the stop runs backwards: hand over the
- * leaderships, then (when nobody calls any more) end the maintenance tasks, close the logs, leave the mark of a clean stop.
+ * A broker without its listeners: the local metadata, partitions, replication and the link to the controllers, wired to
+ * a data directory and to ports. The code follows the order of startup. Shutdown runs in reverse: transfer leaderships
+ * and then, once calls have ended, stop the maintenance tasks, close the logs and write the clean-shutdown marker.
  *
- * No partition is opened before the metadata has caught up with the registration: what an older version says about this
- * broker is about an earlier life of it (P14). A node that is dropped in the middle of anything is as good as killed.
+ * No partition is opened until the metadata has caught up with the registration, because older metadata describes an
+ * earlier incarnation of this broker (P14). Dropping a node at any point is equivalent to killing it.
  */
 import type { EndpointImage } from '@fleetmq/metadata';
 import {
@@ -163,7 +163,7 @@ export async function createBrokerNode(
     },
     async beginStop({ handOver = true } = {}) {
       const end = handOver ? await core.link.drain(config.broker['drain-ms']) : 'handed over';
-      if (end !== 'handed over') logger.warn({ reason: end }, 'not all leaderships could be handed over');
+      if (end !== 'handed over') logger.warn({ reason: end }, 'controlled shutdown could not transfer all leaderships');
       ending.isClean = handOver && ending.hasWholeLogs;
       core.beginStop();
     },

@@ -1,6 +1,7 @@
 /**
- * One controller for the tests of brokers, on a real socket: registrations, heartbeats, the watch, compare-and-set of ISRs,
- * producer ids. It decides as the real ones do, and does nothing by itself: tests create topics and elect leaders.
+ * A controller for broker tests, on a real socket. It serves registrations, heartbeats, the metadata watch, ISR changes
+ * and producer IDs by the same rules as the real one. It never acts on its own: tests create the topics and elect the
+ * leaders.
  */
 import { create } from '@bufbuild/protobuf';
 import {

@@ -1,4 +1,4 @@
-/** A disk that fails when it is told to: the first writes or syncs of files whose path matches. */
+/** A disk whose next writes or syncs fail on request, for files with a matching path. */
 import { type Disk, type DiskFile, DomainError } from '@fleetmq/shared';
 import { forwardingTo } from '../shell/partitions/timed-disk.ts';
 

@@ -1,4 +1,4 @@
-/** Broker 1 on a disk that a test lets fail, with the partition `faulty-0`. */
+/** Starts brokers, with broker 1 on a disk that the test can fail, and creates the partition `faulty-0`. */
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { BatchBuilder, joinFrame, sealFrame } from '@fleetmq/record';
 import { nodeChecksum } from '@fleetmq/shared/runtime';

@@ -1,4 +1,4 @@
-/** Brokers in this process, on temporary folders, with the controller of the tests. */
+/** Runs brokers in this process, on temporary directories, with the test controller. */
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

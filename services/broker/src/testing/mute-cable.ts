@@ -1,4 +1,7 @@
-/** A TCP way to a server that can fall silent (connections stay, and new ones are taken, but no byte comes through), or be slow towards it. */
+/**
+ * A TCP proxy that can throttle traffic to its server or go silent. While silent, it keeps and accepts connections but
+ * forwards nothing.
+ */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 

@@ -1,6 +1,6 @@
 /**
- * What the simulator takes of the broker: a node below its listeners, the calls that it serves, what invariants read, and the
- * classes that planted bugs patch from the outside. For `@fleetmq/simulator` alone.
+ * The broker's exports for `@fleetmq/simulator` only: a node without listeners, its routes, the state that invariants
+ * read, and the classes that mutants patch.
  */
 export { type BrokerConfig, brokerSchema } from '../config.ts';
 export { FollowerAccount } from '../domain/follower-account.ts';

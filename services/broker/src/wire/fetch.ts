@@ -1,7 +1,7 @@
 /**
- * FetchRequest, FetchBatchRequest, SubscribeRequest and their answers (client/consumer.proto). An answer is a list of pieces:
- * small encoded headers, and between them the stored bytes of the log exactly as they were read. A stretch of log is a run of
- * `batches` entries of FetchPartitionResponse, so the pieces put one behind the other are the message.
+ * Decodes FetchRequest, FetchBatchRequest and SubscribeRequest and encodes their responses (client/consumer.proto). A
+ * response is a list of pieces: small encoded headers, with the log's bytes between them exactly as they were read.
+ * Stored frames are `batches` entries of FetchPartitionResponse, so the concatenated pieces form a valid message.
  */
 import {
   DomainError,
@@ -254,7 +254,7 @@ function readPosition(reader: WireReader, name: string): Position {
 function readCursor(reader: WireReader, name: string): Uint8Array {
   const cursor = readBytes(reader, name);
   if (cursor.length <= cursorBytesMax) return cursor;
-  throw new DomainError('INVALID_REQUEST', `${name} of ${cursor.length} bytes is over ${cursorBytesMax}`);
+  throw new DomainError('INVALID_REQUEST', `${name} of ${cursor.length} bytes exceeds the limit of ${cursorBytesMax}`);
 }
 
 /** An aborted transaction as readers are told of it. */

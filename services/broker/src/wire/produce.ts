@@ -1,6 +1,6 @@
 /**
- * ProduceRequest, ProduceBatchRequest and their answers (client/producer.proto), read and written field by field. Batches
- * stay views of the request; of loose records only their extent and their timestamps are looked at.
+ * Decodes ProduceRequest and ProduceBatchRequest and encodes their responses (client/producer.proto), field by field.
+ * Batches remain views of the request. For unbatched records, only the sizes and timestamps are read.
  */
 import { looseRecordTag } from '@fleetmq/record';
 import {

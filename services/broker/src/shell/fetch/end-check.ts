@@ -1,7 +1,8 @@
 /**
- * Before a reader is told that its offset lies behind the end of a log. A leader that was replaced, and has not heard of it, would
- * say so of what its successor has committed, and the reader would begin again or give up (P9). Kafka's readers send a leader epoch with
- * their offset (KIP-320); ours may have the offset alone, so the broker asks the controllers.
+ * Confirms this broker's leadership before a reader is told that its offset is past the end of the log. A deposed
+ * leader that has not heard the news would say so about offsets that its successor has committed, and the reader would
+ * reset or fail (P9). Kafka's consumers send a leader epoch with their offset (KIP-320). Ours may have only the offset,
+ * so the broker asks the controllers.
  */
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
@@ -27,8 +28,8 @@ export class EndCheck {
     this.#isNewest ??= latest.reach();
     const isNewest = await this.#isNewest;
     if (isNewest && partitions.byName(topic, partition)?.state.leader?.leaderEpoch === leaderEpoch) return undefined;
-    const why = isNewest ? 'its leader has changed' : 'no controller confirms that it still leads';
-    const text = `the offset is behind what this broker has of ${formatTopicPartition(topic, partition)}, but ${why}`;
+    const why = isNewest ? 'the leader has changed' : 'no controller can confirm that this broker is still the leader';
+    const text = `the offset is past the end of this broker's log for ${formatTopicPartition(topic, partition)}, but ${why}`;
     return new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 100 });
   }
 }

@@ -1,10 +1,10 @@
 /**
- * Reading for consumers. One pass reads what there is, partition by partition within the bytes that the answer may have; a
- * fetch that wants more parks until a watermark moves, its time is over, or the server drains. Nothing at or above the high
- * watermark is read (P8), and for readers of committed transactions nothing at or above the last stable offset (P17).
+ * Reads partitions for consumers. A pass reads what is available, one partition at a time, up to the size limit of the
+ * response. A fetch that wants more waits until a watermark advances, its time is up or the server drains. Nothing at
+ * or above the high watermark is read (P8), nor, for READ_COMMITTED, anything at or above the last stable offset (P17).
  *
- * Bytes of answers are held in one memory for the whole broker until they have left, so that readers that never read
- * cannot take it all; what does not fit is refused before anything is read.
+ * Responses count against one memory budget for the whole broker until they are sent, so stalled readers cannot exhaust
+ * its memory. A read that does not fit is refused before it starts.
  */
 import type { EndedTransaction, PartitionLog, ReadAnswer } from '@fleetmq/log';
 import type { ListenerName } from '@fleetmq/metadata';
@@ -140,7 +140,7 @@ export class Fetcher {
   }
 
   #noRoom(): DomainError {
-    const text = `answers of ${this.#options.memory.bytes} bytes wait to be read`;
+    const text = `the broker's response buffer is full (${this.#options.memory.bytes} bytes unread; see limits.answer-bytes)`;
     return new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 100 });
   }
 
@@ -203,7 +203,8 @@ export class Fetcher {
     this.#options.assertServing();
     const replica = this.#options.partitions.leading(target.topic, target.partition, listener);
     const { leader } = replica.state;
-    if (leader === undefined) throw new DomainError('NOT_AVAILABLE', `${replica.name} is changing its leader`);
+    if (leader === undefined)
+      throw new DomainError('NOT_AVAILABLE', `a leader change is in progress for ${replica.name}`);
     assertServable(leader);
     const log = replica.openLog();
     const { highWatermark, leaderEpoch } = leader;
@@ -304,7 +305,11 @@ export class Fetcher {
 
   #park(replica: Replica, wake: () => void): () => void {
     if (replica.readerCount >= this.#options.readersPerPartitionMax) {
-      throw new DomainError('LIMIT_EXCEEDED', `too many readers wait for ${replica.name}`, { retryAfterMs: 1_000 });
+      throw new DomainError(
+        'LIMIT_EXCEEDED',
+        `too many fetches are waiting on ${replica.name} (see limits.parked-readers)`,
+        { retryAfterMs: 1_000 },
+      );
     }
     return replica.onReadable(wake);
   }
@@ -317,7 +322,8 @@ export class Fetcher {
     mustFit: boolean,
   ): Promise<PartitionAnswer> {
     const { leader } = replica.state;
-    if (leader === undefined) throw new DomainError('NOT_AVAILABLE', `${replica.name} is changing its leader`);
+    if (leader === undefined)
+      throw new DomainError('NOT_AVAILABLE', `a leader change is in progress for ${replica.name}`);
     assertReaderEpoch(ask.leaderEpoch, leader.leaderEpoch);
     assertServable(leader);
     const log = replica.openLog();

@@ -1,8 +1,7 @@
 /**
- * Readers that have not shown yet that they read: a few at a time have a place, the others wait for one, so that hundreds that begin
- * together and take nothing hold up each other and nobody else. A place is left when its reader has taken something, and after
- * `placeMs` in any case: who comes behind readers that never read waits for a while, not for good.
- * Bounds: places; those who wait are subscriptions, whose number is bounded.
+ * Admits new subscriptions a few at a time until they have shown that they read, so that hundreds that start together
+ * and then stall delay only other new ones. A reader frees its slot when it has consumed a response, or after
+ * `placeMs`, so no reader waits forever. The limit on subscriptions also limits how many can wait here.
  */
 import type { Timers } from '@fleetmq/shared';
 import { Semaphore } from '../semaphore.ts';

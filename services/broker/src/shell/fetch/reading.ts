@@ -1,6 +1,6 @@
 /**
- * The reading calls around the fetcher: where each partition of a call begins (cursor, position), and the three ways to
- * answer: once, by topics, and as a subscription.
+ * Implements FetchBatch and Subscribe on top of the fetcher, and resolves where each partition of a call starts, from
+ * its cursor or its start position.
  */
 import { type CursorEntry, decodeCursor, encodeCursor, type ListenerName, type MetadataImage } from '@fleetmq/metadata';
 import {

@@ -1,4 +1,4 @@
-/** What a reader has to know of the codecs in a stretch of log before any of it is inflated. Checksums were checked by the log. */
+/** Inspects the codecs of stored frames without decompressing them. The log has already verified their checksums. */
 import { codecId, FrameCursor, readBatchHeader } from '@fleetmq/record';
 import { type Offset, toOffset } from '@fleetmq/shared';
 

@@ -1,13 +1,16 @@
 /**
- * One Subscribe of given partitions: reads in turns, sends what there is, waits for news, sends a heartbeat when there are
- * none, and ends cleanly at its age or when the server drains. The next answer is read only when the transport has taken the
- * one before, so a reader that does not read costs one answer, and a short one: the first has `firstBytes` at most, and each that
- * was taken lets the next one be four times as long. A single batch may be longer than that: while readers have taken none or one of
- * them, few are served at a time (reader-admission.ts). Hundreds that begin together would else hold up everybody.
+ * Serves one Subscribe call for given partitions. It reads them in rotation, sends what is available, waits for more,
+ * sends heartbeats while idle, and ends cleanly at its maximum age or when the server drains.
  *
- * The cursor in each answer names the next offset of every partition; it is made only of what was handed out before. A
- * partition that fails (another leader, offset out of range) is reported once and read no more; when none is left the stream
- * ends. Its place stays in the cursor, for whoever resumes at its next leader, unless the log does not have it any more.
+ * The next response is read only after the transport has taken the previous one, so a stalled reader holds just one
+ * response, and a small one. The first is limited to `firstBytes`, and each one that is taken quadruples the limit. A
+ * single batch can exceed the limit, so readers that have taken fewer than two such responses are served a few at a
+ * time (reader-admission.ts).
+ *
+ * The cursor in each response holds the next offset of every partition and covers only what has been sent. A partition
+ * that fails, for example after a leader change, is reported once and no longer read, and the stream ends when none is
+ * left. Its position stays in the cursor so that the client can resume at the new leader, unless the offset is out of
+ * range.
  */
 import { type CursorEntry, encodeCursor } from '@fleetmq/metadata';
 import { type Checksum, type Clock, isDomainError, type TopicId, type TopicPartitionName } from '@fleetmq/shared';

@@ -1,7 +1,7 @@
 /**
- * Compacts the logs of compacted topics, one after the other, those of leaders and of followers: each replica does so for itself, below its
- * own high watermark. Bounded: one log at a time, so many bytes per second, so much memory for keys.
- * What compaction means is decided in the log; here is when, and what becomes of failures.
+ * Schedules the compaction of this broker's logs and handles its failures; the log package decides what to remove.
+ * Every replica, leader or follower, compacts independently below its own high watermark. One log is compacted at a
+ * time, with limits on the bytes per second and on the memory for keys.
  */
 import type { CompactionReport, PartitionLog } from '@fleetmq/log';
 import type { Codecs } from '@fleetmq/record';
@@ -26,9 +26,9 @@ export interface CompactorOptions {
 export class Compactor {
   readonly #options: CompactorOptions;
   readonly #wall: BoundedWall;
-  readonly #chore: PeriodicTask = new PeriodicTask(() => this.#round());
+  readonly #task: PeriodicTask = new PeriodicTask(() => this.#round());
   /** Ends the pause between two chunks. */
-  #goOn: () => void = () => undefined;
+  #resume: () => void = () => undefined;
 
   constructor(options: CompactorOptions) {
     this.#options = options;
@@ -37,13 +37,13 @@ export class Compactor {
 
   /** To be called periodically. */
   tick(): void {
-    if (this.#options.config.broker['compaction-bytes-per-second'] > 0) this.#chore.tick();
+    if (this.#options.config.broker['compaction-bytes-per-second'] > 0) this.#task.tick();
   }
 
   /** A compaction under way ends at its next chunk; the log is as it was, but for the segments that are done. */
   stop(): Promise<void> {
-    const stopped = this.#chore.stop();
-    this.#goOn();
+    const stopped = this.#task.stop();
+    this.#resume();
     return stopped;
   }
 
@@ -51,7 +51,7 @@ export class Compactor {
     for (const replica of [...this.#options.partitions.all()]) {
       if (!replica.config.compacts) continue;
       try {
-        while (!this.#chore.isStopped && (await this.#compact(replica)));
+        while (!this.#task.isStopped && (await this.#compact(replica)));
       } catch (error) {
         if (!isDomainError(error)) throw error;
         this.#onFailure(replica, error);
@@ -68,7 +68,7 @@ export class Compactor {
     metrics.compactedBytes.add(report.readBytes);
     metrics.compactionRemovedRecords.add(report.removedRecords);
     metrics.compactionRemovedBytes.add(Math.max(0, report.removedBytes));
-    if (report.readBytes > 0) logger.info({ partition: replica.name, ...report }, 'a log was compacted');
+    if (report.readBytes > 0) logger.info({ partition: replica.name, ...report }, 'log compacted');
     return report.hasMore;
   }
 
@@ -87,12 +87,12 @@ export class Compactor {
   }
 
   #pause(bytes: number): Promise<void> {
-    if (this.#chore.isStopped) return Promise.reject(new DomainError('SHUTTING_DOWN', 'the broker stops'));
+    if (this.#task.isStopped) return Promise.reject(new DomainError('SHUTTING_DOWN', 'the broker is stopping'));
     const { timers, config } = this.#options;
     const pauseMs = (bytes * 1_000) / config.broker['compaction-bytes-per-second'];
     return new Promise((resolve) => {
       const timer = timers.after(pauseMs, resolve);
-      this.#goOn = () => {
+      this.#resume = () => {
         timer.cancel();
         resolve();
       };
@@ -104,7 +104,7 @@ export class Compactor {
     // The log was cut or closed: it is looked at again in the next round.
     if (error.code === 'NOT_AVAILABLE' || error.code === 'SHUTTING_DOWN') return;
     metrics.compactionFailures.add();
-    logger.warn({ partition: replica.name, code: error.code, reason: error.message }, 'a log could not be compacted');
+    logger.warn({ partition: replica.name, code: error.code, reason: error.message }, 'log compaction failed');
     if (error.code === 'CORRUPT_LOG') replica.onReadFailure(error);
   }
 }

@@ -1,4 +1,4 @@
-/** Work that is done again and again, one round at a time, and that a stop waits for. */
+/** Runs a recurring background task one round at a time. Stopping it waits for the current round. */
 export class PeriodicTask {
   readonly #round: () => Promise<void>;
   #running: Promise<void> | undefined;

@@ -1,7 +1,7 @@
 /**
- * Deletes old segments, one partition after the other, so that retention never takes more than one disk request at a time.
- * Nothing at or above the high watermark goes; times come from the records, bounded by the logs, and from a wall clock whose
- * jumps count for little (P23).
+ * Deletes old segments, one partition at a time, so that retention has at most one disk request in flight. Nothing at
+ * or above the high watermark is deleted. Ages come from record timestamps, which the log bounds, and from a wall clock
+ * that follows jumps only slowly (P23).
  */
 import { type Clock, isDomainError, type Logger, type Offset } from '@fleetmq/shared';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
@@ -18,7 +18,7 @@ export interface RetentionOptions {
 export class Retention {
   readonly #options: RetentionOptions;
   readonly #wall: BoundedWall;
-  readonly #chore: PeriodicTask = new PeriodicTask(() => this.#round());
+  readonly #task: PeriodicTask = new PeriodicTask(() => this.#round());
 
   constructor(options: RetentionOptions) {
     this.#options = options;
@@ -27,23 +27,23 @@ export class Retention {
 
   /** To be called periodically. */
   tick(): void {
-    this.#chore.tick();
+    this.#task.tick();
   }
 
   stop(): Promise<void> {
-    return this.#chore.stop();
+    return this.#task.stop();
   }
 
   async #round(): Promise<void> {
     const { partitions, logger } = this.#options;
     for (const replica of [...partitions.all()]) {
-      if (this.#chore.isStopped) return;
+      if (this.#task.isStopped) return;
       try {
         await this.#apply(replica);
       } catch (error) {
         if (!isDomainError(error)) throw error;
         const fields = { partition: replica.name, code: error.code, reason: error.message };
-        logger.warn(fields, 'retention could not be applied');
+        logger.warn(fields, 'log retention failed');
       }
     }
     await partitions.removeOldStrays();

@@ -1,7 +1,7 @@
 /**
- * Reads every log from its start to its end, slowly and again and again, so that a byte that has changed on the disk is found
- * while another replica has the right one: the replica then is rebuilt from there, and a last copy is reported. A log that
- * is read verifies each frame. Bounded: one read at a time, of at most `pieceBytes`.
+ * Slowly and repeatedly reads every log from start to end, which verifies each frame. This finds corruption on disk
+ * while another replica still has the correct data. A corrupt replica is rebuilt from another one, and corruption in
+ * the last copy is reported. One read of at most `pieceBytes` is in flight at a time.
  */
 import { type Clock, isDomainError, type Logger, type Offset, type Random } from '@fleetmq/shared';
 import type { Partitions } from '../partitions/partitions.ts';
@@ -34,7 +34,7 @@ export class Scrubber {
   #left: Replica[] = [];
   #place: ScrubPosition | undefined;
   #nextRoundMs = 0;
-  readonly #chore: PeriodicTask = new PeriodicTask(() => this.#read());
+  readonly #task: PeriodicTask = new PeriodicTask(() => this.#read());
 
   constructor(options: ScrubberOptions) {
     this.#options = options;
@@ -47,16 +47,16 @@ export class Scrubber {
 
   /** To be called periodically, but for times of rest. */
   tick(): void {
-    this.#chore.tick();
+    this.#task.tick();
   }
 
   stop(): Promise<void> {
-    return this.#chore.stop();
+    return this.#task.stop();
   }
 
   async #read(): Promise<void> {
     let bytes = 0;
-    while (!this.#chore.isStopped && bytes < this.#options.bytesPerTick) {
+    while (!this.#task.isStopped && bytes < this.#options.bytesPerTick) {
       this.#place ??= this.#nextPlace();
       if (this.#place === undefined) return;
       bytes += await this.#readPiece(this.#place);

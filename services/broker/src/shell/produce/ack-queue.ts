@@ -1,10 +1,9 @@
 /**
- * The produce requests of one partition that wait for their acknowledgments, one queue per ack rule. Requests end in the
- * order of their offsets, so one number per rule, the ack point, tells how many heads are done: no promise per batch, no
- * search. Deadlines are looked at by a broker-wide timer (purgatory.ts), not by one per request.
+ * Holds one partition's produce requests while they wait for acknowledgments, in one queue per ack rule. Requests
+ * complete in offset order, so one offset per rule, the ack point, identifies the completed ones without a search or a
+ * promise per batch. One timer for the whole broker checks the deadlines (purgatory.ts).
  *
- * Each waiter is told exactly once: acknowledged, failed with an error, or timed out. A waiter that timed out stays in its
- * queue as a shell until its head comes, which the bound on waiters counts.
+ * Each waiter is notified exactly once: acknowledged, failed or timed out.
  */
 import type { DomainError } from '@fleetmq/shared';
 import { Ring } from '@fleetmq/shared';

@@ -1,6 +1,6 @@
 /**
- * Produce requests that wait for the acknowledgments of one replica, and what they are told when these do not come. After an append
- * nobody is told that nothing was written unless that is certain (P5).
+ * Completes the produce requests that wait for acknowledgments on one replica, and chooses the error when these do not
+ * arrive. After an append, no error says that nothing was written unless that is certain (P5).
  */
 import { assert, DomainError } from '@fleetmq/shared';
 import type { AckRule } from '../../domain/custom-acks.ts';
@@ -37,10 +37,10 @@ export class Acknowledgments {
   /** Waits for the ack of an append that has been made. `done` may be called before this returns. */
   wait(rule: AckRule, waiter: AckWaiter): void {
     const { leader } = this.#options.state;
-    assert(leader !== undefined, 'a replica took an append without leading');
+    assert(leader !== undefined, 'a replica that is not the leader accepted an append');
     if (leader.ackPoint(rule) >= waiter.endOffset) waiter.done(undefined);
     else if (this.#queue.add(rule, waiter)) this.#options.onWaiting(waiter.deadlineMs);
-    else waiter.done(outcomeUnknown('too many requests wait for this partition'));
+    else waiter.done(outcomeUnknown('too many requests are waiting for acknowledgments on this partition'));
   }
 
   /** Followers, the disk or the controllers have confirmed something. */
@@ -51,18 +51,18 @@ export class Acknowledgments {
 
   /** The earliest deadline that is left; infinity: nobody waits. */
   expire(nowMs: number): number {
-    return this.#queue.expire(nowMs, () => outcomeUnknown('the acknowledgments did not come in time'));
+    return this.#queue.expire(nowMs, () => outcomeUnknown('timed out waiting for acknowledgments'));
   }
 
   /** Another leader epoch has begun. */
   onEpoch(): void {
     // Thousands may change their leaders at once, and to make an error takes longer than all the rest: only for who waits.
-    if (this.size > 0) this.#queue.fail(outcomeUnknown('leadership has moved'));
+    if (this.size > 0) this.#queue.fail(outcomeUnknown("the partition's leader changed"));
   }
 
   /** What lies behind `durableEnd` is gone from the log, for the reason given; others may have it up to `exposedEnd`. */
   onRolledBack(durableEnd: number, exposedEnd: number, error: DomainError): void {
-    const unknown = outcomeUnknown('there was no room for the records, but followers may have them');
+    const unknown = outcomeUnknown('the leader ran out of disk space, but followers may have the records');
     this.#queue.fail(unknown, (_, { endOffset }) => endOffset > durableEnd && endOffset <= exposedEnd);
     this.#queue.fail(error, (_, { endOffset }) => endOffset > durableEnd);
   }
@@ -76,5 +76,5 @@ export class Acknowledgments {
 }
 
 function outcomeUnknown(why: string): DomainError {
-  return new DomainError('TIMEOUT', `${why}: whether the records will survive is not known`, { outcomeUnknown: true });
+  return new DomainError('TIMEOUT', `${why}; the outcome of the write is unknown`, { outcomeUnknown: true });
 }

@@ -1,9 +1,10 @@
 /**
- * One ProduceStream: requests come in, answers go out in order per partition, each with its request's correlation id. At most
- * a window of requests and bytes is unanswered; beyond it the stream is not read, so flow control stops the caller.
+ * Serves one ProduceStream. Responses are sent in request order per partition, each with its request's correlation ID.
+ * The requests and bytes in flight are limited to a window. When it is full, the stream is not read, so flow control
+ * blocks the caller.
  *
- * Answers that are ready before their turn wait in the lane of their partition. A request that cannot be read ends the
- * stream with its error; one that is refused is an answer like any other.
+ * A response that is ready early waits in its partition's queue. A request that cannot be decoded ends the stream with
+ * an error, whereas a refused request gets an ordinary response.
  */
 import { type BufferPool, DomainError, Ring } from '@fleetmq/shared';
 import { decodeProduce, encodeProduceAnswer } from '../../wire/produce.ts';
@@ -48,7 +49,8 @@ export async function* runProduceStream(
       else if (window.isDone) break;
       else await window.changed.wait();
     }
-    if (options.draining.aborted) throw new DomainError('SHUTTING_DOWN', 'the broker is closing: go on with another');
+    if (options.draining.aborted)
+      throw new DomainError('SHUTTING_DOWN', 'the broker is shutting down; continue on another broker');
     await reading;
   } finally {
     options.signal.removeEventListener('abort', onAbort);

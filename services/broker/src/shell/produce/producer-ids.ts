@@ -1,6 +1,7 @@
 /**
- * Producer ids, handed out from blocks that the controllers give. A block is used up before the next is asked for, one
- * request at a time; what is left of a block when the process ends is never used, so an id is given out once for ever.
+ * Hands out producer IDs from blocks that the controllers allocate. The next block is requested only when the current
+ * one is used up, with one request in flight at most. The rest of a block is discarded when the process ends, so no ID
+ * is ever issued twice.
  */
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { apiVersion } from '@fleetmq/metadata';

@@ -1,9 +1,10 @@
 /**
- * The way of one batch: find the partition, check what was asked, append, wait for the acknowledgments. The first three
- * happen at once or not at all; whoever is refused there has written nothing. From the append on an answer that is no ack
- * says only what is true: undone, not enough replicas, or unknown (P5).
+ * Handles one produced batch: finds the partition, validates the request, appends the batch and waits for
+ * acknowledgments. Before the append, a batch may wait for verification or for its transaction's coordinator, and any
+ * refusal means that nothing was written. After the append, an error claims only what is certain: the write was rolled
+ * back, too few replicas are in sync, or the outcome is unknown (P5).
  *
- * No promise here: the outcome is told to a callback, once, perhaps before `append` returns.
+ * The outcome goes to a callback instead of a promise. It is reported exactly once, possibly before the method returns.
  */
 
 import type { AppendOutcome } from '@fleetmq/log';
@@ -209,14 +210,16 @@ export class Producer {
   #ruleOf(replica: Replica, leader: LeaderState, ask: AppendCommand): AckRule {
     // Followers may have confirmed what was undone: what came in its place would count as confirmed as well (P6).
     if (replica.isSpoilt) {
-      const text = `records were undone: ${replica.name} takes no more in leader epoch ${leader.leaderEpoch}`;
+      const text = `${replica.name} rolled back writes on a full disk and accepts no more in leader epoch ${leader.leaderEpoch}`;
       throw new DomainError('DISK_FULL', text);
     }
     // Those that a move brings count for no majority: what they lack may take hours to copy.
     const rule = ackRule(ask.acks, ask.customAckCount, replica.replicationFactor);
     leader.assertCanAck(rule);
     if (replica.acks.hasRoom(rule)) return rule;
-    throw new DomainError('LIMIT_EXCEEDED', `too many requests wait for ${replica.name}`, { retryAfterMs: 50 });
+    throw new DomainError('LIMIT_EXCEEDED', `too many requests are waiting for acknowledgments on ${replica.name}`, {
+      retryAfterMs: 50,
+    });
   }
 
   #answer(replica: Replica, rule: AckRule, ask: AppendCommand, appended: AppendOutcome, tell: TellOutcome): void {
@@ -253,16 +256,16 @@ export class Producer {
   #assertRoom(bytes: number): void {
     const { pendingBudget } = this.#options;
     if (pendingBudget.fits(bytes)) return;
-    const text = `${pendingBudget.bytes} bytes wait for the disks of this broker already`;
+    const text = `the broker's write buffer is full (${pendingBudget.bytes} bytes pending; see limits.pending-bytes)`;
     throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 50 });
   }
 }
 
 function leaderOf({ state, name }: Replica): LeaderState {
   if (state.leader !== undefined) return state.leader;
-  throw new DomainError('NOT_AVAILABLE', `${name} is changing its leader`);
+  throw new DomainError('NOT_AVAILABLE', `a leader change is in progress for ${name}`);
 }
 
 function tooLarge(bytes: number, bytesMax: number): DomainError {
-  return new DomainError('RECORD_TOO_LARGE', `records of ${bytes} bytes are over ${bytesMax}, max.message.bytes`);
+  return new DomainError('RECORD_TOO_LARGE', `records of ${bytes} bytes exceed max.message.bytes (${bytesMax})`);
 }

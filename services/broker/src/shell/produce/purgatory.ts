@@ -1,7 +1,7 @@
 /**
- * Deadlines of those who wait for acknowledgments. The waiters themselves stand in the queues of their partitions; one timer
- * for the whole broker, set to the earliest deadline, looks at them, so a deadline costs no timer of its own and an idle
- * broker has none. Deadlines that come close together are kept to within a period.
+ * Times out the produce requests that wait for acknowledgments in their partitions' queues. One timer for the whole
+ * broker is set to the earliest deadline, so a request needs no timer of its own and an idle broker has none. Deadlines
+ * that are close together may be handled up to one period late.
  */
 import type { Clock, Timers } from '@fleetmq/shared';
 import { Alarm } from '../alarm.ts';
