@@ -1,13 +1,14 @@
 /**
- * Who is to have which partition. Every partition of a subscribed topic gets exactly one member that subscribes to it, and no member
- * gets one of a topic that it has not subscribed to.
+ * Computes a group's target assignment. Every partition of a subscribed topic goes to exactly one member that subscribes to
+ * that topic.
  *
- * `uniform` and `sticky` are one rule: everybody keeps what he had, what is left over goes to those with the least, and then
- * partitions move from those with more to those with less until no move would make it more even. With equal subscriptions no two
- * members differ by more than one partition. `range` does without the past: neighbours in the order of the members' ids.
+ * `uniform` and `sticky` are the same rule: members keep their partitions, unassigned ones go to the members with the fewest,
+ * and partitions then move from members with more to members with fewer until no move improves the balance. With equal
+ * subscriptions, no two members differ by more than one partition. `range` ignores the previous assignment and hands out
+ * consecutive partitions in order of member ID.
  *
- * Racks decide between what is equal: of the partitions that are shared out or have to move, a member gets those whose leader is in its own
- * rack, if its share has room for them. Nothing moves for the sake of a rack alone.
+ * Racks break ties. Among the partitions that are unassigned or must move, a member gets those whose leader is in its rack, as
+ * far as its share allows. No partition moves for rack affinity alone.
  */
 import { formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
 import type { Assignor, Member, PartitionSet } from './values.ts';

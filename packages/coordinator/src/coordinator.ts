@@ -1,10 +1,10 @@
 /**
- * The coordinator of consumer groups (KIP-848): decides, and keeps what was decided. A call is answered with a `Decision`: its records
- * have to be stored, then applied; its answer may leave when they are safe. Applying the stored records to a new coordinator gives the
- * same state, which is how another node takes over.
+ * The consumer group coordinator (KIP-848). Each call returns a `Decision`. The caller stores its records and applies them, and
+ * may send the response once they are durable. Applying the stored records to a new coordinator rebuilds the same state, which
+ * is how another broker takes over.
  *
- * Pure: no I/O, no clock, no chance. Refusals are thrown as DomainErrors and change nothing. What is not stored is only since when
- * members have been silent (`sessions.ts`).
+ * Pure: no I/O, clock or randomness. A rejected call throws a DomainError and changes nothing. The only state that is not stored
+ * is the members' deadlines (`sessions.ts`).
  */
 import { DomainError, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
 import { GroupChange } from './group-change.ts';
@@ -238,7 +238,7 @@ export class GroupCoordinator {
   #existing(groupId: string): Group {
     const group = this.groups.get(groupId);
     if (group !== undefined) return group;
-    throw new DomainError('GROUP_NOT_FOUND', `there is no group "${groupId.slice(0, 260)}"`);
+    throw new DomainError('GROUP_NOT_FOUND', `group "${groupId.slice(0, 260)}" does not exist`);
   }
 
   #groupToJoin(groupId: string): Group {
@@ -247,12 +247,18 @@ export class GroupCoordinator {
     if (this.groups.size < this.#limits.groupsMax) {
       return newGroup(groupId);
     }
-    throw new DomainError('LIMIT_EXCEEDED', `this coordinator has ${this.groups.size} groups, which is the limit`);
+    throw new DomainError(
+      'LIMIT_EXCEEDED',
+      `this coordinator has reached its limit of ${this.groups.size} groups (see groups.per-partition)`,
+    );
   }
 
   #assertRoom({ groupId, members }: Group): void {
     if (members.size < this.#limits.membersMax) return;
-    throw new DomainError('LIMIT_EXCEEDED', `group ${groupId} has ${members.size} members, which is the limit`);
+    throw new DomainError(
+      'LIMIT_EXCEEDED',
+      `group ${groupId} has reached its limit of ${members.size} members (see groups.members)`,
+    );
   }
 
   #memberOf({ groupId, memberId, memberEpoch }: LeaveRequest): { readonly group: Group; readonly member: Member } {
@@ -282,7 +288,7 @@ function predecessor({ members }: Group, memberId: string, instanceId: string): 
   if (instanceId === '') return sameId;
   const sameInstance = [...members.values()].find((member) => member.instanceId === instanceId);
   if (sameId === undefined || sameInstance === undefined || sameId === sameInstance) return sameInstance ?? sameId;
-  const text = `member_id ${memberId} and instance_id ${instanceId} belong to two members`;
+  const text = `member_id ${memberId} and instance_id ${instanceId} belong to different members`;
   throw new DomainError('INVALID_REQUEST', text);
 }
 
@@ -317,6 +323,6 @@ function unknownMember(groupId: string, memberId: string): DomainError {
 }
 
 function staleEpoch({ memberId, epoch }: Member, shown: number): DomainError {
-  const text = `member ${memberId} is in epoch ${epoch}, not ${shown}: join again`;
+  const text = `member ${memberId} is in epoch ${epoch}, not ${shown}: rejoin the group`;
   return new DomainError('STALE_EPOCH', text, { retriable: false });
 }

@@ -1,10 +1,10 @@
 /**
- * One change of a group's members, worked out beside the group: it comes into force when its records are applied, all of them.
+ * Computes one change to a group's members without modifying the group. It takes effect when all of its records are applied.
  *
- * A partition goes from one member to another in two steps (KIP-848): the old owner is told that it is no longer its own, and only when
- * that one has confirmed, or has left or expired, the new owner gets it. Members whose partitions stay do not notice.
+ * A partition moves in two steps (KIP-848). It is first revoked from its old owner, and the new owner gets it only after the old
+ * one has confirmed, left or expired. Members whose partitions do not move are unaffected.
  *
- * Invariants: no partition is held by two members; the epoch of a member rises whenever it gets or gives up a partition.
+ * Invariants: no partition is held by two members, and a member's epoch increases whenever it gains or releases a partition.
  */
 import type { TopicPartitionName } from '@fleetmq/shared';
 import { assignPartitions } from './assign.ts';

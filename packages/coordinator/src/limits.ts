@@ -1,4 +1,4 @@
-/** Bounds of what a coordinator keeps and grants. Whoever is above one is refused with LIMIT_EXCEEDED and changes nothing. */
+/** A group coordinator's limits. A call that exceeds one fails with LIMIT_EXCEEDED and changes nothing. */
 export interface GroupLimits {
   /** Groups of one coordinator. Default 10,000. */
   readonly groupsMax: number;

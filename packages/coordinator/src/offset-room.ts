@@ -1,6 +1,6 @@
 /**
- * What the limits leave for the offsets of a commit: so many of its group, and so much memory of all groups of the coordinator. Whoever goes on with an
- * offset that it has is never refused, unless its metadata get longer.
+ * Enforces two limits on a commit: the number of offsets in its group, and the memory used by the offsets of all the
+ * coordinator's groups. Updating an existing offset is never rejected unless its metadata grows.
  */
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import type { GroupLimits } from './limits.ts';
@@ -34,13 +34,13 @@ export class OffsetRoom {
     const { offsetsMax, offsetBytesMax } = this.#limits;
     const isNew = before === undefined;
     if (isNew && this.#count >= offsetsMax) {
-      const text = `group ${this.#groupId} has offsets of ${offsetsMax} partitions, which is the limit`;
+      const text = `group ${this.#groupId} has reached its limit of ${offsetsMax} committed offsets (see groups.offsets)`;
       throw new DomainError('LIMIT_EXCEEDED', text);
     }
     const bytes = this.#bytes + memoryOf(offset) - memoryOf(before);
     if (bytes > this.#bytes && bytes > offsetBytesMax) {
       const name = formatTopicPartition(offset.topic, offset.partition);
-      const text = `no memory is left for the offset of ${name} of group ${this.#groupId}: commit shorter metadata, delete groups that are not needed, or raise groups.offset-bytes`;
+      const text = `the coordinator has no memory left for group ${this.#groupId}'s offset of ${name}: commit shorter metadata, delete unused groups, or raise groups.offset-bytes`;
       throw new DomainError('LIMIT_EXCEEDED', text);
     }
     this.#bytes = bytes;

@@ -1,6 +1,6 @@
 /**
- * Committed offsets. While a group has members, only who holds a partition may commit for it, with an epoch that is not older than its
- * hold (KIP-1251): an offset never goes back under the same holder, so a commit that was held back on its way does no harm.
+ * Committed offsets. While a group has members, only a partition's owner may commit for it, with an epoch no older than its
+ * assignment (KIP-1251). An offset never decreases within one assignment, so a commit that was delayed in transit is harmless.
  */
 import { assertSameTopic, DomainError, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
 import type { OffsetRoom } from './offset-room.ts';
@@ -37,7 +37,7 @@ export function decideCommit(
   const answer = offsets.map((wanted): OffsetAnswer => {
     const target = { topic: wanted.topic, partition: wanted.partition };
     const key = formatTopicPartition(target.topic, target.partition);
-    if (seen.has(key)) throw new DomainError('INVALID_REQUEST', `${key} is named twice`);
+    if (seen.has(key)) throw new DomainError('INVALID_REQUEST', `${key} is listed twice`);
     seen.add(key);
     try {
       const held = member && heldBy(member, key, memberEpoch);
@@ -89,7 +89,7 @@ export function assertStable({ groupId, staged }: Group, partitions: readonly To
   for (const { topic, partition } of staged.values()) {
     const key = formatTopicPartition(topic, partition);
     if (asked.size > 0 && !asked.has(key)) continue;
-    const text = `the offset of ${key} of group ${groupId} is part of an open transaction`;
+    const text = `group ${groupId}'s offset of ${key} is part of an open transaction`;
     throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 50 });
   }
 }
@@ -106,21 +106,21 @@ function isAhead(known: CommittedOffset, wanted: OffsetToCommit, held: HeldParti
 function heldBy({ held, memberId }: Member, key: string, memberEpoch: number): HeldPartition {
   const partition = held.get(key);
   if (partition !== undefined && memberEpoch >= partition.sinceEpoch) return partition;
-  throw new DomainError('STALE_EPOCH', `${key} is not member ${memberId}'s in epoch ${memberEpoch}`, {
+  throw new DomainError('STALE_EPOCH', `${key} is not assigned to member ${memberId} in epoch ${memberEpoch}`, {
     retriable: false,
   });
 }
 
 function existingTopic(topics: TopicsView, { topic, partition, topicId }: OffsetToCommit): TopicView {
   const view = topics(topic);
-  if (view === undefined) throw new DomainError('TOPIC_NOT_FOUND', `there is no topic "${topic.slice(0, 260)}"`);
+  if (view === undefined) throw new DomainError('TOPIC_NOT_FOUND', `topic "${topic.slice(0, 260)}" does not exist`);
   assertSameTopic(topic, topicId, view.topicId);
   if (partition < view.partitionCount) return view;
-  throw new DomainError('PARTITION_NOT_FOUND', `topic ${topic} has partitions 0 to ${view.partitionCount - 1}`);
+  throw new DomainError('PARTITION_NOT_FOUND', `topic ${topic} has only partitions 0 to ${view.partitionCount - 1}`);
 }
 
 function longMetadata({ metadata }: OffsetToCommit): DomainError {
-  return new DomainError('INVALID_REQUEST', `metadata of ${metadata.length} characters is over ${metadataMax}`);
+  return new DomainError('INVALID_REQUEST', `metadata has ${metadata.length} characters; the limit is ${metadataMax}`);
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Groups as lists of them show them. */
+/** The summaries and descriptions of groups that ListGroups and DescribeGroup return. */
 import type { TopicPartitionName } from '@fleetmq/shared';
 import type { OffsetAnswer } from './requests.ts';
 import { type Group, type Member, owesPartitions, readableBy } from './values.ts';

@@ -1,7 +1,7 @@
 /**
- * Which topics match the patterns of members. RE2 syntax, matched in linear time: no backtracking, so no pattern of exponential cost
- * (https://github.com/google/re2/wiki/Syntax). What is left is bounded by the length of patterns and of what they compile to, and by looking at each
- * topic once: a new topic costs one match for each pattern.
+ * Matches topic names against members' patterns. Patterns use RE2 (https://github.com/google/re2/wiki/Syntax), which matches in
+ * linear time without backtracking, so no pattern has exponential cost. The length and compiled size of a pattern are limited,
+ * and each topic is matched only once: a new topic costs one match per pattern.
  */
 import { DomainError } from '@fleetmq/shared';
 import { RE2JS } from 're2js';
@@ -65,7 +65,7 @@ export class TopicPatterns {
 }
 
 function compile(text: string): RE2JS {
-  if (text.length > lengthMax) throw refusal(`${text.length} characters; at most ${lengthMax} are allowed`);
+  if (text.length > lengthMax) throw refusal(`the pattern has ${text.length} characters; the limit is ${lengthMax}`);
   let program: RE2JS;
   try {
     program = RE2JS.compile(text);
@@ -73,7 +73,7 @@ function compile(text: string): RE2JS {
     throw refusal(error instanceof Error ? error.message : String(error));
   }
   if (program.programSize() <= instructionsMax) return program;
-  throw refusal('it is too large once its repetitions are written out');
+  throw refusal('the pattern is too large once its repetitions are expanded');
 }
 
 function refusal(reason: string): DomainError {

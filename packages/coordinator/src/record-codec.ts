@@ -1,13 +1,14 @@
 /**
- * Group records as they are stored: key and value in protobuf's wire format, so that a later version can add fields. A value that is
- * absent is the end of what lay under the key. The key's first field says what it is about.
+ * The stored form of group records. Keys and values use the protobuf wire format, so that later versions can add fields. A record
+ * without a value is a tombstone for its key. The key's first field is the kind of record.
  *
  *     key    1 kind (1 group, 2 member, 3 offset, 4 barrier, 5 staged)   2 group id   3 member id or topic   4 partition
  *            5 producer id
  *     group  1 epoch   2 topic (1 name, 2 partition count), repeated   3 empty since, ms
  *     member 1 instance id   2 client id   3 rack id   4 topic, repeated   5 assignor   6 rebalance timeout, ms
- *            7 epoch   8 known epoch   9 topic (1 name, 2 partitions: two varints for each, twice its
- *            number and 1 more if it is to have it, and since which epoch it holds it; 0: not), repeated
+ *            7 epoch   8 known epoch   9 topic (1 name, 2 partitions: two varints each. The first is twice the
+ *            partition number, plus 1 if it is in the target assignment. The second is the epoch since which the member
+ *            has held it, or 0), repeated
  *            10 topic pattern
  *     offset 1 topic id   2 offset   3 leader epoch   4 metadata   5 member epoch   6 committed at, ms
  *     staged as offset, and 7 producer epoch

@@ -1,4 +1,4 @@
-/** What members ask of a coordinator, and what they are told. Times are in milliseconds, those without a name of a clock by its monotonic one. */
+/** The group coordinator's requests and responses. Times are monotonic milliseconds unless their name says otherwise. */
 import { DomainError, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
 import type { RackView } from './assign.ts';
 import type { GroupLimits } from './limits.ts';
@@ -113,10 +113,11 @@ export function assertId(value: string, name: string, lengthMin = 1): void {
 /** The names in order, each once. INVALID_REQUEST, LIMIT_EXCEEDED. */
 export function subscriptionOf(topics: readonly string[], { topicsMax }: GroupLimits): readonly string[] {
   const wrong = topics.find((topic) => !isTopicName(topic));
-  if (wrong !== undefined) throw new DomainError('INVALID_REQUEST', `"${wrong.slice(0, 260)}" is no topic name`);
+  if (wrong !== undefined)
+    throw new DomainError('INVALID_REQUEST', `"${wrong.slice(0, 260)}" is not a valid topic name`);
   const names = [...new Set(topics)].sort();
   if (names.length <= topicsMax) return names;
-  throw new DomainError('LIMIT_EXCEEDED', `${names.length} topics; a member may subscribe to ${topicsMax}`);
+  throw new DomainError('LIMIT_EXCEEDED', `the subscription has ${names.length} topics; the limit is ${topicsMax}`);
 }
 
 /** INVALID_REQUEST for one that does not exist. */
@@ -125,6 +126,6 @@ export function assignorOf(name: string): Assignor {
   if (name === 'uniform' || name === 'range' || name === 'sticky') return name;
   throw new DomainError(
     'INVALID_REQUEST',
-    `assignor "${name.slice(0, 50)}" is not known; known: uniform, range, sticky`,
+    `unknown assignor "${name.slice(0, 50)}": expected uniform, range or sticky`,
   );
 }

@@ -1,6 +1,6 @@
 /**
- * Until when each member counts as alive, and until when it may keep what it is to give up. None of this is stored: a coordinator that
- * takes over knows nobody's past and gives everybody the full time anew.
+ * Tracks each member's session deadline and its deadlines for releasing revoked partitions. None of this is stored, so a
+ * coordinator that takes over gives every member the full timeouts again.
  */
 import type { Group, Member } from './values.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Offsets that are committed inside a transaction: kept apart, as records of their own, until the transaction ends. They count from then on, all
- * at once, or never did. What was committed since by who holds the partition now stands.
+ * Offsets committed inside a transaction are staged as separate records until the transaction ends. They then take effect
+ * together, or are discarded. An offset that the partition's current owner has committed in the meantime takes precedence.
  */
 import { formatTopicPartition } from '@fleetmq/shared';
 import type { Decision } from './requests.ts';

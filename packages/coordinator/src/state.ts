@@ -1,4 +1,4 @@
-/** The groups as their records make them. The only place where state changes, for live calls as for a replay after a change of leader. */
+/** Builds groups from their records. State changes only here, both for live calls and for the replay after a failover. */
 import { formatTopicPartition } from '@fleetmq/shared';
 import { memoryOf } from './offset-room.ts';
 import { stagedKey } from './staged.ts';

@@ -1,4 +1,4 @@
-/** Which topics a member subscribes to now: those that it names, and those that match its pattern. */
+/** A member's current topics: those that it names and those that match its pattern. */
 import type { CallMoment } from './requests.ts';
 import type { Group, Member, TopicsView } from './values.ts';
 

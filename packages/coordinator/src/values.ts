@@ -1,6 +1,6 @@
 /**
- * The state of consumer groups as plain values. Members, offsets and heads are never changed, only replaced as a whole: each has a
- * record of its own, and the state is what the records make in their order.
+ * Consumer group state as plain values. Members, offsets and group heads are immutable and are replaced as a whole. Each has its
+ * own record, and the state is the result of applying the records in order.
  */
 import type { TopicPartitionName } from '@fleetmq/shared';
 

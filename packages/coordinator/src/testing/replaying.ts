@@ -1,4 +1,4 @@
-/** A coordinator of groups with its log, and the world around it. */
+/** A group coordinator with its log, clock and topics, for tests. */
 import { GroupCoordinator } from '../coordinator.ts';
 import { defaultGroupLimits, type GroupLimits } from '../limits.ts';
 import { TopicPatterns } from '../patterns.ts';

@@ -1,2 +1,2 @@
-/** Classes of the coordinators that planted bugs patch from the outside. For `@fleetmq/simulator` alone. */
+/** The coordinator classes that mutants patch. Only `@fleetmq/simulator` imports this. */
 export { GroupChange } from '../group-change.ts';

@@ -1,4 +1,4 @@
-/** A coordinator whose records are stored as a log stores them, and replayed after each decision: whole, and as compaction leaves them. */
+/** Stores a coordinator's records as a log would, and replays them after each decision, both in full and compacted. */
 import assert from 'node:assert/strict';
 import type { StoredRecord } from '../record-codec.ts';
 import type { Decision } from '../requests.ts';

@@ -1,7 +1,7 @@
 /**
- * Runs the transcripts of a folder: calls to one coordinator and what they answer. After each command the records so far, as they are
- * stored, are replayed into a new coordinator, and once more with only the last record of each key, as compaction leaves them: both
- * must have the state of the live one, also after a refusal. `npm test` with UPDATE_TRANSCRIPTS=1 writes the outputs into the files.
+ * Runs the transcripts in a directory. A transcript lists calls to one coordinator and their responses. After each command, the
+ * stored records are replayed into a new coordinator, once in full and once compacted to the last record of each key. Both must
+ * match the live state, even after a rejected call. `npm test` with UPDATE_TRANSCRIPTS=1 rewrites the expected output.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

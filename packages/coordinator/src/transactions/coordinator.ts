@@ -1,14 +1,14 @@
 /**
- * The coordinator of transactions (KIP-98, and KIP-890 part 2: the epoch rises with each transaction). As that of groups it decides, and its
- * decisions are records to be stored and then applied; a new one that applies them has the same state.
+ * The transaction coordinator (KIP-98, and KIP-890 part 2: the epoch increases with each transaction). Like the group coordinator,
+ * it returns decisions whose records are stored and then applied, and a new coordinator that applies them has the same state.
  *
- * A transaction opens with the first partition or group that is enlisted, which takes place before anything is written there. Its end is
- * decided once, by the record that says `committing` or `aborting`: from then on nothing but that can happen, whoever coordinates. Then every
- * partition and group is told with the epoch of the next transaction, and `finish` makes the producer idle. That is stored with the next change, or
- * by `settle`: a coordinator that does not know it tells everybody once more. A message that comes late shows an epoch that is over, and gets the
- * answer of that time or a refusal.
+ * A transaction opens when its first partition or group is enlisted, which happens before anything is written there. Its outcome
+ * is decided once, by the `committing` or `aborting` record, and no later coordinator can change it. Every partition and group is
+ * then notified with the next transaction's epoch, and `finish` makes the producer idle. That step is stored with the next change
+ * or by `settle`; a coordinator that has not seen it repeats the notifications. A late request carries an old epoch, and gets
+ * either the original response or an error.
  *
- * Pure: no I/O, no clock, no chance. Refusals are thrown as DomainErrors and change nothing.
+ * Pure: no I/O, clock or randomness. A rejected call throws a DomainError and changes nothing.
  */
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import { assertId, type Decision } from '../requests.ts';
@@ -131,7 +131,7 @@ export class TransactionCoordinator {
     if (known.producerEpoch >= epochMax) {
       throw new DomainError(
         'UNKNOWN_PRODUCER',
-        `producer ${known.producerId} has used up its epochs: initialize it again`,
+        `producer ${known.producerId} has exhausted its epochs: initialize it again`,
       );
     }
     const partitions = new Map(known.partitions);
@@ -143,7 +143,7 @@ export class TransactionCoordinator {
     if (!isNews && groups.size === known.groups.size) return { answer: true, records: [] };
     const { partitionsMax } = this.#limits;
     if (partitions.size + groups.size > partitionsMax) {
-      const text = `a transaction of ${known.transactionalId} has ${partitionsMax} partitions and groups, which is the limit`;
+      const text = `the transaction of ${known.transactionalId} has reached its limit of ${partitionsMax} partitions and groups`;
       throw new DomainError('LIMIT_EXCEEDED', text, { retriable: false });
     }
     return { answer: true, records: [recordOf({ ...known, phase: 'open', partitions, groups })] };
@@ -221,7 +221,7 @@ export class TransactionCoordinator {
     const { timeoutMs, timeoutMaxMs } = this.#limits;
     if (askedMs === undefined || askedMs === 0) return timeoutMs;
     if (askedMs > 0 && askedMs <= timeoutMaxMs) return askedMs;
-    throw new DomainError('INVALID_REQUEST', `a timeout of ${askedMs} ms; 1 to ${timeoutMaxMs} are allowed`);
+    throw new DomainError('INVALID_REQUEST', `the transaction timeout is ${askedMs} ms, expected 1 to ${timeoutMaxMs}`);
   }
 
   #assertRoom(): void {
@@ -229,7 +229,7 @@ export class TransactionCoordinator {
     if (this.#producers.size < producersMax) return;
     throw new DomainError(
       'LIMIT_EXCEEDED',
-      `this coordinator has ${producersMax} transactional ids, which is the limit`,
+      `this coordinator has reached its limit of ${producersMax} transactional IDs`,
     );
   }
 
@@ -259,7 +259,7 @@ function isAhead(known: TransactionalProducer, { producerId, producerEpoch }: Pr
 function repeatedInit(known: TransactionalProducer): TransactionDecision<NextIdentity> {
   const { transactionalId, producerId, producerEpoch, phase, ended } = known;
   if (phase === 'idle' && ended === undefined) return { answer: { producerId, producerEpoch }, records: [] };
-  const text = `${transactionalId} has begun with this incarnation_id before: each start needs a new one`;
+  const text = `${transactionalId} has already used this incarnation_id: each start needs a new one`;
   throw new DomainError('DUPLICATE_REQUEST', text);
 }
 
@@ -306,17 +306,17 @@ function assertOutcome(transactionalId: string, { outcome, producerEpoch }: Ende
 }
 
 function aborted(transactionalId: string, producerEpoch: number): DomainError {
-  const text = `the transaction of ${transactionalId} in epoch ${producerEpoch} was aborted: it took too long, or somebody asked for it`;
+  const text = `the transaction of ${transactionalId} in epoch ${producerEpoch} was aborted: it timed out, or an abort was requested`;
   return new DomainError('TRANSACTION_ABORTED', text);
 }
 
 function late({ transactionalId, producerEpoch }: TransactionalProducer): DomainError {
-  const text = `the transaction of ${transactionalId} in epoch ${producerEpoch} takes no more: its commit was asked for`;
+  const text = `the transaction of ${transactionalId} in epoch ${producerEpoch} cannot be extended: its commit has been requested`;
   return new DomainError('PRODUCER_FENCED', text);
 }
 
 function unknownProducer(transactionalId: string): DomainError {
-  const text = `there is no transactional id "${transactionalId.slice(0, 260)}": it was never initialized, or nobody has used it for long`;
+  const text = `there is no transactional id "${transactionalId.slice(0, 260)}": it was never initialized, or it has expired`;
   return new DomainError('UNKNOWN_PRODUCER', text);
 }
 

@@ -1,4 +1,4 @@
-/** Bounds of what a coordinator of transactions keeps and grants. */
+/** A transaction coordinator's limits. */
 export interface TransactionLimits {
   /** Transactional ids of one coordinator; new ones above it are LIMIT_EXCEEDED. Default 10,000. */
   readonly producersMax: number;

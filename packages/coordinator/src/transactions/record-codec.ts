@@ -1,9 +1,9 @@
 /**
- * Records of transactional producers as they are stored, in protobuf's wire format. The key is the transactional id (field 1).
+ * The stored form of transactional producers, in the protobuf wire format. The key is the transactional ID (field 1).
  *
  *     value  1 producer id   2 producer epoch   3 timeout, ms   4 phase (0 idle, 1 open, 2 committing, 3 aborting)
  *            5 topic (1 name, 2 topic id, 3 partition numbers, packed), repeated   6 group id, repeated
- *            7 outcome of the epoch before (1 committed, 2 aborted, 3 renewed)   8 that epoch   9 incarnation id
+ *            7 outcome of the previous epoch (1 committed, 2 aborted, 3 renewed)   8 that epoch   9 incarnation id
  */
 import {
   formatTopicPartition,

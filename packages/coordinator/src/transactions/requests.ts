@@ -1,4 +1,4 @@
-/** What producers and partition leaders ask a coordinator of transactions, and what they are told. */
+/** The requests that producers and partition leaders send to a transaction coordinator, and its responses. */
 import type { EnlistedPartition } from './values.ts';
 
 /** Who a producer says that it is. */

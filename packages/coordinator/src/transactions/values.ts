@@ -1,4 +1,4 @@
-/** What a coordinator of transactions keeps: one value per transactional id, never changed, only replaced as a whole by its record. */
+/** A transaction coordinator's state: one immutable value per transactional ID, which each record replaces as a whole. */
 import type { TopicPartitionName } from '@fleetmq/shared';
 
 /**

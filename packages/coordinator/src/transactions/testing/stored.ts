@@ -1,4 +1,4 @@
-/** A coordinator of transactions with its log, for tests. */
+/** A transaction coordinator with its log, for tests. */
 import { StoredLog } from '../../testing/stored-log.ts';
 import { TransactionCoordinator } from '../coordinator.ts';
 import { defaultTransactionLimits, type TransactionLimits } from '../limits.ts';
