@@ -331,6 +331,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
 
   packages/shared:
     dependencies:

@@ -1,0 +1,3 @@
+/** The client side of SCRAM-SHA-256. It uses only WebCrypto, so it runs in Node and in browsers. */
+export { ScramClient, type ScramRequest, type ScramResponse } from './client.ts';
+export { deriveCredential, type ScramCredential, scramIterations, scramMechanism } from './credential.ts';
