@@ -2,7 +2,13 @@ export { type ConfigInputs, configJsonSchema, formatConfig, type LoadedConfig, l
 export { type ConfigSchema, type Setting, secret } from './config/config-schema.ts';
 export type { Origin } from './config/config-sources.ts';
 export { listenerLimitsOf, listenerSettings } from './config/listener-settings.ts';
-export { requireOpenMode, securitySettings } from './config/security-settings.ts';
+export {
+  type ControllerSecuritySettings,
+  controllerSecuritySettings,
+  requireOpenMode,
+  type SecuritySettings,
+  securitySettings,
+} from './config/security-settings.ts';
 export { listenAddress, setting } from './config/setting-types.ts';
 export { type DataFolder, type DataFolderOptions, openDataFolder } from './disk/data-folder.ts';
 export { checkedFolder, checkedPath } from './disk/disk-path.ts';
@@ -20,6 +26,7 @@ export {
 export type { PeerConnection } from './lane/connection.ts';
 export { messageLength, type OwnedMessage, type RawMessage } from './lane/frames.ts';
 export type { CallObservation, Gate, GateCall, LaneLimits } from './lane/limits.ts';
+export type { NodeIdentity } from './lane/node-identity.ts';
 export * from './lane/raw.ts';
 export { createLane, defaultLaneLimits, type Lane, type LaneOptions } from './lane/server.ts';
 export type { ClientTls } from './lane/session.ts';

@@ -1,5 +1,5 @@
 /** The controller's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own. */
-import { listenAddress, logLevels, securitySettings, setting } from '@fleetmq/shared/runtime';
+import { controllerSecuritySettings, listenAddress, logLevels, setting } from '@fleetmq/shared/runtime';
 import { z } from 'zod';
 
 const { count, duration, rate, size } = setting;
@@ -12,7 +12,7 @@ export const controllerSchema = z.strictObject({
   data: z.strictObject({
     folder: z.string().min(1).default('./data/controller'),
   }),
-  security: securitySettings,
+  security: controllerSecuritySettings,
   listen: z.strictObject({ internal: listenAddress(7621), ops: listenAddress(7629) }),
   quorum: z.strictObject({
     /**

@@ -19,9 +19,11 @@ export const gatewaySchema = z.strictObject({
   security: securitySettings,
   listen: z.strictObject({
     client: listenAddress(7600).extend({
-      /** PEM files; set both or neither. With them, the listener serves only TLS. */
+      /** PEM files; set both or neither. The listener then serves only TLS, with this certificate instead of the node's. */
       'tls-cert': z.string().min(1).optional(),
       'tls-key': z.string().min(1).optional(),
+      /** Serves clients without TLS in secured mode, for a gateway behind an ingress that terminates TLS. */
+      plaintext: z.boolean().default(false),
     }),
     ops: listenAddress(7609),
   }),

@@ -6,7 +6,7 @@ import type { IncomingHttpHeaders } from 'node:http2';
 import { DomainError } from '@fleetmq/shared';
 
 const headerName = /^[a-z0-9_.-]+$/;
-const headerValue = /^[\x20-\x7e]*$/;
+const headerValue = /^[\t\x20-\x7e]*$/;
 
 /** Headers that belong to HTTP/2, to gRPC or to the transport. */
 const reservedHeaders = new Set([

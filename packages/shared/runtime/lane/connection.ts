@@ -3,7 +3,7 @@
  * certificate not parsed on every call. Raw handlers find it on their context, and typed handlers with
  * `context.values.get(connectionKey)`.
  *
- * `certificate` is set only if the TLS layer has verified it against the listener's CA.
+ * `certificate` and the fields derived from it are set only if the TLS layer has verified it against the listener's CA.
  */
 import type { X509Certificate } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -11,6 +11,7 @@ import type { Http2ServerRequest, Http2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { type ContextKey, createContextKey } from '@connectrpc/connect';
+import { type NodeIdentity, nodeIdentityOf } from './node-identity.ts';
 
 export interface PeerConnection {
   /** `address:port` of the peer, IPv6 in brackets. */
@@ -20,13 +21,19 @@ export interface PeerConnection {
   readonly protocol: 'http1' | 'http2';
   /** The verified client certificate; undefined without TLS, or when the listener did not ask for one. */
   readonly certificate: X509Certificate | undefined;
+  /** The node that the certificate identifies; undefined for a client's certificate. */
+  readonly node: NodeIdentity | undefined;
+  /** The certificate's common name, if it has exactly one. */
+  readonly commonName: string | undefined;
+  /** When the certificate expires, in milliseconds since the epoch. The connection can outlive it. */
+  readonly certificateExpiresAtMs: number | undefined;
 }
 
 const unknownConnection: PeerConnection = {
   address: 'unknown',
   encrypted: false,
   protocol: 'http1',
-  certificate: undefined,
+  ...describeCertificate(undefined),
 };
 
 /** Key of the connection in Connect's context values. */
@@ -46,11 +53,22 @@ export function describeConnection(socket: Socket, protocol: PeerConnection['pro
     address: `${host}:${remotePort}`,
     encrypted: isTls,
     protocol,
-    certificate: isTls && socket.authorized ? socket.getPeerX509Certificate() : undefined,
+    ...describeCertificate(isTls && socket.authorized ? socket.getPeerX509Certificate() : undefined),
   };
   connections.set(socket, connection);
   sockets.set(connection, socket);
   return connection;
+}
+
+function describeCertificate(certificate: X509Certificate | undefined) {
+  // Several common names are reported as an array.
+  const commonName: unknown = certificate?.toLegacyObject().subject?.CN;
+  return {
+    certificate,
+    node: certificate && nodeIdentityOf(certificate),
+    commonName: typeof commonName === 'string' ? commonName : undefined,
+    certificateExpiresAtMs: certificate?.validToDate.getTime(),
+  };
 }
 
 /**

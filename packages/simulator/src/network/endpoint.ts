@@ -109,7 +109,15 @@ class SimRawContext implements RawContext {
   readonly header = (name: string): string | undefined => this.#facts.headers[name];
 
   get connection(): RawContext['connection'] {
-    this.#connection ??= { address: this.peer, encrypted: false, protocol: 'http2', certificate: undefined };
+    this.#connection ??= {
+      address: this.peer,
+      encrypted: false,
+      protocol: 'http2',
+      certificate: undefined,
+      node: undefined,
+      commonName: undefined,
+      certificateExpiresAtMs: undefined,
+    };
     return this.#connection;
   }
 
