@@ -41,6 +41,16 @@ test('an invalid option is refused with its name, with and without a group', () 
   }
 });
 
+test('until is an offset, a Date or a count', async () => {
+  for (const until of [undefined, 'end', 0, 5, new Date(), { count: 0 }])
+    await client.consumer({ topic: 't', until }).close();
+  for (const until of [-1, 1.5])
+    assert.throws(() => client.consumer({ topic: 't', until }), { code: 'OFFSET_OUT_OF_RANGE' });
+  for (const until of [new Date('x'), { count: -1 }, { count: 0.5 }]) {
+    assert.throws(() => client.consumer({ topic: 't', until }), { code: 'INVALID_REQUEST', message: /^until/ });
+  }
+});
+
 test('an option of the other kind of consumer is refused, and so is an unclear assignment', () => {
   const cases = [
     [{ topic: 't', commit: 'manual' }, /"commit": it needs the option group/],

@@ -21,6 +21,7 @@ import { retryDelayMs } from '../rpc/retry.ts';
 import type { ReceiveBuffer } from './buffer.ts';
 import type { PartitionProgress } from './progress.ts';
 import { sharedAbortController } from './signals.ts';
+import { reportedUnreadable } from './unreadable.ts';
 import { Watchdog } from './watchdog.ts';
 import { decodeFetchResponse, encodeSubscribe, type FetchedPartition } from './wire.ts';
 
@@ -247,6 +248,14 @@ export class Fetcher {
     progress.subscription++;
     if (error.code === 'OFFSET_OUT_OF_RANGE') {
       this.#reset(progress, error);
+      return;
+    }
+    const unreadable = reportedUnreadable(error);
+    if (unreadable !== undefined && progress.skipTo(unreadable.endOffset)) {
+      // The reader applies `onUnreadable` when it reaches this entry. Its size keeps a run of such batches within the buffer's limit.
+      const { generation } = progress;
+      this.#buffer.receive({ ...unreadable, progress, generation, bytes: undefined, size: error.message.length });
+      this.reconcile();
       return;
     }
     this.#countFailure(progress, nowMs);

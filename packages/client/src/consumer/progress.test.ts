@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReceiveBuffer } from './buffer.ts';
-import { checkUntil, PartitionProgress } from './progress.ts';
+import { PartitionProgress } from './progress.ts';
 
 test('offsets are taken once: what lies below is skipped, what reaches beyond counts, gaps are passed', () => {
   const progress = new PartitionProgress('t', 0, 10);
@@ -51,14 +51,6 @@ test('what is settled follows what was handed over, and never a place that was l
   progress.letGo();
   await free;
   await progress.free();
-});
-
-test('until is checked with its value', () => {
-  for (const good of [undefined, 'end', 0, 5, new Date(), { count: 0 }] as const) checkUntil(good);
-  for (const bad of [-1, 1.5]) assert.throws(() => checkUntil(bad), { code: 'OFFSET_OUT_OF_RANGE' });
-  for (const bad of [new Date('x'), { count: -1 }, { count: 0.5 }]) {
-    assert.throws(() => checkUntil(bad), { code: 'INVALID_REQUEST' });
-  }
 });
 
 test('the buffer gives batches in order, drops what is out of date, and holds the wire back when it is full', async () => {

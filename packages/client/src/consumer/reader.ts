@@ -307,7 +307,9 @@ export class RecordReader<Key, Value> {
   /** Errors: CORRUPT_BATCH, UNSUPPORTED_CODEC, RECORD_TOO_LARGE (over the inflation limits). */
   async #open(buffered: BufferedBatch): Promise<OpenedBatch<Key, Value>> {
     const { progress, bytes } = buffered;
-    if (bytes === undefined || progress.isFinished) return { buffered, records: [] };
+    if (progress.isFinished) return { buffered, records: [] };
+    if (buffered.error !== undefined) throw buffered.error;
+    if (bytes === undefined) return { buffered, records: [] };
     if (buffered.records !== undefined) {
       const records = buffered.records as readonly ConsumedRecord<Key, Value>[];
       const next = records.findIndex(({ offset }) => offset >= progress.position);

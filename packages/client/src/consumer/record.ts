@@ -12,7 +12,7 @@ import {
   recordBytesField,
   recordField,
 } from '@fleetmq/record';
-import type { Offset } from '@fleetmq/shared';
+import type { DomainError, Offset } from '@fleetmq/shared';
 import type { Serde } from '../serde.ts';
 import type { PartitionProgress } from './progress.ts';
 
@@ -123,6 +123,8 @@ export interface BufferedBatch {
   readonly size: number;
   /** The offset after it. */
   readonly endOffset: number;
+  /** Present instead of `bytes` if the broker could not decompress the batch. */
+  readonly error?: DomainError;
   /** If it was opened before a pause. */
   readonly records?: readonly ConsumedRecord<unknown, unknown>[];
 }

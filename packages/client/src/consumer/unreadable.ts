@@ -31,6 +31,19 @@ export type OnUnreadable = 'fail' | 'skip' | ((error: UnreadableBatchError) => u
 
 const unreadableCodes: readonly ErrorName[] = ['CORRUPT_BATCH', 'RECORD_TOO_LARGE', 'UNSUPPORTED_CODEC'];
 
+/**
+ * A broker decompresses batches for a client that lacks their codec, as a browser may. If that fails, it reports the end of the
+ * batch only in its message (see `inflateFrames`). Returns undefined for any other error.
+ */
+export function reportedUnreadable({
+  code,
+  message,
+}: DomainError): Pick<BufferedBatch, 'endOffset' | 'error'> | undefined {
+  const match = /cannot read offsets \d+ to \d+: (.*); to skip them, resume from offset (\d+)$/s.exec(message);
+  if (match === null || !unreadableCodes.includes(code)) return undefined;
+  return { endOffset: Number(match[2]), error: new DomainError(code, match[1] as string) };
+}
+
 export class UnreadableBatches {
   readonly #policy: OnUnreadable;
   /** The partitions that stopped at an unreadable batch, with the error that the application has yet to receive. */
