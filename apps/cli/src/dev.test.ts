@@ -7,6 +7,7 @@ import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { run } from './program.ts';
 import { startDevFleet } from './testing/dev-fleet.ts';
+import { closedAddress } from './testing/sockets.ts';
 import { testTerminal } from './testing/terminal.ts';
 
 const { dev, folder, ready, execute, succeed, stop } = await startDevFleet();
@@ -31,23 +32,20 @@ test('controllers: status, health, and what cannot be done with one', async () =
   const [only] = JSON.parse(await succeed(['controller', 'status', '-o', 'json']));
   assert.deepEqual([only.controllerId, only.leader, only.voter], [1, true, true]);
   assert.match(await succeed(['controller', 'status']), /CONTROLLER +ROLE +STATE.*\n +1 +leader +active/);
-  assert.match(
-    await succeed(['cluster', 'health', '--exit-when-healthy']),
-    /^healthy: 1 voting controllers, led by 1/m,
-  );
+  assert.match(await succeed(['cluster', 'health', '--exit-when-healthy']), /^healthy: 1 voting controller, led by 1/m);
   assert.equal(JSON.parse(await succeed(['cluster', 'health', '-o', 'ndjson'])).healthy, true);
   const removed = await execute(['controller', 'remove', '1', '--yes']);
   assert.deepEqual([removed.code, /only voter/.test(removed.err)], [1, true]);
-  const nobody = await execute(['controller', 'add', '127.0.0.1:1']);
-  assert.deepEqual([nobody.code, /no controller is responding at 127.0.0.1:1/.test(nobody.err)], [1, true]);
+  const nobody = await execute(['controller', 'add', await closedAddress()]);
+  assert.deepEqual([nobody.code, /no controller is responding at 127.0.0.1:/.test(nobody.err)], [1, true]);
   const alone = await execute(['controller', 'transfer']);
   assert.deepEqual([alone.code, /no other voter/.test(alone.err)], [3, true]);
 });
 
-test('who watches is told when the controllers do not answer, and when they do again', {
+test('a health watch reports when the controllers stop responding and when they recover', {
   timeout: 60_000,
 }, async () => {
-  const terminal = testTerminal({ env: { FLEETMQ_URL: ready.gateway.url } });
+  const terminal = testTerminal({ url: ready.gateway.url });
   const watching = run(terminal, ['cluster', 'health', '--watch', '--timeout', '5s', '-o', 'ndjson']);
   const ended = watching.then((code) => assert.fail(`the watch ended with ${code}: ${terminal.err()}`));
   ended.catch(() => undefined);
@@ -73,7 +71,7 @@ test('who watches is told when the controllers do not answer, and when they do a
   terminal.interrupt();
   assert.equal(await watching, 0);
   assert.deepEqual([reports()[0]?.healthy, reports()[1]?.healthy], [true, false]);
-  assert.match(reports()[1]?.problems.join() ?? '', /^the controllers do not answer: /);
+  assert.match(reports()[1]?.problems.join() ?? '', /^the controllers are not responding: /);
 });
 
 test('a controller is added, leads, and is removed again', async () => {
@@ -134,6 +132,7 @@ test('a broker that has stopped for good is removed, once it holds nothing', { t
     const refused = await execute(['produce', 'held', '--timeout', '2s'], 'x\n');
     assert.deepEqual([refused.code, /^error NOT_ENOUGH_REPLICAS/m.test(refused.err)], [3, true], refused.err);
     assert.equal(refused.err.match(/^still trying: NOT_ENOUGH_REPLICAS: /gm)?.length, 1, refused.err);
+    assert.match(await succeed(['broker', 'remove', '3', '--dry-run']), /^dry run: this would remove broker 3/);
     assert.match(await refusal(), /^error INVALID_REQUEST.* holds 1 replica: .*fleetmq broker drain 3 --move-replicas/);
     await succeed(['topic', 'delete', 'held', '--yes']);
     assert.match((await execute(['cluster', 'health'])).out, /broker 3 is fenced/);
@@ -181,14 +180,14 @@ test('replicas move, brokers are drained, features have levels', async () => {
   assert.deepEqual([attached.code, attached.err], [0, '1 partition moved\n']);
   assert.match((await execute(['partition', 'attach', 'none'])).err, /^error REASSIGNMENT_NOT_FOUND/);
   const unbounded = await execute(['partition', 'move', 'moving', '--to', '2', '--throttle', '0']);
-  assert.deepEqual([unbounded.code, /"0" is no throttle/.test(unbounded.err)], [2, true]);
+  assert.deepEqual([unbounded.code, /invalid throttle "0"/.test(unbounded.err)], [2, true]);
   assert.match(await succeed(['partition', 'move', 'moving', '--to', '2']), /^nothing has to move$/m);
   const read = await succeed(['consume', 'moving', '--from', 'earliest', '--until', 'end']);
   assert.deepEqual(read.trim().split('\n').sort(), ['one', 'three', 'two']);
 
   assert.equal(await succeed(['broker', 'drain', '2', '--move-replicas']), 'broker 2 holds no replicas\n');
   assert.deepEqual(await replicasOf(), [[1], [1]]);
-  assert.equal(await succeed(['broker', 'drain', '2', '--cancel']), 'broker 2 serves\n');
+  assert.equal(await succeed(['broker', 'drain', '2', '--cancel']), 'broker 2 can lead partitions again\n');
   const moves = JSON.parse(await succeed(['partition', 'moves', '-o', 'json']));
   assert.deepEqual([moves.progress.length, moves.reassignments], [4, []]);
   assert.equal(moves.progress[0].bytesPerSecondMax, `${10 * 2 ** 20}`);
@@ -212,7 +211,7 @@ test('partitions are handed over to a broker, and back to their preferred leader
   const [first] = await partitions();
   const [preferred, other] = first?.replicas ?? [];
   const handed = await execute(['partition', 'lead', 'led', '-p', '0', '--to', `${other}`, '-o', 'json']);
-  assert.deepEqual([handed.code, handed.err], [0, '1 of 1 partitions have another leader\n']);
+  assert.deepEqual([handed.code, handed.err], [0, '1 of 1 partition changed leader\n']);
   assert.deepEqual(
     JSON.parse(handed.out).map((each: { oldLeaderId: number; leaderId: number }) => [each.oldLeaderId, each.leaderId]),
     [[preferred, other]],

@@ -1,49 +1,71 @@
-/**
- * How a failure ends the program: its text and its exit code (0 ok, 1 failed, 2 usage, 3 unavailable, 4 denied). A failure of
- * the cluster prints its code, the leader hint if there is one, and what to try.
- */
+/** Decides how an error ends the program: its exit code, and its text with the error code, the leader hint and what to try. */
 import { type DomainError, errorCatalogue, isDomainError } from '@fleetmq/shared';
-import { UsageError } from './parse.ts';
+import { InputError } from './input/input-error.ts';
+import { escapeJson, escapeText } from './output/escape.ts';
 
 export const exitCode = { ok: 0, failed: 1, usage: 2, unavailable: 3, denied: 4 } as const;
-
-/** The question was answered, and the answer is that something is wrong: exit code 1. */
-export class Unhealthy extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'Unhealthy';
-  }
-}
 
 export interface Failure {
   readonly exitCode: number;
   readonly code: string;
   readonly message: string;
-  readonly leaderHint: string | undefined;
-  readonly advice: string | undefined;
+  /** Further lines, such as a stack trace. A line break inside `message` is escaped instead. */
+  readonly details?: readonly string[];
+  readonly leaderHint?: string | undefined;
+  readonly advice?: string | undefined;
+}
+
+/** A failure that a command describes itself. */
+export class CommandError extends Error {
+  readonly failure: Failure;
+
+  constructor(failure: Failure) {
+    super(failure.message);
+    this.failure = failure;
+  }
+}
+
+/** The command line is invalid. */
+export class UsageError extends CommandError {
+  constructor(message: string, advice = 'add --help to see the options and examples') {
+    super({ exitCode: exitCode.usage, code: 'USAGE', message, advice });
+  }
+}
+
+/** The calls succeeded, but the cluster is not in the state that the user asked for. */
+export class Unhealthy extends CommandError {
+  constructor(message: string, advice = 'fleetmq cluster describe') {
+    super({ exitCode: exitCode.failed, code: 'UNHEALTHY', message, advice });
+  }
+}
+
+/** The user stopped a command before its work was done. It must not exit with 0, or a script would continue. */
+export class Cancelled extends CommandError {
+  constructor(message: string, advice?: string) {
+    super({ exitCode: exitCode.failed, code: 'CANCELLED', message, advice });
+  }
 }
 
 export function describeFailure(error: unknown): Failure {
-  if (error instanceof UsageError) {
-    const advice = 'fleetmq --help, or --help behind the command';
-    return { exitCode: exitCode.usage, code: 'USAGE', message: error.message, leaderHint: undefined, advice };
-  }
-  if (error instanceof Unhealthy) {
-    const advice = 'fleetmq cluster describe';
-    return { exitCode: exitCode.failed, code: 'UNHEALTHY', message: error.message, leaderHint: undefined, advice };
+  if (error instanceof CommandError) return error.failure;
+  if (error instanceof InputError) {
+    return { exitCode: exitCode.usage, code: 'USAGE', message: error.message, advice: error.advice };
   }
   if (isDomainError(error)) {
     const { code, message, leaderHint } = error;
-    return { exitCode: exitCodeOf(error.code), code, message, leaderHint, advice: adviceOf(error) };
+    return { exitCode: exitCodeOf(code), code, message, leaderHint, advice: adviceOf(error) };
   }
-  const { code: errno, syscall } = (error ?? {}) as Partial<NodeJS.ErrnoException>;
-  const message = error instanceof Error ? error.message : String(error);
-  // What the system refuses is no bug.
-  if (errno !== undefined && syscall !== undefined) {
-    return { exitCode: exitCode.failed, code: errno, message, leaderHint: undefined, advice: 'another file or folder' };
+  const { code, syscall, stack = '', message = String(error) } = (error ?? {}) as Partial<NodeJS.ErrnoException>;
+  const reason = message.replace(`${code}: `, '');
+  if (code !== undefined && syscall === 'write') {
+    const advice = 'free some disk space or write somewhere else; the output so far may end with a partial line';
+    return { exitCode: exitCode.failed, code, message: `cannot write the output: ${reason}`, advice };
   }
-  const told = error instanceof Error && error.stack !== undefined ? error.stack : message;
-  return { exitCode: exitCode.failed, code: 'UNKNOWN_ERROR', message: told, leaderHint: undefined, advice: undefined };
+  if (code !== undefined && syscall !== undefined) {
+    return { exitCode: exitCode.failed, code, message: reason, advice: 'check the path and its permissions' };
+  }
+  const details = stack.split('\n').filter((line) => /^\s+at /.test(line));
+  return { exitCode: exitCode.failed, code: 'UNKNOWN_ERROR', message: String(error), details };
 }
 
 function exitCodeOf(code: keyof typeof errorCatalogue): number {
@@ -53,24 +75,26 @@ function exitCodeOf(code: keyof typeof errorCatalogue): number {
   return code === 'INVALID_CONFIG' ? exitCode.usage : exitCode.failed;
 }
 
-/** The catalogue speaks to programs that call; some of its advice is of no use to who types commands. */
+/** The catalogue's advice is written for programs. Some errors need different advice at the command line. */
 function adviceOf({ code, message }: DomainError): string | undefined {
-  if (message.startsWith('cannot reach')) {
-    return 'fleetmq dev to start a fleet here, or --url to name another gateway';
-  }
-  if (code === 'TIMEOUT') return 'it may have happened all the same: look, and try again with a longer --timeout';
+  if (message.startsWith('cannot reach'))
+    return 'fleetmq dev to start a local cluster, or --url to use another gateway';
+  if (code === 'TIMEOUT') return 'check whether the request took effect, then retry with a longer --timeout';
   if (code === 'CANCELLED') return undefined;
   if (code === 'TOPIC_NOT_FOUND') return 'fleetmq topic list, or fleetmq topic create';
+  if (code === 'GROUP_NOT_FOUND') return 'fleetmq group list';
   if (code === 'UNKNOWN_PRODUCER') return 'fleetmq txn list';
   return errorCatalogue[code].advice;
 }
 
-/** As text for people, or as one JSON line. */
-export function formatFailure(failure: Failure, asJson: boolean): string {
-  const { code, message, leaderHint, advice } = failure;
-  if (asJson) return `${JSON.stringify({ error: { code, message, leaderHint, advice } })}\n`;
-  const lines = [`error ${code}: ${message}`];
+/** Returns text for people, or one line of JSON. */
+export function formatFailure({ code, message, details = [], leaderHint, advice }: Failure, asJson: boolean): string {
+  if (asJson) {
+    const error = { code, message: [message, ...details].join('\n'), leaderHint, advice };
+    return `${escapeJson(JSON.stringify({ error }))}\n`;
+  }
+  const lines = [`error ${code}: ${message}`, ...details];
   if (leaderHint !== undefined) lines.push(`  leader: ${leaderHint}`);
   if (advice !== undefined) lines.push(`  try: ${advice}`);
-  return `${lines.join('\n')}\n`;
+  return `${lines.map(escapeText).join('\n')}\n`;
 }

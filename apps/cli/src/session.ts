@@ -1,88 +1,74 @@
-/** The options that every command has, and the connection that they describe. */
+/** The options that every cluster command has, the connection that they describe, and the steps that many commands share. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@fleetmq/client';
-import { UsageError } from './parse.ts';
-import { type OutputFormat, printOne } from './print.ts';
-import { type Terminal, write } from './terminal.ts';
+import { isDomainError } from '@fleetmq/shared';
+import { listItems } from './arguments/parse.ts';
+import { type QuietOption, say, sayWhenIdle } from './output/notices.ts';
+import { type OutputFormat, printOne } from './output/print.ts';
+import type { Terminal } from './terminal.ts';
 
-export interface CommonOptions {
-  readonly url?: string;
-  readonly brokers?: string;
+export interface ConnectionOptions extends QuietOption {
+  /** One gateway, or several separated by commas. */
+  readonly url?: string | undefined;
+  readonly brokers?: string | undefined;
   readonly timeout: number;
-  readonly output?: string;
-  readonly quiet?: boolean;
-  /** For who waits for the cluster anyway: a gateway that is about to start gets the whole time, too. Default false. */
-  readonly isPatient?: boolean;
+  /** Waits the whole timeout for a gateway that is still starting, instead of failing after 5 s. */
+  readonly waitsForGateway?: boolean;
+}
+
+export interface CommonOptions extends ConnectionOptions {
+  readonly output: OutputFormat;
 }
 
 const pingTimeoutMs = 5000;
 const defaultUrl = 'http://127.0.0.1:7600';
 
-/** `-o`, checked against what the command can print. */
-export function outputOf<Format extends string>(
-  options: CommonOptions,
-  formats: readonly Format[],
-  standard: Format,
-): Format {
-  const { output = standard } = options;
-  if ((formats as readonly string[]).includes(output)) return output as Format;
-  throw new UsageError(`output "${output}" is not one of ${formats.join(', ')}`);
-}
-
-export const listFormats: readonly OutputFormat[] = ['table', 'json', 'ndjson'];
-
-/** Runs `use` on a connection that is closed afterwards. The client is loaded here: `--help` does without it. */
+/** Runs `use` with a client that is closed afterwards. */
 export async function withClient<Result>(
   terminal: Terminal,
-  options: CommonOptions,
+  options: ConnectionOptions,
   use: (client: Client) => Promise<Result>,
 ): Promise<Result> {
   const { connect } = await import('@fleetmq/client/node');
-  const { brokers, timeout, isPatient = false } = options;
-  const url = brokers === undefined ? (options.url ?? (terminal.env['FLEETMQ_URL'] || defaultUrl)) : undefined;
-  if (brokers !== undefined && options.url !== undefined) throw new UsageError('give --url or --brokers, not both');
-  await using client = await connect({
-    url,
-    brokers,
-    clientId: 'fleetmq-cli',
-    timeoutMs: timeout,
-    signal: terminal.interrupted,
-    ping: false,
-  });
-  // Nobody there is said soon; a cluster that is there gets the whole time.
-  await client.ping({
-    timeoutMs: isPatient ? timeout : Math.min(timeout, pingTimeoutMs),
-    signal: terminal.interrupted,
-  });
+  const { brokers, timeout, url = terminal.env['FLEETMQ_URL'] || defaultUrl } = options;
+  const signal = terminal.interrupted;
+  const target = brokers === undefined ? { url: listItems(url) } : { brokers };
+  await using client = await connect({ ...target, clientId: 'fleetmq-cli', timeoutMs: timeout, signal, ping: false });
+  {
+    using _ = sayWhenIdle(terminal, options, () => `waiting for a response from ${brokers ?? url}`);
+    await client.ping({ timeoutMs: options.waitsForGateway ? timeout : Math.min(timeout, pingTimeoutMs), signal });
+  }
   return await use(client);
 }
 
-/** A line for people, on stderr; nothing with `-q`. */
-export async function say(terminal: Terminal, options: Pick<CommonOptions, 'quiet'>, text: string): Promise<void> {
-  if (options.quiet !== true) await write(terminal.stderr, `${text}\n`);
-}
-
-/** What was done and leaves nothing to show: a line for people as of {@link say}, `plain` on stdout for programs. */
-export async function sayDone(
-  terminal: Terminal,
-  options: Pick<CommonOptions, 'quiet'>,
-  format: OutputFormat,
-  text: string,
-  plain: unknown,
-): Promise<void> {
-  if (format === 'table') await say(terminal, options, text);
-  else await printOne(terminal, format, plain, () => '');
-}
-
-/** Asks before something is destroyed. USAGE without a terminal to ask on. */
-export async function confirm(terminal: Terminal, question: string, isSure: boolean | undefined): Promise<void> {
-  if (isSure === true) return;
-  if (!terminal.isInteractive) throw new UsageError(`${question} There is no terminal to ask on: give --yes`);
-  const { createInterface } = await import('node:readline/promises');
-  const lines = createInterface({ input: terminal.stdin, output: terminal.stderr });
+/** Looks up something that a command can do without. Returns undefined if the cluster does not provide it within 5 s. */
+export async function ifAvailable<Result>(
+  { timeout }: ConnectionOptions,
+  lookUp: (bounds: { readonly timeoutMs: number }) => Promise<Result>,
+): Promise<Result | undefined> {
   try {
-    const answer = await lines.question(`${question} [y/N] `, { signal: terminal.interrupted });
-    if (!/^y(es)?$/i.test(answer.trim())) throw new UsageError('nothing was done');
-  } finally {
-    lines.close();
+    return await lookUp({ timeoutMs: Math.min(timeout, pingTimeoutMs) });
+  } catch (error) {
+    if (isDomainError(error)) return undefined;
+    throw error;
   }
+}
+
+/** Reports a change that has no result to show: `text` on stderr for people, or `plain` on stdout for programs. */
+export async function sayDone(terminal: Terminal, options: CommonOptions, text: string, plain: unknown): Promise<void> {
+  if (options.output === 'table') await say(terminal, options, text);
+  else await printOne(terminal, options.output, plain);
+}
+
+/** Marks the output of a command that the cluster only validated. */
+export async function sayIfDryRun(
+  terminal: Terminal,
+  options: QuietOption & { readonly dryRun?: boolean },
+): Promise<void> {
+  if (options.dryRun === true) await say(terminal, options, 'dry run: nothing was changed');
+}
+
+/** Waits between two polls. Returns false as soon as the user interrupts. */
+export function pause(terminal: Terminal, ms: number): Promise<boolean> {
+  return sleep(ms, true, { signal: terminal.interrupted }).catch(() => false);
 }

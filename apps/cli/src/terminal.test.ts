@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { processTerminal } from './terminal.ts';
 
-test('one Ctrl-C, which comes from the terminal and from npm, is one wish to stop', (context) => {
+test('a Ctrl-C that arrives from both the terminal and npm counts once', (context) => {
   const exit = context.mock.method(process, 'exit', () => undefined);
   const { interrupted } = processTerminal();
   process.emit('SIGINT', 'SIGINT');

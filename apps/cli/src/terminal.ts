@@ -1,10 +1,9 @@
 /**
- * What the command line touches outside of itself: three streams, the environment, signals. Commands get it as an argument, so
- * that tests run them without a process.
- * `write` waits for a slow reader and turns a reader that has left (EPIPE) into `OutputClosed`, which ends the program
- * quietly: `fleetmq consume t | head -1` is no failure.
+ * Everything that a command touches outside itself: the three standard streams, the environment and signals. Commands receive it as
+ * an argument, so tests can run them without a process.
  */
-import { once } from 'node:events';
+import { createWriteStream } from 'node:fs';
+import { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { onStopSignals } from '@fleetmq/shared/runtime/signals';
 
@@ -13,37 +12,26 @@ export interface Terminal {
   readonly stdout: Writable;
   readonly stderr: Writable;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Somebody can answer questions. */
+  /** Stdin and stderr are terminals, so a person can answer a prompt. */
   readonly isInteractive: boolean;
-  /** Progress and colours make sense on stderr. */
+  /** Stdout is a terminal, so record bytes must be escaped. */
+  readonly isOutputTerminal: boolean;
+  /** Stderr is a terminal, so it can show progress. */
   readonly isErrorTerminal: boolean;
-  /** Tables may be coloured. */
   readonly hasColour: boolean;
-  /** Aborts when the user wants to stop (SIGINT, SIGTERM, SIGHUP). */
+  /** Aborts on SIGINT, SIGTERM or SIGHUP. */
   readonly interrupted: AbortSignal;
 }
 
-/** The reader of our output has left. */
-class OutputClosed extends Error {
-  constructor() {
-    super('the output was closed');
-    this.name = 'OutputClosed';
-  }
+/** Resolves once the operating system has accepted every byte, and rejects otherwise. `consume --group` commits on that basis. */
+export function write(stream: Writable, data: string | Uint8Array): Promise<void> {
+  if (stream.errored !== null) return Promise.reject(stream.errored);
+  return new Promise((resolve, reject) => stream.write(data, (error) => (error ? reject(error) : resolve())));
 }
 
-export async function write(stream: Writable, text: string | Uint8Array): Promise<void> {
-  if (stream.destroyed || stream.errored != null) throw new OutputClosed();
-  if (stream.write(text)) return;
-  try {
-    await Promise.race([once(stream, 'drain'), once(stream, 'close').then(() => Promise.reject(new OutputClosed()))]);
-  } catch (error) {
-    throw isPipeError(error) ? new OutputClosed() : error;
-  }
-}
-
+/** Whether the reader closed our output, as in `fleetmq consume t | head -1`. That is not a failure. */
 export function isPipeError(error: unknown): boolean {
-  const code = (error as NodeJS.ErrnoException | undefined)?.code;
-  return error instanceof OutputClosed || code === 'EPIPE' || code === 'ERR_STREAM_DESTROYED';
+  return (error as NodeJS.ErrnoException | undefined)?.code === 'EPIPE';
 }
 
 /** The terminal of this process. */
@@ -53,23 +41,27 @@ export function processTerminal(): Terminal {
     ['SIGINT', 'SIGTERM', 'SIGHUP'],
     (signal) => interrupt.abort(signal),
     (signal) => {
-      // Who asks twice does not want to wait.
+      // A second signal skips the graceful shutdown.
       if (signal !== 'SIGHUP') process.exit(130);
     },
   );
-  const { stdin, stdout, stderr, env } = process;
-  const noColour = env['NO_COLOR'] !== undefined && env['NO_COLOR'] !== '';
-  // Without a listener a reader that leaves would end the process with a stack trace.
+  const { stdin, stderr, env } = process;
+  // For a file, process.stdout reports a short write as a success and drops the rest. A file stream retries, and so gets the error.
+  const isFile = !((process.stdout as Writable) instanceof Socket);
+  const stdout = isFile ? createWriteStream('', { fd: 1, autoClose: false }) : process.stdout;
+  // `write` reports errors. Without these listeners, they would also crash the process.
   stdout.on('error', () => undefined);
   stderr.on('error', () => undefined);
+  const isOutputTerminal = process.stdout.isTTY === true;
   return {
     stdin,
     stdout,
     stderr,
     env,
     isInteractive: stdin.isTTY === true && stderr.isTTY === true,
+    isOutputTerminal,
     isErrorTerminal: stderr.isTTY === true,
-    hasColour: stdout.isTTY === true && !noColour,
+    hasColour: isOutputTerminal && !env['NO_COLOR'],
     interrupted: interrupt.signal,
   };
 }

@@ -1,10 +1,10 @@
-/** The two directions of the demo: everything in, with a disaster half-way; everything out. */
+/** Produces every record, with a fault injected halfway, and consumes them again. */
 import type { Client, DeliveryReport, DomainError, ProducerRecord } from '@fleetmq/client/node';
 import type { DemoRecord } from './flights.ts';
 import type { Ledger } from './ledger.ts';
 import { progress } from './progress.ts';
 
-/** How many records may be under way: few enough that the disaster meets a producer at work. */
+/** The limit on records in flight. It is low enough that the producer is still busy when the fault occurs. */
 const bufferRecords = 20_000;
 
 export interface Flow {
@@ -13,7 +13,7 @@ export interface Flow {
   readonly seconds: number;
 }
 
-/** Produces all records; every acknowledgment goes into the ledger. `halfWay` runs once, while producing goes on. */
+/** Produces all records; every acknowledgment goes into the ledger. `halfWay` runs once, while producing continues. */
 export async function produceAll(
   mq: Client,
   topic: string,
@@ -23,7 +23,7 @@ export async function produceAll(
 ): Promise<Flow> {
   const start = performance.now();
   const bar = progress('produced', records.length);
-  let disaster: Promise<void> | undefined;
+  let fault: Promise<void> | undefined;
   let failure: DomainError | undefined;
   const onDelivery = ({ partition, baseOffset, contexts, error }: DeliveryReport): void => {
     failure ??= error;
@@ -33,13 +33,13 @@ export async function produceAll(
       ledger.add(partition, baseOffset + position, key, value);
       bar.step();
     }
-    if (disaster === undefined && ledger.records * 2 >= records.length) disaster = halfWay();
+    if (fault === undefined && ledger.records * 2 >= records.length) fault = halfWay();
   };
   await using producer = mq.producer({ onDelivery, bufferRecords });
   await producer.sendBatch(outgoing(topic, records));
   await producer.flush();
   if (failure !== undefined) throw failure;
-  await disaster;
+  await fault;
   bar.stop();
   return { records: ledger.records, bytes: ledger.bytes, seconds: (performance.now() - start) / 1000 };
 }
@@ -48,7 +48,7 @@ function* outgoing(topic: string, records: readonly DemoRecord[]): Iterable<Prod
   for (const record of records) yield { topic, key: record.key, value: record.value, context: record };
 }
 
-/** What one reader got. */
+/** What one consumer received. */
 export interface Reading {
   readonly name: string;
   readonly flow: Flow;

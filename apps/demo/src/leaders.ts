@@ -1,13 +1,13 @@
-/** Watches, as any client could, who leads the topic's partitions, and for how long nobody does after a broker has died. */
+/** Polls the topic's leaders through the admin API, to measure how long failover takes after a broker is killed. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@fleetmq/client/node';
 
 export interface LeaderWatch {
   /** The broker that leads most partitions. */
   busiest(): Promise<number>;
-  /** From now on: until every partition that `victim` led has another leader. */
+  /** Starts measuring the time until every partition that `victim` led has another leader. */
   startClock(victim: number): void;
-  /** Milliseconds until that was so; 60 s at most. */
+  /** The measured time. Rejects if failover takes more than 60 s. */
   outageMs(): Promise<number>;
 }
 
@@ -23,7 +23,7 @@ export function watchLeaders(mq: Client, topic: string): LeaderWatch {
       if (leaders.every((leader) => leader !== 0 && leader !== victim)) return performance.now() - start;
       await delay(10);
     }
-    throw new Error(`broker ${victim} still leads partitions a minute after its death`);
+    throw new Error(`broker ${victim} still leads partitions a minute after it was killed`);
   }
 
   return {

@@ -8,13 +8,13 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 
-test('a demo that is broken off leaves neither processes nor data', { timeout: 60_000 }, async (t) => {
+test('an interrupted demo leaves neither processes nor data', { timeout: 60_000 }, async (t) => {
   const place = mkdtempSync(join(tmpdir(), 'fleetmq-place-'));
   t.after(() => rmSync(place, { recursive: true, force: true }));
   const main = fileURLToPath(new URL('./main.ts', import.meta.url));
   const demo = spawn(process.execPath, [main], { env: { ...process.env, TMPDIR: place }, stdio: 'ignore' });
   const ended = once(demo, 'exit');
-  // Each node with a data folder names its process there.
+  // Each node writes its process id into its data directory.
   const owners = await waitFor(
     'all nodes have started',
     () => {

@@ -1,9 +1,9 @@
 /**
- * `npm run demo`: the main job on real input. Starts 3 controllers, 3 brokers and a gateway as processes, produces 200,000
+ * `npm run demo`: a failover test on real data. Starts 3 controllers, 3 brokers and a gateway as processes, produces 200,000
  * flights (vega-datasets) with ACK_ALL, kills the broker that leads most partitions half-way through, reads everything back
  * through the gateway and straight from the brokers, and compares checksums per partition.
  *
- * `npm run demo -- --url URL [--brokers HOST:PORT,...]` does the same to a cluster that runs already, and kills nobody.
+ * `npm run demo -- --url URL [--brokers HOST:PORT,...]` does the same on a running cluster, without killing a broker.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
@@ -25,9 +25,9 @@ const entryPoint = (role: string): string => fileURLToPath(import.meta.resolve(`
 /** A cluster to work on. */
 interface Cluster {
   readonly url: string;
-  /** Empty: they cannot be reached from here. */
+  /** Empty if the brokers cannot be reached directly. */
   readonly brokers: readonly string[];
-  /** Kills a broker with SIGKILL; undefined where that is not ours to do. */
+  /** Kills a broker with SIGKILL; undefined for a cluster that the demo did not start. */
   readonly kill: ((broker: number) => Promise<unknown>) | undefined;
 }
 
@@ -67,7 +67,7 @@ async function run({ url, brokers, kill }: Cluster): Promise<boolean> {
 async function runOnFleet(): Promise<boolean> {
   const folder = mkdtempSync(join(tmpdir(), 'fleetmq-demo-'));
   const members: ServiceProcess[] = [];
-  // Whatever ends the demo, neither its processes nor its data stay.
+  // However the demo ends, it leaves no processes or data behind.
   process.once('exit', () => {
     for (const member of members) member.signal('SIGKILL');
     rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
@@ -84,5 +84,6 @@ async function runOnFleet(): Promise<boolean> {
 
 const { values: flags } = parseArgs({ options: { url: { type: 'string' }, brokers: { type: 'string', default: '' } } });
 const brokers = flags.brokers.split(',').filter((address) => address !== '');
+if (flags.url === undefined && brokers.length > 0) throw new Error('--brokers needs --url');
 const passed = flags.url === undefined ? await runOnFleet() : await run({ url: flags.url, brokers, kill: undefined });
 process.exitCode = passed ? 0 : 1;

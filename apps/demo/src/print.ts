@@ -5,7 +5,7 @@ import type { Verdict } from './ledger.ts';
 export interface DemoResult {
   readonly produced: Flow;
   readonly readings: readonly Reading[];
-  /** Undefined: nobody was killed. */
+  /** Undefined if no broker was killed. */
   readonly outageMs: number | undefined;
   readonly verdict: Verdict;
 }
@@ -35,7 +35,7 @@ export function printResult({ produced, readings, outageMs, verdict }: DemoResul
     `${verdict.lost} lost, ${verdict.duplicated} duplicated`,
     '',
     'To try next:',
-    '  npm run fleetmq -- dev                                  a cluster of your own; stays until Ctrl-C',
+    '  npm run fleetmq -- dev                                  runs a local cluster until Ctrl-C',
     '  npm run fleetmq -- topic create orders --partitions 6',
     '  echo hello | npm run fleetmq -- produce orders',
     '  npm run fleetmq -- consume orders --from earliest --until end',

@@ -1,132 +1,111 @@
-/** `fleetmq broker list | drain | remove`: who they are; a broker hands over what it leads, and, on request, what it holds; and is forgotten. */
+/** `fleetmq broker`. */
 import type { Admin, DrainedBroker } from '@fleetmq/client';
-import type { PartitionMetadata } from '@fleetmq/gen/common/metadata';
-import { formatTopicPartition, isDomainError } from '@fleetmq/shared';
-import { Unhealthy } from '../failure.ts';
-import { UsageError } from '../parse.ts';
-import { plainOf, printOne, printRows } from '../print.ts';
-import { startProgress } from '../progress.ts';
-import { assertMoved, follow, throttleDefault } from '../reassignment.ts';
-import { type CommonOptions, confirm, listFormats, outputOf, say, withClient } from '../session.ts';
+import { BrokerMetadataSchema, type PartitionMetadata } from '@fleetmq/gen/common/metadata';
+import { DomainError, formatTopicPartition, isDomainError } from '@fleetmq/shared';
+import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
+import { Cancelled, Unhealthy } from '../failure.ts';
+import { say } from '../output/notices.ts';
+import { plainOf, printOne, printRows } from '../output/print.ts';
+import { startProgress } from '../output/progress.ts';
+import { countOf, listOf } from '../output/words.ts';
+import { type CommonOptions, pause, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
-import { pause } from '../watching.ts';
-import { brokerColumns } from './cluster.ts';
+import { brokerColumns } from './node-tables.ts';
+import { assertMoved, follow, throttleDefault } from './reassignment.ts';
 
 export async function listBrokers(terminal: Terminal, options: CommonOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const { BrokerMetadataSchema } = await import('@fleetmq/gen/common/metadata');
-  await withClient(terminal, options, async ({ admin }) => {
-    await printRows(terminal, format, await admin.brokers(), brokerColumns, (each) =>
-      plainOf(BrokerMetadataSchema, each),
-    );
-  });
+  const brokers = await withClient(terminal, options, ({ admin }) => admin.brokers());
+  await printRows(terminal, options.output, brokers, brokerColumns, (each) => plainOf(BrokerMetadataSchema, each));
 }
 
-export interface DrainOptions extends CommonOptions {
+interface DrainOptions extends CommonOptions {
   readonly moveReplicas?: boolean;
   readonly cancel?: boolean;
-  /** Bytes per second and broker; 0: none. Default `throttleDefault`. */
+  /** Bytes per second from each broker, or 0 for no limit. */
   readonly throttle?: number;
   /** False with `--no-wait`. */
   readonly wait: boolean;
 }
 
-/** Partitions that an error names, at most. */
-const namesMax = 10;
-
-/** Partitions whose other replicas are not in sync stay with it: it is asked for again until they can go. */
 export async function drainBroker(terminal: Terminal, id: number, options: DrainOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const { moveReplicas = false, cancel = false, wait } = options;
-  if (options.throttle !== undefined && !moveReplicas) throw new UsageError('--throttle is for --move-replicas');
-  if (moveReplicas && cancel) throw new UsageError('replicas that moved stay where they are: give only --cancel');
+  const { moveReplicas = false, cancel = false, throttle = throttleDefault, wait } = options;
   await withClient(terminal, options, async ({ admin }) => {
-    const drain = () =>
-      admin.drainBroker(id, {
-        moveReplicas,
-        cancel,
-        ...(moveReplicas && { bytesPerSecondMax: options.throttle ?? throttleDefault }),
-      });
-    const begun = await drain();
-    const { reassignmentId } = begun;
+    const drain = (): Promise<DrainedBroker> =>
+      admin.drainBroker(id, { moveReplicas, cancel, ...(moveReplicas && { bytesPerSecondMax: throttle }) });
+    const { reassignmentId, remainingLeaders: leadersAtStart } = await drain();
     if (reassignmentId !== '') await say(terminal, options, `reassignment ${reassignmentId}`);
-    let { remainingLeaders } = begun;
-    const isEmpty = wait && moveReplicas && (await untilEmpty(terminal, options, { admin, id, begun, drain }));
-    if (isEmpty) remainingLeaders = 0;
-    else if (wait && !cancel) remainingLeaders = await untilDrained(terminal, options, admin, id);
-    const plain = { brokerId: id, remainingLeaders, reassignmentId };
-    await printOne(terminal, format, plain, () => {
-      if (cancel) return `broker ${id} serves\n`;
-      return isEmpty ? `broker ${id} holds no replicas\n` : `broker ${id} leads ${remainingLeaders} partitions\n`;
+    const isWaiting = wait && !cancel;
+    if (isWaiting && moveReplicas) await untilEmpty(terminal, options, { admin, id, reassignmentId, drain });
+    else if (isWaiting) await untilLeadsNothing(terminal, options, admin, id);
+    const remainingLeaders = isWaiting ? 0 : leadersAtStart;
+    await printOne(terminal, options.output, { brokerId: id, remainingLeaders, reassignmentId }, () => {
+      if (cancel) return [`broker ${id} can lead partitions again`];
+      if (isWaiting && moveReplicas) return [`broker ${id} holds no replicas`];
+      return [`broker ${id} leads ${countOf(remainingLeaders, 'partition')}`];
     });
   });
 }
 
-interface Emptying {
+interface Drain {
   readonly admin: Admin;
   readonly id: number;
-  readonly begun: DrainedBroker;
+  readonly reassignmentId: string;
   readonly drain: () => Promise<DrainedBroker>;
 }
 
-/**
- * Whether it holds no replica any more; false when the user has seen enough. What somebody else moves away is waited for, and what
- * the broker got meanwhile goes, too.
- */
+/** Also waits for other reassignments that move replicas off the broker, and moves any replicas that it gained in the meantime. */
 async function untilEmpty(
   terminal: Terminal,
   options: DrainOptions,
-  { admin, id, begun, drain }: Emptying,
-): Promise<boolean> {
-  let { reassignmentId } = begun;
-  for (;;) {
-    if (reassignmentId !== '') assertMoved(await follow(terminal, options, { admin, id: reassignmentId }));
-    if (terminal.interrupted.aborted) return false;
-    // Asked first: what has left by now is not there when the controllers look for more to move.
+  { admin, id, reassignmentId, drain }: Drain,
+): Promise<void> {
+  for (let current = reassignmentId; ; ) {
+    if (current !== '') assertMoved(await follow(terminal, options, admin, current));
+    // List first: a replica that has left by now cannot be missed when the controllers look for more to move.
     const { reassignments } = await admin.reassignments.list();
     const leaving = reassignments.find(({ sourceReplicas }) => sourceReplicas.includes(id));
-    ({ reassignmentId } = await drain());
-    if (reassignmentId !== '') continue;
-    if (leaving === undefined) return true;
-    await follow(terminal, options, { admin, id: leaving.reassignmentId });
+    current = (await drain()).reassignmentId;
+    if (current !== '') continue;
+    if (leaving === undefined) return;
+    await follow(terminal, options, admin, leaving.reassignmentId);
   }
 }
 
-async function untilDrained(terminal: Terminal, options: DrainOptions, admin: Admin, id: number): Promise<number> {
+/** A partition keeps its leader until another replica is in sync, so the request is repeated until none is left. */
+async function untilLeadsNothing(terminal: Terminal, options: DrainOptions, admin: Admin, id: number): Promise<void> {
   let { remainingLeaders } = await admin.drainBroker(id);
-  if (remainingLeaders === 0) return 0;
+  if (remainingLeaders === 0) return;
   const total = remainingLeaders;
-  await say(terminal, options, `broker ${id} leads ${total} partitions that no other replica could lead yet`);
+  await say(
+    terminal,
+    options,
+    `waiting for another in-sync replica in ${countOf(total, 'partition')} led by broker ${id}`,
+  );
   const bar = await startProgress(terminal, options, total);
   try {
-    let lookedAt = 0;
-    while (remainingLeaders > 0 && (await pause(500, terminal.interrupted))) {
+    let checkedAt = 0;
+    while (remainingLeaders > 0) {
+      if (!(await pause(terminal, 500))) {
+        throw new Cancelled(`stopped waiting, but broker ${id} still leads ${countOf(remainingLeaders, 'partition')}`);
+      }
       const before = remainingLeaders;
       ({ remainingLeaders } = await admin.drainBroker(id));
-      bar.update(Math.max(0, total - remainingLeaders), `${remainingLeaders} to hand over`);
-      // It asks for every topic: only where nothing goes on, and once.
-      if (remainingLeaders !== before || remainingLeaders === lookedAt) continue;
-      lookedAt = remainingLeaders;
-      refuseIfAlone(id, remainingLeaders, await ledAlone(admin, id));
+      bar.update(Math.max(0, total - remainingLeaders), `${remainingLeaders} left`);
+      // The check describes every topic, so it runs only once for each stall.
+      if (remainingLeaders !== before || remainingLeaders === checkedAt) continue;
+      checkedAt = remainingLeaders;
+      const alone = await unreplicatedOn(admin, id);
+      if (alone.length < remainingLeaders) continue;
+      const remedy = `fleetmq broker drain ${id} --move-replicas`;
+      throw new Unhealthy(`no other broker has a replica of ${listOf(alone)}: move them with ${remedy}`, remedy);
     }
-    return remainingLeaders;
   } finally {
     bar.stop();
   }
 }
 
-/** Waiting for another replica makes no sense where there is none. */
-function refuseIfAlone(id: number, remainingLeaders: number, alone: readonly string[]): void {
-  if (remainingLeaders === 0 || alone.length < remainingLeaders) return;
-  const more = alone.length > namesMax ? ` and ${alone.length - namesMax} more` : '';
-  throw new Unhealthy(
-    `no other broker has a replica of ${alone.slice(0, namesMax).join(', ')}${more}: broker ${id} leads them until they are ` +
-      `moved, by fleetmq broker drain ${id} --move-replicas`,
-  );
-}
-
-/** Partitions whose only replica is on the broker. */
-async function ledAlone(admin: Admin, id: number): Promise<readonly string[]> {
+/** The partitions whose only replica is on the broker. */
+async function unreplicatedOn(admin: Admin, id: number): Promise<readonly string[]> {
   const names: string[] = [];
   for (const { name } of await admin.listTopics({ includeInternal: true })) {
     for (const { partition, leaderId, replicas } of await partitionsOf(admin, name)) {
@@ -136,7 +115,7 @@ async function ledAlone(admin: Admin, id: number): Promise<readonly string[]> {
   return names;
 }
 
-/** None of a topic that was deleted since it was listed. */
+/** Empty for a topic that was deleted after it was listed. */
 async function partitionsOf(admin: Admin, name: string): Promise<readonly PartitionMetadata[]> {
   try {
     return (await admin.describeTopic(name)).topic.partitions;
@@ -146,15 +125,19 @@ async function partitionsOf(admin: Admin, name: string): Promise<readonly Partit
   }
 }
 
-export interface RemoveOptions extends CommonOptions {
-  readonly force?: boolean;
-  readonly yes?: boolean;
-}
-
-export async function removeBroker(terminal: Terminal, id: number, options: RemoveOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const { force = false, yes } = options;
-  await confirm(terminal, `Remove broker ${id} from the cluster?`, yes);
-  await withClient(terminal, options, ({ admin }) => admin.unregisterBroker(id, { force }));
-  await printOne(terminal, format, { brokerId: id }, () => `broker ${id} is removed\n`);
+export async function removeBroker(
+  terminal: Terminal,
+  id: number,
+  options: DestructiveOptions & { readonly force?: boolean },
+): Promise<void> {
+  const action = `remove broker ${id} from the cluster`;
+  requireConfirmable(terminal, options, action);
+  await withClient(terminal, options, async ({ admin }) => {
+    if (options.dryRun === true && !(await admin.brokers()).some(({ broker }) => broker?.id === `${id}`)) {
+      throw new DomainError('BROKER_NOT_FOUND', `broker ${id} is not registered`);
+    }
+    if (!(await confirm(terminal, options, { action, plain: { brokerId: id } }))) return;
+    await admin.unregisterBroker(id, { force: options.force ?? false });
+    await printOne(terminal, options.output, { brokerId: id }, () => [`removed broker ${id}`]);
+  });
 }

@@ -1,65 +1,89 @@
 /**
- * `fleetmq consume TOPIC`: records to stdout, one per line, until `--until`, `-n`, Ctrl-C, or a reader that leaves. A slow reader
- * slows the reading down; nothing is held in memory beyond the consumer's bound.
+ * `fleetmq consume`. It prints records until `--until`, `-n`, Ctrl-C or a closed pipe stops it. It requests the next batch only after
+ * the previous one is fully written, so a slow reader slows it down, and a group never commits a record that was not written.
  */
-import type { Client, ConsumedRecord, Consumer, ConsumerOptions, Until } from '@fleetmq/client';
-import { compileFormat } from '../format.ts';
-import { type Position, type parseEnd, UsageError } from '../parse.ts';
-import { recordToJson } from '../record-json.ts';
-import { type CommonOptions, outputOf, say, withClient } from '../session.ts';
+import type { Client, Consumer, GroupConsumerOptions } from '@fleetmq/client';
+import { isDomainError } from '@fleetmq/shared';
+import type { Position, parseEnd, Start } from '../arguments/parse.ts';
+import { Cancelled, CommandError, describeFailure, UsageError } from '../failure.ts';
+import { escapeBytes } from '../output/escape.ts';
+import { say, sayWhenIdle } from '../output/notices.ts';
+import { countOf, formatPosition } from '../output/words.ts';
+import { compileFormat } from '../records/format.ts';
+import { recordToJson, type StoredRecord } from '../records/record-json.ts';
+import { type ConnectionOptions, ifAvailable, withClient } from '../session.ts';
 import { type Terminal, write } from '../terminal.ts';
 
-export interface ConsumeOptions extends CommonOptions {
-  readonly from?: Position;
+interface ConsumeOptions extends ConnectionOptions {
+  readonly output: 'text' | 'ndjson' | 'json';
+  readonly from?: Start;
   readonly until?: ReturnType<typeof parseEnd>;
   readonly count?: number;
   readonly partition?: readonly number[];
   readonly format?: string;
-  readonly outOfRange?: string;
+  readonly raw?: boolean;
+  readonly outOfRange: 'error' | 'earliest' | 'latest';
   readonly group?: string;
+  readonly skipUnreadable?: boolean;
 }
 
-type Item = ConsumedRecord<Uint8Array, Uint8Array>;
+type MemberOptions = GroupConsumerOptions<never, never>;
+type Encoder = (record: StoredRecord) => Uint8Array;
 
 /** Output is written in pieces of about this size. */
 const pieceBytes = 64 * 1024;
 
 export async function consume(terminal: Terminal, topic: string, options: ConsumeOptions): Promise<void> {
-  const encode = encoderOf(options);
-  if (options.group === undefined && patternOf(topic) !== undefined) {
-    throw new UsageError(`${topic} is a regular expression, which needs --group`);
-  }
+  checkCombination(topic, options);
+  const { from, until, group, count: limit = Number.POSITIVE_INFINITY } = options;
+  const encode = encoderOf(terminal, options);
   let count = 0;
   await withClient(terminal, options, async (client) => {
-    const consumer =
-      options.group === undefined
-        ? client.consumer<Uint8Array, Uint8Array>(await consumerOptions(client, topic, options, terminal))
-        : memberOf(options.group, client, topic, options, terminal);
-    let left = options.count ?? Number.POSITIVE_INFINITY;
+    if (group !== undefined && from !== undefined) await sayIfResuming(terminal, options, client, topic, group);
+    await using consumer = await openConsumer(terminal, client, topic, options);
+    if (limit === 0) return;
+    using waiting = sayWhenIdle(terminal, options, () => describeWait(consumer, topic, options));
     try {
-      if (left === 0) return;
       for await (const { records } of consumer.batches()) {
-        const taken = records.length > left ? records.slice(0, left) : records;
+        waiting.postpone();
+        const taken = records.slice(0, limit - count);
         await writeAll(terminal, taken, encode);
         count += taken.length;
-        left -= taken.length;
-        // A member of a group ends by itself, so that its last records count as finished.
-        if (left === 0 && options.group === undefined) break;
+        // A group member stops at the limit by itself. Leaving the loop here would leave its last batch uncommitted.
+        if (count === limit && group === undefined) break;
       }
     } catch (error) {
-      if (!terminal.interrupted.aborted) throw error;
-    } finally {
-      await consumer.close();
+      if (!terminal.interrupted.aborted || !isDomainError(error) || error.code !== 'CANCELLED') throw error;
+      if (until !== undefined) throw new Cancelled(`interrupted after ${countOf(count, 'record')}, before --until`);
     }
   });
-  await say(terminal, options, `${count} records`);
+  const isEmptyByDefault = count === 0 && from === undefined && until !== undefined && group === undefined;
+  await say(terminal, options, countOf(count, 'record') + (isEmptyByDefault ? `; ${earliestHint}` : ''));
 }
 
-async function writeAll(
-  terminal: Terminal,
-  records: readonly Item[],
-  encode: (record: Item) => Uint8Array,
-): Promise<void> {
+const earliestHint = 'add --from earliest to read existing records';
+
+function checkCombination(topic: string, { group, from, until, count, output, format, raw }: ConsumeOptions): void {
+  if (output !== 'text' && (format !== undefined || raw === true)) {
+    throw new UsageError(`${raw ? '--raw' : '--format'} cannot be used with --output ${output}`);
+  }
+  if (typeof from === typeof until && Number(from) > Number(until)) throw new UsageError('--from is after --until');
+  const pattern = patternOf(topic);
+  if (group === undefined) {
+    if (pattern !== undefined) throw new UsageError(`${topic} is a pattern, which needs --group`);
+  } else if (isRelative(from)) {
+    throw new UsageError('--from -N cannot be used with --group');
+  } else if (until !== undefined && (until !== 'end' || count !== undefined)) {
+    throw new UsageError('with --group, stop with either --until end or --count');
+  }
+}
+
+function encoderOf(terminal: Terminal, { output, format, raw }: ConsumeOptions): Encoder {
+  if (output !== 'text') return (record) => Buffer.from(`${recordToJson(record)}\n`);
+  return compileFormat(format ?? '%s\n', terminal.isOutputTerminal && raw !== true ? escapeBytes : undefined);
+}
+
+async function writeAll(terminal: Terminal, records: readonly StoredRecord[], encode: Encoder): Promise<void> {
   let pieces: Uint8Array[] = [];
   let bytes = 0;
   for (const record of records) {
@@ -74,86 +98,98 @@ async function writeAll(
   if (bytes > 0) await write(terminal.stdout, Buffer.concat(pieces));
 }
 
-const lineFeed = Buffer.from('\n');
-
-function encoderOf(options: ConsumeOptions): (record: Item) => Uint8Array {
-  const output = outputOf(options, ['text', 'ndjson', 'json'], 'text');
-  if (options.format !== undefined) {
-    if (output !== 'text') throw new UsageError('give -f or -o, not both');
-    return compileFormat(options.format);
-  }
-  if (output === 'text') return ({ valueBytes }) => Buffer.concat([valueBytes ?? new Uint8Array(), lineFeed]);
-  return (record) => Buffer.from(`${JSON.stringify(recordToJson(record))}\n`, 'utf8');
-}
-
-async function consumerOptions(
+async function openConsumer(
+  terminal: Terminal,
   client: Client,
   topic: string,
   options: ConsumeOptions,
-  terminal: Terminal,
-): Promise<ConsumerOptions<Uint8Array, Uint8Array>> {
-  const { from = 'latest', until, partition, outOfRange = 'error', timeout } = options;
-  const rest = {
-    ...(until !== undefined && { until: until satisfies Until }),
-    outOfRange: policyOf(outOfRange),
-    signal: terminal.interrupted,
-    unavailableTimeoutMs: timeout,
+): Promise<Consumer> {
+  const { from = 'latest', until, count, group, outOfRange, timeout } = options;
+  const onUnreadable: MemberOptions['onUnreadable'] = async (error) => {
+    if (options.skipUnreadable !== true) {
+      throw new CommandError({
+        ...describeFailure(error),
+        advice: 'add --skip-unreadable to continue past such batches',
+      });
+    }
+    const range = `offsets ${error.offset} to ${error.resumeOffset - 1} of ${error.topic}-${error.partition}`;
+    // Skipping loses records, so it is reported even with --quiet.
+    await say(terminal, {}, `skipped unreadable ${range}: ${(error.cause as Error).message}`);
   };
-  if (partition === undefined && !(typeof from === 'object' && 'back' in from)) return { topic, from, ...rest };
-  const partitions = partition?.map((number) => ({ topic, partition: number }));
-  if (!(typeof from === 'object' && 'back' in from)) {
-    return { assignment: partitions as NonNullable<typeof partitions>, from, ...rest };
+  const common = { onUnreadable, outOfRange, signal: terminal.interrupted, unavailableTimeoutMs: timeout };
+  if (group !== undefined) {
+    const end = (count === undefined ? until : { count }) as MemberOptions['until'];
+    const topics = patternOf(topic) ?? [topic];
+    return client.consumer({
+      ...common,
+      ...(end !== undefined && { until: end }),
+      group,
+      topics,
+      from: from as Position,
+    });
+  }
+  const bounded = { ...common, ...(until !== undefined && { until }) };
+  const partitions = options.partition?.map((partition) => ({ topic, partition }));
+  if (!isRelative(from)) {
+    return client.consumer({
+      ...bounded,
+      ...(partitions === undefined ? { topic } : { assignment: partitions }),
+      from,
+    });
   }
   const [starts, ends] = await Promise.all([
     client.admin.listOffsets(partitions ?? topic, 'earliest'),
     client.admin.listOffsets(partitions ?? topic, 'latest'),
   ]);
-  const assignment = ends.map((end, index) => ({
+  const assignment = ends.map(({ partition, offset }, index) => ({
     topic,
-    partition: end.partition,
-    from: Math.max(starts[index]?.offset ?? 0, end.offset - from.back),
+    partition,
+    from: Math.max(starts[index]?.offset ?? 0, offset - from.back),
   }));
-  return { assignment, ...rest };
+  return client.consumer({ ...bounded, assignment });
 }
 
-/** What is written to stdout is committed. */
-function memberOf(
-  group: string,
-  client: Client,
-  topic: string,
-  { from = 'latest', until, count, partition, outOfRange = 'error', timeout }: ConsumeOptions,
+/** Committed offsets take precedence over `--from`, which surprises people. */
+async function sayIfResuming(
   terminal: Terminal,
-): Consumer {
-  if (partition !== undefined)
-    throw new UsageError('give --group or -p, not both: the group shares the partitions out');
-  if (typeof from === 'object' && 'back' in from) throw new UsageError('--from -<n> does not go with --group');
-  if (until !== undefined && (until !== 'end' || count !== undefined)) {
-    throw new UsageError('with --group a consumer ends with --until end, or with -n');
-  }
-  const end = count === undefined ? until : { count };
-  return client.consumer({
-    group,
-    topics: patternOf(topic) ?? [topic],
-    from,
-    outOfRange: policyOf(outOfRange),
-    ...(end !== undefined && { until: end }),
-    signal: terminal.interrupted,
-    unavailableTimeoutMs: timeout,
-  });
+  options: ConsumeOptions,
+  { admin }: Client,
+  topic: string,
+  group: string,
+): Promise<void> {
+  if (options.quiet === true) return;
+  const described = await ifAvailable(options, (bounds) => admin.groups.describe(group, bounds));
+  const names = described?.lags.map(({ topicPartition }) => topicPartition?.topic ?? '') ?? [];
+  if (!names.some((name) => patternOf(topic)?.test(name) ?? name === topic)) return;
+  await say(
+    terminal,
+    options,
+    `group ${group} resumes from its committed offsets, not --from; fleetmq group seek moves them`,
+  );
 }
 
-/** Of `/payments-[a-z]+/`; undefined for a name. */
+function describeWait({ assignment }: Consumer, topic: string, { group, from = 'latest' }: ConsumeOptions): string {
+  if (assignment.length === 0) {
+    return group === undefined
+      ? `waiting for the leaders of ${topic}`
+      : `waiting for group ${group} to assign partitions`;
+  }
+  const since = from instanceof Date ? ` since ${formatPosition(from)}` : '';
+  const hint = from === 'latest' && group === undefined ? `, or ${earliestHint}` : '';
+  return `waiting for new records in ${topic}${since}; press Ctrl-C to stop${hint}`;
+}
+
+function isRelative(from: Start | undefined): from is { readonly back: number } {
+  return typeof from === 'object' && 'back' in from;
+}
+
+/** The expression in `/payments-[a-z]+/`, or undefined for a topic name. */
 function patternOf(topic: string): RegExp | undefined {
   const pattern = /^\/(.+)\/(i?)$/.exec(topic);
   if (pattern === null) return undefined;
   try {
     return new RegExp(pattern[1] as string, pattern[2]);
   } catch (error) {
-    throw new UsageError(`${topic} is no regular expression: ${(error as Error).message}`);
+    throw new UsageError((error as Error).message);
   }
-}
-
-function policyOf(text: string): 'earliest' | 'latest' | 'error' {
-  if (text === 'earliest' || text === 'latest' || text === 'error') return text;
-  throw new UsageError(`--out-of-range is "${text}", expected earliest, latest or error`);
 }

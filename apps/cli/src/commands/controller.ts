@@ -1,122 +1,114 @@
-/** `fleetmq controller status | add | replace | remove | transfer`. */
+/** `fleetmq controller`. */
 import type { Admin } from '@fleetmq/client';
-import type { ControllerStatus } from '@fleetmq/gen/controller/admin';
-import { detailColumns, lagOf } from '../controllers-table.ts';
-import { parseAddress } from '../parse.ts';
-import { plainOf, printOne, printRows } from '../print.ts';
-import { type CommonOptions, confirm, listFormats, outputOf, say, sayDone, withClient } from '../session.ts';
+import { type ControllerStatus, ControllerStatusSchema } from '@fleetmq/gen/controller/admin';
+import { DomainError } from '@fleetmq/shared';
+import type { Address } from '../arguments/parse.ts';
+import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
+import { Cancelled, Unhealthy } from '../failure.ts';
+import { say } from '../output/notices.ts';
+import { plainOf, printOne, printRows } from '../output/print.ts';
+import { type CommonOptions, pause, sayDone, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
-import { pause } from '../watching.ts';
+import { controllerDetailColumns, lagOf } from './node-tables.ts';
 
 export async function listControllers(terminal: Terminal, options: CommonOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const { ControllerStatusSchema } = await import('@fleetmq/gen/controller/admin');
-  await withClient(terminal, options, async ({ admin }) => {
-    const controllers = await admin.listControllers();
-    await printRows(terminal, format, controllers, detailColumns, (each) => plainOf(ControllerStatusSchema, each));
-  });
+  const controllers = await withClient(terminal, options, ({ admin }) => admin.listControllers());
+  await printRows(terminal, options.output, controllers, controllerDetailColumns, (each) =>
+    plainOf(ControllerStatusSchema, each),
+  );
 }
 
-export interface AddOptions extends CommonOptions {
+interface JoinOptions extends CommonOptions {
   readonly id?: number;
   readonly diskId?: string;
-  readonly learner?: boolean;
   /** False with `--no-wait`. */
   readonly wait: boolean;
 }
 
-/** Waits until the new one votes (a learner: is there), telling how far it has come. */
-export async function addController(terminal: Terminal, address: string, options: AddOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const place = parseAddress(address);
-  const { ControllerStatusSchema } = await import('@fleetmq/gen/controller/admin');
+export async function addController(
+  terminal: Terminal,
+  address: Address,
+  options: JoinOptions & { readonly learner?: boolean },
+): Promise<void> {
   await withClient(terminal, options, async ({ admin }) => {
-    const { id, diskId, learner = false } = options;
-    const added = await admin.addController(place, {
-      ...(id !== undefined && { id }),
-      ...(diskId !== undefined && { diskId }),
-      learnerOnly: learner,
-    });
-    const status = await untilPromoted(terminal, options, admin, added);
-    const plain = status === undefined ? { controllerId: added } : plainOf(ControllerStatusSchema, status);
-    await printOne(terminal, format, plain, () => `controller ${added} ${whatOf(status)}\n`);
+    const id = await admin.addController(address, { ...identityIn(options), learnerOnly: options.learner ?? false });
+    await awaitPromotion(terminal, options, admin, id);
   });
 }
 
-export interface ReplaceOptions extends CommonOptions {
-  readonly id?: number;
-  readonly diskId?: string;
-  readonly yes?: boolean;
-  /** False with `--no-wait`. */
-  readonly wait: boolean;
-}
-
-/** Waits until the new one votes in the place of the old one, and the old one is out. */
 export async function replaceController(
   terminal: Terminal,
-  { replacedId, address }: { readonly replacedId: number; readonly address: string },
-  options: ReplaceOptions,
+  replacedId: number,
+  address: Address,
+  options: JoinOptions & DestructiveOptions,
 ): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const place = parseAddress(address);
-  const { id, diskId, yes } = options;
-  await confirm(terminal, `Replace controller ${replacedId}? Its data folder cannot come back.`, yes);
-  const { ControllerStatusSchema } = await import('@fleetmq/gen/controller/admin');
+  const action = `replace controller ${replacedId}, whose data directory can then never rejoin`;
+  requireConfirmable(terminal, options, action);
   await withClient(terminal, options, async ({ admin }) => {
-    const names = { ...(id !== undefined && { id }), ...(diskId !== undefined && { diskId }) };
-    const added = await admin.replaceController(replacedId, place, names);
-    const isDone = (all: readonly ControllerStatus[]): boolean =>
-      !all.some(({ controllerId }) => controllerId === replacedId);
-    const status = await untilPromoted(terminal, options, admin, added, isDone);
-    const plain = status === undefined ? { controllerId: added } : plainOf(ControllerStatusSchema, status);
-    await printOne(terminal, format, plain, () => `controller ${added} ${whatOf(status)}\n`);
+    if (options.dryRun === true) await assertMember(admin, replacedId);
+    if (!(await confirm(terminal, options, { action, plain: { controllerId: replacedId } }))) return;
+    const id = await admin.replaceController(replacedId, address, identityIn(options));
+    await awaitPromotion(terminal, options, admin, id, replacedId);
   });
 }
 
-function whatOf(status: ControllerStatus | undefined): string {
-  if (status === undefined) return 'was removed again';
-  return status.voter ? 'votes' : 'learns';
+function identityIn({ id, diskId }: JoinOptions): { readonly id?: number; readonly diskId?: string } {
+  return { ...(id !== undefined && { id }), ...(diskId !== undefined && { diskId }) };
 }
 
-/** Tells how far it has come until it votes (a learner: is there) and `isDone`, or nobody waits any more. */
-async function untilPromoted(
+/** Reports progress until the new controller has its final role and the one that it replaces is gone, then prints its status. */
+async function awaitPromotion(
   terminal: Terminal,
-  options: CommonOptions & { readonly wait: boolean },
+  options: JoinOptions,
   admin: Admin,
   id: number,
-  isDone: (controllers: readonly ControllerStatus[]) => boolean = () => true,
-): Promise<ControllerStatus | undefined> {
+  replacedId?: number,
+): Promise<void> {
   await say(terminal, options, `controller ${id} is a learner`);
-  let told = '';
-  for (;;) {
+  let reported = '';
+  do {
     const controllers = await admin.listControllers();
-    const status = controllers.find(({ controllerId }) => controllerId === id);
-    if (status === undefined || !options.wait || terminal.interrupted.aborted) return status;
-    if ((status.voter || !status.promoting) && isDone(controllers)) return status;
-    const line = `controller ${id}: ${lagOf(status, controllers)} entries behind${status.active ? '' : ', silent'}`;
-    if (line !== told) await say(terminal, options, line);
-    told = line;
-    await pause(200, terminal.interrupted);
-  }
+    const find = (wanted: number | undefined): ControllerStatus | undefined =>
+      controllers.find(({ controllerId }) => controllerId === wanted);
+    const status = find(id);
+    if (status === undefined) throw new Unhealthy(`controller ${id} was removed before it became a voter`);
+    if (!options.wait || ((status.voter || !status.promoting) && find(replacedId) === undefined)) {
+      const text = `controller ${id} is a ${status.voter ? 'voter' : 'learner'}`;
+      await printOne(terminal, options.output, plainOf(ControllerStatusSchema, status), () => [text]);
+      return;
+    }
+    const line = `controller ${id}: ${lagOf(status, controllers)} entries behind${status.active ? '' : ', unreachable'}`;
+    if (line !== reported) await say(terminal, options, line);
+    reported = line;
+  } while (await pause(terminal, 200));
+  throw new Cancelled(`stopped waiting, but controller ${id} continues to catch up`, 'fleetmq controller status');
 }
 
-export interface RemoveOptions extends CommonOptions {
-  readonly force?: boolean;
-  readonly yes?: boolean;
-}
-
-export async function removeController(terminal: Terminal, id: number, options: RemoveOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const { force = false, yes } = options;
-  await confirm(terminal, `Remove controller ${id}? Its data folder cannot come back.`, yes);
-  await withClient(terminal, options, ({ admin }) => admin.removeController(id, { force }));
-  await sayDone(terminal, options, format, `controller ${id} is removed`, { controllerId: id });
-}
-
-export async function transferController(terminal: Terminal, id: number, options: CommonOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
+export async function removeController(
+  terminal: Terminal,
+  id: number,
+  options: DestructiveOptions & { readonly force?: boolean },
+): Promise<void> {
+  const action = `remove controller ${id}, whose data directory can then never rejoin`;
+  requireConfirmable(terminal, options, action);
   await withClient(terminal, options, async ({ admin }) => {
-    const leaderId = await admin.transferController(id);
-    await printOne(terminal, format, { leaderId }, () => `controller ${leaderId} leads\n`);
+    if (options.dryRun === true) await assertMember(admin, id);
+    if (!(await confirm(terminal, options, { action, plain: { controllerId: id } }))) return;
+    await admin.removeController(id, { force: options.force ?? false });
+    await sayDone(terminal, options, `removed controller ${id}`, { controllerId: id });
   });
+}
+
+async function assertMember(admin: Admin, id: number): Promise<void> {
+  if ((await admin.listControllers()).some(({ controllerId }) => controllerId === id)) return;
+  throw new DomainError('INVALID_REQUEST', `controller ${id} is not in the quorum`);
+}
+
+export async function transferController(
+  terminal: Terminal,
+  id: number | undefined,
+  options: CommonOptions,
+): Promise<void> {
+  const leaderId = await withClient(terminal, options, ({ admin }) => admin.transferController(id));
+  await printOne(terminal, options.output, { leaderId }, () => [`controller ${leaderId} leads`]);
 }

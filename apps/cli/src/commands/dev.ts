@@ -1,35 +1,51 @@
 /**
- * `fleetmq dev`: a whole fleet on this machine, as processes, in open mode on the loopback interface. Prints one JSON line on
- * stdout when the fleet takes records; ends with it on SIGINT, SIGTERM or SIGHUP. Restarts nothing by itself.
+ * `fleetmq dev`: runs a cluster as local processes, in open mode on the loopback interface. It prints one line of JSON when the
+ * cluster accepts records, and stops the cluster on SIGINT, SIGTERM or SIGHUP. It does not restart a process that exits.
  */
 import * as path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { DomainError } from '@fleetmq/shared';
-import type { FleetProcesses, FleetRole, ServiceProcess } from '@fleetmq/shared/runtime/fleet';
-import { type CommonOptions, say } from '../session.ts';
-import { type Terminal, write } from '../terminal.ts';
+import { connect } from '@fleetmq/client/node';
+import { BrokerState } from '@fleetmq/gen/common/metadata';
+import { DomainError, isDomainError } from '@fleetmq/shared';
+import {
+  checkBrokerCount,
+  checkDataFolder,
+  type FleetProcesses,
+  type FleetRole,
+  type ServiceProcess,
+  startFleetProcesses,
+} from '@fleetmq/shared/runtime/fleet';
+import { CommandError, describeFailure } from '../failure.ts';
+import { type QuietOption, say, sayWhenIdle } from '../output/notices.ts';
+import { printOne } from '../output/print.ts';
+import { pause } from '../session.ts';
+import type { Terminal } from '../terminal.ts';
 
-export interface DevOptions extends Pick<CommonOptions, 'timeout' | 'quiet'> {
+interface DevOptions extends QuietOption {
   readonly controllers: number;
   readonly brokers: number;
   readonly data: string;
+  /** 0 picks unused ports. */
   readonly port: number;
+  readonly timeout: number;
   readonly logLevel?: string;
 }
 
-/** `BROKER_STATE_ACTIVE`. */
-const active = 2;
-
 export async function dev(terminal: Terminal, options: DevOptions): Promise<void> {
-  const { checkDataFolder, startFleetProcesses } = await import('@fleetmq/shared/runtime/fleet');
   checkDataFolder(options.data, options);
+  checkBrokerCount(options.data, options);
   const flags = options.logLevel === undefined ? [] : [`--log.level=${options.logLevel}`];
   const running = new Set<ServiceProcess>();
   const killAll = (): void => {
     for (const member of running) member.signal('SIGKILL');
   };
-  // Without the time to stop them. When this process is killed itself, they notice and stop.
+  // A forced exit leaves no time for a graceful stop. If this process is killed, the services see their stdin close and stop.
   process.once('exit', killAll);
+  using starting = sayWhenIdle(
+    terminal,
+    options,
+    () => `waiting for the cluster to start; its data and logs are in ${options.data}`,
+  );
   try {
     await using fleet = await startFleetProcesses({
       controllers: options.controllers,
@@ -46,37 +62,41 @@ export async function dev(terminal: Terminal, options: DevOptions): Promise<void
       },
       onUnexpectedEnd: (member, { code, signal }) => {
         const how = signal ?? `code ${code}`;
-        void say(terminal, {}, `${member.name} ended with ${how}; its log: ${member.logFile}`);
+        void say(terminal, {}, `${member.name} exited with ${how}; see ${member.logFile}`);
       },
     });
     await waitUntilUsable(terminal, fleet, options);
-    await write(terminal.stdout, `${JSON.stringify(describe(fleet))}\n`);
+    starting[Symbol.dispose]();
+    await printOne(terminal, 'ndjson', describe(fleet));
     await say(terminal, options, `ready at ${fleet.url}; try: fleetmq topic create TOPIC --url ${fleet.url}`);
     await interruption(terminal);
     await say(terminal, options, 'stopping');
   } catch (error) {
-    if (!terminal.interrupted.aborted) throw error;
+    if (terminal.interrupted.aborted) return;
+    if (!isDomainError(error)) throw error;
+    // A failed start quotes lines of the service's log.
+    const [message = '', ...details] = error.message.split('\n');
+    throw new CommandError({ ...describeFailure(error), message, details });
   } finally {
     process.removeListener('exit', killAll);
   }
 }
 
-/** Every broker in service, as the gateway sees it. */
+/** Waits until the gateway reports every broker as active. */
 async function waitUntilUsable(terminal: Terminal, fleet: FleetProcesses, options: DevOptions): Promise<void> {
-  const { connect } = await import('@fleetmq/client/node');
   const deadlineMs = performance.now() + options.timeout;
   await using client = await connect({ url: fleet.url, timeoutMs: options.timeout, clientId: 'fleetmq-dev' });
   for (;;) {
     const brokers = await client.admin.brokers({ signal: terminal.interrupted });
-    const count = brokers.filter(({ state }) => state === active).length;
+    const count = brokers.filter(({ state }) => state === BrokerState.ACTIVE).length;
     if (count >= options.brokers) return;
     if (performance.now() > deadlineMs) {
       throw new DomainError(
         'TIMEOUT',
-        `only ${count} of ${options.brokers} brokers came into service; see the logs in ${fleet.dataFolder}`,
+        `only ${count} of ${options.brokers} brokers became active; see the logs in ${fleet.dataFolder}`,
       );
     }
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await pause(terminal, 100);
   }
 }
 

@@ -1,43 +1,44 @@
-/** `fleetmq group list | describe | seek | delete`. */
-import type { Client, CommitResult, GroupDescription, PartitionRef } from '@fleetmq/client';
-import type { GroupLag, GroupMember, GroupSummary } from '@fleetmq/gen/client/consumer';
-import { errorName, formatTopicPartition, isDomainError } from '@fleetmq/shared';
-import { Unhealthy } from '../failure.ts';
-import { type Position, UsageError } from '../parse.ts';
-import { type Column, formatTable, plainOf, printOne, printRows } from '../print.ts';
-import { type CommonOptions, confirm, listFormats, outputOf, sayDone, withClient } from '../session.ts';
+/** `fleetmq group list` and `describe`. */
+import { create } from '@bufbuild/protobuf';
+import type { Admin, GroupDescription, PartitionRef } from '@fleetmq/client';
+import {
+  DescribeGroupResponseSchema,
+  type GroupLag,
+  type GroupMember,
+  type GroupSummary,
+  GroupSummarySchema,
+} from '@fleetmq/gen/client/consumer';
+import { errorName, formatTopicPartition } from '@fleetmq/shared';
+import { type Block, type Column, plainOf, printOne, printRows, table } from '../output/print.ts';
+import { type CommonOptions, ifAvailable, pause, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
-import { pause } from '../watching.ts';
-
-export interface ListGroupsOptions extends CommonOptions {
-  readonly prefix?: string;
-}
 
 const groupColumns: Column<GroupSummary>[] = [
   { title: 'GROUP', value: ({ groupId }) => groupId },
   { title: 'STATE', value: ({ state }) => state },
   { title: 'MEMBERS', value: ({ memberCount }) => memberCount, align: 'right' },
+  { title: 'LAG', value: ({ lag }) => lag ?? '-', align: 'right' },
 ];
 
-export async function listGroups(terminal: Terminal, options: ListGroupsOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const { GroupSummarySchema } = await import('@fleetmq/gen/client/consumer');
-  await withClient(terminal, options, async ({ admin }) => {
-    const groups = await admin.groups.list({ prefix: options.prefix ?? '' });
-    await printRows(terminal, format, groups, groupColumns, (group) => plainOf(GroupSummarySchema, group));
-  });
+export async function listGroups(
+  terminal: Terminal,
+  options: CommonOptions & { readonly prefix?: string },
+): Promise<void> {
+  const { prefix = '' } = options;
+  const groups = await withClient(terminal, options, ({ admin }) => admin.groups.list({ prefix, lag: true }));
+  await printRows(terminal, options.output, groups, groupColumns, (group) => plainOf(GroupSummarySchema, group));
 }
 
-export interface DescribeGroupOptions extends CommonOptions {
+interface DescribeOptions extends CommonOptions {
   readonly watch?: boolean;
   readonly interval: number;
 }
 
-/** How far a group has come in one partition. */
+/** A group's position in one partition. */
 interface Progress extends PartitionRef {
-  /** Undefined: the group has no offset of it, and where it begins is up to its reader. */
+  /** Undefined if the group has not committed in this partition. */
   readonly committed: bigint | undefined;
-  /** End of what can be read, or why it is not known. */
+  /** The high watermark, or the reason why it is unknown. */
   readonly end: bigint | string;
 }
 
@@ -53,138 +54,76 @@ const memberColumns: Column<GroupMember>[] = [
   { title: 'MEMBER', value: ({ memberId }) => memberId },
   { title: 'INSTANCE', value: ({ instanceId }) => instanceId },
   { title: 'CLIENT', value: ({ clientId }) => clientId },
-  { title: 'PARTITIONS', value: ({ assignment }) => partitionsOf(assignment) },
+  { title: 'PARTITIONS', value: ({ assignment }) => formatAssignment(assignment) },
 ];
 
-/** A watch in JSON is one document per look, and so the same as NDJSON. */
-export async function describeGroup(terminal: Terminal, id: string, options: DescribeGroupOptions): Promise<void> {
-  const asked = outputOf(options, listFormats, 'table');
-  const format = options.watch === true && asked === 'json' ? 'ndjson' : asked;
-  const { DescribeGroupResponseSchema } = await import('@fleetmq/gen/client/consumer');
-  const { create } = await import('@bufbuild/protobuf');
+/** With `--watch`, JSON output is one line per update, the same as NDJSON. */
+export async function describeGroup(terminal: Terminal, id: string, options: DescribeOptions): Promise<void> {
+  const { output, watch = false, interval } = options;
+  const format = watch && output === 'json' ? 'ndjson' : output;
   await withClient(terminal, options, async ({ admin }) => {
-    do {
+    for (;;) {
       const described = await admin.groups.describe(id);
       const { group, members, lags } = described;
       const message = create(DescribeGroupResponseSchema, { group, members: [...members], lags: [...lags] });
-      const withoutOffset = await findWithoutOffset(admin, described);
-      const plain = { ...(plainOf(DescribeGroupResponseSchema, message) as object), withoutOffset };
-      await printOne(terminal, format, plain, () => formatGroup(terminal, described, withoutOffset));
-    } while (options.watch === true && (await pause(options.interval, terminal.interrupted)));
+      const withoutOffset = await findWithoutOffset(admin, described, options);
+      const plain = { ...plainOf(DescribeGroupResponseSchema, message), withoutOffset };
+      const isOpen = await printOne(terminal, format, plain, () => formatGroup(described, withoutOffset));
+      if (!watch || !isOpen || !(await pause(terminal, interval))) return;
+    }
   });
 }
 
 interface WithoutOffset extends PartitionRef {
-  /** Undefined: nobody can say it now. */
+  /** Undefined if the leader is unavailable. */
   readonly highWatermark: bigint | undefined;
 }
 
-const endsWithinMs = 2_000;
-
-/** Partitions that members have, and the group has committed nothing in. */
+/** The assigned partitions in which the group has not committed yet. */
 async function findWithoutOffset(
-  admin: Client['admin'],
+  admin: Admin,
   { members, lags }: GroupDescription,
+  options: CommonOptions,
 ): Promise<readonly WithoutOffset[]> {
   const keyOf = ({ topic, partition }: PartitionRef): string => formatTopicPartition(topic, partition);
   const known = new Set(lags.flatMap(({ topicPartition }) => (topicPartition ? [keyOf(topicPartition)] : [])));
-  const found = members.flatMap(({ assignment }) => assignment.filter((each) => !known.has(keyOf(each))));
-  try {
-    const ends = await admin.listOffsets(found, 'latest', { timeoutMs: endsWithinMs });
-    return ends.map(({ topic, partition, offset }) => ({ topic, partition, highWatermark: BigInt(offset) }));
-  } catch (error) {
-    if (!isDomainError(error)) throw error;
-    return found.map(({ topic, partition }) => ({ topic, partition, highWatermark: undefined }));
-  }
+  const found = members
+    .flatMap(({ assignment }) => assignment.map(({ topic, partition }) => ({ topic, partition })))
+    .filter((each) => !known.has(keyOf(each)));
+  const ends = await ifAvailable(options, (bounds) => admin.listOffsets(found, 'latest', bounds));
+  return found.map((ref, index) => ({ ...ref, highWatermark: ends?.[index] && BigInt(ends[index].offset) }));
 }
 
-async function formatGroup(
-  terminal: Terminal,
-  { group, members, lags }: GroupDescription,
-  withoutOffset: readonly WithoutOffset[],
-): Promise<string> {
+function formatGroup({ group, members, lags }: GroupDescription, withoutOffset: readonly WithoutOffset[]): Block[] {
   const all = [
     ...lags.map(progressOf),
-    ...withoutOffset.map(({ highWatermark, ...place }) => ({
-      ...place,
-      committed: undefined,
-      end: highWatermark ?? '?',
-    })),
+    ...withoutOffset.map(({ highWatermark, ...ref }) => ({ ...ref, committed: undefined, end: highWatermark ?? '?' })),
   ];
   const known = all.map(lagOf).filter((lag) => lag !== undefined);
   const total = known.reduce((sum, lag) => sum + lag, 0n);
-  const more = known.length === all.length ? '' : ' and more';
-  const lag = known.length === 0 && all.length > 0 ? 'not known' : `${total}${more}`;
-  const lagTable = await formatTable(terminal, all, progressColumns);
-  const memberTable = members.length === 0 ? '' : `\n${await formatTable(terminal, members, memberColumns)}`;
-  return `group ${group.groupId}  ${group.state}  lag ${lag}\n\n${lagTable}${memberTable}\n`;
+  const sum = known.length === all.length ? `${total}` : `at least ${total}`;
+  return [
+    `group ${group.groupId}  ${group.state}  lag ${known.length === 0 && all.length > 0 ? 'not known' : sum}`,
+    '',
+    table(all, progressColumns),
+    ...(members.length === 0 ? [] : ['', table(members, memberColumns)]),
+    '',
+  ];
 }
 
-/** A partition may have nobody who can say where it ends. */
 function progressOf({ topicPartition, committedOffset, highWatermark, errorCode }: GroupLag): Progress {
   const { topic = '', partition = 0 } = topicPartition ?? {};
   return { topic, partition, committed: committedOffset, end: errorCode === 0 ? highWatermark : errorName(errorCode) };
 }
 
-/** Undefined: not known. */
 function lagOf({ committed, end }: Progress): bigint | undefined {
   if (committed === undefined || typeof end === 'string') return undefined;
   return end > committed ? end - committed : 0n;
 }
 
 /** `orders 0,2 payments 1` */
-function partitionsOf(assignment: readonly PartitionRef[]): string {
+function formatAssignment(assignment: readonly PartitionRef[]): string {
   const byTopic = Map.groupBy(assignment, ({ topic }) => topic);
   const numbers = (refs: readonly PartitionRef[]) => refs.map(({ partition }) => partition).sort((a, b) => a - b);
   return [...byTopic].map(([topic, refs]) => `${topic} ${numbers(refs).join(',')}`).join(' ');
-}
-
-export interface SeekOptions extends CommonOptions {
-  readonly to: Position;
-  readonly topic?: readonly string[];
-  readonly partition?: readonly number[];
-  readonly dryRun?: boolean;
-}
-
-const offsetColumns: Column<CommitResult>[] = [
-  { title: 'TOPIC', value: ({ topic }) => topic },
-  { title: 'PARTITION', value: ({ partition }) => partition, align: 'right' },
-  { title: 'OFFSET', value: ({ offset, error }) => error?.code ?? offset ?? 'none', align: 'right' },
-];
-
-export async function seekGroup(terminal: Terminal, id: string, options: SeekOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const { to, topic: topics = [], partition, dryRun = false } = options;
-  if (typeof to === 'object' && 'back' in to) throw new UsageError('--to takes earliest, latest, an offset or @<time>');
-  if (partition !== undefined && topics.length === 0) throw new UsageError('-p needs -t: partitions of which topic?');
-  await withClient(terminal, options, async (client) => {
-    const partitions = await partitionsToSeek(client, topics, partition);
-    const results = await client.admin.groups.reset(id, to, { partitions, dryRun });
-    await printRows(terminal, format, results, offsetColumns, ({ topic, partition: number, offset, error }) => {
-      return { topic, partition: number, offset, ...(error && { error: error.code, message: error.message }) };
-    });
-    const failed = results.filter(({ error }) => error !== undefined);
-    if (failed.length > 0) throw new Unhealthy(`${failed.length} partitions were not moved`);
-  });
-}
-
-async function partitionsToSeek(
-  { admin }: Client,
-  topics: readonly string[],
-  numbers: readonly number[] | undefined,
-): Promise<PartitionRef[]> {
-  if (numbers !== undefined) return topics.flatMap((topic) => numbers.map((partition) => ({ topic, partition })));
-  const listings = await Promise.all(topics.map((topic) => admin.listOffsets(topic, 'earliest')));
-  return listings.flat().map(({ topic, partition }) => ({ topic, partition }));
-}
-
-export interface DeleteGroupOptions extends CommonOptions {
-  readonly yes?: boolean;
-}
-
-export async function deleteGroup(terminal: Terminal, id: string, options: DeleteGroupOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  await confirm(terminal, `Delete group ${id} with its offsets?`, options.yes);
-  await withClient(terminal, options, ({ admin }) => admin.groups.delete(id));
-  await sayDone(terminal, options, format, `group ${id} is deleted`, { groupId: id, deleted: true });
 }

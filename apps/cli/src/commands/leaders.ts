@@ -1,13 +1,14 @@
-/** `fleetmq partition lead`: partitions are handed over to their preferred leaders, or to another broker. */
+/** `fleetmq partition lead`. */
 import type { WantedLeader } from '@fleetmq/client';
-import type { ElectedLeader } from '@fleetmq/gen/controller/admin';
-import { Unhealthy } from '../failure.ts';
-import { UsageError } from '../parse.ts';
-import { type Column, plainOf, printRows } from '../print.ts';
-import { type CommonOptions, listFormats, outputOf, say, withClient } from '../session.ts';
+import { type ElectedLeader, ElectedLeaderSchema } from '@fleetmq/gen/controller/admin';
+import { Unhealthy, UsageError } from '../failure.ts';
+import { say } from '../output/notices.ts';
+import { type Column, plainOf, printRows } from '../output/print.ts';
+import { countOf } from '../output/words.ts';
+import { type CommonOptions, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 
-export interface LeadOptions extends CommonOptions {
+interface LeadOptions extends CommonOptions {
   readonly partition?: readonly number[];
   readonly to?: number;
   readonly unsafeLoseRecords?: boolean;
@@ -18,20 +19,18 @@ const columns: Column<ElectedLeader>[] = [
   { title: 'PARTITION', value: ({ topicPartition }) => topicPartition?.partition ?? '', align: 'right' },
   { title: 'FROM', value: ({ oldLeaderId }) => nameOf(oldLeaderId), align: 'right' },
   { title: 'LEADER', value: ({ leaderId }) => nameOf(leaderId), align: 'right' },
-  { title: 'WHY NOT', value: ({ errorMessage }) => errorMessage },
+  { title: 'ERROR', value: ({ errorMessage }) => errorMessage },
 ];
 
-/** Without a topic: every partition whose preferred leader could lead and does not. Exit code 1 if one stays where it was. */
+/** Without a topic, it covers every partition whose preferred leader is in sync but not leading. It fails if any transfer does. */
 export async function electLeaders(terminal: Terminal, topic: string | undefined, options: LeadOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
   const { partition, to, unsafeLoseRecords = false } = options;
   if (topic === undefined && (partition !== undefined || to !== undefined)) {
-    throw new UsageError('--partition and --to are about one topic: name it');
+    throw new UsageError('--partition and --to need a topic');
   }
   if (unsafeLoseRecords && (partition === undefined || to === undefined)) {
-    throw new UsageError('--unsafe-lose-records guesses nothing: name the topic, --partition and --to');
+    throw new UsageError('--unsafe-lose-records needs a topic, --partition and --to');
   }
-  const { ElectedLeaderSchema } = await import('@fleetmq/gen/controller/admin');
   await withClient(terminal, options, async ({ admin }) => {
     const numbers =
       topic === undefined
@@ -46,11 +45,12 @@ export async function electLeaders(terminal: Terminal, topic: string | undefined
       }),
     );
     const results = await admin.leaders.elect(wanted);
-    await printRows(terminal, format, results, columns, (each) => plainOf(ElectedLeaderSchema, each));
+    await printRows(terminal, options.output, results, columns, (each) => plainOf(ElectedLeaderSchema, each));
     const moved = results.filter(({ errorCode, oldLeaderId, leaderId }) => errorCode === 0 && oldLeaderId !== leaderId);
-    await say(terminal, options, `${moved.length} of ${results.length} partitions have another leader`);
+    await say(terminal, options, `${moved.length} of ${countOf(results.length, 'partition')} changed leader`);
     const failed = results.filter(({ errorCode }) => errorCode !== 0);
-    if (failed.length > 0) throw new Unhealthy(`${failed.length} partitions were not handed over`);
+    if (failed.length > 0)
+      throw new Unhealthy(`could not transfer the leadership of ${countOf(failed.length, 'partition')}`);
   });
 }
 

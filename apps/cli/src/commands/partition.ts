@@ -1,38 +1,37 @@
-/** `fleetmq partition move | attach | moves | cancel`: replicas go to other brokers. */
+/** `fleetmq partition move`, `attach`, `moves` and `cancel`, which manage replica reassignments. */
 import type { Admin, ReassignmentList, WantedReplicas } from '@fleetmq/client';
-import type { Reassignment, ReassignmentProgress } from '@fleetmq/gen/controller/admin';
-import type { PlannedMove } from '@fleetmq/gen/controller/cluster';
-import { UsageError } from '../parse.ts';
-import { type Column, formatBytes, formatTable, plainOf, printOne } from '../print.ts';
-import { assertMoved, follow, throttleDefault } from '../reassignment.ts';
-import { type CommonOptions, confirm, listFormats, outputOf, say, withClient } from '../session.ts';
+import {
+  CancelReassignmentResponseSchema,
+  ListReassignmentsResponseSchema,
+  type Reassignment,
+  type ReassignmentProgress,
+  ReassignmentProgressSchema,
+} from '@fleetmq/gen/controller/admin';
+import { type PlannedMove, PlannedMoveSchema } from '@fleetmq/gen/controller/cluster';
+import { DomainError } from '@fleetmq/shared';
+import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
+import { say } from '../output/notices.ts';
+import { type Block, type Column, plainOf, printOne, table } from '../output/print.ts';
+import { countOf, formatBytes } from '../output/words.ts';
+import { type CommonOptions, pause, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
-import { pause } from '../watching.ts';
+import { assertMoved, follow, throttleDefault } from './reassignment.ts';
 
-export interface MoveOptions extends CommonOptions {
+interface MoveOptions extends CommonOptions {
   readonly partition?: readonly number[];
   readonly to?: readonly number[];
   readonly replicationFactor?: number;
   readonly dryRun?: boolean;
-  /** Bytes per second and broker; 0: none. Default `throttleDefault`. */
+  /** Bytes per second from each broker, or 0 for no limit. */
   readonly throttle?: number;
   /** False with `--no-wait`. */
   readonly wait: boolean;
 }
 
-const lookEveryMs = 200;
+const pollMs = 200;
 
-/** Tells what moves, and waits until all of it is there. Ctrl-C ends the waiting, not the move. */
 export async function movePartitions(terminal: Terminal, topic: string, options: MoveOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const { to, replicationFactor, dryRun = false, wait } = options;
-  if (to !== undefined && replicationFactor !== undefined) {
-    throw new UsageError('give --to or --replication-factor, not both');
-  }
-  const [{ PlannedMoveSchema }, { ReassignmentProgressSchema }] = await Promise.all([
-    import('@fleetmq/gen/controller/cluster'),
-    import('@fleetmq/gen/controller/admin'),
-  ]);
+  const { output, to, replicationFactor, dryRun = false, throttle = throttleDefault, wait } = options;
   await withClient(terminal, options, async ({ admin }) => {
     const partitions = options.partition ?? (await partitionsOf(admin, topic));
     const wanted = partitions.map(
@@ -45,87 +44,87 @@ export async function movePartitions(terminal: Terminal, topic: string, options:
     );
     const { id, moves } = await admin.reassignments.start(wanted, {
       validateOnly: dryRun,
-      bytesPerSecondMax: options.throttle ?? throttleDefault,
+      bytesPerSecondMax: throttle,
     });
     const plan = { reassignmentId: id, moves: moves.map((each) => plainOf(PlannedMoveSchema, each)) };
     const isWaiting = wait && id !== '';
-    // One document says it all in the end; lines and tables come as things happen.
-    if (format !== 'json' || !isWaiting) await printOne(terminal, format, plan, () => formatPlan(terminal, moves));
-    if (id === '') return;
-    await say(terminal, options, `reassignment ${id}`);
-    if (!isWaiting) return;
-    const plainProgress = (now: ReassignmentProgress) => plainOf(ReassignmentProgressSchema, now);
-    const onStep = (now: ReassignmentProgress) => printOne(terminal, 'ndjson', plainProgress(now), () => '');
-    const last = await follow(terminal, options, { admin, id }, format === 'ndjson' ? onStep : undefined);
-    if (format === 'json') {
-      const progress = last && plainProgress(last);
-      await printOne(terminal, format, { ...plan, progress }, () => '');
+    // JSON is a single document at the end. The other formats print the plan first.
+    if (output !== 'json' || !isWaiting) {
+      await printOne(terminal, output, plan, () => [
+        moves.length === 0 ? 'nothing has to move' : table(moves, moveColumns),
+      ]);
     }
-    assertMoved(last);
+    await sayIfDryRun(terminal, options);
+    if (id !== '') await say(terminal, options, `reassignment ${id}`);
+    if (isWaiting) await awaitMove(terminal, options, admin, id, (progress) => ({ ...plan, progress }));
   });
 }
 
-/** Waits for a reassignment that somebody has begun, here or elsewhere. */
 export async function attachToMove(terminal: Terminal, id: string, options: CommonOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const { ReassignmentProgressSchema } = await import('@fleetmq/gen/controller/admin');
-  await withClient(terminal, options, async ({ admin }) => {
-    const print = (now: ReassignmentProgress) =>
-      printOne(terminal, format, plainOf(ReassignmentProgressSchema, now), () => '');
-    const last = await follow(terminal, options, { admin, id }, format === 'ndjson' ? print : undefined);
-    if (format === 'json' && last !== undefined) await print(last);
-    assertMoved(last);
-  });
+  await withClient(terminal, options, ({ admin }) => awaitMove(terminal, options, admin, id, (progress) => progress));
 }
 
-export interface MovesOptions extends CommonOptions {
-  readonly watch?: boolean;
+/** NDJSON output gets every step, and JSON output gets `toDocument` of the last one. */
+async function awaitMove(
+  terminal: Terminal,
+  options: CommonOptions,
+  admin: Admin,
+  id: string,
+  toDocument: (progress: object) => object,
+): Promise<void> {
+  const { output } = options;
+  const printStep = (now: ReassignmentProgress) => printOne(terminal, output, plainOf(ReassignmentProgressSchema, now));
+  const last = await follow(terminal, options, admin, id, output === 'ndjson' ? printStep : undefined);
+  if (output === 'json') await printOne(terminal, output, toDocument(plainOf(ReassignmentProgressSchema, last)));
+  assertMoved(last);
 }
 
-export async function listMoves(terminal: Terminal, options: MovesOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const { ListReassignmentsResponseSchema } = await import('@fleetmq/gen/controller/admin');
+export async function listMoves(
+  terminal: Terminal,
+  options: CommonOptions & { readonly watch?: boolean },
+): Promise<void> {
   await withClient(terminal, options, async ({ admin }) => {
-    let told = '';
-    for (;;) {
+    let printed = '';
+    do {
       const list = await admin.reassignments.list();
-      const plain = JSON.stringify(plainOf(ListReassignmentsResponseSchema, list));
-      const isNews = plain !== told;
-      told = plain;
-      if (isNews) await printOne(terminal, format, JSON.parse(plain), () => formatList(terminal, list));
-      if (options.watch !== true || !(await pause(lookEveryMs, terminal.interrupted))) return;
-    }
+      const plain = plainOf(ListReassignmentsResponseSchema, list);
+      if (JSON.stringify(plain) === printed) continue;
+      printed = JSON.stringify(plain);
+      if (!(await printOne(terminal, options.output, plain, () => formatList(list)))) return;
+    } while (options.watch === true && (await pause(terminal, pollMs)));
   });
 }
 
-async function formatList(terminal: Terminal, { progress, reassignments }: ReassignmentList): Promise<string> {
-  if (progress.length === 0) return 'nothing moves\n';
-  const heads = await formatTable(terminal, progress, progressColumns);
-  if (reassignments.length === 0) return heads;
-  return `${heads}\n${await formatTable(terminal, reassignments, movingColumns)}`;
+function formatList({ progress, reassignments }: ReassignmentList): Block[] {
+  if (progress.length === 0) return ['no reassignments'];
+  return [
+    table(progress, progressColumns),
+    ...(reassignments.length === 0 ? [] : ['', table(reassignments, movingColumns)]),
+  ];
 }
 
-export interface CancelOptions extends CommonOptions {
-  readonly yes?: boolean;
-}
-
-export async function cancelMove(terminal: Terminal, id: string, options: CancelOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  await confirm(terminal, `Cancel reassignment ${id}?`, options.yes);
-  const { CancelReassignmentResponseSchema } = await import('@fleetmq/gen/controller/admin');
+export async function cancelMove(terminal: Terminal, id: string, options: DestructiveOptions): Promise<void> {
+  const action = `cancel reassignment ${id}`;
+  requireConfirmable(terminal, options, action);
   await withClient(terminal, options, async ({ admin }) => {
+    const { progress, reassignments } = await admin.reassignments.list();
+    if (!progress.some(({ reassignmentId }) => reassignmentId === id)) {
+      throw new DomainError('REASSIGNMENT_NOT_FOUND', `there is no reassignment "${id}"`);
+    }
+    const moving = reassignments.filter(({ reassignmentId }) => reassignmentId === id).length;
+    const plan = {
+      action: `${action}, which is still moving ${countOf(moving, 'partition')}`,
+      plain: { reassignmentId: id, partitions: moving },
+    };
+    if (!(await confirm(terminal, options, plan))) return;
     const done = await admin.reassignments.cancel(id);
-    await printOne(terminal, format, plainOf(CancelReassignmentResponseSchema, done), () => {
-      const { cancelledPartitions, remainingPartitions } = done;
-      const rest =
-        remainingPartitions === 0 ? '' : `, ${remainingPartitions} go on: none of their old replicas is in sync`;
-      return `${cancelledPartitions} partitions went back${rest}\n`;
-    });
+    const { cancelledPartitions, remainingPartitions } = done;
+    const rest =
+      remainingPartitions === 0 ? '' : `; ${remainingPartitions} must finish, because no old replica is in sync`;
+    await printOne(terminal, options.output, plainOf(CancelReassignmentResponseSchema, done), () => [
+      `cancelled the move of ${countOf(cancelledPartitions, 'partition')}${rest}`,
+    ]);
   });
-}
-
-function formatPlan(terminal: Terminal, moves: readonly PlannedMove[]): string | Promise<string> {
-  return moves.length === 0 ? 'nothing has to move\n' : formatTable(terminal, moves, moveColumns);
 }
 
 async function partitionsOf(admin: Admin, topic: string): Promise<readonly number[]> {
@@ -153,7 +152,7 @@ const progressColumns: Column<ReassignmentProgress>[] = [
   { title: 'MOVED', value: ({ donePartitions }) => donePartitions, align: 'right' },
   { title: 'CANCELLED', value: ({ cancelledPartitions }) => cancelledPartitions, align: 'right' },
   { title: 'COPIED', value: ({ copiedBytes }) => formatBytes(copiedBytes), align: 'right' },
-  { title: 'OF', value: ({ totalBytes }) => formatBytes(totalBytes), align: 'right' },
+  { title: 'TOTAL', value: ({ totalBytes }) => formatBytes(totalBytes), align: 'right' },
   {
     title: 'THROTTLE',
     value: ({ bytesPerSecondMax }) => (bytesPerSecondMax === 0n ? 'none' : `${formatBytes(bytesPerSecondMax)}/s`),

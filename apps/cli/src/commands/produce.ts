@@ -1,183 +1,27 @@
 /**
- * `fleetmq produce TOPIC`: each line of stdin (or of a file) is a record. Makes no promise per record: it reads as fast as the
- * producer takes it, and the delivery reports make the summary. Ctrl-C stops the reading; what was read is still delivered.
+ * `fleetmq produce`. It reads as fast as the producer accepts records. When it stops early, at a bad line, a failed record or Ctrl-C,
+ * it first waits for the records already sent, and then reports where the input can be resumed.
  */
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
-import type { CompressionName, DeliveryReport, ProducerRecord, RetryReport } from '@fleetmq/client';
-import type { DomainError } from '@fleetmq/shared';
-import { linesOf } from '../lines.ts';
-import { type parseAcks, UsageError } from '../parse.ts';
-import { type Column, formatTable, printRows } from '../print.ts';
-import { startProgress } from '../progress.ts';
-import { recordFromJson } from '../record-json.ts';
-import { type CommonOptions, outputOf, say, withClient } from '../session.ts';
-import { type Terminal, write } from '../terminal.ts';
+import type { Client, CompressionName, DeliveryReport, RetryReport } from '@fleetmq/client';
+import { errorCatalogue } from '@fleetmq/shared';
+import type { Acks } from '../arguments/parse.ts';
+import { Cancelled, CommandError, describeFailure, UsageError } from '../failure.ts';
+import { InputError } from '../input/input-error.ts';
+import { openSource, type Source } from '../input/source.ts';
+import { idleMs, say, sayWhenIdle } from '../output/notices.ts';
+import { type Column, type OutputFormat, printRows } from '../output/print.ts';
+import { startProgress } from '../output/progress.ts';
+import { countOf, formatBytes } from '../output/words.ts';
+import { type ReadOptions, RecordReader } from '../records/record-reader.ts';
+import { type Extent, type Rejection, Upload } from '../records/upload.ts';
+import { type ConnectionOptions, ifAvailable, withClient } from '../session.ts';
+import type { Terminal } from '../terminal.ts';
 
-export interface ProduceOptions extends CommonOptions {
+interface ProduceOptions extends ConnectionOptions, ReadOptions {
+  readonly output: OutputFormat | 'none';
   readonly file?: string;
-  readonly ndjson?: boolean;
-  readonly key?: string;
-  readonly keySeparator?: string;
-  readonly partition?: number;
-  readonly header?: readonly (readonly [string, string])[];
-  readonly compression?: string;
-  readonly acks?: ReturnType<typeof parseAcks>;
-  readonly tombstones?: boolean;
-}
-
-type Input = ProducerRecord<Uint8Array, Uint8Array>;
-
-interface Extent {
-  readonly partition: number;
-  records: number;
-  first: number;
-  last: number;
-}
-
-export async function produce(terminal: Terminal, topic: string, options: ProduceOptions): Promise<void> {
-  const format = outputOf(options, ['none', 'table', 'json', 'ndjson'], 'none');
-  const toRecord = recordMaker(topic, options);
-  const source = await openSource(terminal, options);
-  await withClient(terminal, options, async (client) => {
-    const extents = new Map<number, Extent>();
-    let failure: { readonly error: DomainError; records: number } | undefined;
-    let delivered = 0;
-    let broken: unknown;
-    const startedAtMs = performance.now();
-    const progress = await startProgress(terminal, options, source.size);
-    const waiting = tellWaiting(terminal, options);
-    const producer = client.producer<Uint8Array, Uint8Array>({
-      key: bytesSerde,
-      value: bytesSerde,
-      ...(options.acks !== undefined && { acks: options.acks }),
-      ...(options.compression !== undefined && { compression: options.compression as CompressionName }),
-      batchBytes: 512 * 1024,
-      lingerMs: terminal.isInteractive ? 5 : 20,
-      deliveryTimeoutMs: options.timeout,
-      onRetry: waiting.onRetry,
-      onDelivery: (report) => {
-        waiting.onDelivery();
-        if (report.error === undefined) {
-          delivered += report.recordCount;
-          note(extents, report);
-          return;
-        }
-        failure ??= { error: report.error, records: 0 };
-        failure.records += report.recordCount;
-      },
-    });
-    try {
-      for await (const lines of linesOf(source.chunks)) {
-        await producer.sendBatch(lines.map(toRecord), { signal: terminal.interrupted });
-        progress.update(source.bytesRead(), `${(source.bytesRead() / 1024 / 1024).toFixed(1)} MiB`);
-        if (failure !== undefined) break;
-      }
-    } catch (error) {
-      // First what has been delivered is told: who mends the input has to know where to go on.
-      if (!terminal.interrupted.aborted) broken = error;
-    } finally {
-      await producer.close();
-      progress.stop();
-    }
-    await printExtents(terminal, format, [...extents.values()]);
-    const seconds = ((performance.now() - startedAtMs) / 1000).toFixed(1);
-    await say(terminal, options, `${delivered} records to ${topic} in ${seconds} s`);
-    if (failure !== undefined) throw failure.error;
-    if (broken !== undefined) throw broken;
-  });
-}
-
-/** With no delivery for so long people want to know why. */
-const silenceMs = 1000;
-
-/** Says why records are not written yet, once for each reason, when that takes long. */
-function tellWaiting(
-  terminal: Terminal,
-  options: ProduceOptions,
-): { readonly onDelivery: () => void; readonly onRetry: (report: RetryReport) => void } {
-  let sinceMs: number | undefined;
-  let told: string | undefined;
-  return {
-    onDelivery: () => {
-      sinceMs = undefined;
-      told = undefined;
-    },
-    onRetry: ({ error }) => {
-      sinceMs ??= performance.now();
-      if (error.code === told || performance.now() - sinceMs < silenceMs) return;
-      told = error.code;
-      // Whether anybody reads it makes no difference to the records.
-      say(terminal, options, `still trying: ${error.code}: ${error.message}`).catch(() => undefined);
-    },
-  };
-}
-
-const bytesSerde = { encode: (bytes: Uint8Array) => bytes, decode: (bytes: Uint8Array) => bytes };
-
-/** How a line becomes a record, decided once. */
-function recordMaker(topic: string, options: ProduceOptions): (line: Uint8Array) => Input {
-  const { ndjson, key, keySeparator, partition, tombstones } = options;
-  if (ndjson === true) {
-    if (key !== undefined || keySeparator !== undefined) throw new UsageError('--ndjson records bring their own keys');
-    const decoder = new TextDecoder();
-    return (line) => ({
-      ...recordFromJson(decoder.decode(line), topic),
-      ...(partition !== undefined && { partition }),
-    });
-  }
-  if (key !== undefined && keySeparator !== undefined) throw new UsageError('give --key or --key-separator, not both');
-  if (keySeparator === '') throw new UsageError('the key separator is empty');
-  const headers = options.header;
-  const fixedKey = key === undefined ? null : Buffer.from(key, 'utf8');
-  const separator = keySeparator === undefined ? undefined : Buffer.from(withTabs(keySeparator), 'utf8');
-  const toValue = (bytes: Uint8Array): Uint8Array | null => (tombstones === true && bytes.length === 0 ? null : bytes);
-  return (line) => {
-    if (separator === undefined) return { topic, key: fixedKey, value: toValue(line), partition, headers };
-    const at = Buffer.from(line.buffer, line.byteOffset, line.byteLength).indexOf(separator);
-    if (at < 0) throw new UsageError(`a line has no separator ${JSON.stringify(keySeparator)}`);
-    const value = toValue(line.subarray(at + separator.length));
-    return { topic, key: line.subarray(0, at), value, partition, headers };
-  };
-}
-
-/** A tab is hard to type as an argument. */
-function withTabs(text: string): string {
-  return text.replaceAll('\\t', '\t');
-}
-
-interface Source {
-  readonly chunks: AsyncIterable<Uint8Array>;
-  /** Undefined for a pipe. */
-  readonly size: number | undefined;
-  readonly bytesRead: () => number;
-}
-
-async function openSource(terminal: Terminal, { file }: ProduceOptions): Promise<Source> {
-  const size = file === undefined ? undefined : (await stat(file)).size;
-  const stream = file === undefined ? terminal.stdin : createReadStream(file, { highWaterMark: 256 * 1024 });
-  terminal.interrupted.addEventListener('abort', () => stream.destroy(), { once: true });
-  let bytes = 0;
-  async function* count(): AsyncGenerator<Uint8Array> {
-    for await (const chunk of stream) {
-      const piece = typeof chunk === 'string' ? Buffer.from(chunk) : (chunk as Uint8Array);
-      bytes += piece.length;
-      yield piece;
-    }
-  }
-  return { chunks: count(), size, bytesRead: () => bytes };
-}
-
-function note(extents: Map<number, Extent>, { partition, baseOffset = 0, recordCount }: DeliveryReport): void {
-  const last = baseOffset + recordCount - 1;
-  const extent = extents.get(partition);
-  if (extent === undefined) {
-    extents.set(partition, { partition, records: recordCount, first: baseOffset, last });
-    return;
-  }
-  extent.records += recordCount;
-  extent.first = Math.min(extent.first, baseOffset);
-  extent.last = Math.max(extent.last, last);
+  readonly compression?: CompressionName;
+  readonly acks?: Acks;
 }
 
 const columns: Column<Extent>[] = [
@@ -187,13 +31,136 @@ const columns: Column<Extent>[] = [
   { title: 'LAST', value: ({ last }) => last, align: 'right' },
 ];
 
-async function printExtents(
+export async function produce(terminal: Terminal, topic: string, options: ProduceOptions): Promise<void> {
+  const reader = new RecordReader(topic, options);
+  using source = await openSource(options.file, terminal.stdin);
+  await withClient(terminal, options, async (client) => {
+    const startedAtMs = performance.now();
+    const upload = new Upload(client, {
+      acks: options.acks ?? 'all',
+      compression: options.compression ?? 'none',
+      batchBytes: 512 * 1024,
+      lingerMs: terminal.isInteractive ? 5 : 20,
+      deliveryTimeoutMs: options.timeout,
+      ...reportRetries(terminal, options),
+    });
+    const stop = await sendAll(terminal, options, source, reader, upload);
+    const seconds = ((performance.now() - startedAtMs) / 1000).toFixed(1);
+    await say(terminal, options, `${countOf(upload.written, 'record')} to ${topic} in ${seconds} s`);
+    for (const note of reader.notes()) await say(terminal, options, note);
+    if (upload.written > 0) await warnIfExpired(terminal, options, client, topic, upload.oldestMs);
+    if (options.output !== 'none') await printRows(terminal, options.output, upload.extents, columns);
+
+    const resumeAt = (options.skip ?? 0) + upload.written;
+    if (upload.rejection !== undefined) throw rejected(upload.rejection, upload.failed, resumeAt);
+    if (stop instanceof InputError) throw badInput(stop, resumeAt, options);
+    if (stop !== undefined && !terminal.interrupted.aborted) throw stop;
+    // Ctrl-C is the normal way to end a stream such as `tail -f`, but it leaves a file unfinished.
+    if (stop !== undefined && source.size !== undefined) {
+      throw new Cancelled('interrupted before the end of the file', `rerun with --skip ${resumeAt} to resume`);
+    }
+  });
+}
+
+/** Returns the error that stopped the reading, or undefined at the end of the input. */
+async function sendAll(
   terminal: Terminal,
-  format: 'none' | 'table' | 'json' | 'ndjson',
-  extents: readonly Extent[],
+  options: ProduceOptions,
+  source: Source,
+  reader: RecordReader,
+  upload: Upload,
+): Promise<unknown> {
+  const signal = AbortSignal.any([terminal.interrupted, upload.rejected]);
+  const isStdin = (options.file ?? '-') === '-';
+  const isTyped = isStdin && terminal.isInteractive;
+  if (isTyped) await say(terminal, options, 'waiting for input: type one record per line, and press Ctrl-D to finish');
+  using _ = sayWhenIdle(terminal, options, () =>
+    isTyped || source.bytesRead() > 0 ? undefined : `waiting for input on ${isStdin ? 'stdin' : options.file}`,
+  );
+  const progress = await startProgress(terminal, options, source.size);
+  try {
+    for await (const records of reader.read(source.read(signal))) {
+      await upload.send(records, signal);
+      signal.throwIfAborted();
+      progress.update(source.bytesRead(), formatBytes(source.bytesRead()));
+    }
+    return undefined;
+  } catch (error) {
+    return error;
+  } finally {
+    await upload.close().finally(progress.stop);
+  }
+}
+
+function badInput({ message, advice }: InputError, resumeAt: number, options: ReadOptions): UsageError {
+  const fix = advice ?? 'fix that line';
+  if (resumeAt > 0) {
+    return new UsageError(
+      message,
+      `${fix}, then rerun with --skip ${resumeAt} to resume after the records already written`,
+    );
+  }
+  const isText = !(options.ndjson || options.jsonValues || options.raw);
+  return new UsageError(
+    message,
+    isText && advice !== undefined ? `${fix}; or pass --raw to store the lines unchanged` : fix,
+  );
+}
+
+/** `resumeAt` counts every record that was skipped or written, including any that followed the rejected one. */
+function rejected({ origin, error }: Rejection, failed: number, resumeAt: number): CommandError {
+  const failure = describeFailure(error);
+  const later = resumeAt - origin.index;
+  const advice = failure.advice === undefined ? [] : [failure.advice];
+  if (resumeAt > 0) advice.push(`rerun with --skip ${origin.index} to resume at that line`);
+  const details = failed > 1 ? [`  ${countOf(failed, 'record')} failed in all`] : [];
+  if (later > 0)
+    details.push(`  ${countOf(later, 'record')} after that line succeeded, and resuming would duplicate them`);
+  if (errorCatalogue[error.code].status === 'deadline_exceeded')
+    details.push('  records that timed out may have been written');
+  const message = `line ${origin.line}: ${failure.message}`;
+  return new CommandError({ ...failure, message, details, advice: advice.join('; ') || undefined });
+}
+
+/** Explains a stall, once for each error code. */
+function reportRetries(
+  terminal: Terminal,
+  options: ProduceOptions,
+): { readonly onDelivery: (report: DeliveryReport) => void; readonly onRetry: (report: RetryReport) => void } {
+  let sinceMs: number | undefined;
+  let reported: string | undefined;
+  return {
+    onDelivery: () => {
+      sinceMs = undefined;
+      reported = undefined;
+    },
+    onRetry: ({ error }) => {
+      sinceMs ??= performance.now();
+      if (error.code === reported || performance.now() - sinceMs < idleMs) return;
+      reported = error.code;
+      void say(terminal, options, `still trying: ${error.code}: ${error.message}`);
+    },
+  };
+}
+
+/** Retention goes by a record's own timestamp, so an import of old records can be deleted right after it is acknowledged. */
+async function warnIfExpired(
+  terminal: Terminal,
+  options: ProduceOptions,
+  { admin }: Client,
+  topic: string,
+  oldestMs: number,
 ): Promise<void> {
-  if (format === 'none') return;
-  const rows = extents.toSorted((a, b) => a.partition - b.partition);
-  if (format === 'table') await write(terminal.stdout, await formatTable(terminal, rows, columns));
-  else await printRows(terminal, format, rows, columns, (row) => row);
+  const ageMs = Date.now() - oldestMs;
+  if (ageMs < 60_000 || options.quiet === true) return;
+  const described = await ifAvailable(options, (bounds) => admin.describeTopic(topic, bounds));
+  const setting = (name: string): string => described?.config.find((entry) => entry.name === name)?.value ?? '';
+  const retentionMs = Number(setting('retention.ms'));
+  if (!setting('cleanup.policy').includes('delete') || retentionMs < 0 || ageMs < retentionMs) return;
+  const oldest = new Date(oldestMs).toISOString();
+  await say(
+    terminal,
+    options,
+    `warning: records as old as ${oldest} are past the topic's retention.ms and may be deleted soon`,
+  );
 }

@@ -1,10 +1,16 @@
-/** `fleetmq txn list | describe | abort`. */
-import type { TransactionSummary } from '@fleetmq/gen/client/producer';
-import { type Column, plainOf, printOne, printRows } from '../print.ts';
-import { type CommonOptions, confirm, listFormats, outputOf, withClient } from '../session.ts';
+/** `fleetmq txn`. */
+import {
+  DescribeTransactionResponseSchema,
+  type TransactionSummary,
+  TransactionSummarySchema,
+} from '@fleetmq/gen/client/producer';
+import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
+import { type Column, plainOf, printOne, printRows } from '../output/print.ts';
+import { countOf } from '../output/words.ts';
+import { type CommonOptions, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 
-export interface ListOptions extends CommonOptions {
+interface ListOptions extends CommonOptions {
   readonly prefix?: string;
   readonly open?: boolean;
 }
@@ -12,47 +18,42 @@ export interface ListOptions extends CommonOptions {
 const columns: Column<TransactionSummary>[] = [
   { title: 'TRANSACTIONAL ID', value: ({ transactionalId }) => transactionalId },
   { title: 'STATE', value: ({ state }) => state },
-  { title: 'FOR', value: ({ age }) => secondsOf(age), align: 'right' },
+  { title: 'AGE', value: ({ age }) => secondsOf(age), align: 'right' },
   { title: 'TIMEOUT', value: ({ timeout }) => secondsOf(timeout), align: 'right' },
   { title: 'PRODUCER', value: ({ producerId }) => producerId, align: 'right' },
   { title: 'EPOCH', value: ({ producerEpoch }) => producerEpoch, align: 'right' },
 ];
 
 export async function listTransactions(terminal: Terminal, options: ListOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const { TransactionSummarySchema } = await import('@fleetmq/gen/client/producer');
-  await withClient(terminal, options, async ({ admin }) => {
-    const { prefix = '', open = false } = options;
-    const found = await admin.transactions.list({ prefix, openOnly: open });
-    await printRows(terminal, format, found, columns, (each) => plainOf(TransactionSummarySchema, each));
-  });
+  const { prefix = '', open = false } = options;
+  const found = await withClient(terminal, options, ({ admin }) => admin.transactions.list({ prefix, openOnly: open }));
+  await printRows(terminal, options.output, found, columns, (each) => plainOf(TransactionSummarySchema, each));
 }
 
 export async function describeTransaction(terminal: Terminal, id: string, options: CommonOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  const { DescribeTransactionResponseSchema } = await import('@fleetmq/gen/client/producer');
-  await withClient(terminal, options, async ({ admin }) => {
-    const described = await admin.transactions.describe(id);
-    await printOne(terminal, format, plainOf(DescribeTransactionResponseSchema, described), () => {
-      const { transaction, partitions, groups } = described;
-      const places = partitions.map(({ topic, partition }) => `  ${topic}-${partition}\n`);
-      const committed = groups.map((group) => `  offsets of group ${group}\n`);
-      return `${id}: ${transaction?.state} for ${secondsOf(transaction?.age)}\n${[...places, ...committed].join('')}`;
-    });
-  });
+  const described = await withClient(terminal, options, ({ admin }) => admin.transactions.describe(id));
+  const { transaction, partitions, groups } = described;
+  await printOne(terminal, options.output, plainOf(DescribeTransactionResponseSchema, described), () => [
+    `${id}: ${transaction?.state} for ${secondsOf(transaction?.age)}`,
+    ...partitions.map(({ topic, partition }) => `  ${topic}-${partition}`),
+    ...groups.map((group) => `  offsets of group ${group}`),
+  ]);
 }
 
-export interface AbortOptions extends CommonOptions {
-  readonly yes?: boolean;
-}
-
-export async function abortTransaction(terminal: Terminal, id: string, options: AbortOptions): Promise<void> {
-  const format = outputOf(options, listFormats, 'table');
-  await confirm(terminal, `Abort the open transaction of ${id}? What it has written will never count.`, options.yes);
+export async function abortTransaction(terminal: Terminal, id: string, options: DestructiveOptions): Promise<void> {
+  const action = `abort the open transaction of ${id}`;
+  requireConfirmable(terminal, options, action);
   await withClient(terminal, options, async ({ admin }) => {
+    const { partitions } = await admin.transactions.describe(id);
+    const plan = {
+      action: `${action} and discard its writes to ${countOf(partitions.length, 'partition')}`,
+      plain: { transactionalId: id, aborted: false, partitions: partitions.length },
+    };
+    if (!(await confirm(terminal, options, plan))) return;
     const aborted = await admin.transactions.abort(id);
-    const text = aborted ? `the transaction of ${id} is aborted\n` : `${id} has no open transaction\n`;
-    await printOne(terminal, format, { transactionalId: id, aborted }, () => text);
+    await printOne(terminal, options.output, { transactionalId: id, aborted }, () => [
+      aborted ? `the transaction of ${id} is aborted` : `${id} has no open transaction`,
+    ]);
   });
 }
 

@@ -1,4 +1,4 @@
-/** A fleet that `fleetmq dev` runs for the tests of a file, and commands that are given to it. */
+/** A cluster that `fleetmq dev` runs for the tests of one file. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -6,12 +6,11 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { run } from '../program.ts';
-import { testTerminal } from './terminal.ts';
+import { type Commands, commandsFor } from './terminal.ts';
 
 const main = fileURLToPath(new URL('../main.ts', import.meta.url));
 
-/** What `dev` says once all processes serve. */
+/** What `dev` prints when every process is ready. */
 interface Ready {
   readonly gateway: { readonly url: string; readonly pid: number };
   readonly brokers: readonly { readonly client: string; readonly pid: number }[];
@@ -19,18 +18,11 @@ interface Ready {
   readonly data: string;
 }
 
-export interface DevFleet {
+export interface DevFleet extends Commands {
   readonly dev: ChildProcess;
-  /** Its data, and room for files of the tests. */
+  /** The data directory. Tests can put their own files there too. */
   readonly folder: string;
   readonly ready: Ready;
-  /** Runs `fleetmq ARGS` in this process. */
-  execute(
-    args: string[],
-    stdin?: string,
-  ): Promise<{ readonly code: number; readonly out: string; readonly err: string }>;
-  /** The same for what must not fail; answers what it has printed. */
-  succeed(args: string[], stdin?: string): Promise<string>;
   stop(): Promise<void>;
 }
 
@@ -63,19 +55,4 @@ async function readyLine(dev: ChildProcess): Promise<Ready> {
     await Promise.race([once(dev.stdout as NodeJS.ReadableStream, 'data'), once(dev, 'exit')]);
   }
   return JSON.parse(lines.join('')) as Ready;
-}
-
-function commandsFor(url: string): Pick<DevFleet, 'execute' | 'succeed'> {
-  const execute: DevFleet['execute'] = async (args, stdin) => {
-    const env = { FLEETMQ_URL: url };
-    const terminal = testTerminal(stdin === undefined ? { env } : { env, stdin });
-    const code = await run(terminal, args);
-    return { code, out: terminal.out(), err: terminal.err() };
-  };
-  const succeed: DevFleet['succeed'] = async (args, stdin) => {
-    const { code, out, err } = await execute(args, stdin);
-    assert.equal(code, 0, `${args.join(' ')}: ${err}`);
-    return out;
-  };
-  return { execute, succeed };
 }

@@ -1,13 +1,13 @@
-/** Where the members of a local fleet listen and keep their data, and the flags that tell each of them so. */
+/** The addresses and data directories of a local cluster, and the flags that configure each process with them. */
 import * as path from 'node:path';
 import type { FleetPorts } from './fleet-ports.ts';
 import type { FleetRole } from './service-process.ts';
 
 export interface FleetPlanOptions {
   readonly ports: FleetPorts;
-  /** Below it: `controller-1`, `broker-1`, ... */
+  /** Holds `controller-1`, `broker-1`, ... */
   readonly dataFolder: string;
-  /** Where a member listens and is reached. Default 127.0.0.1. */
+  /** The host that a process listens on. Default 127.0.0.1. */
   readonly hostOf?: ((role: FleetRole, id: number) => string) | undefined;
 }
 
@@ -35,7 +35,7 @@ export class FleetPlan {
     );
   }
 
-  /** `--key=value` for each setting that a member cannot do without. */
+  /** `--key=value` for each setting that a process requires. */
   flagsOf(role: FleetRole, id: number): readonly string[] {
     const { gateway, brokers, controllers } = this.#options.ports;
     const peers = this.controllerAddresses.map((address, index) => `${index + 1}@${address}`);

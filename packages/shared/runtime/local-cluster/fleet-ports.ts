@@ -1,10 +1,10 @@
 /**
- * Which port each process of a local fleet listens on: by a fixed plan from one base port, or free ones. All are chosen before
- * the first process starts, since controllers must know each other's, and a process that is started again keeps its own.
+ * Chooses the ports of a local cluster, either by a fixed plan from a base port or from unused ports. All are chosen before the first
+ * process starts, because controllers must know each other's ports, and a restarted process keeps its own.
  *
- * Plan for base 7600: gateway 7600 (ops 7609); broker n 7600 + 10n (internal +1, ops +9); controller n 7700 + 10n + 1 (ops 7700
- * + 10n + 9). Free ports are found by binding them all at once and letting go: another program may take one in between,
- * and then the start fails with "port in use".
+ * For base 7600, the gateway uses 7600 (ops 7609), broker n 7600 + 10n (internal +1, ops +9), and controller n 7701 + 10n (ops
+ * 7709 + 10n). Unused ports are found by binding them all and releasing them. If another program takes one in between, the start
+ * fails with "port in use".
  */
 import * as net from 'node:net';
 import { DomainError } from '@fleetmq/shared';
@@ -63,7 +63,7 @@ export function plannedPorts(base: number, size: FleetSize): FleetPorts {
   };
 }
 
-/** Ports of 127.0.0.1 that nobody listens on now; no two calls of one process get the same ones. */
+/** Unused ports on 127.0.0.1. Successive calls in one process return different ports. */
 export async function freePorts(size: FleetSize): Promise<FleetPorts> {
   const servers = await listenAnywhere(2 + 3 * size.brokers + 2 * size.controllers);
   const ports = servers.map((server) => (server.address() as net.AddressInfo).port);
@@ -76,15 +76,14 @@ export async function freePorts(size: FleetSize): Promise<FleetPorts> {
   };
 }
 
-/** Below the ranges from which systems take ports for connections: whoever starts again finds its port free. */
+/** Below the ephemeral port ranges, so that an outgoing connection never takes the port of a process that is restarting. */
 const range = { first: 15_000, count: 17_000 };
 let turn = Math.floor(nodeRandom.next() * range.count);
 
 async function listenAnywhere(count: number): Promise<readonly net.Server[]> {
   const servers: net.Server[] = [];
   for (let tries = 0; servers.length < count; tries++) {
-    if (tries === range.count)
-      throw new DomainError('LIMIT_EXCEEDED', `${count} ports are wanted, and too few are free`);
+    if (tries === range.count) throw new DomainError('LIMIT_EXCEEDED', `cannot find ${count} free ports`);
     turn = (turn + 1) % range.count;
     const server = await listenOn(range.first + turn);
     if (server !== undefined) servers.push(server);
@@ -92,7 +91,7 @@ async function listenAnywhere(count: number): Promise<readonly net.Server[]> {
   return servers;
 }
 
-/** Undefined when somebody else does. */
+/** Resolves with undefined if the port is in use. */
 function listenOn(port: number): Promise<net.Server | undefined> {
   const server = net.createServer();
   return new Promise((resolve) => {

@@ -1,9 +1,9 @@
 /**
- * A whole fleet as processes on this machine: controllers, brokers, a gateway, in open mode on the loopback interface, or on
- * whatever hosts the caller has. For `fleetmq dev`, tests and benches; it restarts nothing by itself.
+ * Runs a cluster as local processes: controllers, brokers and a gateway, in open mode, on the loopback interface or on hosts that the
+ * caller provides. `fleetmq dev`, tests and benchmarks use it. It never restarts a process automatically.
  *
- * All start together: brokers and gateways wait for their controllers by themselves, as they do anywhere. A start that fails
- * stops what was started. Stop order: gateway, brokers (together), controllers. Below `dataFolder`: `controller-1`, `broker-1`, ..., `logs`.
+ * All processes start together, because brokers and gateways wait for their controllers. A failed start stops whatever was started.
+ * The stop order is the gateway, then all brokers, then the controllers. `dataFolder` holds `controller-1`, `broker-1`, ... and `logs`.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -19,27 +19,27 @@ export interface FleetProcessesOptions {
   readonly brokers?: number;
   /** Default true. */
   readonly gateway?: boolean;
-  /** Is made if it is not there. */
+  /** Created if it does not exist. */
   readonly dataFolder: string;
   /** A base port for the fixed plan (see fleet-ports.ts), or 'free'. Default 'free'. */
   readonly ports?: number | 'free';
   /** Path of a role's `main.ts`. */
   readonly entryPoint: (role: FleetRole) => string;
-  /** More flags per role, such as `--log.level=debug`; the last of a name counts. A function is asked at each start of a process. */
+  /** More flags per role, such as `--log.level=debug`; the last value of a flag wins. A function is called each time a process starts. */
   readonly flags?: Partial<Readonly<Record<FleetRole, readonly string[] | ((id: number) => readonly string[])>>>;
-  /** Where a member listens and is reached; with others than the loopback interface `ports` must be a base port. Default 127.0.0.1. */
+  /** The host that a process listens on. For any other interface than loopback, `ports` must be a base port. Default 127.0.0.1. */
   readonly hostOf?: (role: FleetRole, id: number) => string;
-  /** What a member is started through (see ServiceProcessOptions.through), asked at each of its starts. Default: nothing. */
+  /** A wrapper command for a process (see ServiceProcessOptions.through), called each time it starts. Default: none. */
   readonly throughOf?: (role: FleetRole, id: number) => readonly string[];
-  /** Of one process. Default 60 s. */
+  /** How long each process may take to become ready. Default 60 s. */
   readonly startTimeoutMs?: number;
-  /** Of one process, before it is killed. Default 75 s. */
+  /** How long each process may take to stop before it is killed. Default 75 s. */
   readonly stopTimeoutMs?: number;
-  /** Hears of each process that was started, before it is ready. */
+  /** Called for each process once it is spawned, before it is ready. */
   readonly onStarted?: (member: ServiceProcess) => void;
-  /** Hears of processes that end without having been told to. */
+  /** Called when a process exits without having been stopped or killed through this class. */
   readonly onUnexpectedEnd?: (member: ServiceProcess, end: ProcessEnd) => void;
-  /** Breaks off the start. */
+  /** Aborts the start. */
   readonly signal?: AbortSignal;
   /** Default: the running executable. */
   readonly node?: string;
@@ -61,13 +61,26 @@ export async function startFleetProcesses(options: FleetProcessesOptions): Promi
   }
 }
 
-/** INVALID_CONFIG when the folder is of a fleet with more or fewer controllers: who they are was settled by their first start. */
+/** @throws DomainError INVALID_CONFIG if the directory has a different number of controllers, since their first start fixed the quorum. */
 export function checkDataFolder(dataFolder: string, { controllers }: Pick<FleetSize, 'controllers'>): void {
+  const known = idsIn(dataFolder, 'controller').length;
+  if (known !== 0 && known !== controllers) throw sizeMismatch(dataFolder, 'controllers', known, controllers);
+}
+
+/** @throws DomainError INVALID_CONFIG if the directory has brokers that would not be started, leaving their partitions offline. */
+export function checkBrokerCount(dataFolder: string, { brokers }: Pick<FleetSize, 'brokers'>): void {
+  const known = Math.max(0, ...idsIn(dataFolder, 'broker'));
+  if (known > brokers) throw sizeMismatch(dataFolder, 'brokers', known, brokers);
+}
+
+function idsIn(dataFolder: string, role: FleetRole): number[] {
   const names = fs.existsSync(dataFolder) ? fs.readdirSync(dataFolder) : [];
-  const known = names.filter((name) => /^controller-\d+$/.test(name)).length;
-  if (known === 0 || known === controllers) return;
-  const text = `controllers is ${controllers}, but the fleet in ${dataFolder} has ${known}: start as many, or use another folder`;
-  throw new DomainError('INVALID_CONFIG', text);
+  return names.flatMap((name) => new RegExp(`^${role}-(\\d+)$`).exec(name)?.[1] ?? []).map(Number);
+}
+
+function sizeMismatch(dataFolder: string, what: keyof FleetSize, known: number, wanted: number): DomainError {
+  const text = `${what} is ${wanted}, but the cluster in ${dataFolder} has ${known}: start as many, or use another data directory`;
+  return new DomainError('INVALID_CONFIG', text);
 }
 
 export class FleetProcesses implements AsyncDisposable {
@@ -75,7 +88,7 @@ export class FleetProcesses implements AsyncDisposable {
   readonly #options: FleetProcessesOptions;
   readonly #plan: FleetPlan;
   readonly #members = new Map<string, ServiceProcess>();
-  /** Members whose end somebody asked for. */
+  /** Processes that were asked to exit. */
   readonly #leaving = new Set<ServiceProcess>();
   #stopped: Promise<void> | undefined;
 
@@ -111,11 +124,11 @@ export class FleetProcesses implements AsyncDisposable {
   /** The running, or last, process of a role. INVALID_REQUEST when there never was one. */
   member(role: FleetRole, id = 1): ServiceProcess {
     const member = this.#members.get(keyOf(role, id));
-    if (member === undefined) throw new DomainError('INVALID_REQUEST', `the fleet has no ${role} ${id}`);
+    if (member === undefined) throw new DomainError('INVALID_REQUEST', `the cluster has no ${role} ${id}`);
     return member;
   }
 
-  /** Starts what is not running. `startFleetProcesses` does it. */
+  /** Starts every process. `startFleetProcesses` calls it. */
   async start(): Promise<void> {
     const { controllers, brokers } = this.ports;
     await Promise.all([
@@ -130,7 +143,7 @@ export class FleetProcesses implements AsyncDisposable {
     this.member(role, id).signal(signal);
   }
 
-  /** Ends one process with a signal (default SIGKILL) and waits for its end. */
+  /** Sends one process a signal (default SIGKILL) and waits for it to exit. */
   async kill(role: FleetRole, id: number, signal: NodeJS.Signals = 'SIGKILL'): Promise<ProcessEnd> {
     const member = this.member(role, id);
     this.#leaving.add(member);
@@ -138,14 +151,14 @@ export class FleetProcesses implements AsyncDisposable {
     return await member.ended;
   }
 
-  /** Starts a process again that has ended, on the same ports and data. Resolves when it is ready. */
+  /** Restarts a process with the same ports and data. Resolves when it is ready. */
   async restart(role: FleetRole, id: number): Promise<ServiceProcess> {
     const member = this.member(role, id);
     if (member.isRunning) await this.#stopMember(member);
     return await this.#start(role, id);
   }
 
-  /** Stops all, in order; waits for their ends. */
+  /** Stops every process, in order, and waits for them to exit. */
   stop(): Promise<void> {
     this.#stopped ??= this.#stop();
     return this.#stopped;
@@ -164,7 +177,7 @@ export class FleetProcesses implements AsyncDisposable {
 
   async #stopMember(member: ServiceProcess): Promise<void> {
     this.#leaving.add(member);
-    // A stopped process (SIGSTOP) hears of nothing else.
+    // A process that is paused by SIGSTOP does not handle SIGTERM.
     member.signal('SIGCONT');
     await member.stop(this.#options.stopTimeoutMs ?? 75_000);
   }

@@ -1,10 +1,10 @@
 /**
- * One service as a child process: started, known to be ready by the JSON line on its stdout, signalled, waited for. Its stderr
- * (the log) goes to a file; a start that fails is reported with what the service itself said there.
+ * One service as a child process. It is ready when it prints a line of JSON on stdout. Its log (stderr) goes to a file, and the
+ * error for a failed start quotes what the service wrote there.
  *
- * The child gets its own process group, so that Ctrl-C in a terminal reaches the parent alone, which then stops its children
- * in order. It inherits the environment without FLEETMQ_ variables: flags are its whole configuration. Its stdin is a pipe that nobody
- * writes to: it ends with the parent, and the child stops then, also when the parent was killed.
+ * The child has its own process group, so Ctrl-C in a terminal reaches only the parent, which then stops its children in order. It
+ * inherits the environment without the FLEETMQ_ variables, so flags are its only configuration. Its stdin is a pipe that closes when
+ * the parent exits or is killed, and the child then stops.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -45,7 +45,7 @@ const diskThreads = { UV_THREADPOOL_SIZE: '16' };
  */
 const nodeFlags = ['--disable-warning=ExperimentalWarning', '--max-semi-space-size=16'];
 
-/** Bytes of the log that are looked at for the reason of a failed start. */
+/** How much of the end of the log is searched for the reason for a failed start. */
 const logTailBytes = 64 * 1024;
 
 export class ServiceProcess {
@@ -102,13 +102,14 @@ export class ServiceProcess {
     return this.role === 'gateway' ? 'the gateway' : `${this.role} ${this.id}`;
   }
 
-  /** Resolves when the service serves. INVALID_CONFIG or NOT_AVAILABLE with the service's own words when it ends before. */
+  /** Resolves when the service is ready. If it exits first, throws INVALID_CONFIG or NOT_AVAILABLE with the reason from its log. */
   async ready(timeoutMs: number, signal?: AbortSignal): Promise<void> {
     const deadline = AbortSignal.timeout(timeoutMs);
     const cut = signal === undefined ? deadline : AbortSignal.any([deadline, signal]);
     const outcome = await Promise.race([this.#firstLine, this.ended, aborted(cut)]);
     if (outcome === 'aborted') {
-      if (signal?.aborted === true) throw new DomainError('CANCELLED', `${this.name} was not waited for`);
+      if (signal?.aborted === true)
+        throw new DomainError('CANCELLED', `${this.name} was still starting when the wait was cancelled`);
       throw new DomainError('TIMEOUT', `${this.name} was not ready after ${timeoutMs} ms; its log: ${this.logFile}`);
     }
     if (outcome === undefined || !('ready' in outcome)) throw this.#failedStart(await this.ended);
@@ -132,7 +133,7 @@ export class ServiceProcess {
   async #readFirstLine(): Promise<ReadyLine | undefined> {
     const { stdout } = this.#child;
     if (stdout === null) return undefined;
-    stdout.on('error', () => undefined); // Its end is told by `ended`.
+    stdout.on('error', () => undefined); // `ended` reports the exit.
     let first: ReadyLine | undefined;
     for await (const line of createInterface({ input: stdout })) {
       first = parseReadyLine(line);

@@ -1,0 +1,93 @@
+/**
+ * Shell completion. The scripts pass the line up to the cursor to `fleetmq __complete`, which looks it up in the command tree, so
+ * new commands and options are completed without any change here.
+ */
+import type { Command, Option } from 'commander';
+import { type ConnectionOptions, withClient } from '../session.ts';
+import { type Terminal, write } from '../terminal.ts';
+
+const scripts = {
+  bash: `_fleetmq() {
+  COMPREPLY=()
+  local word
+  while IFS= read -r word; do COMPREPLY+=("$word"); done < <(fleetmq __complete "\${COMP_LINE:0:COMP_POINT}" 2>/dev/null)
+}
+complete -o default -F _fleetmq fleetmq
+`,
+  zsh: `#compdef fleetmq
+_fleetmq() {
+  local -a found
+  found=(\${(f)"$(fleetmq __complete "\${words[1,CURRENT-1]} $PREFIX" 2>/dev/null)"})
+  if (( $#found )); then compadd -a found; else _files; fi
+}
+if [[ $funcstack[1] == _fleetmq ]]; then _fleetmq; else compdef _fleetmq fleetmq; fi
+`,
+  fish: `complete -c fleetmq -f -a '(fleetmq __complete (commandline -cp | string collect) 2>/dev/null)'
+complete -c fleetmq -n 'contains -- (commandline -opc)[-1] -f --file --data' -F
+`,
+};
+
+const lookupTimeoutMs = 1000;
+
+export async function printScript(terminal: Terminal, shell: keyof typeof scripts): Promise<void> {
+  await write(terminal.stdout, scripts[shell]);
+}
+
+/** Prints the candidates for the last word of `line`, one per line. */
+export async function complete(terminal: Terminal, program: Command, line: string): Promise<void> {
+  const words = line.trimStart().split(/\s+/).slice(1);
+  const prefix = words.pop() ?? '';
+  const candidates = await candidatesAt(terminal, locate(program, words), prefix);
+  // bash inserts a candidate unquoted, and a group id can contain any character.
+  const matches = candidates.filter((word) => word.startsWith(prefix) && /^[\w.@/+-]+$/.test(word));
+  await write(terminal.stdout, matches.map((word) => `${word}\n`).join(''));
+}
+
+interface Cursor {
+  command: Command;
+  /** The option whose value comes next. */
+  option: Option | undefined;
+  argumentCount: number;
+  /** The option values so far, by long name. */
+  readonly values: Map<string, string>;
+}
+
+function locate(program: Command, words: readonly string[]): Cursor {
+  const cursor: Cursor = { command: program, option: undefined, argumentCount: 0, values: new Map() };
+  for (const word of words.flatMap((each) => /^(--[\w-]+)=(.*)$/.exec(each)?.slice(1) ?? each)) {
+    const { command, option } = cursor;
+    const child = command.commands.find((each) => [each.name(), ...each.aliases()].includes(word));
+    cursor.option = undefined;
+    if (option !== undefined) cursor.values.set(option.name(), word.replace(/^["']|["']$/g, ''));
+    else if (child !== undefined) cursor.command = child;
+    else if (!word.startsWith('-')) cursor.argumentCount++;
+    else cursor.option = command.options.find(({ short, long, required }) => required && [short, long].includes(word));
+  }
+  return cursor;
+}
+
+async function candidatesAt(terminal: Terminal, cursor: Cursor, prefix: string): Promise<readonly string[]> {
+  const { command, option, argumentCount, values } = cursor;
+  const help = command.createHelp();
+  if (option === undefined && prefix.startsWith('-'))
+    return help.visibleOptions(command).flatMap(({ long }) => long ?? []);
+  if (command.commands.length > 0) return help.visibleCommands(command).map((each) => each.name());
+  const slot = option ?? command.registeredArguments[argumentCount];
+  const connection = { url: values.get('url'), brokers: values.get('brokers'), timeout: lookupTimeoutMs, quiet: true };
+  return slot?.argChoices ?? (await namesOf(terminal, connection, slot?.name(), prefix));
+}
+
+/** An argument or option called `topic` or `group` is completed from the cluster. */
+async function namesOf(
+  terminal: Terminal,
+  connection: ConnectionOptions,
+  kind: string | undefined,
+  prefix: string,
+): Promise<readonly string[]> {
+  if (kind !== 'topic' && kind !== 'group') return [];
+  return await withClient(terminal, connection, async ({ admin }) =>
+    kind === 'topic'
+      ? (await admin.listTopics({ prefix })).map(({ name }) => name)
+      : (await admin.groups.list({ prefix })).map(({ groupId }) => groupId),
+  );
+}

@@ -1,0 +1,99 @@
+/** `fleetmq group seek` and `delete`, which change or discard a group's committed offsets. */
+import type { Admin, PartitionRef } from '@fleetmq/client';
+import { formatTopicPartition } from '@fleetmq/shared';
+import type { Position } from '../arguments/parse.ts';
+import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
+import { Unhealthy, UsageError } from '../failure.ts';
+import { say } from '../output/notices.ts';
+import { type Column, printRows } from '../output/print.ts';
+import { countOf, formatPosition } from '../output/words.ts';
+import { type CommonOptions, ifAvailable, sayDone, sayIfDryRun, withClient } from '../session.ts';
+import type { Terminal } from '../terminal.ts';
+
+interface SeekOptions extends CommonOptions {
+  readonly to: Position;
+  readonly topic?: readonly string[];
+  readonly partition?: readonly number[];
+  readonly dryRun?: boolean;
+}
+
+interface Seek extends PartitionRef {
+  readonly offset: number | undefined;
+  readonly previousOffset: number | undefined;
+  readonly error: string | undefined;
+  readonly message: string | undefined;
+}
+
+const seekColumns: Column<Seek>[] = [
+  { title: 'TOPIC', value: ({ topic }) => topic },
+  { title: 'PARTITION', value: ({ partition }) => partition, align: 'right' },
+  { title: 'OFFSET', value: ({ offset, error }) => error ?? offset ?? 'none', align: 'right' },
+  { title: 'PREVIOUS', value: ({ previousOffset }) => previousOffset ?? 'none', align: 'right' },
+];
+
+/** It does not ask for confirmation: it prints the previous offsets, with which a mistake can be undone. */
+export async function seekGroup(terminal: Terminal, id: string, options: SeekOptions): Promise<void> {
+  const { to, topic: topics = [], partition: numbers, dryRun = false } = options;
+  if (numbers !== undefined && topics.length === 0) throw new UsageError('--partition needs --topic');
+  await withClient(terminal, options, async ({ admin }) => {
+    const partitions = await partitionsOf(admin, topics, numbers);
+    const { lags = [] } = (await ifAvailable(options, (bounds) => admin.groups.describe(id, bounds))) ?? {};
+    const previous = new Map(
+      lags.map((lag) => [keyOf(lag.topicPartition as PartitionRef), Number(lag.committedOffset)]),
+    );
+    const seeks = (await admin.groups.reset(id, to, { partitions, dryRun })).map(
+      ({ topic, partition, offset, error }): Seek => ({
+        topic,
+        partition,
+        offset,
+        previousOffset: previous.get(keyOf({ topic, partition })),
+        error: error?.code,
+        message: error?.message,
+      }),
+    );
+    await printRows(terminal, options.output, seeks, seekColumns);
+    await say(terminal, options, `from ${formatPosition(to)}, group ${id} ${describeEffect(seeks)}`);
+    await sayIfDryRun(terminal, options);
+    const failed = seeks.filter(({ error }) => error !== undefined);
+    if (failed.length > 0)
+      throw new Unhealthy(`could not reset ${countOf(failed.length, 'partition')}: ${failed[0]?.message}`);
+  });
+}
+
+function describeEffect(seeks: readonly Seek[]): string {
+  let skipped = 0;
+  let replayed = 0;
+  for (const { offset, previousOffset, error } of seeks) {
+    if (offset === undefined || previousOffset === undefined || error !== undefined) continue;
+    if (offset > previousOffset) skipped += offset - previousOffset;
+    else replayed += previousOffset - offset;
+  }
+  return `skips ${countOf(skipped, 'record')} and reads ${countOf(replayed, 'record')} again`;
+}
+
+function keyOf({ topic, partition }: PartitionRef): string {
+  return formatTopicPartition(topic, partition);
+}
+
+async function partitionsOf(
+  admin: Admin,
+  topics: readonly string[],
+  numbers: readonly number[] | undefined,
+): Promise<PartitionRef[]> {
+  if (numbers !== undefined) return topics.flatMap((topic) => numbers.map((partition) => ({ topic, partition })));
+  const listings = await Promise.all(topics.map((topic) => admin.listOffsets(topic, 'earliest')));
+  return listings.flat().map(({ topic, partition }) => ({ topic, partition }));
+}
+
+export async function deleteGroup(terminal: Terminal, id: string, options: DestructiveOptions): Promise<void> {
+  const action = `delete group ${id} and its committed offsets`;
+  requireConfirmable(terminal, options, action);
+  await withClient(terminal, options, async ({ admin }) => {
+    const { lags } = await admin.groups.describe(id);
+    const plain = { groupId: id, deleted: false, partitions: lags.length };
+    if (!(await confirm(terminal, options, { action: `${action} in ${countOf(lags.length, 'partition')}`, plain })))
+      return;
+    await admin.groups.delete(id);
+    await sayDone(terminal, options, `deleted group ${id}`, { groupId: id, deleted: true });
+  });
+}

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { create } from '@bufbuild/protobuf';
+import { BrokerState } from '@fleetmq/gen/common/metadata';
+import { DescribeClusterResponseSchema } from '@fleetmq/gen/controller/admin';
+import { reportOf } from './health.ts';
+
+const leader = { controllerId: 1, leader: true, voter: true, active: true, matchIndex: 90n };
+const broker = (id: number, state: BrokerState) => ({ broker: { id }, state });
+
+test('a cluster is judged by what its controllers report', () => {
+  const follower = { controllerId: 2, voter: true, active: true, matchIndex: 88n };
+  const cases = [
+    [{ controllers: [leader, follower], brokers: [broker(1, BrokerState.ACTIVE)] }, []],
+    [{ controllers: [leader, { ...follower, active: false }] }, ['controller 2 is unreachable']],
+    [
+      { controllers: [leader, { ...follower, voter: false, promoting: true }] },
+      ['controller 2 is catching up: 2 entries behind'],
+    ],
+    [{ controllers: [leader, { ...follower, voter: false }] }, []],
+    [{ controllers: [leader], brokers: [broker(7, BrokerState.FENCED)] }, ['broker 7 is fenced']],
+    [
+      { controllers: [leader], offlinePartitionCount: 3, underReplicatedPartitionCount: 4 },
+      ['3 partitions without a leader', '4 under-replicated partitions'],
+    ],
+    [
+      {
+        controllers: [leader],
+        failedReplicas: [{ topicPartition: { topic: 'orders', partition: 3 }, brokerId: 2, reason: 'EIO' }],
+      },
+      ['the log of orders-3 on broker 2 has failed: EIO'],
+    ],
+  ] as const;
+  for (const [cluster, problems] of cases) {
+    const report = reportOf(create(DescribeClusterResponseSchema, structuredClone(cluster) as never));
+    assert.deepEqual(report.problems, problems);
+    assert.equal(report.healthy, problems.length === 0);
+    assert.equal(report.leaderId, 1);
+  }
+});

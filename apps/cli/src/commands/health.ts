@@ -1,0 +1,110 @@
+/** `fleetmq cluster health`: judges a cluster by what its controllers report. */
+import type { ClusterDescription } from '@fleetmq/client';
+import { BrokerState } from '@fleetmq/gen/common/metadata';
+import type { FailedReplica } from '@fleetmq/gen/controller/admin';
+import { isDomainError } from '@fleetmq/shared';
+import { Cancelled, Unhealthy } from '../failure.ts';
+import { printOne } from '../output/print.ts';
+import { countOf } from '../output/words.ts';
+import { type CommonOptions, pause, withClient } from '../session.ts';
+import type { Terminal } from '../terminal.ts';
+import { brokerStates, lagOf } from './node-tables.ts';
+
+interface HealthOptions extends CommonOptions {
+  readonly watch?: boolean;
+  readonly exitWhenHealthy?: boolean;
+  readonly interval: number;
+}
+
+interface HealthReport {
+  readonly healthy: boolean;
+  /** One line for each problem. */
+  readonly problems: readonly string[];
+  readonly leaderId: number;
+  readonly controllers: readonly { readonly id: number; readonly voter: boolean; readonly behind: string }[];
+  readonly activeBrokers: number;
+  readonly brokers: number;
+  readonly offlinePartitions: number;
+  readonly underReplicatedPartitions: number;
+  readonly failedReplicas: number;
+}
+
+const failedReplicasShown = 10;
+
+/** While watching, JSON output is one line per change, the same as NDJSON. */
+export async function clusterHealth(terminal: Terminal, options: HealthOptions): Promise<void> {
+  const { output, watch = false, exitWhenHealthy = false, interval } = options;
+  const isWatching = watch || exitWhenHealthy;
+  const format = isWatching && output === 'json' ? 'ndjson' : output;
+  await withClient(terminal, { ...options, waitsForGateway: isWatching }, async ({ admin }) => {
+    let last: HealthReport | undefined;
+    let printed = '';
+    do {
+      const report = await admin
+        .describeCluster({ signal: terminal.interrupted })
+        .then(reportOf, (error: unknown) => withoutResponse(error, last, terminal.interrupted.aborted));
+      last = report;
+      const lines = formatReport(report);
+      const shown = JSON.stringify(format === 'table' ? lines : report);
+      const isOpen = shown === printed || (await printOne(terminal, format, report, () => lines));
+      printed = shown;
+      if (!isWatching && !report.healthy) throw new Unhealthy(report.problems.join('; '));
+      if (exitWhenHealthy ? report.healthy : !watch || !isOpen) return;
+    } while (await pause(terminal, interval));
+    if (exitWhenHealthy) throw new Cancelled('interrupted before the cluster was healthy');
+  });
+}
+
+/** A watch reports unreachable controllers as a problem and continues. It fails only on its first check or on a permanent error. */
+function withoutResponse(error: unknown, last: HealthReport | undefined, isInterrupted: boolean): HealthReport {
+  if (last === undefined || !isDomainError(error)) throw error;
+  if (isInterrupted) return last;
+  if (!error.retriable && error.code !== 'TIMEOUT') throw error;
+  return { ...last, healthy: false, problems: [`the controllers are not responding: ${error.code}`] };
+}
+
+export function reportOf(cluster: ClusterDescription): HealthReport {
+  const { controllers, brokers, offlinePartitionCount, underReplicatedPartitionCount, failedReplicas } = cluster;
+  const problems: string[] = [];
+  for (const controller of controllers) {
+    const { controllerId, active, voter, promoting } = controller;
+    const behind = lagOf(controller, controllers);
+    if (!active) problems.push(`controller ${controllerId} is unreachable`);
+    else if (!voter && promoting) problems.push(`controller ${controllerId} is catching up: ${behind} entries behind`);
+  }
+  for (const { broker, state } of brokers) {
+    if (state !== BrokerState.ACTIVE) problems.push(`broker ${broker?.id} is ${brokerStates[state]}`);
+  }
+  if (offlinePartitionCount > 0) problems.push(`${countOf(offlinePartitionCount, 'partition')} without a leader`);
+  if (underReplicatedPartitionCount > 0)
+    problems.push(countOf(underReplicatedPartitionCount, 'under-replicated partition'));
+  problems.push(...failedReplicas.slice(0, failedReplicasShown).map(describeFailed));
+  if (failedReplicas.length > failedReplicasShown) {
+    problems.push(countOf(failedReplicas.length - failedReplicasShown, 'more failed log'));
+  }
+  return {
+    healthy: problems.length === 0,
+    problems,
+    leaderId: controllers.find(({ leader }) => leader)?.controllerId ?? 0,
+    controllers: controllers.map((each) => ({
+      id: each.controllerId,
+      voter: each.voter,
+      behind: String(lagOf(each, controllers)),
+    })),
+    activeBrokers: brokers.filter(({ state }) => state === BrokerState.ACTIVE).length,
+    brokers: brokers.length,
+    offlinePartitions: offlinePartitionCount,
+    underReplicatedPartitions: underReplicatedPartitionCount,
+    failedReplicas: failedReplicas.length,
+  };
+}
+
+export function describeFailed({ topicPartition, brokerId, reason }: FailedReplica): string {
+  return `the log of ${topicPartition?.topic}-${topicPartition?.partition} on broker ${brokerId} has failed: ${reason}`;
+}
+
+function formatReport({ healthy, problems, leaderId, controllers, activeBrokers, brokers }: HealthReport): string[] {
+  const voters = countOf(controllers.filter(({ voter }) => voter).length, 'voting controller');
+  const summary = `${voters}, led by ${leaderId}; ${activeBrokers} of ${countOf(brokers, 'broker')} active`;
+  return [`${healthy ? 'healthy' : 'not healthy'}: ${summary}`, ...problems.map((each) => `  ${each}`)];
+}

@@ -1,0 +1,77 @@
+/** `fleetmq topic delete-records` and `delete`. Both count the records that they would delete before they ask. */
+import type { Admin, OffsetListing, PartitionRef } from '@fleetmq/client';
+import { DomainError } from '@fleetmq/shared';
+import type { Position } from '../arguments/parse.ts';
+import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
+import { UsageError } from '../failure.ts';
+import { say } from '../output/notices.ts';
+import { type Column, printRows } from '../output/print.ts';
+import { countOf, formatPosition, listOf } from '../output/words.ts';
+import { sayDone, withClient } from '../session.ts';
+import type { Terminal } from '../terminal.ts';
+import { describeTotal, measureLogs } from './topic-logs.ts';
+
+interface DeleteRecordsOptions extends DestructiveOptions {
+  readonly before: Position;
+  readonly partition?: readonly number[];
+}
+
+const startColumns: Column<OffsetListing>[] = [
+  { title: 'PARTITION', value: ({ partition }) => partition, align: 'right' },
+  { title: 'START', value: ({ offset }) => offset, align: 'right' },
+];
+
+/** The position is resolved to offsets before the prompt, so records that arrive while the user decides are kept. */
+export async function deleteRecords(terminal: Terminal, topic: string, options: DeleteRecordsOptions): Promise<void> {
+  const { before } = options;
+  if (before === 'earliest') throw new UsageError('--before takes latest, an offset or @TIME');
+  await withClient(terminal, options, async ({ admin }) => {
+    const target = options.partition?.map((partition) => ({ topic, partition })) ?? topic;
+    const starts = await admin.listOffsets(target, 'earliest');
+    const refs = starts.map(({ partition }) => ({ topic, partition }));
+    if (typeof before === 'number') await assertReached(admin, refs, before);
+    const ends =
+      typeof before === 'number'
+        ? refs.map((ref) => ({ ...ref, offset: before }))
+        : await admin.listOffsets(refs, before);
+    const cuts = ends.map(({ partition, offset }, index) => ({
+      partition,
+      beforeOffset: offset,
+      records: Math.max(0, offset - (starts[index]?.offset ?? 0)),
+    }));
+    const records = cuts.reduce((sum, cut) => sum + cut.records, 0);
+    const what = `${countOf(records, 'record')} before ${formatPosition(before)} from topic ${topic}`;
+    const plain = { topic, before, records, partitions: cuts };
+    if (!(await confirm(terminal, options, { action: `permanently delete ${what}`, plain }))) return;
+    const results = await admin.deleteRecords(
+      cuts.map(({ partition, beforeOffset }) => ({ topic, partition, beforeOffset })),
+    );
+    await printRows(terminal, options.output, results, startColumns);
+    await say(terminal, options, `deleted ${what}`);
+  });
+}
+
+/** An offset past the end of a partition is probably a mistake and must fail before any other partition loses records. */
+async function assertReached(admin: Admin, refs: readonly PartitionRef[], offset: number): Promise<void> {
+  const short = (await admin.listOffsets(refs, 'latest')).filter((end) => end.offset < offset);
+  if (short.length === 0) return;
+  const ends = listOf(short.map((end) => `partition ${end.partition} ends at ${end.offset}`));
+  throw new DomainError(
+    'OFFSET_OUT_OF_RANGE',
+    `nothing was deleted, because offset ${offset} is past the end: ${ends}`,
+  );
+}
+
+export async function deleteTopic(terminal: Terminal, name: string, options: DestructiveOptions): Promise<void> {
+  const action = `permanently delete topic ${name}`;
+  requireConfirmable(terminal, options, action);
+  await withClient(terminal, options, async ({ admin }) => {
+    const { topic } = await admin.describeTopic(name);
+    const logs = await measureLogs(admin, topic, options);
+    const contents = describeTotal(topic, logs);
+    const plan = { action: `${action} (${contents})`, plain: { topic: name, deleted: false, offsets: logs } };
+    if (!(await confirm(terminal, options, plan))) return;
+    await admin.deleteTopic(name);
+    await sayDone(terminal, options, `deleted topic ${name} (${contents})`, { topic: name, deleted: true });
+  });
+}

@@ -1,0 +1,47 @@
+/** Measures the logs of a topic for display. A partition whose leader is down is left out, so that the rest can still be shown. */
+import type { Admin } from '@fleetmq/client';
+import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
+import { countOf, formatBytes } from '../output/words.ts';
+import { type ConnectionOptions, ifAvailable } from '../session.ts';
+
+export interface LogExtent {
+  readonly partition: number;
+  readonly startOffset: number;
+  /** The high watermark. */
+  readonly endOffset: number;
+  /** The number of offsets, which includes transaction markers and compacted records. */
+  readonly records: number;
+  /** The size of the leader's copy. Undefined if the leader is too old to report it. */
+  readonly sizeBytes: number | undefined;
+}
+
+export async function measureLogs(
+  admin: Admin,
+  topic: TopicMetadata,
+  options: ConnectionOptions,
+): Promise<LogExtent[]> {
+  const byLeader = Map.groupBy(topic.partitions, ({ leaderId }) => leaderId);
+  byLeader.delete(0);
+  const measured = [...byLeader.values()].map((partitions) =>
+    ifAvailable(options, async (bounds) => {
+      const refs = partitions.map(({ partition }) => ({ topic: topic.name, partition }));
+      // The start is read first, so that it is never past the end.
+      const starts = await admin.listOffsets(refs, 'earliest', bounds);
+      const ends = await admin.listOffsets(refs, 'latest', bounds);
+      return ends.map(({ partition, offset: endOffset, sizeBytes }, index) => {
+        const startOffset = starts[index]?.offset ?? 0;
+        return { partition, startOffset, endOffset, records: endOffset - startOffset, sizeBytes };
+      });
+    }),
+  );
+  return (await Promise.all(measured)).flatMap((logs) => logs ?? []).sort((a, b) => a.partition - b.partition);
+}
+
+/** `1200 records, 3.5 MiB`. */
+export function describeTotal(topic: TopicMetadata, logs: readonly LogExtent[]): string {
+  const records = logs.reduce((sum, log) => sum + log.records, 0);
+  const bytes = logs.reduce((sum, log) => sum + (log.sizeBytes ?? Number.NaN), 0);
+  const missing = topic.partitions.length - logs.length;
+  const size = Number.isNaN(bytes) ? '' : `, ${formatBytes(bytes)}`;
+  return `${countOf(records, 'record')}${size}${missing > 0 ? `, not counting ${countOf(missing, 'unavailable partition')}` : ''}`;
+}

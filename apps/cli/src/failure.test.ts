@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DomainError } from '@fleetmq/shared';
+import { describeFailure, formatFailure, UsageError } from './failure.ts';
+
+test('a failure prints its code, the leader and advice', () => {
+  const failure = describeFailure(new DomainError('NOT_LEADER', 'broker 1 does not lead t-0', { leaderHint: '2@h:1' }));
+  assert.match(formatFailure(failure, false), /^error NOT_LEADER: broker 1 .*\n {2}leader: 2@h:1\n {2}try: .*leader/);
+  assert.equal(JSON.parse(formatFailure(failure, true)).error.leaderHint, '2@h:1');
+  assert.match(
+    formatFailure(describeFailure(new TypeError('a bug')), false),
+    /TypeError: a bug\n +at .*failure\.test\.ts/,
+  );
+});
+
+test("a server's text cannot add lines or escape sequences", () => {
+  const failure = describeFailure(new DomainError('NOT_LEADER', 'a\n  try: b\x1b[2J', { leaderHint: '\x9b\u202e' }));
+  assert.deepEqual(formatFailure(failure, false).split('\n').slice(0, 2), [
+    'error NOT_LEADER: a\\n  try: b\\x1b[2J',
+    '  leader: \\x9b\\u202e',
+  ]);
+  assert.match(formatFailure(failure, true), /^[ -~]+\n$/);
+});
+
+test('the error code decides the exit code', () => {
+  const codes = ['NOT_LEADER', 'TIMEOUT', 'UNAUTHORIZED', 'UNAUTHENTICATED', 'TOPIC_NOT_FOUND', 'INVALID_CONFIG'];
+  const errors = [...codes.map((code) => new DomainError(code, 'x')), new UsageError('x')];
+  assert.deepEqual(
+    errors.map((error) => describeFailure(error).exitCode),
+    [3, 3, 4, 4, 1, 2, 2],
+  );
+});
+
+test('advice names commands, not client options', () => {
+  const adviceOf = (code, text) => describeFailure(new DomainError(code, text)).advice;
+  assert.match(adviceOf('NOT_AVAILABLE', 'cannot reach gateway:7600'), /fleetmq dev/);
+  assert.match(adviceOf('TIMEOUT', 'cannot reach gateway:7600 in time'), /fleetmq dev/);
+  assert.doesNotMatch(adviceOf('NOT_AVAILABLE', 'orders-0 has no leader'), /fleetmq dev/);
+  assert.match(adviceOf('TIMEOUT', 'no response'), /--timeout/);
+  assert.match(adviceOf('UNKNOWN_PRODUCER', 'there is no transactional id "x"'), /fleetmq txn list/);
+});

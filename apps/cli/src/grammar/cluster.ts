@@ -1,0 +1,49 @@
+/** The options and help of `fleetmq cluster`. */
+import type { Command } from 'commander';
+import { collectSetting } from '../arguments/parse.ts';
+import type { Terminal } from '../terminal.ts';
+import {
+  altering,
+  clusterCommand,
+  destructive,
+  durationOption,
+  examples,
+  lazyActions,
+  onlyWith,
+  repeatable,
+} from './options.ts';
+
+export function addCluster(program: Command, terminal: Terminal): void {
+  const action = lazyActions(terminal, () => import('../commands/cluster.ts'));
+  const health = lazyActions(terminal, () => import('../commands/health.ts'));
+  const features = lazyActions(terminal, () => import('../commands/features.ts'));
+  const cluster = program.command('cluster').description('check, configure and upgrade the cluster');
+  clusterCommand(cluster, 'describe', 'show the controllers, the brokers and any failed replicas')
+    .addHelpText('after', examples('fleetmq cluster describe --url gateway-1:7600,gateway-2:7600'))
+    .action(action((m) => m.describeCluster));
+  clusterCommand(cluster, 'health', 'list problems, and exit with code 1 if there are any')
+    .option('--watch', 'keep checking, and print each change')
+    .option('--exit-when-healthy', 'keep checking until there are no problems')
+    .addOption(durationOption('--interval', 'the time between checks', '500ms'))
+    .hook('preAction', onlyWith('--interval', '--watch', '--exit-when-healthy'))
+    .addHelpText('after', examples('fleetmq cluster health', 'fleetmq cluster health --exit-when-healthy'))
+    .action(health((m) => m.clusterHealth));
+  clusterCommand(cluster, 'config', 'show the default settings for topics')
+    .addHelpText('after', examples('fleetmq cluster config'))
+    .action(action((m) => m.showConfig));
+  altering(clusterCommand(cluster, 'alter', 'change the default settings for topics'), 'its built-in default')
+    .addHelpText('after', examples('fleetmq cluster alter -c retention.ms=3d'))
+    .action(action((m) => m.alterConfig));
+  clusterCommand(cluster, 'features', 'show the feature levels in use, and the levels that every node supports')
+    .addHelpText('after', examples('fleetmq cluster features'))
+    .action(features((m) => m.listFeatures));
+  destructive(
+    clusterCommand(cluster, 'upgrade', 'permanently enable the highest feature levels that every node supports'),
+  )
+    .option('--feature <name=level>', 'raise only this feature, to this level (repeatable)', repeatable(collectSetting))
+    .addHelpText(
+      'after',
+      examples('fleetmq cluster upgrade --dry-run', 'fleetmq cluster upgrade --feature metadata.version=5'),
+    )
+    .action(features((m) => m.upgradeCluster));
+}

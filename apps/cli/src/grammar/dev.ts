@@ -1,0 +1,38 @@
+/** The options and help of `fleetmq dev`. */
+import type { Command } from 'commander';
+import { parseId, parsePositive } from '../arguments/parse.ts';
+import { UsageError } from '../failure.ts';
+import type { Terminal } from '../terminal.ts';
+import { checked, durationOption, examples, lazyActions } from './options.ts';
+
+export function addDev(program: Command, terminal: Terminal): void {
+  const action = lazyActions(terminal, () => import('../commands/dev.ts'));
+  program
+    .command('dev')
+    .description('run a local cluster, without authentication, until Ctrl-C')
+    .option('--controllers <count>', 'the number of controllers', checked(parsePositive), 3)
+    .option('--brokers <count>', 'the number of brokers', checked(parsePositive), 3)
+    .option('--data <directory>', 'where to keep data and logs', '.fleetmq')
+    .option(
+      '--port <port>',
+      "the gateway's port; broker N uses port + 10N, and controller N port + 101 + 10N",
+      checked(parseId),
+      7600,
+    )
+    .option('--free-ports', 'pick unused ports; the same as --port 0')
+    .addOption(durationOption('--timeout', 'how long to wait for the cluster to start', '1m'))
+    .option('--log-level <level>', 'the log level of every process')
+    .option('-q, --quiet', 'print only errors to stderr')
+    .hook('preAction', (command) => {
+      if (command.getOptionValue('freePorts') !== true) return;
+      if (command.getOptionValueSource('port') === 'cli' && command.getOptionValue('port') !== 0) {
+        throw new UsageError('--port cannot be used with --free-ports');
+      }
+      command.setOptionValue('port', 0);
+    })
+    .addHelpText(
+      'after',
+      examples('fleetmq dev', 'fleetmq dev --controllers 1 --brokers 1 --data /tmp/scratch --free-ports'),
+    )
+    .action(action((m) => m.dev));
+}

@@ -1,0 +1,45 @@
+/** The options and help of `fleetmq group`. */
+import type { Command } from 'commander';
+import { collectNames, parsePosition } from '../arguments/parse.ts';
+import type { Terminal } from '../terminal.ts';
+import {
+  checked,
+  clusterCommand,
+  destructive,
+  durationOption,
+  examples,
+  lazyActions,
+  onlyWith,
+  partitionsOption,
+  repeatable,
+} from './options.ts';
+
+export function addGroup(program: Command, terminal: Terminal): void {
+  const action = lazyActions(terminal, () => import('../commands/group.ts'));
+  const changes = lazyActions(terminal, () => import('../commands/group-offsets.ts'));
+  const group = program.command('group').description('inspect, reset and delete consumer groups');
+  clusterCommand(group, 'list', 'list groups and their lag')
+    .option('--prefix <text>', 'only groups whose id starts with this')
+    .addHelpText('after', examples('fleetmq group list'))
+    .action(action((m) => m.listGroups));
+  clusterCommand(group, 'describe <group>', "show a group's members, offsets and lag")
+    .option('--watch', 'keep printing until Ctrl-C')
+    .addOption(durationOption('--interval', 'the time between updates of --watch', '1s'))
+    .hook('preAction', onlyWith('--interval', '--watch'))
+    .addHelpText('after', examples('fleetmq group describe workers --watch --interval 5s'))
+    .action(action((m) => m.describeGroup));
+  clusterCommand(group, 'seek <group>', 'reset the offsets of a group that has no members')
+    .alias('reset')
+    .requiredOption('--to <position>', 'earliest, latest, an offset or @TIME', checked(parsePosition))
+    .option('-t, --topic <topic>', 'only this topic (repeatable)', repeatable(collectNames))
+    .addOption(partitionsOption())
+    .option('--dry-run', 'show the new offsets without committing them')
+    .addHelpText(
+      'after',
+      examples('fleetmq group seek workers --to @-2h --dry-run', 'fleetmq group seek workers --to 5000 -t orders -p 3'),
+    )
+    .action(changes((m) => m.seekGroup));
+  destructive(clusterCommand(group, 'delete <group>', 'delete a group that has no members, and its offsets'))
+    .addHelpText('after', examples('fleetmq group delete workers'))
+    .action(changes((m) => m.deleteGroup));
+}

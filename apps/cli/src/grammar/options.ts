@@ -1,0 +1,132 @@
+/** The building blocks of the command grammars: value parsers, options that many commands share, examples and lazy actions. */
+import { isDomainError, parseDuration } from '@fleetmq/shared';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { collectNames, collectPartitions, collectSetting, parseDelay, parseThrottle } from '../arguments/parse.ts';
+import { UsageError } from '../failure.ts';
+import type { Terminal } from '../terminal.ts';
+
+type Parser<Value> = (text: string, before: unknown) => Value;
+
+const repeatableParsers = new WeakSet<object>();
+
+/** Adapts a parser to commander, which names the option in the error only for its own error class. */
+export function checked<Value>(parse: (text: string) => Value): Parser<Value> {
+  return (text) => {
+    try {
+      return parse(text);
+    } catch (error) {
+      throw error instanceof UsageError || isDomainError(error) ? new InvalidArgumentError(error.message) : error;
+    }
+  };
+}
+
+/** Like `checked`, for an option that can be given several times. `collect` also receives the values so far. */
+export function repeatable<Value>(collect: (text: string, before?: Value) => Value): Parser<Value> {
+  const parser: Parser<Value> = (text, before) => checked((each) => collect(each, before as Value))(text, before);
+  repeatableParsers.add(parser);
+  return parser;
+}
+
+/** commander keeps only the last value of an option, so `-f a.txt -f b.txt` would silently skip a file. */
+export function refuseRepeatedOptions(command: Command): void {
+  for (const option of command.options) {
+    if (!option.required || repeatableParsers.has(option.parseArg ?? {})) continue;
+    let first: string | undefined;
+    command.on(`option:${option.name()}`, (value: string) => {
+      first ??= value;
+      if (value !== first) throw new UsageError(`${option.long} takes one value, but got "${first}" and "${value}"`);
+    });
+  }
+}
+
+/** Refuses the long option `name` unless one of the flags that give it an effect is set too. */
+export function onlyWith(name: string, ...flags: readonly string[]): (command: Command) => void {
+  return (command) => {
+    const isGiven = (long: string): boolean => command.getOptionValueSource(new Option(long).attributeName()) === 'cli';
+    if (isGiven(name) && !flags.some(isGiven))
+      throw new UsageError(`${name} has no effect without ${flags.join(' or ')}`);
+  };
+}
+
+export function durationOption(name: string, description: string, standard: string): Option {
+  const option = new Option(`${name} <duration>`, description);
+  return option.argParser(checked(parseDelay)).default(parseDuration(standard), standard);
+}
+
+export function partitionsOption(): Option {
+  const option = new Option('-p, --partition <list>', 'only these partitions, such as 3, 0,2 or 0-5');
+  return option.argParser(repeatable(collectPartitions));
+}
+
+export function throttleOption(): Option {
+  const description = 'the rate at which each broker sends replica data, such as 100MiB/s, or none (default: 16MiB/s)';
+  return new Option('--throttle <rate>', description).argParser(checked(parseThrottle));
+}
+
+interface CommonSettings {
+  /** The values of `--output`. The first is the default. */
+  readonly outputs?: readonly string[];
+  readonly timeout?: Option;
+}
+
+/** Adds a subcommand that talks to a cluster. Its action receives `CommonOptions`. */
+export function clusterCommand(
+  parent: Command,
+  usage: string,
+  description: string,
+  {
+    outputs = ['table', 'json', 'ndjson'],
+    timeout = durationOption('--timeout', 'the deadline for each request', '30s'),
+  }: CommonSettings = {},
+): Command {
+  const brokers = new Option(
+    '--brokers <list>',
+    'connect directly to these brokers (HOST:PORT,...) instead of a gateway',
+  );
+  return parent
+    .command(usage)
+    .description(description)
+    .optionsGroup('Common options:')
+    .option('--url <list>', 'one gateway, or several separated by commas (default: $FLEETMQ_URL or localhost:7600)')
+    .addOption(brokers.conflicts('url'))
+    .addOption(timeout)
+    .addOption(new Option('-o, --output <format>', 'the output format').choices(outputs).default(outputs[0]))
+    .option('-q, --quiet', 'print only errors to stderr')
+    .optionsGroup('Options:');
+}
+
+/** Adds the options of `DestructiveOptions`. */
+export function destructive(command: Command): Command {
+  return command
+    .option('--dry-run', 'show what would happen, and change nothing')
+    .option('--yes', 'do not ask for confirmation');
+}
+
+/** Adds the options of a command that changes topic settings. `inherited` names the value that a removed setting returns to. */
+export function altering(command: Command, inherited: string): Command {
+  return command
+    .option(
+      '-c, --config <name=value>',
+      'set a value, such as retention.ms=7d (repeatable)',
+      repeatable(collectSetting),
+    )
+    .option('--remove <name>', `return a setting to ${inherited} (repeatable)`, repeatable(collectNames))
+    .option('--dry-run', 'validate the change without applying it');
+}
+
+/** The text for `addHelpText('after', ...)`. A test checks that every example parses. */
+export function examples(...lines: readonly string[]): string {
+  return `\nExamples:\n${lines.map((line) => `  ${line}`).join('\n')}`;
+}
+
+type Action = (terminal: Terminal, ...args: never[]) => Promise<void>;
+
+/** Returns a function that turns an export of a lazily imported module into an action. It is called with (terminal, ...arguments, options). */
+export function lazyActions<Module>(
+  terminal: Terminal,
+  load: () => Promise<Module>,
+): (pick: (module: Module) => Action) => (...args: unknown[]) => Promise<void> {
+  return (pick) =>
+    async (...args) =>
+      pick(await load())(terminal, ...(args as never[]));
+}

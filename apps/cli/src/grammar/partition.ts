@@ -1,0 +1,64 @@
+/** The options and help of `fleetmq partition`. */
+import { type Command, Option } from 'commander';
+import { parseBrokerIds, parseNodeId, parsePositive } from '../arguments/parse.ts';
+import type { Terminal } from '../terminal.ts';
+import {
+  checked,
+  clusterCommand,
+  destructive,
+  examples,
+  lazyActions,
+  partitionsOption,
+  throttleOption,
+} from './options.ts';
+
+export function addPartition(program: Command, terminal: Terminal): void {
+  const action = lazyActions(terminal, () => import('../commands/partition.ts'));
+  const leaders = lazyActions(terminal, () => import('../commands/leaders.ts'));
+  const partition = program.command('partition').description('reassign replicas and transfer leadership');
+  clusterCommand(partition, 'move <topic>', "reassign a topic's replicas, by default to balance the brokers")
+    .addOption(partitionsOption())
+    .option('--to <ids>', 'the target brokers, preferred leader first, such as 4,5,6', checked(parseBrokerIds))
+    .addOption(
+      new Option('-r, --replication-factor <count>', 'the new number of replicas')
+        .argParser(checked(parsePositive))
+        .conflicts('to'),
+    )
+    .addOption(throttleOption())
+    .option('--dry-run', 'show the plan without starting it')
+    .option('--no-wait', 'start the reassignment and return')
+    .addHelpText(
+      'after',
+      examples('fleetmq partition move orders -r 3 --dry-run', 'fleetmq partition move orders -p 0-5 --to 4,5,6'),
+    )
+    .action(action((m) => m.movePartitions));
+  clusterCommand(
+    partition,
+    'lead [topic]',
+    'transfer leadership, by default to the preferred replica of every partition',
+  )
+    .addOption(partitionsOption())
+    .option('--to <id>', 'the broker that should lead', checked(parseNodeId))
+    .option(
+      '--unsafe-lose-records',
+      'if no in-sync replica is left, elect the --to broker and lose the records that it lacks',
+    )
+    .addHelpText('after', examples('fleetmq partition lead', 'fleetmq partition lead orders -p 3 --to 2'))
+    .action(leaders((m) => m.electLeaders));
+  clusterCommand(partition, 'moves', 'list running and recent reassignments')
+    .option('--watch', 'keep checking, and print each change')
+    .addHelpText('after', examples('fleetmq partition moves --watch'))
+    .action(action((m) => m.listMoves));
+  clusterCommand(partition, 'attach <reassignment>', 'wait for a running reassignment')
+    .addHelpText('after', examples('fleetmq partition attach ID'))
+    .action(action((m) => m.attachToMove));
+  destructive(
+    clusterCommand(
+      partition,
+      'cancel <reassignment>',
+      'return the partitions that have not moved yet to their old replicas',
+    ),
+  )
+    .addHelpText('after', examples('fleetmq partition cancel ID'))
+    .action(action((m) => m.cancelMove));
+}

@@ -1,0 +1,71 @@
+/** The options and help of `fleetmq produce`. */
+import { parseCount } from '@fleetmq/shared';
+import { type Command, Option } from 'commander';
+import { collectPair, parseAcks, parseEncoding, parseId } from '../arguments/parse.ts';
+import type { Terminal } from '../terminal.ts';
+import { checked, clusterCommand, durationOption, examples, lazyActions, repeatable } from './options.ts';
+
+export function addProduce(program: Command, terminal: Terminal): void {
+  const action = lazyActions(terminal, () => import('../commands/produce.ts'));
+  clusterCommand(program, 'produce <topic>', 'write each line of stdin or a file as a record', {
+    outputs: ['none', 'table', 'json', 'ndjson'],
+    timeout: durationOption('--timeout', 'how long to keep retrying a record', '2m'),
+  })
+    .option('-k, --key <text>', 'the key of every record')
+    .addOption(
+      new Option(
+        '-K, --key-separator <text>',
+        'split each line into key and value at this text; \\t is a tab',
+      ).conflicts('key'),
+    )
+    .option('-H, --header <name=value>', 'add a header to every record (repeatable)', repeatable(collectPair))
+    .option('-p, --partition <number>', 'write every record to this partition', checked(parseId))
+    .option('--tombstones', 'write empty values as tombstones')
+    .option('-a, --acks <level>', 'all, majority, leader, none or a replica count (default: all)', checked(parseAcks))
+    .addOption(new Option('-z, --compression <codec>', 'compress batches').choices(['none', 'lz4', 'zstd', 'snappy']))
+    .optionsGroup('Input options:')
+    .option('-f, --file <path>', 'read this file instead of stdin; gzip and zstd are decompressed')
+    .addOption(
+      new Option(
+        '--ndjson',
+        'read JSON records with the fields key, value, headers, partition and timestamp',
+      ).conflicts(['key', 'keySeparator']),
+    )
+    .addOption(
+      new Option(
+        '--json-values',
+        'write each JSON value, or each element of a JSON array, as the value of a record',
+      ).conflicts(['ndjson', 'keySeparator', 'tombstones']),
+    )
+    .option(
+      '--encoding <name>',
+      'convert the input from this encoding, such as latin1, to UTF-8',
+      checked(parseEncoding),
+    )
+    .addOption(
+      new Option('--keep-blank-lines', 'write blank lines as records instead of skipping them').conflicts([
+        'ndjson',
+        'jsonValues',
+        'keySeparator',
+      ]),
+    )
+    .addOption(
+      new Option('--raw', 'split the input at LF and keep every other byte as it is').conflicts([
+        'ndjson',
+        'jsonValues',
+        'encoding',
+      ]),
+    )
+    .option('--skip <count>', 'skip this many records of the input, to resume after an error', checked(parseCount))
+    .addHelpText(
+      'after',
+      examples(
+        'echo hello | fleetmq produce greetings',
+        "echo 'alice:hello' | fleetmq produce greetings -K : -H source=cli",
+        'fleetmq produce logs -f app.log.gz -z zstd -o table',
+        'fleetmq produce readings -f readings.json --json-values',
+        'fleetmq consume orders --from earliest --until end -o ndjson | fleetmq produce copy --ndjson',
+      ),
+    )
+    .action(action((m) => m.produce));
+}

@@ -1,0 +1,64 @@
+/** The options and help of `fleetmq topic`. */
+import type { Command } from 'commander';
+import { collectSetting, parsePosition, parsePositive } from '../arguments/parse.ts';
+import type { Terminal } from '../terminal.ts';
+import {
+  altering,
+  checked,
+  clusterCommand,
+  destructive,
+  examples,
+  lazyActions,
+  partitionsOption,
+  repeatable,
+} from './options.ts';
+
+export function addTopic(program: Command, terminal: Terminal): void {
+  const action = lazyActions(terminal, () => import('../commands/topic.ts'));
+  const deletion = lazyActions(terminal, () => import('../commands/topic-delete.ts'));
+  const topic = program.command('topic').description('create, inspect, change and delete topics');
+  clusterCommand(topic, 'create <topic>', 'create a topic')
+    .option('-p, --partitions <count>', 'the number of partitions (default: 1)', checked(parsePositive))
+    .option('-r, --replication-factor <count>', 'replicas per partition (default: up to 3)', checked(parsePositive))
+    .option('-c, --config <name=value>', 'a topic setting (repeatable)', repeatable(collectSetting))
+    .option('--if-not-exists', 'succeed without changing anything if the topic exists')
+    .addHelpText(
+      'after',
+      examples(
+        'fleetmq topic create orders -p 6 -c retention.ms=30d',
+        'fleetmq topic create profiles -c cleanup.policy=compact',
+      ),
+    )
+    .action(action((m) => m.createTopic));
+  clusterCommand(topic, 'list', 'list topics')
+    .option('--prefix <text>', 'only topics whose name starts with this')
+    .option('--internal', "include the cluster's internal topics")
+    .addHelpText('after', examples('fleetmq topic list --prefix orders -o json'))
+    .action(action((m) => m.listTopics));
+  clusterCommand(topic, 'describe <topic>', "show a topic's offsets, sizes, replicas and settings")
+    .addHelpText('after', examples('fleetmq topic describe orders'))
+    .action(action((m) => m.describeTopic));
+  altering(clusterCommand(topic, 'alter <topic>', "change a topic's settings"), 'the cluster-wide default')
+    .addHelpText('after', examples("fleetmq topic alter orders -c 'segment.bytes=64 MiB' --remove retention.ms"))
+    .action(action((m) => m.alterTopic));
+  clusterCommand(topic, 'grow <topic>', 'add partitions, which changes the partition that a key maps to')
+    .argument('<total>', 'the number of partitions afterwards', checked(parsePositive))
+    .option('--dry-run', 'show the new partitions without creating them')
+    .addHelpText('after', examples('fleetmq topic grow orders 12'))
+    .action(action((m) => m.growTopic));
+  destructive(clusterCommand(topic, 'delete-records <topic>', "permanently delete a topic's oldest records"))
+    .requiredOption('--before <position>', 'latest, an offset or @TIME', checked(parsePosition))
+    .addOption(partitionsOption())
+    .addHelpText(
+      'after',
+      examples(
+        'fleetmq topic delete-records orders --before @-7d --dry-run',
+        'fleetmq topic delete-records orders --before @2026-01-31T09:00:00Z',
+        'fleetmq topic delete-records orders --before 5000 -p 3 --yes',
+      ),
+    )
+    .action(deletion((m) => m.deleteRecords));
+  destructive(clusterCommand(topic, 'delete <topic>', 'permanently delete a topic and its records'))
+    .addHelpText('after', examples('fleetmq topic delete orders'))
+    .action(deletion((m) => m.deleteTopic));
+}

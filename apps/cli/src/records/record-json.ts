@@ -1,0 +1,125 @@
+/**
+ * The JSON form of a record. `consume -o ndjson` writes it and `produce --ndjson` reads it, so piping one into the other copies
+ * every byte.
+ *
+ *     {"key": ..., "value": ..., "headers": [["name", ...], ...], "partition": 0, "timestamp": 1700000000000}
+ *
+ * Keys, values and header values are strings if their bytes are UTF-8, and {"base64": "..."} otherwise. A null value is a tombstone.
+ * On input, any other JSON is stored as its own text, digit for digit, and the headers may be an object.
+ */
+import { isUtf8 } from 'node:buffer';
+import type { ConsumedRecord } from '@fleetmq/client';
+import { parseTimestamp } from '../arguments/time.ts';
+import { InputError } from '../input/input-error.ts';
+import { elementsOf, excerpt, membersOf, stringOf } from '../input/json-text.ts';
+import { escapeJson } from '../output/escape.ts';
+import { listOf } from '../output/words.ts';
+
+export type StoredRecord = ConsumedRecord<Uint8Array, Uint8Array>;
+
+export type Header = readonly [name: string, value: string | Uint8Array];
+
+export interface RecordFields {
+  readonly key?: Uint8Array | undefined;
+  readonly value: Uint8Array | null;
+  readonly headers?: readonly Header[] | undefined;
+  readonly partition?: number | undefined;
+  readonly timestamp?: number | undefined;
+  /** The topic named by a record that `consume` did not write. */
+  readonly ownTopic?: string | undefined;
+}
+
+const fieldNames = ['key', 'value', 'headers', 'partition', 'timestamp', 'topic', 'offset'];
+const storeWhole =
+  'to store each JSON value as it is, omit --ndjson, or use --json-values for an array or indented JSON';
+
+export function recordToJson({ topic, partition, offset, timestampMs, key, value, headers }: StoredRecord): string {
+  const json = JSON.stringify({
+    topic,
+    partition,
+    offset,
+    timestamp: timestampMs,
+    key: key === null ? null : bytesToJson(key),
+    value: value === null ? null : bytesToJson(value),
+    headers: headers.length === 0 ? undefined : headers.map((header) => [header.key, bytesToJson(header.value)]),
+  });
+  return escapeJson(json);
+}
+
+function bytesToJson(bytes: Uint8Array): string | { readonly base64: string } {
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  return isUtf8(buffer) ? buffer.toString() : { base64: buffer.toString('base64') };
+}
+
+/** @param json Text from `readJson`. */
+export function recordFromJson(json: string): RecordFields {
+  const fields = fieldsOf(json);
+  const optional = <Value>(name: string, parse: (json: string) => Value): Value | undefined => {
+    const text = fields.get(name) ?? 'null';
+    return text === 'null' ? undefined : parse(text);
+  };
+  // A record with an offset comes from `consume`, so its timestamp is in milliseconds however small it is.
+  const isConsumed = fields.has('offset');
+  return {
+    key: optional('key', bytesFromJson),
+    value: optional('value', bytesFromJson) ?? null,
+    headers: optional('headers', headersFromJson),
+    partition: optional('partition', partitionFromJson),
+    timestamp: optional('timestamp', (text) =>
+      isConsumed && /^-?\d+$/.test(text) ? Number(text) : parseTimestamp(scalarOf(text)),
+    ),
+    ownTopic: isConsumed ? undefined : optional('topic', scalarOf),
+  };
+}
+
+function fieldsOf(json: string): ReadonlyMap<string, string> {
+  if (!json.startsWith('{'))
+    throw new InputError(`expected an object with a "value" field, not ${excerpt(json)}`, storeWhole);
+  const fields = new Map<string, string>();
+  const unknown: string[] = [];
+  for (const [name, text] of membersOf(json)) {
+    if (!fieldNames.includes(name)) unknown.push(`"${excerpt(name)}"`);
+    else if (fields.has(name)) throw new InputError(`the field "${name}" appears twice`);
+    fields.set(name, text);
+  }
+  if (unknown.length > 0) {
+    const expected = 'a record has only key, value, headers, partition and timestamp';
+    throw new InputError(`unknown field${unknown.length > 1 ? 's' : ''} ${listOf(unknown)}: ${expected}`, storeWhole);
+  }
+  if (!fields.has('value'))
+    throw new InputError('the record has no "value" field', 'write "value": null for a tombstone');
+  return fields;
+}
+
+function bytesFromJson(json: string): Uint8Array {
+  if (json.startsWith('"')) return Buffer.from(stringOf(json));
+  const members = json.startsWith('{"base64":"') ? membersOf(json) : [];
+  if (members.length !== 1) return Buffer.from(json);
+  const text = stringOf(members[0]?.[1] as string).replace(/\s/g, '');
+  // Buffer.from skips characters that are not base64, and stops at the first padding.
+  const digits = /^([\w+/-]*)={0,2}$/.exec(text)?.[1];
+  if (digits === undefined || digits.length % 4 === 1) throw new InputError(`invalid base64: ${excerpt(text)}`);
+  return Buffer.from(digits, 'base64');
+}
+
+function headersFromJson(json: string): Header[] {
+  if (json.startsWith('{')) return membersOf(json).map(([name, value]) => [name, bytesFromJson(value)]);
+  return (json.startsWith('[') ? elementsOf(json) : [json]).map((pair) => {
+    const [name = '', value, extra] = pair.startsWith('[') ? elementsOf(pair) : [];
+    if (name.startsWith('"') && value !== undefined && extra === undefined)
+      return [stringOf(name), bytesFromJson(value)];
+    throw new InputError(`invalid header ${excerpt(pair)}: expected an object, or an array of [name, value] pairs`);
+  });
+}
+
+function partitionFromJson(json: string): number {
+  const text = scalarOf(json);
+  if (/^\d{1,9}$/.test(text)) return Number(text);
+  throw new InputError(`invalid partition ${excerpt(json)}: expected a whole number, 0 or more`);
+}
+
+/** The content of a string, or a number in its plain notation. */
+function scalarOf(json: string): string {
+  if (json.startsWith('"')) return excerpt(stringOf(json));
+  return /^[\d-]/.test(json) ? `${Number(json)}` : excerpt(json);
+}
