@@ -1,7 +1,7 @@
 /**
- * A fleet as real processes for tests: free ports, a data folder of its own that goes when the fleet goes, quick elections.
- * What it adds to `startFleetProcesses` of the runtime: where the services are, a temporary folder, a connected client, and
- * waiting until every broker is in service.
+ * Runs a test cluster as separate processes, with free ports, fast elections and a temporary data directory. It builds
+ * on the runtime's `startFleetProcesses`: it locates the services' entry points, manages the directory, connects a
+ * client and waits until every broker is in service.
  */
 import * as fs from 'node:fs';
 import * as os from 'node:os';
@@ -16,36 +16,62 @@ import {
 } from '@fleetmq/shared/runtime/fleet';
 import { waitForActiveBrokers } from './waiting.ts';
 
+/** The options of `startTestFleet`. `flags` adds command-line flags by role, and `onStarted` receives each new process. */
 export interface TestFleetOptions extends Pick<FleetProcessesOptions, 'flags' | 'onStarted'> {
-  /** Default 3. */
+  /** The number of controllers, from 1 to 9. Default: 3. */
   readonly controllers?: number;
-  /** Default 3. */
+  /** The number of brokers, from 1 to 9. Default: 3. */
   readonly brokers?: number;
-  /** Default true. */
+  /** Whether to start a gateway. Without one, `client` connects to the brokers. Default: true. */
   readonly gateway?: boolean;
-  /** Default: a temporary one that is removed at the end, unless FLEETMQ_KEEP_DATA is set. */
+  /**
+   * The directory for the nodes' data and logs, which is kept afterward. Default: a temporary directory that is removed
+   * with the cluster, unless the FLEETMQ_KEEP_DATA environment variable is set.
+   */
   readonly dataFolder?: string;
-  /** The temporary folder is one in memory, where Linux has one with room: for tests in which the disk plays no part. Default false. */
+  /**
+   * Puts the temporary directory in `/dev/shm` if that has at least 1 GiB free, for tests that do not depend on a real
+   * disk. It has no effect with `dataFolder`. Default: false.
+   */
   readonly inMemory?: boolean;
-  /** Until every broker is in service. Default 60 s. */
+  /**
+   * How long each process may take to start, and then the brokers to come into service, in milliseconds. Default:
+   * 60,000.
+   */
   readonly startTimeoutMs?: number;
 }
 
+/** A cluster of separate processes. Disposing of it closes `client` and stops every process. */
 export interface TestFleet extends AsyncDisposable {
+  /** The nodes' processes, for stopping, killing and restarting them. */
   readonly processes: FleetProcesses;
-  /** Base URL of the gateway. */
+  /** The gateway's base URL, for `connect({ url })` or any Connect, gRPC or gRPC-Web client. */
   readonly url: string;
-  /** `host:port` of the brokers' client listeners. */
+  /** The `host:port` of each broker's client listener, for `connect({ brokers })`. */
   readonly brokers: readonly string[];
-  /** Through the gateway; closed with the fleet. Without a gateway it goes to the brokers. */
+  /** A client that is connected to the gateway, or to the brokers if there is none. It is closed with the cluster. */
   readonly client: Client;
-  /** Resolves when so many brokers are in service. TIMEOUT after `timeoutMs` (default 30 s). */
+  /**
+   * Resolves when exactly `count` brokers are in service.
+   *
+   * @throws TIMEOUT after `timeoutMs` milliseconds (default: 30,000).
+   */
   waitForActiveBrokers(count: number, timeoutMs?: number): Promise<void>;
 }
 
 const memoryFolderBytesMin = 1024 ** 3;
 
-/** Starts `controllers`, `brokers` and a gateway as processes; resolves when every broker is in service. */
+/**
+ * Starts each controller, broker and gateway as a separate process, and resolves when every broker is in service. Use
+ * it to test signals, memory use or real disks; otherwise `startFleet` starts much faster.
+ *
+ * @throws INVALID_CONFIG if a node count is invalid.
+ * @throws TIMEOUT if the brokers are not in service within `startTimeoutMs`. A process that fails to start also rejects
+ *   the call.
+ * @example
+ * await using fleet = await startTestFleet({ controllers: 1, brokers: 1 });
+ * await fleet.client.admin.createTopic('orders');
+ */
 export async function startTestFleet(options: TestFleetOptions = {}): Promise<TestFleet> {
   await using stack = new AsyncDisposableStack();
   const { controllers = 3, brokers = 3, gateway = true, startTimeoutMs = 60_000 } = options;
@@ -76,7 +102,7 @@ export async function startTestFleet(options: TestFleetOptions = {}): Promise<Te
   };
 }
 
-/** The program of a service. */
+/** Returns the path of the entry point for a role's service, for starting it with Node. */
 export function mainOf(role: FleetRole): string {
   return fileURLToPath(import.meta.resolve(`@fleetmq/${role}/main`));
 }

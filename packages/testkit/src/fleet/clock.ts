@@ -1,13 +1,24 @@
 /**
- * The time of a fleet: that of the machine, and ahead of it by whatever a test has let pass. For the members it is as if the
- * machine had slept: what was due meanwhile happens at once, and nobody is taken for dead because of it.
+ * The clock of a test cluster: the machine's time plus however far the test has advanced it. To the nodes, an advance
+ * looks as if the machine had slept. Timers that became due fire immediately, and no node is considered dead as a
+ * result.
  */
 import { type Clock, DomainError, type Timer, type Timers } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
 
-/** Can be given to clients, too: `connect({ url: fleet.url, clock: fleet.clock })`. */
+/**
+ * The clock of a test cluster. It runs at normal speed and can be moved forward. Pass it to any other client, so that
+ * its record timestamps match: `connect({ url: fleet.url, clock: fleet.clock })`.
+ */
 export interface FleetClock extends Clock, Timers {
-  /** So many whole milliseconds pass at once. */
+  /**
+   * Moves the clock forward by `ms` milliseconds and fires the timers that became due. The work that they start, such
+   * as deleting expired records, finishes asynchronously. No broker is fenced because of the jump.
+   *
+   * @throws INVALID_REQUEST if `ms` is negative or not a whole number.
+   * @example
+   * fleet.clock.advance(2 * 86_400_000); // two days
+   */
   advance(ms: number): void;
 }
 
@@ -51,7 +62,11 @@ export class ShiftedClock implements FleetClock {
   }
 
   advance(ms: number): void {
-    if (!Number.isSafeInteger(ms) || ms < 0) throw new DomainError('INVALID_REQUEST', `${ms} ms cannot pass`);
+    if (!Number.isSafeInteger(ms) || ms < 0)
+      throw new DomainError(
+        'INVALID_REQUEST',
+        `cannot advance the clock by ${ms} ms: expected a whole number of 0 or more`,
+      );
     this.#aheadMs += ms;
     const nowMs = this.monotonicMs();
     for (const pending of [...this.#pending].sort((left, right) => left.dueMs - right.dueMs)) {

@@ -89,7 +89,7 @@ describe('a fleet in this process', () => {
     await assert.rejects(withSettings({ 'node.id': 7 }), refused(/node.id of a broker is up to the fleet/));
     await assert.rejects(startFleet({ brokers: 10 }), refused(/brokers is 10, expected 1 to 9/));
     await using fleet = await withSettings({ 'limits.partitions': 1 });
-    assert.throws(() => fleet.broker(2), { code: 'INVALID_REQUEST', message: 'the fleet has no broker 2' });
+    assert.throws(() => fleet.broker(2), { code: 'INVALID_REQUEST', message: 'the cluster has no broker 2' });
   });
 
   test('has a bound for its memory, and works again when there is room', async () => {

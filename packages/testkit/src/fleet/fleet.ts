@@ -1,6 +1,7 @@
 /**
- * A whole cluster in the process of whoever tests with it: the production code of controllers, brokers and gateway, with real
- * listeners on free ports of 127.0.0.1, so that any client can talk to it, and in memory, so that nothing is left behind.
+ * Runs a whole cluster inside the test process, using the production controllers, brokers and gateway. They listen on
+ * free ports of 127.0.0.1, so any client can connect, and by default they store their data in memory, so nothing is
+ * left behind.
  */
 import type { Broker } from '@fleetmq/broker';
 import { type Client, type CreateTopicOptions, connect } from '@fleetmq/client/node';
@@ -16,43 +17,85 @@ import { RamDisk, RamSpace } from './ram-disk.ts';
 import type { FleetMember, Seat } from './seat.ts';
 import type { Settings } from './settings.ts';
 
+/** The options of `startFleet`. */
 export interface FleetOptions {
-  /** Default 3, 1 to 9. */
+  /** The number of controllers, from 1 to 9. Default: 3. */
   readonly controllers?: number;
-  /** Default 3, 1 to 9. */
+  /** The number of brokers, from 1 to 9. Default: 3. */
   readonly brokers?: number;
-  /** Default true. */
+  /**
+   * Whether to start a gateway. Without one, `client` connects to the brokers and cannot create topics. Default: true.
+   */
   readonly gateway?: boolean;
-  /** Default `memory`. A folder is made if it is not there, and stays: the next fleet of the same size goes on with it. */
+  /**
+   * Where the nodes store their data. With `{ folder }`, the directory is created if needed and kept afterward, and a
+   * later cluster of the same size can reopen it. Default: `'memory'`.
+   */
   readonly storage?: 'memory' | { readonly folder: string };
-  /** What the brokers together may keep in memory; beyond it writes fail with DISK_FULL. Default 512 MiB. */
+  /**
+   * The in-memory storage for all brokers together, in bytes. Beyond it, writes fail with DISK_FULL. Default: 512 MiB.
+   */
   readonly memoryBytesMax?: number;
-  /** More settings per role, by their names in docs/operating/configuration.md: `{ broker: { 'limits.partitions': 100 } }`. */
+  /**
+   * Additional settings for each role, by their names in docs/operating/configuration.md, such as
+   * `{ broker: { 'limits.partitions': 100 } }`. Settings that the test kit assigns, such as `node.id`, cannot be
+   * overridden. Default: none.
+   */
   readonly settings?: Partial<Readonly<Record<FleetRole, Settings>>>;
-  /** Made before the fleet is handed out; it needs the gateway. What a folder has already stays as it is. */
+  /**
+   * Topics to create before `startFleet` resolves, each with the options of `admin.createTopic`. This requires the
+   * gateway. A topic that already exists in a reopened directory is left unchanged. Default: none.
+   */
   readonly topics?: Readonly<Record<string, CreateTopicOptions>>;
-  /** Default: nothing is logged. */
+  /** Receives the logs of all nodes. Default: nothing is logged. */
   readonly logger?: Logger;
-  /** Until everything is in service. Default 30 s. */
+  /** How long the nodes may take to come into service, in milliseconds. Default: 30,000. */
   readonly startTimeoutMs?: number;
 }
 
+/** A cluster that runs in this process. Disposing of it closes `client` and stops every node. */
 export interface Fleet extends AsyncDisposable {
-  /** Base URL of the gateway. */
+  /** The gateway's base URL, for `connect({ url })` or any Connect, gRPC or gRPC-Web client. */
   readonly url: string;
-  /** `host:port` of the brokers' client listeners. */
+  /** The `host:port` of each broker's client listener, for `connect({ brokers })`. */
   readonly brokers: readonly string[];
-  /** Through the gateway; closed with the fleet. Without a gateway it goes to the brokers, and admin calls are UNIMPLEMENTED. */
+  /**
+   * A client that is connected to the gateway and is closed with the cluster. Without a gateway, it connects to the
+   * brokers, and admin calls fail with UNIMPLEMENTED.
+   */
   readonly client: Client;
-  /** That of all members and of `client`: a test can let days pass in it, for retention and its like. */
+  /** The clock that all nodes and `client` share. Advance it to test retention and other time-based behavior. */
   readonly clock: FleetClock;
-  /** By number, from 1 on. INVALID_REQUEST when there is none. */
+  /**
+   * Returns a controller, so that the test can stop, kill or restart it. IDs start at 1.
+   *
+   * @throws INVALID_REQUEST if there is no such controller.
+   */
   controller(id: number): FleetMember;
-  /** By number, from 1 on. INVALID_REQUEST when there is none. */
+  /**
+   * Returns a broker, so that the test can stop, kill or restart it. IDs start at 1.
+   *
+   * @throws INVALID_REQUEST if there is no such broker.
+   * @example
+   * await fleet.broker(2).kill();
+   * await fleet.waitForActiveBrokers(2);
+   * await fleet.broker(2).start();
+   */
   broker(id: number): FleetMember;
-  /** Resolves when exactly so many brokers are in service. TIMEOUT after `timeoutMs` (default 30 s). */
+  /**
+   * Resolves when exactly `count` brokers are in service.
+   *
+   * @throws TIMEOUT after `timeoutMs` milliseconds (default: 30,000).
+   */
   waitForActiveBrokers(count: number, timeoutMs?: number): Promise<void>;
-  /** The number of the running broker that leads the partition, as soon as there is one. TIMEOUT after `timeoutMs` (default 30 s). */
+  /**
+   * Waits until a running broker leads the partition, and resolves with that broker's ID.
+   *
+   * @throws TIMEOUT after `timeoutMs` milliseconds (default: 30,000).
+   * @example
+   * const leader = await fleet.waitForLeader('orders', 0);
+   * await fleet.broker(leader).kill();
+   */
   waitForLeader(topic: string, partition: number, timeoutMs?: number): Promise<number>;
 }
 
@@ -62,7 +105,18 @@ const metadataBytesMax = 256 * 1024 * 1024;
 /** Ports are found free before they are taken: somebody else may come first. */
 const triesMax = 3;
 
-/** Resolves when every member is in service. INVALID_CONFIG, and whatever else keeps a member from starting. */
+/**
+ * Starts a cluster in this process, and resolves when every node is in service and `options.topics` exist. Dispose of
+ * it with `await using`, or by calling `fleet[Symbol.asyncDispose]()`.
+ *
+ * @throws INVALID_CONFIG if a node count or a setting is invalid, or the directory holds a cluster with a different
+ *   number of controllers.
+ * @throws TIMEOUT if the nodes are not in service within `startTimeoutMs`. Any other error from starting a node or
+ *   creating a topic is passed on.
+ * @example
+ * await using fleet = await startFleet({ controllers: 1, brokers: 1, topics: { orders: { partitions: 3 } } });
+ * await fleet.client.producer().send('orders', 'one coffee');
+ */
 export async function startFleet(options: FleetOptions = {}): Promise<Fleet> {
   for (let tries = 1; ; tries++) {
     try {
@@ -191,13 +245,13 @@ class FleetInProcess implements Fleet {
 
 function seatOf(role: FleetRole, seats: readonly FleetMember[], id: number): FleetMember {
   const seat = seats[id - 1];
-  if (seat === undefined) throw new DomainError('INVALID_REQUEST', `the fleet has no ${role} ${id}`);
+  if (seat === undefined) throw new DomainError('INVALID_REQUEST', `the cluster has no ${role} ${id}`);
   return seat;
 }
 
 async function within<Result>(timeoutMs: number, work: Promise<Result>): Promise<Result> {
   const late = Promise.withResolvers<never>();
-  const error = new DomainError('TIMEOUT', `the fleet is not in service after ${timeoutMs} ms`);
+  const error = new DomainError('TIMEOUT', `the cluster did not start within ${timeoutMs} ms`);
   const timer = setTimeout(() => late.reject(error), timeoutMs);
   try {
     return await Promise.race([work, late.promise]);

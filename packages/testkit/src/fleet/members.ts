@@ -1,4 +1,4 @@
-/** The members of a fleet in this process: production code on real listeners, each with its disk. */
+/** Creates the nodes of an in-process cluster: production code with real listeners, each with its own disk. */
 import { type Broker, createBroker } from '@fleetmq/broker';
 import { type Controller, createController } from '@fleetmq/controller';
 import { createGateway, type Gateway, nodePorts } from '@fleetmq/gateway';

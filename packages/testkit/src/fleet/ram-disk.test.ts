@@ -18,7 +18,7 @@ describe('the space of disks in memory', () => {
     await file.write([bytes(300)], 0);
     await assert.rejects(file.write([bytes(50), bytes(51)], 300), {
       code: 'DISK_FULL',
-      message: 'no space for 101 bytes of b: the fleet holds 900 of 1000 bytes in memory',
+      message: 'no space to write 101 bytes to b: 900 of 1000 bytes of in-memory storage are in use',
     });
     assert.equal(await file.size(), 300);
     await first.remove('a');

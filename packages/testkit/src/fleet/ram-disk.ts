@@ -1,8 +1,9 @@
 /**
- * The Disk port in memory, for fleets that leave nothing behind. What one life of a node has written the next one finds, as
- * after the end of a process; there is no power to lose. Files that are open live on without a name, as they do on a real disk.
+ * An in-memory Disk, for clusters that leave nothing behind. A restarted node finds everything that it wrote, as after
+ * a process exit; power loss is not modeled. An open file survives being unlinked, as it does on a real disk.
  *
- * Disks share a `RamSpace`, which bounds the bytes of all their files: a write beyond it fails whole with DISK_FULL.
+ * Disks share a `RamSpace`, which limits the total size of their files. A write beyond it fails with DISK_FULL and
+ * writes nothing.
  */
 import { type Disk, type DiskFile, DomainError, type OpenMode } from '@fleetmq/shared';
 import { checkedFolder, checkedPath } from '@fleetmq/shared/runtime';
@@ -23,7 +24,9 @@ export class RamSpace {
   /** Throws DISK_FULL and takes nothing. A negative number gives back. */
   take(bytes: number, path: string): void {
     if (bytes > this.freeBytes) {
-      const text = `no space for ${bytes} bytes of ${path}: the fleet holds ${this.#usedBytes} of ${this.bytesMax} bytes in memory`;
+      const text =
+        `no space to write ${bytes} bytes to ${path}: ${this.#usedBytes} of ` +
+        `${this.bytesMax} bytes of in-memory storage are in use`;
       throw new DomainError('DISK_FULL', text);
     }
     this.#usedBytes += bytes;
@@ -67,7 +70,7 @@ export class RamDisk implements Disk {
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     const { folder, name } = this.#place(path);
     let found = folder.get(name);
-    if (found instanceof Map) throw failed(`${path} is a folder`);
+    if (found instanceof Map) throw failed(`${path} is a directory`);
     if (found === undefined) {
       if (mode !== 'create') throw failed(`${path} does not exist`);
       found = new Inode(this.#space);
@@ -100,7 +103,7 @@ export class RamDisk implements Disk {
     let folder = this.#root;
     for (const name of checkedPath(path).split('/')) {
       const next = folder.get(name) ?? new Map();
-      if (next instanceof Inode) throw failed(`${path} leads through a file`);
+      if (next instanceof Inode) throw failed(`a component of ${path} is not a directory`);
       folder.set(name, next);
       folder = next;
     }
@@ -125,7 +128,7 @@ export class RamDisk implements Disk {
 
   /** All that is written is there for the next life. */
   async syncFolder(path: string): Promise<void> {
-    if (this.#folder(checkedFolder(path)) === undefined) throw failed(`there is no folder ${path}`);
+    if (this.#folder(checkedFolder(path)) === undefined) throw failed(`directory ${path} does not exist`);
   }
 
   async freeBytes(): Promise<number> {
@@ -160,7 +163,7 @@ export class RamDisk implements Disk {
     const steps = checkedPath(path).split('/');
     const name = steps.pop() as string;
     const folder = this.#folder(steps.join('/'));
-    if (folder === undefined) throw failed(`there is no folder for ${path}`);
+    if (folder === undefined) throw failed(`the directory of ${path} does not exist`);
     return { folder, name };
   }
 }
@@ -218,7 +221,7 @@ class OpenFile implements DiskFile {
 
   #open(operation: string): Inode {
     if (this.#isClosed) throw failed(`cannot ${operation} ${this.path}: the file is closed`);
-    if (operation === 'write' && !this.#isWritable) throw failed(`${this.path} is open for reading alone`);
+    if (operation === 'write' && !this.#isWritable) throw failed(`${this.path} is open read-only`);
     return this.#inode;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The bytes of one file in memory, in pieces of 64 KiB, so that a log that grows is never copied whole; the first piece grows
- * by doubling, because most files of a fleet stay small. What lies beyond `size` is zero, so that a gap reads as zeroes.
+ * The bytes of one in-memory file, stored in 64 KiB chunks so that a growing log is never copied as a whole. The first
+ * chunk grows by doubling, because most files stay small. Bytes past `size` are zero, so a hole reads as zeros.
  */
 const pieceBytes = 64 * 1024;
 const firstBytes = 512;

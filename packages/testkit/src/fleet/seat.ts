@@ -1,20 +1,29 @@
 /**
- * One place of a fleet and whoever sits in it: a controller, a broker or a gateway, one life after the other on the same
- * address and the same disk. A life begins when the one before it has ended.
+ * The slot of one controller, broker or gateway in a test cluster. Successive incarnations use the same address and
+ * disk, and each starts only after the previous one has ended.
  */
 import { DomainError } from '@fleetmq/shared';
 
-/** What a test can do to a member of its fleet. */
+/** A controller or broker in a test cluster, which the test can stop, kill and restart. */
 export interface FleetMember {
-  /** `host:port` that it answers on, also while it does not run: a controller's internal listener, else the clients'. */
+  /**
+   * The node's `host:port`: a controller's internal listener or a broker's client listener. It stays the same while the
+   * node is down and after a restart.
+   */
   readonly address: string;
-  /** From the moment when it is told to start until it is told to end, or gives up by itself. */
+  /** True from the call to `start` until the call to `stop` or `kill`, or until the node fails on its own. */
   readonly isRunning: boolean;
-  /** Resolves when it is in service; at once if it is. */
+  /**
+   * Starts the node with its previous address and data, and resolves when it is in service. If it already is, this
+   * resolves immediately. It rejects with the node's error if startup fails.
+   */
   start(): Promise<void>;
-  /** As by SIGTERM: it hands over what it leads first. */
+  /** Shuts the node down gracefully, like SIGTERM: it first transfers its leaderships. Does nothing if it is down. */
   stop(): Promise<void>;
-  /** As by SIGKILL: nobody is told, calls are cut off, and what it had written stays on its disk. */
+  /**
+   * Stops the node abruptly, like SIGKILL. No other node is notified, calls in flight fail, and whatever it had written
+   * stays on its disk. Does nothing if it is down.
+   */
   kill(): Promise<void>;
 }
 
@@ -87,7 +96,7 @@ export class Seat<Member extends Service> implements FleetMember {
     const life = this.#life;
     this.#life = undefined;
     if (life !== undefined) {
-      life.ending.abort(new DomainError('SHUTTING_DOWN', `${this.address} is told to end`));
+      life.ending.abort(new DomainError('SHUTTING_DOWN', `${this.address} is shutting down`));
       this.#lastEnd = life.started.then(
         (member) => member.stop({ handOver }),
         // Whoever called `start` has heard of it.
