@@ -1,9 +1,9 @@
 /**
- * Writes what a restart needs besides the segments: checkpoint, epochs, producer snapshots; and computes the producers anew
- * from snapshot and log. When to do it is log.ts's and maintain.ts's business; callers run one
- * call at a time, but for `record`.
+ * Writes what a restart needs besides the segments (the checkpoint, epochs and producer snapshots), and rebuilds the
+ * producer state from a snapshot and the log. log.ts and maintain.ts decide when. Callers make one call at a time,
+ * except for `record`.
  *
- * Order that matters: epochs and snapshots are durable before a checkpoint that makes the scan skip what they stand for.
+ * Epochs and snapshots must be durable before a checkpoint that lets recovery skip the frames that they summarize.
  */
 import { assert, type Offset } from '@fleetmq/shared';
 import { type Checkpoint, encodeCheckpoint, type RecoveryPoint } from './checkpoint.ts';
@@ -72,7 +72,7 @@ export class Bookkeeper {
     return this.#records.run(async () => {
       await this.#saveEpochs();
       const next: Checkpoint = { ...this.#recorded, clean: false, discard: false, failed: false, ...changes };
-      assert(next.startOffset >= this.#recorded.startOffset || next.discard, 'the log start only grows');
+      assert(next.startOffset >= this.#recorded.startOffset || next.discard, 'the log start must not decrease');
       const bytes = encodeCheckpoint(next, this.#folder.checksum);
       await this.#folder.disk.writeFileAtomic(`${this.#folder.path}/${checkpointName}`, bytes);
       this.#recorded = next;

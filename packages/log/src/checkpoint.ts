@@ -1,7 +1,7 @@
 /**
- * The checkpoint: what a restart may rely on. Everything below the recovery point is durable, so bad bytes there are
- * corruption and never a torn tail. It is the one small file that cannot be computed from the segments; without it a log
- * that has segments does not open.
+ * The checkpoint records what a restart can rely on. Everything below the recovery point is durable, so invalid bytes
+ * there are corruption and never a torn tail. It is the only small file that cannot be rebuilt from the segments, so a
+ * log that has segments does not open without it.
  */
 import { type Checksum, type Offset, toOffset } from '@fleetmq/shared';
 import { newEnvelope, openEnvelope, sealEnvelope } from './files.ts';

@@ -1,4 +1,6 @@
-/** Settings of one log, their defaults and their ranges. They bound every queue, table and buffer of this package. */
+/**
+ * The settings of one log, with their defaults and ranges. They limit every queue, table and buffer in this package.
+ */
 
 import { frameBytesMax, frameBytesMin } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
@@ -116,16 +118,16 @@ export function logConfig(settings: Partial<LogConfig>): LogConfig {
   for (const [name, [least, most]] of Object.entries(ranges)) {
     const value = config[name as NumericSetting];
     if (Number.isInteger(value) && value >= least && value <= most) continue;
-    throw new DomainError('INVALID_CONFIG', `${name} is ${value}, allowed are whole numbers of ${least} to ${most}`);
+    throw new DomainError('INVALID_CONFIG', `${name} is ${value}, expected a whole number from ${least} to ${most}`);
   }
   if (!flushPolicies.includes(config.flushPolicy)) {
     throw new DomainError(
       'INVALID_CONFIG',
-      `flushPolicy is ${String(config.flushPolicy)}, none of ${flushPolicies.join(', ')}`,
+      `flushPolicy is ${String(config.flushPolicy)}, expected one of ${flushPolicies.join(', ')}`,
     );
   }
   if (config.maxFrameBytes > config.maxPendingBytes) {
-    throw new DomainError('INVALID_CONFIG', `maxFrameBytes ${config.maxFrameBytes} is over maxPendingBytes`);
+    throw new DomainError('INVALID_CONFIG', `maxFrameBytes ${config.maxFrameBytes} exceeds maxPendingBytes`);
   }
   return config;
 }

@@ -1,6 +1,6 @@
 /**
- * Where the last record lies that a deletion from the front takes. Behind it there may be offsets without any, as the end of a transaction
- * has one: who is to read on there has missed nothing.
+ * Finds the end of the last record that a deletion from the front of the log removes. It can be followed by offsets
+ * without records, such as a transaction marker's, and a consumer positioned there has missed nothing.
  */
 import { isDomainError, type Offset, toOffset } from '@fleetmq/shared';
 import { scanFrames } from './scan.ts';

@@ -1,9 +1,9 @@
 /**
- * The leader-epoch cache (KIP-101, KIP-279): where each leader epoch began. A follower compares it with its leader's to
- * find the last offset that both share.
+ * The leader epoch cache (KIP-101, KIP-279), which records the offset at which each leader epoch began. A follower
+ * compares it with its leader's to find the last offset that they share.
  *
- * Invariant: epochs and start offsets rise strictly from entry to entry. It is a function of the frames: one entry for the
- * first frame of each epoch that the log holds; the oldest may begin below the log start.
+ * Invariant: epochs and start offsets strictly increase. The cache is derived from the frames, with one entry for the
+ * first frame of each epoch in the log. The oldest entry may begin below the log start.
  */
 import { type Checksum, type LeaderEpoch, type Offset, toOffset } from '@fleetmq/shared';
 import { newEnvelope, openEnvelope, sealEnvelope } from './files.ts';

@@ -1,7 +1,7 @@
 /**
- * Names of a log's files, and the envelope of the small ones (docs/internals/storage-format.md): magic, version, payload, CRC-32. What does not
- * match to the last byte is not read at all: `openEnvelope` answers undefined, and the caller computes the file anew or
- * reports corruption. Nothing here decides which of the two it is.
+ * The names of a log's files, and the envelope of the small ones (docs/internals/storage-format.md): magic, version,
+ * payload and CRC-32. If any byte is wrong, `openEnvelope` returns undefined and none of the file is used. The caller
+ * decides whether to rebuild the file or report corruption.
  */
 import {
   type Checksum,

@@ -1,6 +1,6 @@
 /**
- * Takes apart what a leader sent to be stored: whole frames, in order, each verified before any of them is queued. The bytes
- * stay as they came; what is made per frame is one small object.
+ * Splits the bytes that a leader replicated into complete frames, in order, and verifies them all before any is queued.
+ * The bytes are left unchanged, and each frame allocates only one small object.
  */
 import { corruptBatch, FrameCursor, gapFrame, isGap, readBatchHeader } from '@fleetmq/record';
 import { type Checksum, DomainError, type LeaderEpoch, type Lease, toOffset } from '@fleetmq/shared';
@@ -28,8 +28,9 @@ export function takeFrames(bytes: Uint8Array, end: FollowerEnd, checksum: Checks
   const cursor = new FrameCursor(bytes);
   let { offset, leaderEpoch } = end;
   for (let status = cursor.next(); status !== 'end'; status = cursor.next()) {
-    if (status !== 'frame') throw corruptBatch(`no whole frame at byte ${cursor.position} of ${bytes.length}`);
-    if (!cursor.hasValidChecksum(checksum)) throw corruptBatch(`the frame at byte ${cursor.start} fails its checksum`);
+    if (status !== 'frame') throw corruptBatch(`incomplete frame at byte ${cursor.position} of ${bytes.length}`);
+    if (!cursor.hasValidChecksum(checksum))
+      throw corruptBatch(`checksum mismatch in the frame at byte ${cursor.start}`);
     const gap = clippedGap(cursor, offset, checksum);
     if (gap === undefined) checkPlace(cursor, { ...end, offset, leaderEpoch });
     received.push(gap ?? takeFrame(cursor, checksum, lease));
@@ -52,15 +53,21 @@ function clippedGap(cursor: FrameCursor, offset: number, checksum: Checksum): Re
 function checkPlace(cursor: FrameCursor, end: FollowerEnd): void {
   const { baseOffset, leaderEpoch } = cursor.trailer;
   if (baseOffset !== end.offset) {
-    throw new DomainError('OFFSET_OUT_OF_RANGE', `the log ends at ${end.offset}, the frame begins at ${baseOffset}`);
+    throw new DomainError(
+      'OFFSET_OUT_OF_RANGE',
+      `the log ends at ${end.offset}, but the frame starts at ${baseOffset}`,
+    );
   }
   if (leaderEpoch < end.leaderEpoch) {
-    throw new DomainError('STALE_EPOCH', `the log has leader epoch ${end.leaderEpoch}, the frame ${leaderEpoch}`);
+    throw new DomainError(
+      'STALE_EPOCH',
+      `the log is at leader epoch ${end.leaderEpoch}, but the frame has epoch ${leaderEpoch}`,
+    );
   }
   if (cursor.end - cursor.start > end.maxFrameBytes) {
     throw new DomainError(
       'RECORD_TOO_LARGE',
-      `a frame of ${cursor.end - cursor.start} bytes is over ${end.maxFrameBytes}`,
+      `a frame of ${cursor.end - cursor.start} bytes exceeds the limit of ${end.maxFrameBytes}`,
     );
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Lets many readers in, or one who changes what is read. Truncation and deletion take the place of the bytes that a read is
- * about to look at; a read that met the change half-way would report corruption where there is none.
+ * A readers-writer lock. Truncation and deletion remove bytes that a read may be about to access, and a read that
+ * overlapped such a change would report corruption where there is none.
  *
- * Readers that come while a change waits or runs wait for its end, so a steady stream of reads cannot hold it off.
+ * New readers wait while a change is queued or running, so a steady stream of reads cannot starve it.
  */
 export class Gate {
   #readers = 0;

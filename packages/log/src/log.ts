@@ -1,9 +1,9 @@
 /**
- * The log of one partition, as others see it: appends and reads. Appends are synchronous: they check, give offsets, and
- * queue; the writer makes them durable, many with one sync. Reads take place beside it. What else happens to a log is in
- * upkeep.ts, its invariants are in state.ts.
+ * A partition's log: appends and reads. An append synchronously validates a batch, assigns its offsets and queues it,
+ * and the writer then makes many batches durable with one sync. Reads run concurrently. upkeep.ts handles all other
+ * operations, and state.ts holds the invariants.
  *
- * Neither path makes an object per record, and record bytes are not copied between an append and its write.
+ * Neither path allocates an object per record, and record bytes are not copied between the append and the write.
  */
 import {
   type EndOfTransaction,
@@ -120,7 +120,10 @@ export class Log implements PartitionLog {
     const { parts, config, end: baseOffset } = this.#state;
     const byteLength = frameSize(batch.bytes.length);
     if (byteLength > config.maxFrameBytes) {
-      throw new DomainError('RECORD_TOO_LARGE', `a frame of ${byteLength} bytes is over ${config.maxFrameBytes}`);
+      throw new DomainError(
+        'RECORD_TOO_LARGE',
+        `a frame of ${byteLength} bytes exceeds the limit of ${config.maxFrameBytes}`,
+      );
     }
     this.#state.checkRoom(byteLength);
     const { leaderEpoch, appendTimeMs } = at;
@@ -173,7 +176,7 @@ export class Log implements PartitionLog {
     if (end <= durable) return Promise.resolve();
     if (failure !== undefined) return Promise.reject(failure);
     if (end > this.#state.end) {
-      const message = `offset ${end} is above the end of the log, ${this.#state.end}`;
+      const message = `offset ${end} is past the end of the log, ${this.#state.end}`;
       return Promise.reject(new DomainError('OFFSET_OUT_OF_RANGE', message));
     }
     return waiters.add(end, config.maxWaiters, signal);

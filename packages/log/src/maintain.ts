@@ -1,7 +1,7 @@
 /**
- * What changes a log other than by appending: checkpoints, truncation, reset, deletion from the front. Each change is a
- * sequence of durable steps (docs/internals/storage-format.md, "Changing the log"): a crash between two of them leaves the log as it was before or
- * as it is after. upkeep.ts runs one change at a time, and stops the writer where it matters.
+ * The changes to a log other than appends: checkpoints, truncation, reset and deletion from the front. Each is a
+ * sequence of durable steps (docs/internals/storage-format.md, "Changing the log"), so a crash between two steps leaves
+ * the log in either its old or its new state. upkeep.ts runs one change at a time and pauses the writer when necessary.
  */
 import { assert, isDomainError, type Offset, toOffset } from '@fleetmq/shared';
 import type { Bookkeeper } from './bookkeeper.ts';

@@ -1,7 +1,8 @@
 /**
- * The sealed segments whose file is open and whose index is in memory, of one log or of many: when there are too many, those
- * that were not used for the longest time are closed. The active segment of a log is not among them.
- * Invariant: at most `max` are held, those in use excepted.
+ * An LRU cache of the sealed segments whose file is open and whose index is in memory, for one log or shared by many.
+ * Active segments are not included.
+ *
+ * Invariant: it holds at most `max` segments, apart from those in use.
  */
 import type { Segment } from './segment.ts';
 

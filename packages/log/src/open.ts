@@ -1,7 +1,8 @@
 /**
- * Opens the log of a partition, or makes it: checkpoint, segments, epochs, producers, in this order, each trusted only after
- * its check (docs/internals/storage-format.md). When it resolves, everything that the log says is durable; when it rejects with CORRUPT_LOG, nothing
- * was cut, and the replica has to be filled from another one.
+ * Opens or creates a partition's log. It loads the checkpoint, segments, epochs and producers in that order, and
+ * verifies each before trusting it (docs/internals/storage-format.md). When it resolves, everything that the log
+ * reports is durable. When it rejects with CORRUPT_LOG, nothing has been truncated, and the replica must be rebuilt
+ * from another one.
  */
 import { type LeaderEpoch, type Offset, toOffset } from '@fleetmq/shared';
 import { Bookkeeper } from './bookkeeper.ts';
@@ -149,7 +150,7 @@ async function readSeed({ disk, path, checksum }: LogFolder, offset: Offset): Pr
   const bytes = await disk.readFile(`${path}/${seedName}`);
   if (bytes === undefined) return undefined;
   if (decodeProducers(bytes, offset, new ProducerMemory(defaultLogConfig), checksum)) return bytes;
-  throw corruptLog(`${path}/${seedName}`, 0, 'what the reset begins with is damaged');
+  throw corruptLog(`${path}/${seedName}`, 0, 'the initial producer state of the reset is corrupt');
 }
 
 async function writeCheckpoint(folder: LogFolder, checkpoint: Checkpoint): Promise<Checkpoint> {

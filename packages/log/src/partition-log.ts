@@ -1,6 +1,6 @@
 /**
- * The face of a log: what a partition's leader and followers may do with it. log.ts implements it, open.ts makes one. Errors
- * are DomainErrors; a method that throws has changed nothing, unless it says STORAGE_FAILED.
+ * The interface through which a partition's leader and followers use its log. log.ts implements it, and open.ts creates
+ * one. Errors are DomainErrors, and a method that throws has changed nothing unless the code is STORAGE_FAILED.
  */
 import type { Codecs, EndOfTransaction, ValidatedBatch } from '@fleetmq/record';
 import type { BufferPool, Checksum, Disk, DomainError, LeaderEpoch, Lease, Offset, Timers } from '@fleetmq/shared';

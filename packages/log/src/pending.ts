@@ -1,10 +1,13 @@
 /**
- * The end of a log in memory, in log order: frames that are appended but not yet durable, which the writer takes from here and
- * replication reads before the leader's own sync is done; and before them the newest durable ones, as many as `TailMemory`
- * has room for. It holds the callers' bytes and copies none of them, except into the answer of a read: so nobody but the writer
- * looks at them, and their memory is free once they go.
+ * The in-memory tail of a log, in log order. It holds the newest durable frames, as many as `TailMemory` allows,
+ * followed by the frames that are not yet durable. The writer takes the latter from here, and replication reads them
+ * before the leader's own sync has finished.
  *
- * Invariant: each frame begins where the one before it ends. The caller bounds the bytes that are not durable (`maxPendingBytes`).
+ * It keeps the callers' buffers and copies them only into the result of a read. No code but the writer therefore
+ * references them, and their memory is free as soon as they are dropped.
+ *
+ * Invariant: each frame starts where the previous one ends. The caller limits the bytes that are not durable
+ * (`maxPendingBytes`).
  */
 import type { BufferPool, LeaderEpoch, Lease, Offset } from '@fleetmq/shared';
 import { emptyAnswer, type ReadAnswer, type ReadRequest } from './reader.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads frames of one segment. Every frame is verified before a byte of it is returned: checksum, and offsets that follow
- * one another from the asked one. The result is one stretch of the file, not copied again.
+ * Reads frames from one segment. Before any byte is returned, every frame's checksum is verified, and the offsets must
+ * be contiguous from the requested one. The result is a single range of the file and is not copied again.
  */
 import { clipGap, FrameCursor, isGap } from '@fleetmq/record';
 import { type BufferPool, type Checksum, type DiskFile, type Lease, type Offset, toOffset } from '@fleetmq/shared';
@@ -82,7 +82,7 @@ async function readFrames(source: Source, request: ReadRequest): Promise<ReadAns
     lease?.release();
     const available = source.segment.size - place.position;
     if (wanted >= available || collected > available)
-      throw corruptLog(source.segment.path, place.position, 'a frame is cut');
+      throw corruptLog(source.segment.path, place.position, 'incomplete frame');
     wanted = Math.min(available, Math.max(collected, wanted * 2));
   }
 }
@@ -105,7 +105,7 @@ function collect(bytes: Uint8Array, place: FramePosition, source: Source, reques
     }
     if (status === 'bad' || !cursor.hasValidChecksum(source.checksum) || trailer.baseOffset !== expected) {
       if (start >= 0) break;
-      throw corruptLog(source.segment.path, place.position + cursor.position, `no frame of offset ${expected}`);
+      throw corruptLog(source.segment.path, place.position + cursor.position, `no frame at offset ${expected}`);
     }
     expected = trailer.endOffset;
     if (expected <= request.from) continue;

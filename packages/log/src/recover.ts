@@ -1,8 +1,9 @@
 /**
- * Turns the files of a folder back into segments (docs/internals/storage-format.md, "Recovery"). Decides what is a torn tail and is cut, what is a
- * leftover and is removed, and what is corruption: then nothing is changed, and CORRUPT_LOG names file and byte.
+ * Recovers the segments from a log's directory (docs/internals/storage-format.md, "Recovery"). It truncates a torn tail
+ * and removes leftover files. If it finds corruption, it changes nothing and fails with a CORRUPT_LOG that names the
+ * file and byte.
  *
- * Never cuts below the recovery point, never because a read failed, and never in a segment that is not the last.
+ * It never truncates below the recovery point, because of a failed read, or in any segment but the last.
  */
 import { type FrameCursor, readTrailer, trailerBytes } from '@fleetmq/record';
 import { type DiskFile, isDomainError, type Offset, toOffset } from '@fleetmq/shared';
@@ -36,7 +37,8 @@ export async function openDurable(
   if (recoveryIndex < 0) {
     // Only a log that never had a segment, or was just reset, has none where the recovery point is.
     const isEmpty = bases.length === 0 && recovery.position === 0 && checkpoint.startOffset === recovery.offset;
-    if (!isEmpty) throw corruptLog(pathOf(folder, recovery.segment), 0, 'the segment of the recovery point is missing');
+    if (!isEmpty)
+      throw corruptLog(pathOf(folder, recovery.segment), 0, 'the segment that holds the recovery point is missing');
     return { segments: [], above: [] };
   }
   const segments: Segment[] = [];
@@ -128,10 +130,10 @@ async function checkEnd(segment: Segment, position: number, endOffset: Offset): 
   try {
     const found = readTrailer(bytes).endOffset;
     if (found === endOffset) return;
-    throw corruptLog(segment.path, at, `the frame there ends at offset ${found}, expected is ${endOffset}`);
+    throw corruptLog(segment.path, at, `the frame ends at offset ${found}, expected ${endOffset}`);
   } catch (error) {
     if (!isDomainError(error) || error.code !== 'CORRUPT_BATCH') throw error;
-    throw corruptLog(segment.path, at, `no frame ends there, expected is one that ends at offset ${endOffset}`);
+    throw corruptLog(segment.path, at, `expected a frame that ends here, at offset ${endOffset}`);
   }
 }
 
@@ -142,7 +144,7 @@ async function openToPoint(folder: LogFolder, { recovery }: Checkpoint): Promise
   try {
     const size = await (await segment.file()).size();
     if (size < position) {
-      throw corruptLog(segment.path, size, `the file ends there, durable was up to byte ${position}`);
+      throw corruptLog(segment.path, size, `the file ends here, but was durable up to byte ${position}`);
     }
     if (position > 0) await checkEnd(segment, position, offset);
     return segment;
@@ -178,13 +180,13 @@ async function readOn(
     return true;
   });
   if (nextBase !== undefined && (scanned.fault !== undefined || scanned.offset !== nextBase)) {
-    const what = scanned.fault ?? `the segment ends at offset ${scanned.offset}, the next begins at ${nextBase}`;
+    const what = scanned.fault ?? `the segment ends at offset ${scanned.offset}, but the next starts at ${nextBase}`;
     throw corruptLog(segment.path, scanned.position, what);
   }
   if (scanned.fault !== undefined) {
     const tail = await file.read(scanned.position, end - scanned.position);
     if (!isTornTail(tail, scanned, folder.checksum)) {
-      throw corruptLog(segment.path, scanned.position, `${scanned.fault}, and whole frames follow`);
+      throw corruptLog(segment.path, scanned.position, `${scanned.fault}, followed by intact frames`);
     }
   }
   segment.size = scanned.position;
@@ -215,5 +217,5 @@ function pathOf(folder: LogFolder, baseOffset: Offset): string {
 
 /** CORRUPT_LOG for a folder that has segments and no checkpoint that could be believed. */
 export function missingCheckpoint(folder: LogFolder): Error {
-  return corruptLog(`${folder.path}/${checkpointName}`, 0, 'missing or damaged: what was durable is not known');
+  return corruptLog(`${folder.path}/${checkpointName}`, 0, 'missing or corrupt, so the durable end is unknown');
 }

@@ -1,9 +1,9 @@
 /**
- * Which segments have to go. A pure function of sizes and times; nothing is deleted here.
+ * Chooses the segments that retention deletes. It is a pure function of sizes and times, and deletes nothing itself.
  *
- * The age of a segment is that of its newest record, but a record is never newer than its append: a producer that claims a
- * time in the future cannot keep a segment for ever. The records' times come from producers and `nowMs` from the caller;
- * neither decides more than when old data goes.
+ * A segment's age is that of its newest record, with each timestamp capped at the append time, so a producer cannot
+ * keep a segment forever with a future timestamp. Timestamps come from producers and `nowMs` from the caller, and
+ * neither affects anything except when old data is deleted.
  */
 import type { LogConfig } from './config.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Walks the frames of a file in order, verifying each: checksum, offset that follows the frame before, epoch that does not
- * fall. It reads in chunks, keeps one in memory, and decides nothing about what it finds: tail.ts and open.ts do.
+ * Scans a file's frames in order and verifies that each has a valid checksum, a contiguous offset and an epoch that
+ * does not decrease. It keeps one chunk in memory at a time, and leaves decisions about what it finds to tail.ts and
+ * open.ts.
  */
 import { FrameCursor, readBatchHeader } from '@fleetmq/record';
 import type { Checksum, DiskFile } from '@fleetmq/shared';
@@ -43,11 +44,11 @@ export async function scanFrames(
   let wanted = chunkBytes;
   while (walk.position < range.end && !walk.stopped) {
     const bytes = await file.read(walk.position, Math.min(wanted, range.end - walk.position));
-    if (bytes.length === 0) return { ...walk.place, fault: 'the file is shorter than it was' };
+    if (bytes.length === 0) return { ...walk.place, fault: 'the file has shrunk' };
     const outcome = walk.through(bytes);
     if (outcome.fault !== undefined) return { ...walk.place, fault: outcome.fault };
     // Less than was wanted: the range ends there, or the file, which somebody has made shorter.
-    if (outcome.partialBytes > 0 && bytes.length < wanted) return { ...walk.place, fault: 'a frame is cut' };
+    if (outcome.partialBytes > 0 && bytes.length < wanted) return { ...walk.place, fault: 'incomplete frame' };
     wanted = Math.max(chunkBytes, outcome.frameBytes);
   }
   return { ...walk.place, fault: undefined };
@@ -91,7 +92,7 @@ class Walk {
     for (;;) {
       const status = cursor.next();
       if (status === 'end') return wholeChunk;
-      if (status === 'bad') return { ...wholeChunk, fault: 'no frame' };
+      if (status === 'bad') return { ...wholeChunk, fault: 'invalid frame' };
       if (status === 'partial') {
         return { fault: undefined, partialBytes: bytes.length - cursor.start, frameBytes: cursor.end - cursor.start };
       }
@@ -115,8 +116,8 @@ function frameFault(
   checksum: Checksum,
 ): string | undefined {
   const { baseOffset, leaderEpoch } = cursor.trailer;
-  if (!cursor.hasValidChecksum(checksum)) return 'a frame fails its checksum';
-  if (baseOffset !== expected.offset) return `a frame has offset ${baseOffset}, expected is ${expected.offset}`;
+  if (!cursor.hasValidChecksum(checksum)) return 'frame checksum mismatch';
+  if (baseOffset !== expected.offset) return `a frame has offset ${baseOffset}, expected ${expected.offset}`;
   if (leaderEpoch < expected.leaderEpoch) return `epoch ${leaderEpoch} comes after epoch ${expected.leaderEpoch}`;
   return undefined;
 }

@@ -1,4 +1,4 @@
-/** How old the segments of a log are, for retention. */
+/** Computes the ages of a log's segments, for retention. */
 import { isDomainError } from '@fleetmq/shared';
 import { isOutOfRoom } from './files.ts';
 import type { SegmentAge, SegmentTimes } from './retention.ts';

@@ -1,7 +1,7 @@
 /**
- * One segment: its extent, its file while that is open, its index while that is in memory. `size` and `endOffset` describe
- * what may be read: whole, written frames, durable ones under the `fsync` policy. Bytes of the file beyond `size` are
- * nobody's business but the writer's.
+ * One segment: its offset range, its file while open and its index while loaded. `size` and `endOffset` cover what may
+ * be read, which is complete, written frames that are also durable under the `fsync` policy. Only the writer may touch
+ * the file past `size`.
  */
 import {
   type Checksum,
@@ -194,5 +194,5 @@ export async function mustFinish(folder: LogFolder, steps: () => Promise<void>):
 }
 
 function stoppedHalfWay(cause: DomainError): DomainError {
-  return new DomainError('STORAGE_FAILED', `a change of the log stopped half-way: ${cause.message}`, { cause });
+  return new DomainError('STORAGE_FAILED', `a change to the log failed partway: ${cause.message}`, { cause });
 }

@@ -1,9 +1,9 @@
 /**
- * The segments of a log, oldest first, and the files that are open. It rolls, cuts and removes; when is decided elsewhere.
+ * A log's segments, oldest first, and their open files. It rolls, truncates and removes segments; callers decide when.
  *
- * Invariants: each segment ends where the next one begins; only the last one, the active, grows; how many files of sealed ones
- * are open is bounded by `OpenSegments`. Before a segment is rolled its file is synced, before anything counts in the new one
- * the folder is.
+ * Invariants: each segment ends where the next one starts; only the last (active) segment grows; `OpenSegments` limits
+ * how many sealed segments are open. A segment's file is synced before it is rolled, and the directory is synced before
+ * anything in the new segment counts as durable.
  */
 import type { FrameCursor } from '@fleetmq/record';
 import { assert, type DiskFile, isDomainError, type Offset } from '@fleetmq/shared';
@@ -167,7 +167,7 @@ export class Segments {
   /** `segment` takes the place of sealed ones that follow one another. Their files are the caller's business. */
   replace(sources: readonly Segment[], segment: Segment): void {
     const at = this.#list.indexOf(sources[0] as Segment);
-    assert(at >= 0 && sources.every((source, i) => this.#list[at + i] === source), 'the segments follow one another');
+    assert(at >= 0 && sources.every((source, i) => this.#list[at + i] === source), 'segments must be contiguous');
     this.#list.splice(at, sources.length, segment);
     for (const source of sources) source.isRemoved = true;
   }
@@ -194,7 +194,7 @@ export class Segments {
   async truncate(segment: Segment, size: number, endOffset: Offset): Promise<void> {
     while (this.active !== segment) {
       const newest = this.#list.pop();
-      assert(newest !== undefined, 'the segment to cut is in the list');
+      assert(newest !== undefined, 'the segment to truncate must be in the list');
       newest.isRemoved = true;
       await this.removeFiles([newest]);
     }

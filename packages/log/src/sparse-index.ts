@@ -1,9 +1,11 @@
 /**
- * The sparse index of one segment, in memory: where to start looking for an offset or a time. It is a pure function of the
- * segment's frames and of the interval, and it is never believed without reading the frame that it leads to.
+ * A segment's in-memory sparse index, which says where to start looking for an offset or a timestamp. It is a pure
+ * function of the segment's frames and the interval, and a lookup is always confirmed by reading the frame.
  *
- * Entries lie in arrays of numbers (24 bytes each, one per `indexIntervalBytes`). Invariants: offsets and positions rise
- * strictly, times never fall; the first entry, if there is one, is the segment's first frame.
+ * Entries are stored in numeric arrays (24 bytes each, one per `indexIntervalBytes`).
+ *
+ * Invariants: offsets and positions strictly increase; timestamps never decrease; the first entry, if any, is the
+ * segment's first frame.
  */
 import { type Checksum, DomainError, type Offset, toOffset } from '@fleetmq/shared';
 import { newEnvelope, openEnvelope, sealEnvelope } from './files.ts';
@@ -102,7 +104,7 @@ export class SparseIndex {
   /** Undefined when the bytes are absent, damaged, or of another segment. */
   static decode(bytes: Uint8Array | undefined, baseOffset: Offset, checksum: Checksum): SparseIndex | undefined {
     return openEnvelope(bytes, magic, checksum, (reader) => {
-      if (reader.varint() !== baseOffset) throw new DomainError('CORRUPT_LOG', 'an index of another segment');
+      if (reader.varint() !== baseOffset) throw new DomainError('CORRUPT_LOG', 'the index belongs to another segment');
       const index = new SparseIndex(baseOffset);
       index.coveredPosition = reader.varint();
       index.coveredOffset = toOffset(reader.varint());

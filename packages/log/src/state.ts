@@ -1,10 +1,10 @@
 /**
- * What a log is at this moment: its offsets, its queue, why it refuses appends. The parts of the log share one of these; the
- * rules for changing it are here, so that its invariants are in one place.
+ * A log's current state: its offsets, its queue and any reason for rejecting appends. The parts of a log share one
+ * instance, and the rules for changing it are here so that its invariants are in one place.
  *
- * Invariants: start <= durable <= end; the queue holds exactly what lies between the last two; epochs stand for everything
- * below `end`, and so do the producers, unless `undone` says that they have to be computed anew. After a failure the queue
- * is empty and the log ends at its durable end.
+ * Invariants: start <= durable <= end; the queue holds exactly the frames between durable and end; the epochs cover
+ * everything below `end`, and so does the producer state unless `undone` marks it for rebuilding. After a failure, the
+ * queue is empty and the log ends at its durable end.
  */
 import { DomainError, type Offset } from '@fleetmq/shared';
 import type { LogConfig } from './config.ts';
@@ -87,12 +87,16 @@ export class LogState {
   checkLeaderEpoch(leaderEpoch: number): void {
     const { last } = this.parts.epochs;
     if (leaderEpoch < last) {
-      throw new DomainError('STALE_EPOCH', `the log has leader epoch ${last}, the append comes with ${leaderEpoch}`);
+      throw new DomainError(
+        'STALE_EPOCH',
+        `the log is at leader epoch ${last}, but the append has epoch ${leaderEpoch}`,
+      );
     }
     if (leaderEpoch <= this.spoiledEpoch) {
       throw new DomainError(
         'DISK_FULL',
-        `batches that replicas may hold were undone in leader epoch ${leaderEpoch}: only a newer epoch may append`,
+        'batches that replicas may hold were rolled back in leader epoch ' +
+          `${leaderEpoch}: only a newer epoch may append`,
       );
     }
   }
@@ -102,7 +106,8 @@ export class LogState {
     if (this.pending.bytes + bytes <= maxPendingBytes) return;
     throw new DomainError(
       'LIMIT_EXCEEDED',
-      `${this.pending.bytes} of ${maxPendingBytes} bytes wait for the disk, no room for ${bytes}`,
+      `the log's write buffer has no space for ${bytes} bytes ` +
+        `(${this.pending.bytes} of ${maxPendingBytes} bytes pending)`,
       { retryAfterMs: fullQueueRetryMs },
     );
   }
@@ -111,7 +116,7 @@ export class LogState {
     if (offset >= this.start && offset <= this.end) return;
     throw new DomainError(
       'OFFSET_OUT_OF_RANGE',
-      `offset ${offset} is outside of the log, ${this.start} to ${this.end}`,
+      `offset ${offset} is outside the log's range, ${this.start} to ${this.end}`,
     );
   }
 

@@ -1,8 +1,9 @@
 /**
- * Bounds what logs keep in memory of their newest durable frames, all logs that share it together: followers and consumers that
- * keep up read them from there, without the disk and without a second checksum. What became durable first goes first.
+ * A memory limit, shared by many logs, for caching their newest durable frames. Followers and consumers that are caught
+ * up read from this cache, without a disk read or a second checksum. Frames are evicted in the order in which they
+ * became durable.
  *
- * A frame counts as much as the memory that it holds, which may be a longer message, or a slab of the socket.
+ * A frame is charged for all the memory that it retains, which may be a larger message or a socket's slab.
  */
 import { assert, Ring } from '@fleetmq/shared';
 
@@ -45,7 +46,7 @@ export class TailMemory {
 
   #dropOldest(): void {
     const oldest = this.#kept.shift();
-    assert(oldest !== undefined, 'the memory of nothing is full');
+    assert(oldest !== undefined, 'the tail cache is full but has no entries');
     this.#bytes -= oldest.bytes;
     oldest.keeper.dropOldest();
   }

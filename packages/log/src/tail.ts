@@ -1,8 +1,9 @@
 /**
- * Tells a torn tail from corruption: a pure function of the bytes behind the last good frame (docs/internals/storage-format.md, "Recovery").
+ * Distinguishes a torn tail from corruption, as a pure function of the bytes after the last valid frame
+ * (docs/internals/storage-format.md, "Recovery").
  *
- * At most one write is ever unsynced, so what a crash leaves is a piece of one write, in which later parts may have arrived
- * and earlier ones not. Whoever cuts a tail throws bytes away: every doubt is decided against cutting.
+ * At most one write is unsynced at any time, so a crash leaves part of a single write, whose later pages may have
+ * reached the disk without the earlier ones. Truncation discards data, so any doubt is resolved against truncating.
  */
 import { FrameCursor, frameTag, gapBytes } from '@fleetmq/record';
 import type { Checksum } from '@fleetmq/shared';

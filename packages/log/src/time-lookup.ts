@@ -1,6 +1,7 @@
 /**
- * Finds the first record at or after a time. The index narrows it to a stretch of frames; inside a frame the records say it, unless
- * they cannot be inflated here: then the answer is the frame's first offset, so that a reader starts early, never late.
+ * Finds the first record at or after a timestamp. The index narrows the search to a range of frames, and the records
+ * within a frame give the exact offset. If they cannot be decompressed, the result is the frame's first offset, so that
+ * a reader starts early rather than late.
  */
 import { type Codecs, type OpenBatch, openBatch, readBatchHeader, viewRecords } from '@fleetmq/record';
 import { isDomainError, type Offset, toOffset } from '@fleetmq/shared';

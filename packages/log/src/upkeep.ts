@@ -1,8 +1,9 @@
 /**
- * Drives everything that happens to a log besides appending and reading: what follows a write, a full disk or a failure,
- * checkpoints, truncation, deletion, closing. The steps on disk are in maintain.ts; here is when they run, one at a time.
+ * Schedules everything that a log does besides appends and reads: the follow-up to a write, a full disk or a failure,
+ * and checkpoints, truncation, deletion and closing. maintain.ts has the steps on disk, and this file runs them one at
+ * a time.
  *
- * Never waits for the writer in a way that the writer could wait for: changes wait for the writer, the writer waits for none.
+ * It cannot deadlock with the writer, because changes wait for the writer but the writer never waits for a change.
  */
 import { DomainError, isDomainError, type Offset, type Timer, toOffset } from '@fleetmq/shared';
 import { Compaction } from './compaction/compaction.ts';
@@ -90,7 +91,7 @@ export class Upkeep {
       const memory = this.#state.parts.producers.emptyCopy();
       const { checksum } = this.#state.parts.segments.folder;
       if (producers !== undefined && !decodeProducers(producers, undefined, memory, checksum)) {
-        throw new DomainError('INVALID_REQUEST', `${producers.length} bytes are no state of producers`);
+        throw new DomainError('INVALID_REQUEST', `invalid producer state (${producers.length} bytes)`);
       }
       return this.#reset(offset, memory.copyBelow(offset));
     });

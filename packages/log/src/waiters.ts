@@ -1,6 +1,6 @@
 /**
- * Those who wait until the log is durable up to some offset, in the order of these offsets. One promise per waiter, none
- * per batch. Every waiter is answered: by durability, by the failure of what it waits for, by its own signal.
+ * Callers waiting for the log to be durable up to an offset, ordered by offset. There is one promise per waiter and
+ * none per batch. Every waiter settles: when its offset is durable, when the write fails or when its signal aborts.
  */
 import { DomainError, type Offset } from '@fleetmq/shared';
 
@@ -18,7 +18,9 @@ export class DurabilityWaiters {
   /** Resolves at `release(end)` or later. LIMIT_EXCEEDED above `waitersMax`; rejects with the signal's reason when it fires. */
   add(end: Offset, waitersMax: number, signal?: AbortSignal): Promise<void> {
     if (this.#waiters.length - this.#head >= waitersMax) {
-      return Promise.reject(new DomainError('LIMIT_EXCEEDED', `${waitersMax} callers wait for this log already`));
+      return Promise.reject(
+        new DomainError('LIMIT_EXCEEDED', `too many callers are waiting for this log (limit ${waitersMax})`),
+      );
     }
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     return new Promise((resolve, reject) => {

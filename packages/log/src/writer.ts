@@ -1,13 +1,15 @@
 /**
- * The one writer of a log. It takes everything that is queued, writes it with one vectored write, syncs once, and only then
- * says that it is durable (group commit): while one sync runs, the next group gathers. Where a file makes its writes durable, the
- * write is the sync: a step less, each of which waits for a busy event loop.
+ * A log's single writer, which implements group commit. It takes everything that is queued, issues one vectored write,
+ * syncs once and only then reports it as durable, while the next group accumulates. If the file's writes are
+ * synchronous, the write is also the sync, which saves one trip through a busy event loop. It never has two writes in
+ * flight, and never writes after an unsynced write.
  *
- * States: idle -> running -> idle, and dead, which is for ever. A failed sync, or any failure but a full disk or too many open files,
- * is death (P21): after a failed fdatasync the kernel may call clean what never reached the disk, so no later sync of that file proves
- * anything. Those two are undone: the file is cut back to its durable end, synced, and the queue is dropped (P22); all pages
- * that the failed write has touched go with it, or are written again.
- * Never two writes at once, never a write behind an unsynced one.
+ * States: idle -> running -> idle, and dead, which is permanent. A failed sync, or any failure other than a full disk
+ * or too many open files, kills the writer (P21). After a failed fdatasync, the kernel may mark pages as clean that
+ * never reached the disk, so no later sync of that file proves anything.
+ *
+ * The two recoverable failures are rolled back: the file is truncated to its durable end and synced, and the queue is
+ * dropped (P22). Every page that the failed write touched is discarded or rewritten.
  */
 import { assert, DomainError, isDomainError, type Offset } from '@fleetmq/shared';
 import type { LogConfig } from './config.ts';
@@ -116,7 +118,7 @@ export class Writer {
   async #segmentFor(first: PendingFrame | undefined): Promise<Segment> {
     const active = this.#segments.active;
     if (active === undefined) {
-      assert(first !== undefined, 'an empty log is not rolled');
+      assert(first !== undefined, 'an empty log must not be rolled');
       return this.#segments.roll(first.baseOffset);
     }
     const wanted = this.#rolls.length > 0 || (first !== undefined && this.#isFull(active, first));
@@ -189,7 +191,7 @@ export class Writer {
 /** STORAGE_FAILED, with what came first. */
 export function deadLog(cause?: DomainError): DomainError {
   const why = cause === undefined ? '' : `: ${cause.message}`;
-  return new DomainError('STORAGE_FAILED', `the log takes no more writes${why}`, { cause });
+  return new DomainError('STORAGE_FAILED', `the log no longer accepts writes${why}`, { cause });
 }
 
 /** One buffer for what lies together in memory, as the frames of a follower do. */

@@ -1,7 +1,7 @@
 /**
- * What candidates and pre-candidates do with messages of their own term: count answers to their own question, and give
- * way to a leader of the term. Answers to the question of the other role are stale and ignored, and so is a pre-vote for a
- * term that this node has entered meanwhile.
+ * How candidates and pre-candidates handle messages of their own term: they count the responses to their vote requests,
+ * and yield to a leader of that term. They ignore stale responses, which are those to the other role's requests and
+ * pre-votes for a term that this node has since entered.
  */
 import type { DomainError } from '@fleetmq/shared';
 import type { RaftCore } from './core.ts';

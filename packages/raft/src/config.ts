@@ -1,6 +1,6 @@
 /**
- * The options of a Raft core: units, defaults, range checks. Defaults are those of production; times are ticks, whose
- * length is the host's choice, and sizes are bytes. Checked once, at the start, with a message that names the bad value.
+ * The options of a Raft core, with production defaults and range checks. Times are in ticks, whose length the host
+ * chooses, and sizes are in bytes. Options are validated once, at startup, and an error names the invalid value.
  */
 import { DomainError } from '@fleetmq/shared';
 import { type RaftLogger, silentRaftLogger } from './logger.ts';
@@ -101,7 +101,9 @@ export function resolveConfig(options: RaftOptions): RaftConfig {
   requireLimit('maxInflightBytes', config.maxInflightBytes, Math.max(1, config.maxSizePerMsg));
   requireLimit('maxPendingReads', config.maxPendingReads, 1);
   if (config.readOnlyOption === 'lease-based' && !config.checkQuorum) {
-    throw invalid('readOnlyOption is lease-based: checkQuorum must be on, or a deposed leader would go on answering');
+    throw invalid(
+      'readOnlyOption is lease-based: checkQuorum must be on, or a deposed leader would keep serving reads',
+    );
   }
   return config;
 }

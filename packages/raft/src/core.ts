@@ -1,9 +1,11 @@
 /**
- * The one state object of a Raft core. The files around it are functions over it, by topic: roles, election, replication,
- * proposals, reads, transfer, membership. Nothing else is state; two equal cores given equal calls stay equal.
+ * The single state object of a Raft core. The other files are functions over it, grouped by topic: roles, election,
+ * replication, proposals, reads, transfer and membership. There is no other state, so equal cores given equal calls
+ * stay equal.
  *
- * Outgoing messages lie in two lists. `messages` may leave at once. `messagesAfterAppend` (votes, requests for votes and
- * acknowledgements of appends, those to itself included) rest on term, vote or entries and leave only when all of that is durable.
+ * Outgoing messages are in two lists. `messages` can be sent immediately. `messagesAfterAppend` (votes, vote requests
+ * and append acknowledgments, including those to the node itself) depend on the term, vote or entries, and are sent
+ * only once these are durable.
  */
 import type { LogIndex, Term } from '@fleetmq/shared';
 import type { RaftConfig } from './config.ts';

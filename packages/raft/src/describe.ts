@@ -1,6 +1,6 @@
 /**
- * Text forms of messages, entries, states and Readies, for logs and transcripts. The wording is that of etcd's Raft
- * library, which the transcripts compare letter by letter; node ids are hexadecimal in messages and decimal in states.
+ * Formats messages, entries, states and Readies for logs and transcripts. The wording is that of etcd's Raft library,
+ * and the transcripts compare it exactly. Node IDs are hexadecimal in messages and decimal in states.
  */
 import { isDomainError } from '@fleetmq/shared';
 import { hex } from './logger.ts';

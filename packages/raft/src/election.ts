@@ -1,10 +1,11 @@
 /**
- * Elections: who may start one, what is asked of whom, and who gets a vote.
+ * Elections: who may start one, which vote requests are sent, and who gets a vote.
  *
- * A vote is cast at most once per term, for a log that is up to date, and leaves only when it is durable (send.ts).
- * A pre-vote changes nothing on the node that casts it and may be given to many. Learners vote when they are asked: they
- * may be voters who do not know it yet, and an election could hang on them. Answers repeat the term of the question, or
- * a pre-candidate with a higher term ahead would drop them as outdated.
+ * A node votes at most once per term, only for an up-to-date log, and sends the vote only once it is durable (send.ts).
+ * A pre-vote changes nothing on the node that grants it, and can be granted to many. Learners vote when asked, because
+ * they may be voters without knowing it yet, and an election could depend on them. A response carries the request's
+ * term, or a pre-candidate campaigning for a higher term would drop it as stale.
+ *
  * Source: dissertation, sections 3.4, 3.6, 9.6 and 4.2.3.
  */
 import type { Term } from '@fleetmq/shared';

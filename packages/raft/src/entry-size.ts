@@ -1,8 +1,9 @@
 /**
- * Sizes of entries in bytes, for every limit of the core. Two measures exist:
- * the encoded size (with term, index and type) bounds messages, reads from storage and what is handed out for applying;
- * the payload size (data alone) bounds what a leader may have uncommitted and in flight, so that empty entries are free.
- * The encoded size is that of the protobuf message Entry of etcd's raftpb: type, term and index as varints, data as bytes.
+ * The two measures of entry size, in bytes, that the core's limits use.
+ *
+ * The encoded size limits messages, storage reads and the entries handed out for applying. It is the size of the Entry
+ * message in etcd's raftpb: type, term and index as varints, plus the data. The payload size counts only the data, so
+ * empty entries are free. It limits a leader's uncommitted and in-flight entries.
  */
 import { varintSize } from '@fleetmq/shared';
 import type { Entry } from './messages.ts';

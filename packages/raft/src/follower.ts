@@ -1,9 +1,10 @@
 /**
- * What a follower does with messages of its own term: takes the leader's log, commit index and snapshots, passes requests
- * on to the leader, and starts an election when the leader tells it to.
+ * How a follower handles messages of its own term. It accepts the leader's entries, commit index and snapshots,
+ * forwards requests to the leader, and starts an election when the leader tells it to.
  *
- * Entries are accepted only where the logs agree at the entry before; a rejection carries a hint that lets the leader skip
- * a whole diverging tail. Commit never goes beyond what is known to match the leader. Nothing committed is overwritten.
+ * Entries are accepted only if the logs match at the preceding entry, and a rejection carries a hint that lets the
+ * leader skip a whole diverging tail. The commit index never passes the entries known to match the leader's, and
+ * committed entries are never overwritten.
  */
 import type { DomainError } from '@fleetmq/shared';
 import type { RaftCore } from './core.ts';

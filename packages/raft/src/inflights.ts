@@ -1,8 +1,8 @@
 /**
- * The window of append messages on their way to one follower, limited by count and by bytes of payload.
- * A first-in first-out queue: messages are added with rising indexes and freed up to an acknowledged index.
- * The limits are checked by the sender (`isFull`); the queue itself takes one message more than the bytes allow, since a
- * message's size is known only once it is built.
+ * The window of in-flight append messages to one follower, limited by count and by payload bytes. It is a FIFO queue:
+ * messages are added with increasing indexes and freed up to an acknowledged index. The sender checks the limits
+ * (`isFull`). The queue accepts one message beyond the byte limit, because a message's size is known only once it is
+ * built.
  */
 interface Inflight {
   readonly index: number;

@@ -1,7 +1,7 @@
 /**
- * What a leader does with messages of its own term: takes proposals and reads, and learns from the answers of its
- * followers what is committed, where their logs part from its own, and who is still there.
- * It never commits by counting an entry of an earlier term, and counts itself only by its own durable acknowledgement.
+ * How a leader handles messages of its own term. It accepts proposals and reads, and learns from its followers'
+ * responses what is committed, where their logs diverge and which of them are active. It never commits an entry from an
+ * earlier term by counting replicas, and it counts itself only after its own durable acknowledgment.
  */
 import type { DomainError } from '@fleetmq/shared';
 import type { RaftCore } from './core.ts';

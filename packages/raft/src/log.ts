@@ -1,10 +1,12 @@
 /**
- * The log as the core sees it: storage below, the unstable tail above, and three marks that only rise.
+ * The core's view of the log: storage, followed by the unstable tail, with three indexes that never decrease.
+ * `committed` is known to be durable on a quorum, `applying` has been handed to the host, and `applied` has been
+ * acknowledged by the host.
  *
- * committed: known to be on a quorum's disks. applying: handed out to be applied. applied: acknowledged as applied.
- * Invariant: applied <= applying <= committed <= last index. Committed entries are never overwritten; an attempt is a
- * broken protocol or a lost disk and stops the process.
- * What is handed out for applying is bounded: `maxApplyingBytes` counts from hand-out to acknowledgement.
+ * Invariant: applied <= applying <= committed <= last index. Committed entries are never overwritten. An attempt to do
+ * so means a protocol bug or a lost disk, and stops the process.
+ *
+ * `maxApplyingBytes` limits the entries that have been handed out but not yet acknowledged.
  */
 import { assert, type LogIndex, type Term } from '@fleetmq/shared';
 import { entriesSize, limitEntries } from './entry-size.ts';
@@ -240,7 +242,7 @@ export class RaftLog {
     );
     const high = shift(this.#maxAppliable(allowUnstable), 1);
     const entries = this.slice(shift(this.#applying, 1), high, maxBytes);
-    assert(entries !== undefined, `entries behind ${this.#applying} were compacted before they were applied`);
+    assert(entries !== undefined, `entries after ${this.#applying} were compacted before they were applied`);
     return entries;
   }
 

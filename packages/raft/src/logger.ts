@@ -1,6 +1,7 @@
 /**
- * The core's log port: one finished line per call. Levels mean: debug for flow control, info for changes of role, term,
- * vote and configuration, warn for what an operator should look at, error for misuse. Lines name nodes in hexadecimal.
+ * The core's logging port, which takes one formatted line per call. It uses debug for flow control, info for changes of
+ * role, term, vote or configuration, warn for what an operator should investigate, and error for misuse. Node IDs are
+ * hexadecimal.
  */
 export interface RaftLogger {
   debug(line: string): void;

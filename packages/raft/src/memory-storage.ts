@@ -1,8 +1,9 @@
 /**
- * RaftStorage in memory: for tests, for transcripts, and as the in-memory part of a host's storage. Besides the reads
- * that the core makes it has the writes that a host makes: what a Ready asks for, new snapshots, compaction.
- * Layout: `#entries[0]` is a stand-in for the last compacted entry (index and term only), so that positions are
- * differences of indexes and the term before the first entry is known.
+ * An in-memory RaftStorage, for tests and transcripts and as the in-memory part of a host's storage. Besides the core's
+ * reads, it supports a host's writes: persisting a Ready, creating snapshots and compacting.
+ *
+ * `#entries[0]` is a placeholder for the last compacted entry (index and term only), so that array positions are index
+ * differences and the term before the first entry is known.
  */
 import { assert, DomainError, type LogIndex, type Term } from '@fleetmq/shared';
 import { limitEntries } from './entry-size.ts';

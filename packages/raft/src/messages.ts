@@ -1,10 +1,11 @@
 /**
- * The values that Raft cores exchange with each other and with their host: entries, messages, snapshots, states.
+ * The values that Raft cores exchange with each other and with their host: entries, messages, snapshots and states.
  *
- * Everything here is plain immutable data: a value that was handed over is never changed again, by neither side, so that
- * entries can be shared between the log, messages in flight and storage without copies.
- * Zero means "not set" for node ids, terms and indexes. Indexes start at 1.
- * Source: the Raft dissertation of D. Ongaro, chapter 3; message names as in etcd's Raft library.
+ * All are plain, immutable data. Neither side modifies a value after passing it, so the log, in-flight messages and
+ * storage can share entries without copying. Zero means "not set" for node IDs, terms and indexes, and indexes start at
+ * 1.
+ *
+ * Source: D. Ongaro's Raft dissertation, chapter 3. Message names follow etcd's Raft library.
  */
 import type { LogIndex, Term } from '@fleetmq/shared';
 

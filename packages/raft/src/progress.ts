@@ -1,12 +1,17 @@
 /**
- * What the leader knows of one member's log, and whether it may send to it. All flow control lives here.
+ * What the leader knows about one member's log, and whether it may send to it. All flow control is here. The states
+ * are:
  *
- * States. Probe: the end of the follower's log is a guess; one append with entries per heartbeat interval, until one is
- * accepted or a rejection moves `next`. Replicate: the logs match up to `match`; appends are pipelined, `next` runs ahead,
- * within the window of `inflights`. Snapshot: the entries that the follower needs are compacted; nothing is sent until it
- * reports an index that the log still reaches, or the host reports how the transfer ended.
- * Invariants: 0 <= match < next; pendingSnapshot is zero outside Snapshot, where `next` starts behind it.
- * Source: dissertation sections 3.5 and 10.2; etcd's tracker.Progress.
+ * - Probe: the end of the follower's log is a guess. One append with entries is sent per heartbeat interval, until one
+ *   is accepted or a rejection moves `next`.
+ * - Replicate: the logs match up to `match`. Appends are pipelined, and `next` runs ahead within the `inflights`
+ *   window.
+ * - Snapshot: the entries that the follower needs have been compacted. Nothing is sent until it reports an index that
+ *   the log still covers, or the host reports the outcome of the transfer.
+ *
+ * Invariants: 0 <= match < next; pendingSnapshot is zero except in Snapshot, where `next` starts just after it.
+ *
+ * Sources: dissertation, sections 3.5 and 10.2; etcd's tracker.Progress.
  */
 import type { LogIndex } from '@fleetmq/shared';
 import { Inflights } from './inflights.ts';

@@ -1,9 +1,9 @@
 /**
- * How entries get into a leader's log: proposals of the host, forwarded ones, and the leader's own.
+ * Appends entries to a leader's log: the host's proposals, forwarded proposals and the leader's own entries.
  *
- * Refused (PROPOSAL_DROPPED) while leadership is being handed over, when this leader is no member any more, and when the
- * uncommitted tail is full. At most one configuration change is in flight: one that comes too early or cannot be applied
- * to the active configuration becomes an empty entry, so that its place in a batch stays the same.
+ * A proposal is rejected (PROPOSAL_DROPPED) during a leadership transfer, if the leader is no longer a member, or if
+ * the uncommitted tail is full. At most one configuration change is in flight. One that arrives too early, or cannot be
+ * applied to the active configuration, becomes an empty entry, so that positions within its batch stay the same.
  */
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { RaftCore } from './core.ts';

@@ -1,8 +1,8 @@
 /**
- * Majorities. A majority configuration is a set of voters; a joint configuration is two of them, and a decision needs a
- * majority of both (dissertation, section 4.3). An empty majority agrees to everything, so that a joint configuration
- * whose outgoing half is empty behaves like its incoming half alone.
- * Pure functions of their arguments; used for commit indexes, elections, check-quorum and confirmed reads alike.
+ * Quorum arithmetic, as pure functions shared by commits, elections, check-quorum and confirmed reads. A majority
+ * configuration is a set of voters. A joint configuration is two such sets, and a decision needs a majority of both
+ * (dissertation, section 4.3). An empty set agrees to everything, so a joint configuration with an empty outgoing half
+ * behaves like its incoming half alone.
  */
 import type { NodeId } from './messages.ts';
 

@@ -1,12 +1,15 @@
 /**
- * A Raft node as its host sees it: calls go in, a Ready comes out. No promise, no timer, no I/O inside; one call at a time.
+ * The host's interface to a Raft node: calls go in, and a Ready comes out. It has no promises, timers or I/O, and takes
+ * one call at a time.
  *
- * A node starts from what its storage holds. A new cluster is bootstrapped by giving the storage of each first voter the
- * same snapshot (index above 0, configuration, state); a node that joins later starts with empty storage and is told its
- * configuration by the leader's snapshot or log.
- * Calls that can be refused return a DomainError instead of throwing. An AssertionFailure means a bug or lost data: the
- * node must not be used any more.
- * Source: dissertation of D. Ongaro (2014); shape and behaviour of etcd's RawNode.
+ * A node starts from the contents of its storage. To bootstrap a cluster, give each initial voter's storage the same
+ * snapshot (an index above 0, the configuration and the state). A node that joins later starts with empty storage and
+ * learns its configuration from the leader's snapshot or log.
+ *
+ * Calls that can be rejected return a DomainError instead of throwing. An AssertionFailure means a bug or lost data,
+ * and the node must not be used again.
+ *
+ * Sources: D. Ongaro's dissertation (2014); the shape and behavior of etcd's RawNode.
  */
 import { assert, type DomainError, type LogIndex } from '@fleetmq/shared';
 import { type RaftOptions, resolveConfig } from './config.ts';

@@ -1,11 +1,13 @@
 /**
- * Linearizable reads that wait on a leader (dissertation, section 6.4).
+ * The linearizable reads waiting on a leader (dissertation, section 6.4).
  *
- * A read takes the commit index of its arrival and a number, counted from 1 in each term. Heartbeats carry the highest
- * number given out; a node that answers one thereby confirms, for all reads up to that number, that it knew of no newer
- * leader after they arrived. Once a quorum has confirmed a number, all reads up to it are answered, in order.
- * Reads that arrive before an entry of the own term is committed have no number yet: they wait in `early`.
- * A queue belongs to one term of one leader and is thrown away with it: no answer of another term can reach a read.
+ * On arrival, a read is given the commit index and a sequence number, which starts at 1 in each term. Heartbeats carry
+ * the highest number issued. By responding, a node confirms for every read up to that number that it knew of no newer
+ * leader after the read arrived. Once a quorum has confirmed a number, all reads up to it complete, in order. Reads
+ * that arrive before an entry of the current term is committed have no number yet and wait in `early`.
+ *
+ * A queue belongs to one leader's term and is discarded with it, so a response from another term cannot complete a
+ * read.
  */
 import type { LogIndex } from '@fleetmq/shared';
 import type { Message, NodeId } from './messages.ts';

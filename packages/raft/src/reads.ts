@@ -1,6 +1,7 @@
 /**
- * Answers to ReadIndex requests on a leader (read-queue.ts keeps them). A read is never answered before an entry of the
- * own term is committed: until then the commit index may be behind what an earlier leader answered (section 6.4).
+ * Serves ReadIndex requests on a leader, which read-queue.ts holds while they wait. A read never completes before an
+ * entry of the current term is committed, because until then the commit index may lag what an earlier leader
+ * acknowledged (section 6.4).
  */
 import { DomainError, type LogIndex } from '@fleetmq/shared';
 import { hasCommittedInTerm, type RaftCore } from './core.ts';
@@ -15,10 +16,7 @@ export function readOnLeader(core: RaftCore, request: Message): DomainError | un
   const waiting = core.reads.length + core.readStates.length;
   if (waiting >= maxPendingReads) {
     logger.warn(`${hex(core.id)} has ${waiting} pending reads; dropping index reading msg`);
-    return new DomainError(
-      'LIMIT_EXCEEDED',
-      `${waiting} reads are waiting for an answer; the limit is ${maxPendingReads}`,
-    );
+    return new DomainError('LIMIT_EXCEEDED', `${waiting} reads are already pending; the limit is ${maxPendingReads}`);
   }
   if (hasCommittedInTerm(core)) confirmOrAnswer(core, request);
   else core.reads.addEarly(request);

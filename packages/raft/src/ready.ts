@@ -1,18 +1,20 @@
 /**
- * What the core wants from its host: built here, and marked as taken here.
+ * Builds a Ready, the work that the core needs from its host, and marks it as accepted.
  *
- * The order of the host's duties for one Ready, without async storage writes:
- *  1. Write `snapshot`, then `entries`, then `hardState` (so that its commit index never points at what is missing), and
- *     make them durable if `mustSync` or if there is a snapshot. Entries replace whatever the log holds from the first
- *     one's index on. Nothing of step 2 before this is done.
- *  2. Send `messages`. Apply `snapshot`, then `committedEntries`, in order; each configuration change goes through
- *     `applyConfChange`. Serve reads of `readStates` once their index is applied.
- *  3. Call `advance`, once per Ready. Only then take the next one.
- * With async storage writes there is no `advance`. Steps 1 and 2's applying come as the messages MsgStorageAppend and
- * MsgStorageApply to two local queues, each worked off in order and never dropped; `responses` go out (those to other
- * nodes) or back in through `step` (those to this node) when the work is done: for an append that means durable.
- * `entries`, `hardState`, `snapshot` and `committedEntries` then repeat what these messages carry. All other messages may
- * leave at once. A snapshot may be installed while older entries wait in the apply queue: those are skipped, but answered.
+ * Without async storage writes, the host handles each Ready in this order:
+ * 1. Write `snapshot`, then `entries`, then `hardState`, so that the commit index never points at missing entries. Sync
+ *    them if `mustSync` is set or there is a snapshot. Entries replace whatever the log holds from the first one's
+ *    index onward. Finish this before starting step 2.
+ * 2. Send `messages`. Apply `snapshot` and then `committedEntries` in order, passing each configuration change to
+ *    `applyConfChange`. Serve each read in `readStates` once its index has been applied.
+ * 3. Call `advance` once, and only then take the next Ready.
+ *
+ * With async storage writes, there is no `advance`. The writing and applying arrive as MsgStorageAppend and
+ * MsgStorageApply messages for two local queues, which must process them in order and never drop any. When the work is
+ * done (for an append, durable), the host sends its `responses` to other nodes, or to `step` if they are for this node.
+ * `entries`, `hardState`, `snapshot` and `committedEntries` merely repeat what those messages carry, and all other
+ * messages can be sent immediately. A snapshot may be installed while older entries are in the apply queue; those are
+ * skipped but still acknowledged.
  */
 
 import type { RaftCore } from './core.ts';

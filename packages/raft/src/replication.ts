@@ -1,7 +1,8 @@
 /**
- * What a leader sends its followers: appends, snapshots when the log no longer reaches far enough back, heartbeats.
- * Decides nothing about commitment; obeys the flow control in progress.ts.
- * Source: dissertation, sections 3.5, 5 and 10.2.1; etcd's maybeSendAppend.
+ * What a leader sends to its followers: appends, heartbeats, and snapshots when the log no longer reaches back far
+ * enough. It follows the flow control in progress.ts and makes no commit decisions.
+ *
+ * Sources: dissertation, sections 3.5, 5 and 10.2.1; etcd's maybeSendAppend.
  */
 import { assert } from '@fleetmq/shared';
 import type { RaftCore } from './core.ts';
@@ -84,6 +85,6 @@ export function maybeCommit(core: RaftCore): boolean {
 
 export function progressOf(core: RaftCore, id: NodeId): Progress {
   const progress = core.tracker.progress.get(id);
-  assert(progress !== undefined, `${hex(id)} is no member`);
+  assert(progress !== undefined, `${hex(id)} is not a member`);
   return progress;
 }

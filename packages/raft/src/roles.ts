@@ -1,10 +1,12 @@
 /**
- * The roles of a node and the moves between them; what is reset on each move.
+ * A node's roles, the transitions between them, and the state that each transition resets.
  *
- * Follower: answers a leader, votes. Pre-candidate: asks whether it could win, term and vote untouched. Candidate: has
- * raised the term and voted for itself. Leader: replicates. Follower -> (pre-candidate ->) candidate -> leader, and from
- * everywhere back to follower. A vote belongs to its term: it is forgotten when the term changes and only then.
- * Callers have logged why; here is logged what.
+ * A follower responds to a leader and votes. A pre-candidate asks whether it could win, without changing its term or
+ * vote. A candidate has incremented its term and voted for itself. A leader replicates. The transitions are follower ->
+ * (pre-candidate ->) candidate -> leader, and from any role back to follower. A vote is cleared when the term changes,
+ * and only then.
+ *
+ * This file logs each transition, and callers log the reason for it.
  */
 import { assert, type LogIndex, type Term } from '@fleetmq/shared';
 import type { RaftCore } from './core.ts';
@@ -55,7 +57,7 @@ export function becomeLeader(core: RaftCore): void {
 
 /** Everything that belongs to one role in one term. */
 function reset(core: RaftCore, term: Term): void {
-  assert(term >= core.term, `the term would go back from ${core.term} to ${term}`);
+  assert(term >= core.term, `the term would decrease from ${core.term} to ${term}`);
   if (core.term !== term) {
     core.term = term;
     core.vote = noNode;

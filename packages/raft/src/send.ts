@@ -1,10 +1,10 @@
 /**
- * The one way out for messages: fills in sender and term, and decides what must wait for the disk.
+ * The single exit for messages. It fills in the sender and term, and decides which messages must wait for the disk.
  *
- * Votes and answers to appends promise something that must survive a crash, so they wait until everything unstable at this
- * moment is durable; rejections too, for they may rest on a vote or on entries that are not. Whatever a node tells itself
- * waits likewise, so that its own vote and its own copy of an entry count only once they are durable. A request for a vote
- * promises the log that it names (config.ts, durableVoteRequests).
+ * Votes and append responses make promises that must survive a crash, so they wait until everything currently unstable
+ * is durable. Rejections wait too, because they may depend on a vote or entries that are not yet durable. So do a
+ * node's messages to itself, so that its own vote and its own copy of an entry count only once durable. A vote request
+ * likewise promises the log that it names (durableVoteRequests in config.ts).
  */
 import { assert } from '@fleetmq/shared';
 import type { RaftCore } from './core.ts';

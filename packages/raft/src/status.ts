@@ -1,4 +1,4 @@
-/** A view of a core for operators and callers: copies, so that nobody can reach into it. */
+/** The status of a core, for operators and callers. It consists of copies, so it cannot be used to modify the core. */
 import type { LogIndex } from '@fleetmq/shared';
 import type { RaftCore } from './core.ts';
 import { type HardState, type NodeId, noIndex, type SoftState } from './messages.ts';

@@ -1,11 +1,12 @@
 /**
- * The one way in for messages. First the term decides: a newer term makes a follower of everybody, an older one is mostly
- * ignored. Then the few types that mean the same in every role, then the role.
+ * The single entry point for messages. It first compares terms: a newer term turns any node into a follower, and an
+ * older one is usually ignored. It then handles the few message types common to all roles, and finally dispatches by
+ * role.
  *
- * Exceptions from "a newer term wins": a request for a vote while a leader is known to be alive (check-quorum), and
- * everything about pre-votes, which talk about terms that nobody has entered. Exceptions from "an older term is ignored":
- * an old leader must learn the newer term even when it never hears a vote request, and an old pre-candidate too, or it
- * could stay stuck behind its partition.
+ * A newer term does not win for a vote request while a leader is known to be alive (check-quorum), or for pre-vote
+ * messages, which refer to terms that no node has entered. An older term is not ignored from a stale leader, which must
+ * learn the new term even if it never sees a vote request, or from a stale pre-candidate, which could otherwise stay
+ * stuck after a network partition.
  */
 import type { DomainError } from '@fleetmq/shared';
 import { stepCandidate } from './candidate.ts';

@@ -1,10 +1,10 @@
 /**
- * What the core reads from its host's storage: the log that is on disk, the last snapshot, and the state to start from.
+ * What the core reads from its host's storage: the persisted log, the latest snapshot and the initial state.
  *
- * The core never writes: a Ready (or a MsgStorageAppend) tells the host what to write, and a call below must see it from
- * the moment on that the host has acknowledged it. All calls are synchronous and see one consistent state; a host on real
- * disks keeps the tail of its log in memory. Failures of the disk are the host's: a method that cannot answer throws, and
- * the core must not be used any more.
+ * The core never writes. A Ready (or a MsgStorageAppend) tells the host what to write, and these methods must reflect
+ * the write once the host has acknowledged it. All calls are synchronous and see one consistent state, so a host with
+ * real disks keeps the tail of its log in memory. Disk failures are the host's concern: a method that cannot return a
+ * result throws, and the core must not be used again.
  */
 import type { LogIndex, Term } from '@fleetmq/shared';
 import type { ConfState, Entry, HardState, Snapshot } from './messages.ts';

@@ -1,6 +1,6 @@
 /**
- * Time. One call is one tick, whose length is the host's choice. Followers and candidates count towards an election,
- * leaders towards heartbeats and the check of their quorum.
+ * Advances logical time by one tick per call. The host chooses the length of a tick. Followers and candidates count
+ * toward an election, and leaders toward heartbeats and the quorum check.
  */
 import type { RaftCore } from './core.ts';
 import { isPromotable } from './core.ts';

@@ -1,8 +1,9 @@
 /**
- * The active configuration together with what is known of each member: progress of its log and, during an election, its
- * vote. Every quorum question of the core is answered here.
- * Invariants: each id of the configuration has a progress, and `progress` lists members in ascending order, so that
- * messages go out in a stable order; learners and voters (of either half) are disjoint.
+ * The active configuration, with each member's replication progress and, during an election, its vote. All of the
+ * core's quorum decisions are made here.
+ *
+ * Invariants: every ID in the configuration has a progress entry; `progress` is in ascending ID order, so that messages
+ * are sent in a stable order; learners are disjoint from the voters of both halves.
  */
 import type { LogIndex } from '@fleetmq/shared';
 import type { ConfState, NodeId } from './messages.ts';

@@ -1,7 +1,7 @@
 /**
- * Handing leadership over (dissertation, section 3.10). The leader refuses proposals, brings the target's log up to its
- * own, and then tells it to start an election at once (MsgTimeoutNow). Given up after one election timeout (tick.ts), and
- * when the target leaves the voters (membership.ts); a further request for another target replaces the first.
+ * Leadership transfer (dissertation, section 3.10). The leader rejects proposals, brings the target's log up to date
+ * and then tells it to start an election immediately (MsgTimeoutNow). The transfer is aborted after one election
+ * timeout (tick.ts) or if the target stops being a voter (membership.ts). A request for a different target replaces it.
  */
 import type { RaftCore } from './core.ts';
 import { hex } from './logger.ts';

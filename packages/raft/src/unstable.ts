@@ -1,11 +1,13 @@
 /**
- * The tail of the log that storage does not have yet: entries, and at most one snapshot that is being installed.
+ * The tail of the log that is not yet in storage: entries, and at most one snapshot that is being installed.
  *
- * Two stages. Work that no Ready has carried yet is "next"; work that was handed out and not yet acknowledged is "in
- * progress". Both stay here, so that the log reads the same throughout, and leave only once storage is known to have them.
- * Position: entries[i] has index offset + i. Entries up to `offsetInProgress` (without it) are in progress.
- * Invariants: offset <= offsetInProgress <= offset + entries.length, and the snapshot's index is below offset.
- * `offset` may lie before the end of storage: the next write then cuts storage off there.
+ * Work that no Ready has carried is "next", and work that was handed out but not acknowledged is "in progress". Both
+ * stay here until storage is known to have them, so that reads of the log are consistent throughout. entries[i] has
+ * index offset + i, and the entries below `offsetInProgress` are in progress.
+ *
+ * Invariants: offset <= offsetInProgress <= offset + entries.length, and the snapshot's index is below offset. `offset`
+ * may be before the end of storage, in which case the next write truncates storage there.
+ *
  * Source: etcd's log_unstable.go.
  */
 import { assert, type LogIndex, type Term } from '@fleetmq/shared';

@@ -1,7 +1,7 @@
 /**
- * Checks on messages before they reach the state machine: what no correct peer sends is refused with INVALID_REQUEST
- * instead of tripping an assert, since a peer's bug, or a foreign message on our port, must not stop this node.
- * Whether a message is up to date or believable is not decided here.
+ * Validates messages before they reach the state machine. A message that no correct peer would send is rejected with
+ * INVALID_REQUEST instead of tripping an assertion, because a peer's bug or a stray message must not stop this node.
+ * Whether a message is current or plausible is decided elsewhere.
  */
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { RaftCore } from './core.ts';
@@ -46,7 +46,7 @@ function refusalOfAppend(message: Message): DomainError | undefined {
     index = shift(index, 1);
     if (entry.index !== index) return refused(`MsgApp has entry ${entry.index} where ${index} must follow`);
     if (entry.term < logTerm || entry.term > message.term) {
-      return refused(`MsgApp of term ${message.term} has an entry of term ${entry.term} behind one of ${logTerm}`);
+      return refused(`MsgApp of term ${message.term} has an entry of term ${entry.term} after one of term ${logTerm}`);
     }
     logTerm = entry.term;
   }

@@ -1,19 +1,20 @@
 /**
- * Memory of answers that callers have not taken yet: one bound for a whole process, shared so that callers who do not read
- * cannot take it from those who do.
+ * A process-wide memory limit for responses that clients have not read yet. It is divided so that clients that do not
+ * read cannot starve those that do:
  *
- * - A quarter is a reserve: for small answers, and for those who do not hold more than one already. So a connection that takes
- *   what it gets finds room however many others do not.
- * - A connection that does not take its answers gets others slowly: while it holds more than a 32nd, and none has left for a quarter of
- *   `patienceMs` or the last that ended was dropped, it gets one in such a quarter. What is read for it would only wait, too; but
- *   one of its readers may be better than the others, and once an answer is taken the connection is trusted again.
- * - A connection is trusted with 128 KiB at first, and with four times as much as the longest answer that it has taken; when one was
- *   dropped it begins anew. What is read for those who never take anything costs the most when it is long: its memory goes back
- *   to the garbage collector.
- * - While less than half is free, answers that have waited for `patienceMs` are given up, the oldest first: their `giveUp` ends
- *   the call, and with it the memory.
+ * - A quarter is reserved for small responses to connections that hold no more than one small response already. A
+ *   connection that reads what it is sent therefore finds space, however many others do not.
+ * - A connection is throttled while it holds more than 1/32 of the limit and either no response has left it for a
+ *   quarter of `patienceMs` or its last one was dropped. It then gets one response per quarter of `patienceMs`. More
+ *   would only queue, but one of its readers may be faster than the others, and the throttle is lifted once a response
+ *   is read.
+ * - A connection's allowance starts at 128 KiB, grows to four times the largest response that it has read, and is reset
+ *   when one is dropped. Large responses that are never read cost the most, because their memory goes to the garbage
+ *   collector.
+ * - While less than half of the memory is free, responses that have waited for `patienceMs` are dropped, oldest first.
+ *   Their `giveUp` ends the call, which frees the memory.
  *
- * Invariants: `bytes` is the sum of what is held; what is held is let go of exactly once, whoever does it.
+ * Invariants: `bytes` is the sum of all held responses, and each is released exactly once, whoever releases it.
  */
 import { assert } from './assert.ts';
 import type { Clock } from './ports.ts';
@@ -169,7 +170,7 @@ export class AnswerMemory {
     if (holding.bytes === 0) holding.movedAtMs = this.#options.clock.monotonicMs();
     this.#bytes += change;
     holding.bytes += change;
-    assert(holding.bytes >= 0, 'more bytes of answers were let go of than held');
+    assert(holding.bytes >= 0, 'more response bytes were released than were held');
     return holding;
   }
 }

@@ -1,4 +1,4 @@
-/** Assertions are on in production: a broken invariant stops the process before it can spread. */
+/** Assertions stay enabled in production, so that a broken invariant stops the process before its effects spread. */
 
 export class AssertionFailure extends Error {
   constructor(message: string) {

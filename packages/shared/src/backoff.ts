@@ -1,4 +1,4 @@
-/** Delays between attempts: exponential with full jitter (AWS Architecture Blog, "Exponential Backoff And Jitter", 2015). */
+/** Exponential backoff with full jitter (AWS Architecture Blog, "Exponential Backoff And Jitter", 2015). */
 import type { Random } from './ports.ts';
 
 export interface BackoffOptions {

@@ -29,8 +29,8 @@ test('it comes back when the last user lets go, once', () => {
   assert.equal(pool.idleBytes, 0);
   lease.release();
   assert.equal(pool.idleBytes, 64 * kib);
-  assert.throws(() => lease.release(), /given back twice/);
-  assert.throws(() => lease.retain(), /used again/);
+  assert.throws(() => lease.release(), /released twice/);
+  assert.throws(() => lease.retain(), /used after its release/);
 });
 
 test('a lease is found by its bytes, and by nothing else', () => {

@@ -1,10 +1,11 @@
 /**
- * Memory for large messages that is used again: fresh memory costs page faults and makes the garbage collector run for every
- * few megabytes that pass through. A buffer is lent with a count of its users and comes back when the last one lets go.
+ * A pool of buffers for large messages. Fresh memory costs page faults and triggers a garbage collection every few
+ * megabytes. A buffer is leased with a reference count and returns to the pool when its last user releases it.
  *
- * Coming back is never needed for correctness: a lease that nobody releases is collected like any other memory, so whoever
- * is not certain that the bytes are no longer used (a failed write, a stream that was reset) just drops it.
- * Invariants: a buffer is lent to one lease at a time; idle buffers take at most `idleBytesMax`.
+ * Releasing is never required for correctness, because an unreleased lease is garbage-collected. Code that is not
+ * certain that the bytes are unused (after a failed write or a stream reset) should simply drop the lease.
+ *
+ * Invariants: a buffer has one lease at a time, and idle buffers total at most `idleBytesMax`.
  */
 import { assert } from './assert.ts';
 
@@ -117,12 +118,12 @@ export class CountedLease implements Lease {
   }
 
   retain(): void {
-    assert(this.#users > 0, 'bytes that were given back are used again');
+    assert(this.#users > 0, 'a buffer was used after its release');
     this.#users++;
   }
 
   release(): void {
-    assert(this.#users > 0, 'bytes are given back twice');
+    assert(this.#users > 0, 'a buffer was released twice');
     if (--this.#users === 0) this.#onFree();
   }
 }

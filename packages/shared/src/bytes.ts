@@ -1,6 +1,7 @@
 /**
- * The small wire reader and writer: varints and protobuf fields over a Uint8Array, without a message class. Brokers and
- * gateways use it to look at the few fields that they need; record bytes are skipped, never decoded.
+ * A minimal protobuf reader and writer for varints and fields in a Uint8Array, without message classes. Brokers and
+ * gateways use it to read the few fields that they need, skipping record bytes without decoding them.
+ *
  * Wire format: https://protobuf.dev/programming-guides/encoding
  */
 import { DomainError } from './errors.ts';

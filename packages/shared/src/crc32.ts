@@ -1,6 +1,6 @@
 /**
- * CRC-32 (IEEE 802.3) by table, for browsers and the simulator; Node uses `zlib.crc32` behind the same port. And the CRC of
- * two stretches from the CRCs of each, so that bytes whose CRC is known are not read again.
+ * A table-driven CRC-32 (IEEE 802.3) for browsers and the simulator; Node uses `zlib.crc32` through the same port. It
+ * also combines the CRCs of two adjacent ranges, so that bytes with a known CRC are not read again.
  */
 import type { Checksum } from './ports.ts';
 

@@ -93,7 +93,7 @@ describe('fields', () => {
     const bytes = (value: Uint8Array) => readerOf((writer) => writer.bytesField(1, value));
     const number = (value: bigint) => readerOf((writer) => writer.varint64Field(1, value));
     assert.equal(readText(bytes(encode('äb')), 'name', 3), 'äb');
-    refused(() => readText(bytes(encode('äbc')), 'name', 3), /^name of 4 bytes is over 3$/);
+    refused(() => readText(bytes(encode('äbc')), 'name', 3), /^name is too long: 4 bytes \(limit 3\)$/);
     refused(() => readText(bytes(Uint8Array.of(0xff)), 'name', 3), /^name is not UTF-8$/);
     refused(() => readText(number(1n), 'name', 3), /^name has wire type 0, expected 2$/);
     refused(() => readBytes(number(1n), 'key'), /^key has wire type 0, expected 2$/);

@@ -1,10 +1,11 @@
 /**
- * Messages read and written field by field, without message classes: for the hot calls, whose record bytes stay where they
- * lie, and for servers that need a few fields of a message that they pass on. Two ways to read: a table of field readers for
- * a message that is wanted whole, and a visitor for one of which little is wanted.
+ * Reads and writes protobuf messages field by field, without message classes. It serves the hot calls, whose record
+ * bytes stay in place, and servers that need a few fields of a message that they forward. Use a table of field readers
+ * to read a whole message, or a visitor to read a small part.
  *
- * Reading is strict about what it reads (a wrong wire type, a number out of range or broken UTF-8 is INVALID_REQUEST) and
- * steps over what it does not know. Of a field that comes twice the last one counts, as protobuf has it.
+ * Known fields are read strictly: a wrong wire type, an out-of-range number or invalid UTF-8 is INVALID_REQUEST.
+ * Unknown fields are skipped. If a field appears twice, the last value wins, as protobuf specifies.
+ *
  * Wire format: https://protobuf.dev/programming-guides/encoding
  */
 import { type WireReader, type WireWriter, wireBytes, wireVarint } from './bytes.ts';
@@ -70,7 +71,7 @@ const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 export function readText(reader: WireReader, name: string, bytesMax: number): string {
   const bytes = readBytes(reader, name);
   if (bytes.length > bytesMax) {
-    throw new DomainError('INVALID_REQUEST', `${name} of ${bytes.length} bytes is over ${bytesMax}`);
+    throw new DomainError('INVALID_REQUEST', `${name} is too long: ${bytes.length} bytes (limit ${bytesMax})`);
   }
   try {
     return utf8.decode(bytes);

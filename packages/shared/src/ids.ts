@@ -1,6 +1,6 @@
 /**
- * Branded identifiers. Inside FleetMQ an offset, a term or an epoch is a safe integer of its own type, so that no two of
- * them can be confused; 64-bit values of the wire become one of these in exactly one place, `toOffset` and its siblings.
+ * Branded identifiers. Offsets, terms and epochs are safe integers with distinct types, so that they cannot be
+ * confused. 64-bit wire values are converted to them in exactly one place: `toOffset` and its siblings.
  */
 import { DomainError } from './errors.ts';
 
@@ -72,7 +72,7 @@ export function assertSameTopic(topic: string, knownId: string, topicId: string)
 }
 
 export function topicReplaced(topic: string): DomainError {
-  return new DomainError('TOPIC_NOT_FOUND', `topic ${topic} was deleted and made anew: begin again in the new one`);
+  return new DomainError('TOPIC_NOT_FOUND', `topic ${topic} was deleted and recreated: start again in the new topic`);
 }
 
 const TOPIC_NAME = /^[A-Za-z0-9._-]{1,249}$/;

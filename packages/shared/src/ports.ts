@@ -1,6 +1,7 @@
 /**
- * The ports: everything that a pure core may want from the world. Production implements them in `@fleetmq/shared/runtime`,
- * the simulator in `@fleetmq/testkit`. A core receives them as arguments and imports nothing that does I/O.
+ * The ports through which a pure core reaches the outside world. `@fleetmq/shared/runtime` implements them for
+ * production, and `@fleetmq/simulator` for simulations. A core receives them as arguments and imports nothing that does
+ * I/O.
  */
 
 /** Two clocks. No safety property may read `wallMs`. */

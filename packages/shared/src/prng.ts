@@ -1,4 +1,7 @@
-/** A seeded random source (sfc32 by Chris Doty-Humphrey, public domain design): simulations and jitter, never secrets. */
+/**
+ * A seeded random source (sfc32, a public-domain design by Chris Doty-Humphrey) for simulations and jitter. Never use
+ * it for secrets.
+ */
 import type { Random } from './ports.ts';
 
 export function seededRandom(seed: number): Random {

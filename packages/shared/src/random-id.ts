@@ -1,4 +1,4 @@
-/** Ids of things that nobody names. */
+/** Generates random IDs. */
 import type { Random } from './ports.ts';
 
 /** `bytes` random bytes as hexadecimal digits, two for each. Default 16 bytes. */

@@ -1,4 +1,4 @@
-/** A bounded first-in-first-out queue over a circular array: no `array.shift()`, no growth beyond its capacity. */
+/** A bounded FIFO queue on a circular array, which avoids `array.shift()` and never grows beyond its capacity. */
 export class Ring<Item> {
   readonly capacity: number;
   #items: (Item | undefined)[];

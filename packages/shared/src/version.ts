@@ -1,4 +1,6 @@
-/** The version of the contract. A major says what calls mean; minor and patch never lead to a refusal. */
+/**
+ * The API version. The major version defines what calls mean, and a minor or patch difference never causes a rejection.
+ */
 import type { WireReader } from './bytes.ts';
 import { DomainError } from './errors.ts';
 import { readMessage, readUint32, visitFields } from './fields.ts';
@@ -11,7 +13,7 @@ export function assertMajor(major: number): void {
   if (major <= apiVersion.major) return;
   throw new DomainError(
     'UNSUPPORTED_VERSION',
-    `version ${major} of the contract is not spoken here; versions 1.0.0 to ${apiVersion.major}.x are`,
+    `API version ${major} is not supported: this server supports 1.0.0 to ${apiVersion.major}.x`,
   );
 }
 

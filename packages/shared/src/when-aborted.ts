@@ -1,6 +1,7 @@
 /**
- * Listening to a signal that many listen to, such as that of a server that closes. An AbortSignal compares each new listener with all
- * that it has, so that ten thousand subscriptions, each of which listens anew whenever it waits, take a processor for that alone.
+ * Listens efficiently to a widely shared signal, such as a server's shutdown signal. An AbortSignal compares each new
+ * listener with all existing ones, so ten thousand subscriptions that each add a listener whenever they wait would use
+ * a whole CPU core.
  */
 const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>();
 

@@ -1,6 +1,8 @@
 /**
- * The file that compaction writes beside the log: frames in order, with one gap frame for each run of offsets without records.
- * Invariant: like a segment it has no hole, each frame begins where the one before it ends. Memory: what one chunk has added.
+ * The output file of a compaction, written next to the log. It holds the surviving frames in order, with one gap frame
+ * for each run of offsets without records. Only one chunk's output is buffered in memory.
+ *
+ * Invariant: like a segment, it has no holes, so each frame starts where the previous one ends.
  */
 import { FrameCursor, type Gap, gapFrame, gapOffsetsMax } from '@fleetmq/record';
 import { assert, type DiskFile, isDomainError, type Offset } from '@fleetmq/shared';
@@ -95,7 +97,10 @@ export class CleanedFile {
     const cursor = new FrameCursor(frames);
     while (cursor.next() === 'frame') {
       const { baseOffset } = cursor.trailer;
-      assert(baseOffset === this.index.coveredOffset, `a frame of ${baseOffset} behind ${this.index.coveredOffset}`);
+      assert(
+        baseOffset === this.index.coveredOffset,
+        `a frame at offset ${baseOffset} does not follow offset ${this.index.coveredOffset}`,
+      );
       this.index.note(indexedFrame(cursor), this.#intervalBytes);
     }
     this.#pieces.push(frames);

@@ -1,10 +1,11 @@
 /**
- * How far a log is compacted, across restarts (docs/internals/storage-format.md, "compaction"). `cleanedTo`: below it every key has one record at most, the
- * newest there. A mark says since when that is so below its offset: a tombstone goes once the records that it deletes have been
- * gone for the grace period, so that whoever has read one of them still finds it.
+ * Persists how far a log has been compacted (docs/internals/storage-format.md, "compaction"). Below `cleanedTo`, each
+ * key has at most one record, the newest in that range. A mark records since when that has been true below its offset.
+ * A tombstone is removed once the records that it deletes have been gone for the grace period, so that a consumer that
+ * read one of them still sees it.
  *
- * Without the file, or with a damaged one, compaction begins anew: that costs reading, and tombstones stay longer. A state that
- * claims less than is true is right, too; one that claims more would drop tombstones early.
+ * If the file is missing or corrupt, compaction starts over, which costs extra reads and keeps tombstones longer.
+ * Understating the progress is safe, whereas overstating it would drop tombstones early.
  */
 import { type Checksum, type Offset, toOffset } from '@fleetmq/shared';
 import { newEnvelope, openEnvelope, sealEnvelope } from '../files.ts';

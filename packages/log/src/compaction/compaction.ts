@@ -1,12 +1,13 @@
 /**
- * Key compaction of one log: of the records of one key below the high watermark the newest stays, the others go; a tombstone goes
- * after its grace period. Two steps: read what is new since the last pass into a bounded map of the newest offset of each key, then
- * write every segment below it anew without what that map makes void. What the map cannot take is left to the next pass.
+ * Compacts one log by key. Below the high watermark, only each key's newest record is kept, and a tombstone is removed
+ * after its grace period. A pass first reads the records added since the last pass into a bounded map of each key's
+ * newest offset. It then rewrites the segments up to that point without the superseded records. Whatever does not fit
+ * in the map is left for the next pass.
  *
- * It reads beside appends and reads, in chunks, and takes the log for itself only to swap finished files for old ones (swap.ts).
- * Never touches the active segment, a record at or above the high watermark, an offset, a leader epoch, or what the log needs to
- * know its producers by. What it cannot look into (a codec that is missing, records that are no records) stays as it is, and
- * so do records without a key. Nothing above the last stable offset is looked at: whether it counts is not decided.
+ * Compaction reads in chunks, concurrently with appends and reads, and locks the log only to swap in finished files
+ * (swap.ts). It never changes the active segment, records at or above the high watermark, offsets, leader epochs, or
+ * the data from which producer state is rebuilt. It keeps records without a key and batches that it cannot decode (a
+ * missing codec or malformed records). It ignores everything above the last stable offset, whose outcome is undecided.
  */
 import { type BatchHeader, emptiedFrame, FrameCursor, noCodecs, readBatchHeader } from '@fleetmq/record';
 import { DomainError, type Offset, toOffset } from '@fleetmq/shared';
@@ -275,5 +276,5 @@ function isUnchanged(segment: Segment, active: Segment | undefined): boolean {
 }
 
 function cutMeanwhile(): DomainError {
-  return new DomainError('NOT_AVAILABLE', 'the log was cut while it was compacted');
+  return new DomainError('NOT_AVAILABLE', 'the log was truncated during compaction');
 }

@@ -1,6 +1,6 @@
 /**
- * The newest offset of each key in a stretch of log, within a bound of memory. Keys are compared whole, never by a hash alone: two
- * keys that pass for one would cost a record that is still valid.
+ * A memory-bounded map of each key's newest offset in a range of the log. Keys are compared in full, never by hash
+ * alone, because a collision would delete a live record.
  */
 
 /** What an entry takes beside its key, about; a key may take two bytes for each of its own. */

@@ -1,7 +1,8 @@
 /**
- * Puts a file that compaction has written in the place of the segments that it was made of, so that a crash at any moment leaves
- * either them or it (docs/internals/storage-format.md, "Changing the log"). The new file takes the name of the first of them by one rename. When it
- * stands for several, a note made before says what the rename means for the others: recovery removes them, or the new file.
+ * Replaces segments with the file that compaction made from them, so that a crash at any point leaves either the old
+ * segments or the new file (docs/internals/storage-format.md, "Changing the log"). A single rename gives the new file
+ * the first segment's name. If it replaces several segments, a note written beforehand lists them, and recovery removes
+ * either those segments or the new file.
  */
 import { readTrailer, trailerBytes } from '@fleetmq/record';
 import { isDomainError, type Offset, toOffset } from '@fleetmq/shared';
@@ -65,7 +66,7 @@ export async function finishSwap(folder: LogFolder, names: readonly string[]): P
   const { disk, path, checksum } = folder;
   if (names.includes(swapName)) {
     const note = decodeNote(await disk.readFile(`${path}/${swapName}`), checksum);
-    if (note === undefined) throw corruptLog(`${path}/${swapName}`, 0, 'the note of a swap of segments is damaged');
+    if (note === undefined) throw corruptLog(`${path}/${swapName}`, 0, 'the segment swap note is corrupt');
     const bases = offsetsOfKind(names, 'log');
     // A swap that never began leaves its note when there were too many open files, and the segment may have been deleted since.
     if (bases.includes(note.baseOffset) && (await isSwapped(folder, note))) {

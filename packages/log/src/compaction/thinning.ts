@@ -1,7 +1,8 @@
 /**
- * What one pass of a compaction leaves of each frame (record/src/compact.ts has the forms): the keys that were read decide which
- * records are void, the producers which batches stay known. What it cannot look into stays whole, and is noted: then nothing
- * may be concluded from the absence of records (compaction-state.ts).
+ * Decides what a compaction pass keeps of each frame (record/src/compact.ts has the resulting forms). The key map
+ * determines which records are superseded, and the producer state which batches must stay identifiable. A batch that
+ * cannot be decoded is kept intact and reported, because the absence of a record then proves nothing
+ * (compaction-state.ts).
  */
 import {
   attribute,

@@ -1,9 +1,9 @@
 /**
- * Tables of what a log remembers for a while: oldest first, by append times. An entry is kept for `longMs`; while there are too many, the
- * oldest make room after `shortMs`.
+ * Expiry for the tables that a log keeps temporarily, which are ordered by append time, oldest first. An entry is kept
+ * for `longMs`. When a table is full, its oldest entries can be evicted after `shortMs`.
  *
- * An age that spans a change of the leader is the difference of two brokers' clocks, and may be wrong by days. That change is also when
- * batches are sent again, so nothing expires until the new leader has led for `graceMs`, which its own clock can tell (P23).
+ * An age that spans a leader change is the difference between two brokers' clocks, and can be wrong by days. That is
+ * also when batches are retried, so nothing expires until the new leader has led for `graceMs` by its own clock (P23).
  */
 import { DomainError } from '@fleetmq/shared';
 
@@ -49,7 +49,9 @@ export function assertRoom<Entry>(
   if (entries.size < aging.max || oldest === undefined) return;
   const retryAfterMs = aging.timeOf(oldest) + shortestOf(aging) - nowMs + 1;
   if (retryAfterMs <= 0) return;
-  throw new DomainError('LIMIT_EXCEEDED', `the log remembers ${entries.size} ${what}, no more`, { retryAfterMs });
+  throw new DomainError('LIMIT_EXCEEDED', `the log already tracks the maximum of ${entries.size} ${what}`, {
+    retryAfterMs,
+  });
 }
 
 function shortestOf({ longMs, shortMs }: Aging<never>): number {

@@ -1,9 +1,10 @@
 /**
- * The window of idempotency keys: for callers without a producer id. The same key with the same content inside the window
- * gets the first answer; with other content it is DUPLICATE_REQUEST. Content is told by record count and CRC-32.
+ * The window of idempotency keys, for callers without a producer ID. Within the window, a repeated key gets the
+ * original response if the content is the same, and DUPLICATE_REQUEST otherwise. Content is compared by record count
+ * and CRC-32.
  *
- * Like the producer table it is a function of the frames and of append times. When it is full the window gets shorter, down to a bound;
- * then new keys are refused: forgetting one early would let a batch in twice.
+ * Like the producer table, the window is derived from the frames and their append times. When it is full, it shrinks
+ * down to a minimum duration. After that, new keys are rejected, because forgetting one early could admit a duplicate.
  */
 import { DomainError } from '@fleetmq/shared';
 import { type Aging, assertRoom, forgetOld, isExpired, type LeaderTime } from './aging.ts';
@@ -53,7 +54,10 @@ export class IdempotencyWindow {
       return undefined;
     }
     if (first.crc === content.crc && first.recordCount === content.recordCount) return first;
-    throw new DomainError('DUPLICATE_REQUEST', `idempotency key ${JSON.stringify(key)} was used for other records`);
+    throw new DomainError(
+      'DUPLICATE_REQUEST',
+      `idempotency key ${JSON.stringify(key)} was already used for different records`,
+    );
   }
 
   /** Takes note of a keyed batch in the log. `ledMs`: as in `LeaderTime`, when it was appended. */

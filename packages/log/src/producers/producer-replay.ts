@@ -1,4 +1,4 @@
-/** What a log knows of producers, computed from the files: a snapshot, and the frames behind it. */
+/** Rebuilds a log's producer state from a snapshot and the frames after it. */
 import type { Offset } from '@fleetmq/shared';
 import { fileName } from '../files.ts';
 import type { Segments } from '../segments.ts';

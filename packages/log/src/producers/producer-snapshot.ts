@@ -1,10 +1,13 @@
 /**
- * What the log knows of producers, as one value: the table and the idempotency window, with the file that holds them at one
- * offset. `note` is the only way in, for leader, follower and recovery alike, so that all three end with the same state.
+ * A log's complete producer state (the producer table and the idempotency window), and the snapshot file that stores it
+ * as of one offset. Leaders, followers and recovery all update it through `note`, so they reach the same state.
  *
- * File (docs/internals/storage-format.md for the envelope): offset; count, then per producer id, epoch, last append time, number of batches and per
- * batch base sequence, record count, base offset, append time; count, then per key the key, crc, record count, base offset,
- * append time; where there are any, the transactions (transactions.ts).
+ * The file's payload (docs/internals/storage-format.md has the envelope) is:
+ * - The offset.
+ * - The producer count, and for each producer its ID, epoch, last append time and batch count. Each batch has its base
+ *   sequence, record count, base offset and append time.
+ * - The key count, and for each the key, CRC, record count, base offset and append time.
+ * - The transactions, if there are any (transactions.ts).
  */
 import { type BatchHeader, readBatchHeader, recordsChecksum, type Trailer } from '@fleetmq/record';
 import { type Checksum, DomainError, type Offset, toOffset, type WireReader, type WireWriter } from '@fleetmq/shared';
@@ -179,7 +182,8 @@ export function decodeProducers(
 ): boolean {
   const filled = openEnvelope(bytes, magic, checksum, (reader) => {
     const found = toOffset(reader.varint());
-    if (offset !== undefined && found !== offset) throw new DomainError('CORRUPT_LOG', 'a snapshot under another name');
+    if (offset !== undefined && found !== offset)
+      throw new DomainError('CORRUPT_LOG', 'the snapshot does not match its file name');
     const producers = reader.varint();
     for (let i = 0; i < producers; i++) readProducer(reader, memory);
     const keys = reader.varint();

@@ -1,12 +1,16 @@
 /**
- * Idempotence by producer id (KIP-98, KIP-360): per id its epoch and its last 5 batches. The table is a function of the
- * frames, so leader and follower, and a log before and after a restart, hold the same one, but for how long an id that has expired lingers.
+ * Idempotence by producer ID (KIP-98, KIP-360). The table holds each producer's epoch and last 5 batches. It is derived
+ * from the frames, so it is the same on leader and follower and across restarts, except for how long an expired ID
+ * lingers.
  *
- * Rules for a batch (producer id, epoch, base sequence): equal to one of the last 5: duplicate, with the first answer; the
- * next in sequence: new; anything else: OUT_OF_ORDER_SEQUENCE. An older epoch is PRODUCER_FENCED; a newer one starts at
- * sequence 0. An id that is not in the table starts at 0, else UNKNOWN_PRODUCER. Sequences wrap at 2^31. Time is append
- * time, never a clock (aging.ts). In a full table the id that was idle for the longest makes room for a new one, if that is long enough; else the
- * new one is refused: forgetting an id that is in use would let a batch in twice.
+ * A batch is checked by its (producer ID, epoch, base sequence):
+ * - If it equals one of the last 5, it is a duplicate and gets the original response.
+ * - If it is next in sequence, it is new. Any other sequence is OUT_OF_ORDER_SEQUENCE. Sequences wrap at 2^31.
+ * - An older epoch is PRODUCER_FENCED, and a newer one must start at sequence 0.
+ * - An unknown ID must start at sequence 0, or it is UNKNOWN_PRODUCER.
+ *
+ * Ages come from append times, never from a clock (aging.ts). A full table evicts the longest-idle ID if it has been
+ * idle long enough. Otherwise it rejects the new ID, because forgetting an active one could admit a duplicate.
  */
 import { attribute, sequenceModulus } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
@@ -92,12 +96,13 @@ export class ProducerTable {
     const state = this.#states.get(batch.producerId);
     if (state === undefined || isExpired(state, now, this.#aging)) {
       this.assertRoom(batch.producerId, now.appendTimeMs);
-      return expectFirst(batch, 'UNKNOWN_PRODUCER', 'is not known');
+      return expectFirst(batch, 'UNKNOWN_PRODUCER', 'is unknown');
     }
     if (batch.producerEpoch < state.producerEpoch) {
       throw new DomainError(
         'PRODUCER_FENCED',
-        `producer ${batch.producerId} has epoch ${state.producerEpoch}, the batch comes with ${batch.producerEpoch}`,
+        `producer ${batch.producerId} is at epoch ${state.producerEpoch}, ` +
+          `but the batch has epoch ${batch.producerEpoch}`,
       );
     }
     if (batch.producerEpoch > state.producerEpoch) {
@@ -108,7 +113,7 @@ export class ProducerTable {
 
   /** LIMIT_EXCEEDED when the id is not known, and none of the others may make room for it yet. */
   assertRoom(producerId: bigint, nowMs: number): void {
-    if (!this.#states.has(producerId)) assertRoom(this.#states, nowMs, this.#aging, 'producer ids');
+    if (!this.#states.has(producerId)) assertRoom(this.#states, nowMs, this.#aging, 'producer IDs');
   }
 
   /** Takes note of a batch in the log. It does not judge: what is in the log has happened. */
@@ -167,7 +172,10 @@ function lastOffset(state: ProducerState): number {
 
 function expectFirst(batch: ProducedBatch, code: 'UNKNOWN_PRODUCER' | 'OUT_OF_ORDER_SEQUENCE', why: string): undefined {
   if (batch.baseSequence === 0) return undefined;
-  throw new DomainError(code, `producer ${batch.producerId} ${why}, yet its batch has sequence ${batch.baseSequence}`);
+  throw new DomainError(
+    code,
+    `producer ${batch.producerId} ${why}, but its batch has sequence ${batch.baseSequence} instead of 0`,
+  );
 }
 
 function findDuplicate(batch: ProducedBatch, state: ProducerState): StoredBatch | undefined {
@@ -178,6 +186,6 @@ function findDuplicate(batch: ProducedBatch, state: ProducerState): StoredBatch 
   if (first !== undefined) return first;
   throw new DomainError(
     'OUT_OF_ORDER_SEQUENCE',
-    `producer ${batch.producerId} sent sequence ${baseSequence} (${recordCount} records), expected is ${expected}`,
+    `producer ${batch.producerId} sent sequence ${baseSequence} (${recordCount} records), expected ${expected}`,
   );
 }

@@ -1,10 +1,13 @@
 /**
- * The transactions of one log: which are open, which were aborted, and up to where all are decided (the last stable offset). Like all that a
- * log knows of producers it is a function of the frames, so that replicas agree, before and after a restart.
+ * Tracks a log's open and aborted transactions, and its last stable offset, below which all are decided. Like all
+ * producer state, this is derived from the frames, so replicas agree with each other and across restarts.
  *
- * A transaction begins with its first batch and ends with its marker (record/src/marker.ts). While the marker is above the high watermark
- * the end may still be undone, so that for readers the transaction counts as open. Invariant: the last stable offset is not above the
- * high watermark, and neither falls. Source: KIP-98, and Kafka's ProducerStateManager.
+ * A transaction starts with its first batch and ends with its marker (record/src/marker.ts). A marker above the high
+ * watermark can still be truncated, so readers treat its transaction as open.
+ *
+ * Invariant: the last stable offset never exceeds the high watermark, and neither decreases.
+ *
+ * Sources: KIP-98 and Kafka's ProducerStateManager.
  */
 import { attribute } from '@fleetmq/record';
 import { DomainError, type WireReader, type WireWriter } from '@fleetmq/shared';
@@ -56,7 +59,9 @@ export class TransactionIndex {
   check({ producerId, attributes }: TransactionalBatch, transactionsMax: number): void {
     if ((attributes & attribute.transactional) === 0 || this.size < transactionsMax) return;
     if (this.#open.has(producerId)) return;
-    const text = `the log remembers ${this.size} open and aborted transactions, no more until old records are deleted`;
+    const text =
+      `the log already tracks ${this.size} open and aborted transactions, and ` +
+      'accepts no more until old records are deleted';
     throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 1_000 });
   }
 

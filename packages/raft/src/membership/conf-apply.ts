@@ -1,4 +1,4 @@
-/** One configuration change on top of the active configuration: simple, into or out of a joint one, as the change says. */
+/** Applies one change to the active configuration: a simple change, or entering or leaving a joint configuration. */
 
 import type { RaftCore } from '../core.ts';
 import { entersJoint, type JointConfChange, leavesJoint } from './conf-change.ts';

@@ -1,11 +1,12 @@
 /**
- * Requests to change the membership, and their bytes in log entries.
+ * Membership change requests, and their encoding in log entries.
  *
- * Two forms. The one-step form names one node. The joint form has a list of changes and a transition: `auto` uses joint
- * consensus only for more than one change, `implicit` and `explicit` always; after `explicit` somebody must propose the
- * empty change that leaves the joint configuration, otherwise the leader does. An empty `auto` change is that leave.
- * The bytes are those of etcd's raftpb (protobuf), scalars always written. A change without any bytes is the empty one:
- * the leader's own request to leave costs nothing, so that no size limit can refuse it.
+ * The one-step form names a single node. The joint form has a list of changes and a transition: `auto` uses joint
+ * consensus only for multiple changes, while `implicit` and `explicit` always do. An empty `auto` change leaves the
+ * joint configuration. After `explicit`, the host must propose it; otherwise the leader does.
+ *
+ * The encoding is etcd's raftpb (protobuf), with scalars always written. Zero bytes decode as the empty change, so that
+ * no size limit can reject the leader's own request to leave.
  */
 import { DomainError, fieldTag, WireReader, WireWriter, wireBytes, wireVarint } from '@fleetmq/shared';
 import { type EntryType, emptyBytes, type NodeId } from '../messages.ts';
@@ -107,7 +108,7 @@ export function encodeConfChange(change: ConfChange): { readonly type: EntryType
 export function decodeConfChange(type: EntryType, data: Uint8Array): ConfChange {
   if (type === 'EntryConfChange') return decodeOneStep(data);
   if (type === 'EntryConfChangeV2') return decodeJoint(data);
-  throw new DomainError('INVALID_REQUEST', `an entry of type ${type} holds no configuration change`);
+  throw new DomainError('INVALID_REQUEST', `an entry of type ${type} is not a configuration change`);
 }
 
 /** Protobuf writes scalars of the old syntax even when they are zero. */
@@ -160,12 +161,13 @@ function decodeSingle(data: Uint8Array): ConfChangeSingle {
 
 function typeOf(number: number): ConfChangeType {
   const type = typesByNumber[number];
-  if (type === undefined) throw new DomainError('INVALID_REQUEST', `${number} is no type of a configuration change`);
+  if (type === undefined)
+    throw new DomainError('INVALID_REQUEST', `${number} is not a valid configuration change type`);
   return type;
 }
 
 function transitionOf(number: number): ConfChangeTransition {
   const transition = transitionsByNumber[number];
-  if (transition === undefined) throw new DomainError('INVALID_REQUEST', `${number} is no transition`);
+  if (transition === undefined) throw new DomainError('INVALID_REQUEST', `${number} is not a valid transition`);
   return transition;
 }

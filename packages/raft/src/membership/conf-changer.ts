@@ -1,11 +1,11 @@
 /**
- * Configuration changes as pure functions: from a configuration, the members' progress and a list of changes to the next
- * configuration and progress. Nothing is changed in place; a refused change is a DomainError with the reason.
+ * Configuration changes as pure functions, from a configuration, the members' progress and a list of changes to the
+ * next configuration and progress. Nothing is mutated, and a rejected change yields a DomainError with the reason.
  *
- * Simple changes touch at most one voter, so that old and new majorities overlap. `enterJoint` goes from C to (C',C);
- * `leaveJoint` goes on to C' (dissertation, sections 4.1 and 4.3). A voter of the outgoing half that shall be a learner
- * waits in `learnersNext`, for nobody may be voter and learner at once. Members that leave are forgotten at once, unless
- * the outgoing half still counts on them.
+ * A simple change affects at most one voter, so that the old and new majorities overlap. `enterJoint` goes from C to
+ * (C',C), and `leaveJoint` continues to C' (dissertation, sections 4.1 and 4.3). An outgoing voter that is to become a
+ * learner waits in `learnersNext`, because no node can be both at once. Removed members are dropped immediately unless
+ * the outgoing half still includes them.
  */
 import { DomainError, type LogIndex } from '@fleetmq/shared';
 import { type ConfState, higherIndex, type NodeId, noIndex } from '../messages.ts';

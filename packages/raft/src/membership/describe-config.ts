@@ -1,6 +1,6 @@
 /**
- * Text forms of configuration, progress and configuration changes, for log lines and transcripts. The wording is that of
- * etcd's Raft library, which the transcripts compare letter by letter. Members are decimal here, as there.
+ * Formats configurations, progress and configuration changes for logs and transcripts. The wording is that of etcd's
+ * Raft library, including decimal member IDs, and the transcripts compare it exactly.
  */
 
 import type { NodeId } from '../messages.ts';

@@ -1,7 +1,7 @@
 /**
- * Switching the active configuration, when a change is applied or a snapshot is installed, and what follows from it: the
- * commit index may rise, new members are probed, a leader that is no voter any more steps down, a transfer to a removed
- * node ends. A change takes effect when it is applied, not when it is appended.
+ * Switches the active configuration when a change is applied or a snapshot is installed. As a result, the commit index
+ * may advance, new members are probed, a leader that is no longer a voter steps down, and a transfer to a removed node
+ * is aborted. A change takes effect when it is applied, not when it is appended.
  */
 import { AssertionFailure, assert, isDomainError, type LogIndex } from '@fleetmq/shared';
 import type { RaftCore } from '../core.ts';
