@@ -1,7 +1,7 @@
 /**
- * Virtual time: a heap of events, by time and then by the order in which they were scheduled, so that a run is the same
- * whenever it is repeated. Nothing here waits; `scheduler.ts` takes the events one by one.
- * Times are milliseconds since the start of the run, with fractions.
+ * Virtual time: a heap of events ordered by time and then by scheduling order, so that a run is repeatable. Nothing
+ * here waits, and `scheduler.ts` takes the events one by one. Times are fractional milliseconds since the start of the
+ * run.
  */
 import { assert } from '@fleetmq/shared';
 
@@ -41,7 +41,7 @@ export class VirtualTime {
   }
 
   after(delayMs: number, run: () => void): Scheduled {
-    assert(delayMs >= 0, () => `a delay is 0 or more, not ${delayMs}`);
+    assert(delayMs >= 0, () => `a delay must be 0 or more, not ${delayMs}`);
     return this.at(this.#nowMs + delayMs, run);
   }
 
@@ -52,7 +52,7 @@ export class VirtualTime {
 
   /** Events of one time run in the order in which they were scheduled. */
   at(timeMs: number, run: () => void): Scheduled {
-    assert(timeMs >= this.#nowMs, () => `${timeMs} is over: it is ${this.#nowMs}`);
+    assert(timeMs >= this.#nowMs, () => `time ${timeMs} is in the past: it is now ${this.#nowMs}`);
     const event = new QueuedEvent(timeMs, this.#order++, run);
     this.#push(event);
     return event;

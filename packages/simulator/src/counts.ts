@@ -1,4 +1,4 @@
-/** What happened in runs, counted by name. */
+/** Named counters of what happened in runs. */
 
 export class Counts {
   readonly #counts = new Map<string, number>();

@@ -1,11 +1,11 @@
 /**
- * The disk of a simulated node: `MemoryDisk` (which keeps apart what was written and what is durable, in pieces of 512
- * bytes, and names apart from contents), with time and faults around it, and a process that may die in the middle.
+ * A simulated node's disk. It wraps `MemoryDisk`, which tracks written and durable data separately in 512-byte sectors,
+ * and names separately from contents. This file adds time, faults and a process that can die at any point.
  *
- * Reads and writes take place at once; what they wait for is the page cache. A sync takes virtual time and takes place at
- * its end, so that a crash in between loses or tears what it was to keep. A dead process gets no answer and changes nothing.
- * Faults are set from outside: slow syncs, failing writes and syncs, a disk that is full, and, for mutants, a disk that
- * lies about some of its syncs.
+ * Reads and writes take effect immediately, as if on the page cache. A sync takes virtual time and takes effect at its
+ * end, so a crash in between loses or tears its data. A dead process gets no results and changes nothing. Faults are
+ * set from outside: slow syncs, failing writes and syncs, a full disk and, for mutants, a disk that lies about some
+ * syncs.
  */
 import { MemoryDisk } from '@fleetmq/log/testing';
 import { type Disk, type DiskFile, DomainError, type OpenMode, type OpenOptions, type Random } from '@fleetmq/shared';

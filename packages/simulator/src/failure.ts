@@ -1,4 +1,4 @@
-/** How a run can fail, and the exit code of each kind. */
+/** The ways in which a run can fail, and the exit code of each. */
 import type { DomainError } from '@fleetmq/shared';
 
 export type FailureKind = 'crash' | 'safety' | 'liveness' | 'generator';

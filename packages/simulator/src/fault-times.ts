@@ -1,4 +1,4 @@
-/** When faults begin, and when they are undone: at random moments, until all is healed. */
+/** Starts and undoes faults at random times, until everything is healed. */
 import type { Random } from '@fleetmq/shared';
 import { exponential } from '@fleetmq/testkit/harness';
 import type { RunWorld, WorldSeed } from './run-world.ts';

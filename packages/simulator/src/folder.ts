@@ -1,4 +1,4 @@
-/** The data folder of a simulated node: which disk it is and which cluster it belongs to, kept on that disk. */
+/** A simulated node's data directory, which records its disk ID and cluster ID. */
 import { type Disk, DomainError, type Random, randomId } from '@fleetmq/shared';
 import type { DataFolder } from '@fleetmq/shared/runtime';
 

@@ -1,6 +1,7 @@
 /**
- * Node keeps what `AbortSignal.any` has made for as long as anybody listens to it, reachable or not. In production each such
- * wait ends; a simulation ends in the middle of thousands, and each would hold the memory of its whole run for ever.
+ * Releases the signals that `AbortSignal.any` created during a run. Node retains such a signal while it has listeners,
+ * even if it is unreachable. In production every wait ends, but a simulation stops in the middle of thousands, and each
+ * would retain its whole run's memory forever.
  */
 import { getEventListeners } from 'node:events';
 

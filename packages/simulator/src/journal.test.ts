@@ -54,7 +54,7 @@ test('any other file is refused and left as it is', () => {
   const path = join(folder, 'other');
   for (const text of ['notes', 'notes\nand more', '{"name":"fleetmq"}\n', 'null\n']) {
     writeFileSync(path, text);
-    assert.throws(() => new Journal(path, 'first'), /is no journal of seeds \(line 1\)/);
+    assert.throws(() => new Journal(path, 'first'), /is not a valid seed journal \(line 1\)/);
     assert.equal(readFileSync(path, 'utf8'), text);
   }
 });

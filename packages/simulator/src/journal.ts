@@ -1,6 +1,6 @@
 /**
- * What has come of each seed of a long run, a line of JSON per seed, so that hours of work outlive the process that did them.
- * Every line names the commit that it is true of: a run that goes on after a change says so in its report.
+ * Records each seed's result in a long run as a line of JSON, so that hours of work survive the process. Every line
+ * names its commit, so a run that is resumed after a code change says so in its report.
  */
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, readFileSync, truncateSync } from 'node:fs';
@@ -70,5 +70,5 @@ function entryOf(line: string): JournalEntry | undefined {
 }
 
 function notAJournal(path: string, line: number): Error {
-  return new Error(`${path} is no journal of seeds (line ${line}): name another file`);
+  return new Error(`${path} is not a valid seed journal (line ${line}): choose another file`);
 }

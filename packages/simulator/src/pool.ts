@@ -1,6 +1,6 @@
 /**
- * Tasks on several threads at once. Each task is as deterministic as it is alone; which one is done first is not. Where every
- * event is printed, all of it happens in this thread.
+ * Runs tasks on several threads. Each task is as deterministic as it is alone, but their completion order is not. When
+ * every event is printed, all tasks run in this thread.
  */
 import { Worker } from 'node:worker_threads';
 import { type Done, perform, type Task } from './tasks.ts';
@@ -47,7 +47,7 @@ function newWorker(): Worker {
 
 function answerOf(worker: Worker, task: Task): Promise<Done> {
   return new Promise((resolve, reject) => {
-    const onExit = (code: number): void => reject(new Error(`a worker ended with code ${code}`));
+    const onExit = (code: number): void => reject(new Error(`a worker exited with code ${code}`));
     worker.once('error', reject);
     worker.once('exit', onExit);
     worker.once('message', (done: Done) => {

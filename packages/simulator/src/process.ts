@@ -1,8 +1,8 @@
 /**
- * One simulated process: what it has scheduled waits while it is paused (as under SIGSTOP), and never runs once it is dead.
+ * One simulated process. Its scheduled work waits while it is paused (as under SIGSTOP) and never runs once it is dead.
  *
- * Its clock starts anywhere and may run a little fast or slow; the wall clock may jump. Timers follow the monotonic clock.
- * A repeated timer that was held up fires once, not once for each period that it missed, as Node's do.
+ * Its clock starts at an arbitrary value and may run slightly fast or slow, and its wall clock may jump. Timers follow
+ * the monotonic clock. As in Node, a delayed periodic timer fires once, not once for each missed period.
  */
 import type { Clock, Timer, Timers } from '@fleetmq/shared';
 import type { Scheduled, VirtualTime } from './clock.ts';

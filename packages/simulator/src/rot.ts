@@ -1,6 +1,6 @@
 /**
- * Bit rot: what a disk may make of the bytes that it once had. Bits flip, a piece of 512 bytes reads as zeros, a file is cut
- * off or gone. A damage is chosen once and then done to a file as often as it is kept (`MemoryDisk` holds two contents of it).
+ * Bit rot: flipped bits, a 512-byte sector that reads as zeros, or a truncated or missing file. The corruption is
+ * chosen once and then applied to both copies that `MemoryDisk` keeps of a file.
  */
 import type { Random } from '@fleetmq/shared';
 

@@ -1,4 +1,4 @@
-/** What one run of any scenario comes to. */
+/** The result of one run of any scenario. */
 import type { Counts } from './counts.ts';
 import type { Failure } from './failure.ts';
 

@@ -1,6 +1,6 @@
 /**
- * What all parts of one run share, whatever the scenario: time, chance, network, trace, what was counted, and the first
- * failure. One per run; nothing is global. And how a run is begun and summed up.
+ * The state that all parts of a run share in any scenario: time, randomness, the network, the trace, counters and the
+ * first failure. Each run has its own, and nothing is global. This file also starts and summarizes a run.
  */
 import type { Random } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime';
@@ -71,7 +71,7 @@ export function newWorld<Seed extends WorldSeed>(
 /** Runs, and takes a promise that is rejected meanwhile, with nobody to hear of it, for a failure of the run. */
 export async function watchingRejections<Result>(world: RunWorld, run: () => Promise<Result>): Promise<Result> {
   const onRejection = (error: unknown): void => {
-    world.fail('crash', 'a promise was rejected and nobody cared', describeError(error));
+    world.fail('crash', 'unhandled promise rejection', describeError(error));
   };
   process.on('unhandledRejection', onRejection);
   using _ = watchJoinedSignals();

@@ -46,7 +46,7 @@ export function scenarioOf(name: string): Scenario | undefined {
 
 function named<Named extends { readonly name: string }>(all: readonly Named[], name: string): Named {
   const found = all.find((each) => each.name === name);
-  if (found === undefined) throw new Error(`there is no mutant ${name}`);
+  if (found === undefined) throw new Error(`unknown mutant ${name}`);
   return found;
 }
 

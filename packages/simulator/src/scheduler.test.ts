@@ -47,7 +47,7 @@ describe('virtual time', () => {
     const stuck = new Scheduler();
     const again = (): void => void stuck.time.after(0, again);
     again();
-    await assert.rejects(stuck.run(1, never), /time stands still/);
+    await assert.rejects(stuck.run(1, never), /virtual time is stuck/);
   });
 });
 

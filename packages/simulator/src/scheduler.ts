@@ -1,10 +1,10 @@
 /**
- * Runs a simulation: takes one event after the other, and lets every promise that follows from it settle before the next.
+ * Runs a simulation one event at a time, letting every promise that follows from an event settle before the next.
  *
- * All waiting of simulated code ends by virtual events alone: once the microtasks have run, nothing can happen any more
- * until the next event. The simulated code must use no real timer, no real I/O and no thread: none of it would be repeatable.
- * Microtasks are run by what Node itself calls between two callbacks, where it is there; a turn of the event loop for each
- * event does the same and costs several times as much.
+ * Simulated code waits only on virtual events, so once the microtasks have run, nothing can happen until the next
+ * event. It must not use real timers, I/O or threads, which are not repeatable. Where available, microtasks are drained
+ * with the function that Node itself calls between callbacks. One event loop turn per event has the same effect at
+ * several times the cost.
  */
 import { assert } from '@fleetmq/shared';
 import { VirtualTime } from './clock.ts';
@@ -67,6 +67,6 @@ export class Scheduler {
     this.#events++;
     this.#eventsOfMoment = this.time.nowMs === this.#momentMs ? this.#eventsOfMoment + 1 : 0;
     this.#momentMs = this.time.nowMs;
-    assert(this.#eventsOfMoment < eventsPerMomentMax, () => `time stands still at ${this.#momentMs} ms`);
+    assert(this.#eventsOfMoment < eventsPerMomentMax, () => `virtual time is stuck at ${this.#momentMs} ms`);
   }
 }

@@ -1,7 +1,7 @@
 /**
- * From a seed to everything that a run is: how many nodes, how fast they are, which faults there are and how often. Each
- * seed switches most kinds of faults off (swarm testing, Groce et al. 2012): a fault that is always there hides what is
- * only found without it.
+ * Derives a run's parameters from its seed: the number of nodes, their speed, and which faults occur and how often.
+ * Each seed disables most kinds of fault (swarm testing, Groce et al. 2012), because a fault that is always present
+ * hides bugs that appear only without it.
  */
 import { seededRandom } from '@fleetmq/shared';
 import type { NetworkConditions } from './network/links.ts';

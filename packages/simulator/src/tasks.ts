@@ -81,6 +81,6 @@ async function runMutant(task: MutantTask): Promise<MutantDone> {
 
 function requireScenario(name: string): Scenario {
   const scenario = scenarioOf(name);
-  if (scenario === undefined) throw new Error(`there is no scenario ${name}`);
+  if (scenario === undefined) throw new Error(`unknown scenario ${name}`);
   return scenario;
 }

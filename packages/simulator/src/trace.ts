@@ -1,6 +1,6 @@
 /**
- * What happened, as one number: every event of a run is folded into a hash, so that two runs of a seed can be compared.
- * With `print`, the same events are also lines for people. A line is only built when it is wanted.
+ * Folds every event of a run into one hash, so that two runs of a seed can be compared. With `print`, the events are
+ * also printed as text, and a line is built only when it is needed.
  */
 export class Trace {
   readonly #print: ((line: string) => void) | undefined;

@@ -1,4 +1,4 @@
-/** A worker thread of the simulator: one task after the other, as they come. */
+/** A simulator worker thread, which runs tasks one at a time as they arrive. */
 import { parentPort } from 'node:worker_threads';
 import { perform, type Task } from './tasks.ts';
 

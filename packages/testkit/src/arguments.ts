@@ -1,4 +1,4 @@
-/** The arguments of this package's programs. */
+/** Parses the command-line arguments of this package's programs. */
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 
 /** As `parseArgs` of Node. `--help`, and a flag that does not exist, end the program with a line that names those that do: with code 0, and 2. */

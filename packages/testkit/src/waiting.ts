@@ -1,4 +1,4 @@
-/** Waiting for a state of a fleet, never for a time. */
+/** Waits for a cluster to reach a state, instead of sleeping. */
 import type { Client } from '@fleetmq/client/node';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
 import { waitFor } from '@fleetmq/shared/testing/wait';

@@ -1,6 +1,6 @@
 /**
- * Brokers as the controllers see them: each registers, sends heartbeats, follows the metadata with the production watch, and,
- * for the partitions that it leads as far as it knows, proposes changes of the ISR, right ones and late ones.
+ * Simulated brokers, as the controllers see them. Each registers, sends heartbeats and follows the metadata with the
+ * production watch. It proposes both current and stale ISR changes for the partitions that it believes it leads.
  */
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';

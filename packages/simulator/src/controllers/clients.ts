@@ -1,6 +1,6 @@
 /**
- * Operators of a simulated cluster: they create, change and delete topics, change settings, move leaderships, and read,
- * through the calls of the contract with the production client of the controllers. Each does one thing at a time.
+ * Simulated admin clients. They create, alter and delete topics, change settings, transfer leadership and read, using
+ * the production controller client. Each makes one call at a time.
  */
 
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';

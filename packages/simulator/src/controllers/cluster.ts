@@ -1,6 +1,6 @@
 /**
- * The controllers of a run: started, crashed, stopped and started again on what is left of their disks. Each life of a
- * controller is one process with a node of the production code in it; nothing of a dead one is heard of again.
+ * Starts, crashes, stops and restarts a run's controllers on whatever is left of their disks. Each incarnation is one
+ * simulated process running the production node, and a dead one has no further effect.
  */
 import type { Transport } from '@connectrpc/connect';
 import {
@@ -113,7 +113,7 @@ export class SimCluster {
     const { life } = seat;
     if (life?.node === undefined) return;
     this.#world.trace.note('stop', [seat.id]);
-    life.stopping.abort(new DomainError('SHUTTING_DOWN', 'this controller is stopping'));
+    life.stopping.abort(new DomainError('SHUTTING_DOWN', 'this controller is shutting down'));
     const { node } = life;
     life.node = undefined;
     try {

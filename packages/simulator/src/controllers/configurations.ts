@@ -1,7 +1,7 @@
 /**
- * The configurations that were agreed on, one after the other: what each committed change makes of the one before, by rules
- * written down here a second time. A configuration is in force from the entry that brings it until the next one; a node goes
- * by it once it has applied that entry.
+ * The sequence of committed quorum configurations, derived from each committed change by an independent implementation
+ * of the rules. A configuration is in force from its entry until the next one, and a node uses it once it has applied
+ * that entry.
  */
 import type { StateMachine } from '@fleetmq/controller/sim';
 import {

@@ -1,10 +1,11 @@
 /**
- * Damage to the disk of a controller: bits flip, pieces are zeroed, files are cut or lost, a write lands at another place.
- * What is damaged shows when the node starts again: it recovers what is there twice, or refuses (CORRUPT_LOG) and stays away,
- * until an operator replaces it. Never may it vote, or count for anything, with less than it once promised (P20).
+ * Corrupts a controller's disk with bit flips, zeroed ranges, truncated or lost files and misdirected writes. The
+ * corruption surfaces at the next start. The node either recovers from its redundant copies, or refuses to start
+ * (CORRUPT_LOG) and stays down until an operator replaces it. It must never vote, or count toward a quorum, with less
+ * than it once acknowledged (P20).
  *
- * Bounds: a majority keeps its disks (`survival.ts`), the log of one disk is damaged once, and a log loses only what it can
- * know to be lost (`wal-layout.ts`).
+ * Limits: a majority keeps its disks (`survival.ts`), each disk's log is corrupted at most once, and a log loses only
+ * data whose loss it can detect (`wal-layout.ts`).
  */
 import type { Random } from '@fleetmq/shared';
 import { chooseDamage, type Damage, type DamageKind, damaged, reachOf } from '../rot.ts';

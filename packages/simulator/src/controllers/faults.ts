@@ -1,7 +1,7 @@
 /**
- * What goes wrong in a run, and when: faults begin at random moments, last a while, and are undone. Any number may be there
- * at once, all nodes may be down together: what is promised to be safe is safe then, too. Only what happens to disks has a
- * limit, as a majority must keep theirs (`survival.ts`).
+ * Schedules the faults of a controllers run. Faults start at random times, last a while and are then undone. Any number
+ * can be active at once, and all nodes can be down together, because safety must hold even then. Only disk faults are
+ * limited, so that a majority keeps its disks (`survival.ts`).
  */
 import type { Failpoint } from '@fleetmq/controller/sim';
 import type { Random } from '@fleetmq/shared';

@@ -1,6 +1,6 @@
 /**
- * What clients were told, in the order of real time: a read must cover every write that was answered before it began
- * (ReadIndex), and a write that was answered is in the history.
+ * Checks clients' responses in real-time order. A read must cover every write acknowledged before it began (ReadIndex),
+ * and every acknowledged write must be in the history.
  */
 import type { Reference } from './reference.ts';
 import type { World } from './world.ts';
@@ -24,7 +24,7 @@ export class History {
   wrote(version: bigint): void {
     this.#answered = Math.max(this.#answered, Number(version));
     if (Number(version) > this.#reference.appliedIndex) {
-      this.#fail('an answered write is committed', `version ${version} after ${this.#reference.appliedIndex}`);
+      this.#fail('an acknowledged write is committed', `version ${version} after ${this.#reference.appliedIndex}`);
     }
   }
 
@@ -33,7 +33,7 @@ export class History {
     this.wrote(version);
     const index = this.#reference.indexOfSetting(value);
     if (index === undefined || index > Number(version)) {
-      this.#fail('an answered write is committed', `value ${value}, answered at ${version}, is at ${index}`);
+      this.#fail('an acknowledged write is committed', `value ${value}, acknowledged at ${version}, is at ${index}`);
     }
   }
 
@@ -42,7 +42,7 @@ export class History {
     if (Number(version) < begin) {
       this.#fail(
         'a read covers every write before it',
-        `${what} answers version ${version}; ${begin} was answered before`,
+        `${what} returned version ${version}, but ${begin} had already been returned`,
       );
     }
   }

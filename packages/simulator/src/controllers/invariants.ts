@@ -1,9 +1,9 @@
 /**
- * What must hold at every moment of a run of controllers, whatever fails: the properties of Raft (dissertation, figure 3.2),
- * what a disk owes after a crash, and what clients and watchers are promised (docs/internals/simulation.md has the list).
+ * The invariants that must hold throughout a controllers run, whatever fails: Raft's properties (dissertation, figure
+ * 3.2), durability across crashes, and the guarantees to clients and watchers. docs/internals/simulation.md lists them.
  *
- * Fed from three sides: by the messages that leave a node, by what a node writes and applies, and by a look at all nodes
- * after each event. This file brings what was seen to the parts that judge it. Nothing in here changes what is observed.
+ * They observe the messages that a node sends, what it writes and applies, and the state of all nodes after each event.
+ * This file routes those observations to the checks, and never changes what it observes.
  */
 import type { ControllerNode, StorageWrite } from '@fleetmq/controller/sim';
 import type {

@@ -1,7 +1,7 @@
 /**
- * What operators have asked about the members, and what they were told: a change that was answered stands in the log. It also
- * knows which requests may still be carried out, be it that nobody knows what became of them, or that the network holds one
- * back.
+ * Records operators' membership requests and their responses, and checks that every acknowledged change is in the log.
+ * It also tracks the requests that may still take effect, because their outcome is unknown or the network is delaying
+ * them.
  */
 import type { Configuration, Configurations } from './configurations.ts';
 import { isMemberOf } from './configurations.ts';
@@ -60,7 +60,7 @@ export class MemberHistory {
   succeeded({ kind, controllerId, begin }: MemberRequest, configurations: Configurations): void {
     const isThere = (each: Configuration): boolean => isMemberOf(each, controllerId) === (kind === 'add');
     if (configurations.since(begin).some(isThere)) return;
-    const text = `to ${kind} controller ${controllerId} was answered, but no configuration says so`;
-    this.#world.fail('safety', 'an answered change of the members is committed', text);
+    const text = `the request to ${kind} controller ${controllerId} was acknowledged, but no configuration reflects it`;
+    this.#world.fail('safety', 'an acknowledged membership change is committed', text);
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Operators who change the members of the quorum, through the calls of the contract: controllers are added, removed, brought
- * back with a new disk, and replaced when theirs is gone. One thing at a time, mostly without waiting for what became of the
- * one before. They check what a careful operator checks: that a majority keeps its disks (`survival.ts`).
+ * Simulated operators who change the quorum through the API. They add and remove controllers, bring them back with a
+ * new disk, and replace those whose disk is gone. They make one request at a time, usually without waiting for the
+ * previous one to take effect. Like a careful operator, they ensure that a majority keeps its disks (`survival.ts`).
  */
 import { AdminService, type ControllerStatus } from '@fleetmq/gen/controller/admin';
 import { apiVersion } from '@fleetmq/metadata';

@@ -1,7 +1,7 @@
 /**
- * Majorities of a configuration, for the invariants: written down a second time, since a wrong rule of the product would be
- * wrong in the check as well. A joint configuration has two halves, and a decision needs a majority of both (dissertation,
- * section 4.3). A configuration without voters decides nothing.
+ * An independent implementation of majorities for the invariants, so that a bug in the product's rule is not repeated
+ * in the check. A joint configuration needs a majority of both halves (dissertation, section 4.3). A configuration
+ * without voters decides nothing.
  */
 import type { ConfState } from '@fleetmq/raft';
 

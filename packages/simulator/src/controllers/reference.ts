@@ -1,9 +1,9 @@
 /**
- * The one history that all nodes must agree on: every committed entry, applied once, in order, to a state machine of its
- * own. Nodes are compared with it, entry by entry and state by state; so are the metadata that watchers hold.
+ * The reference history that all nodes must agree with: every committed entry, applied once and in order to a separate
+ * state machine. Each node's entries and states are compared with it, and so is the watchers' metadata.
  *
- * Beside the comparison it checks, by rules written down here a second time, that each command was entitled to what it did
- * (P10, P11: epochs compared, leaders from the ISR, or with all committed records, alone), since a wrong rule would be wrong on all nodes alike.
+ * A wrong rule would be equally wrong on every node, so it also checks independently that each command's effect was
+ * allowed: epochs were compared, and leaders came from the ISR or had all committed records (P10, P11).
  */
 import {
   type ControllerNode,
@@ -191,7 +191,7 @@ export class Reference {
     }
     if (command.kind !== 'allocate-producer-ids') return;
     const { first, count } = result as { first: bigint; count: number };
-    if (first < this.#producerIdsEnd) this.#fail('producer ids are given out once', `${first} was given out before`);
+    if (first < this.#producerIdsEnd) this.#fail('producer IDs are issued once', `${first} was already issued`);
     this.#producerIdsEnd = first + BigInt(count);
   }
 
@@ -264,7 +264,7 @@ export class Reference {
     const factor = Math.min((move?.sourceReplicas ?? replicas).length, (move?.targetReplicas ?? replicas).length);
     const own = image.topicById(topicId)?.config.get(setting);
     const minimum = own === undefined ? Math.min(factor, Number(image.cluster.config.get(setting) ?? 2)) : Number(own);
-    if (inSyncReplicas.length >= minimum) this.#fail('nobody is eligible while records are committed', name);
+    if (inSyncReplicas.length >= minimum) this.#fail('no replica is eligible while records can commit', name);
   }
 }
 

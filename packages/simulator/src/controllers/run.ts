@@ -1,6 +1,6 @@
 /**
- * One run of the scenario "controllers": a quorum, brokers and operators, a phase with faults (safety), then a healed one in
- * which all must agree again within a bounded time (liveness, P25). Everything follows from the seed.
+ * One run of the "controllers" scenario, with a quorum, brokers and operators. A fault phase tests safety, and a healed
+ * phase then requires all nodes to converge within a time limit (liveness, P25). The seed determines everything.
  */
 import { type Logger, silentLogger } from '@fleetmq/shared';
 import type { RunResult } from '../run-result.ts';
@@ -104,7 +104,7 @@ class Run {
           this.#invariants.reference.compareNode(node, 'equal state at equal index');
       }
     } else {
-      world.fail('liveness', 'all is well again within a bounded time', this.#describe());
+      world.fail('liveness', 'the cluster recovers within a bounded time', this.#describe());
     }
   }
 
@@ -125,7 +125,7 @@ class Run {
 
   /** What is not well yet. */
   #wants(): string | undefined {
-    if (!this.#isProbed) return 'a write is not answered';
+    if (!this.#isProbed) return 'a write has no response';
     const leaders = this.#cluster.nodes.filter(({ leadership }) => leadership.isReady);
     if (leaders.length !== 1) return `${leaders.length} controllers lead`;
     return this.#settlement.wants() ?? this.#wantsOfBrokers();
@@ -150,7 +150,7 @@ class Run {
       return `controller ${id}: ${role}, term ${term}, leader ${lead}, log ${lastIndex}, commit ${commit}, applied ${applied}`;
     });
     const { confState } = this.#invariants.reference.configurations.newest;
-    return [this.#wants() ?? 'well, but too late', `members ${describeConfState(confState)}`, ...lines].join('; ');
+    return [this.#wants() ?? 'recovered, but too late', `members ${describeConfState(confState)}`, ...lines].join('; ');
   }
 
   #result(): RunResult {

@@ -1,6 +1,6 @@
 /**
- * A place for a controller: its id and address, its disk, and whoever runs on it now. The first seats begin the quorum, the
- * others are spares, whose controllers wait to be added (`quorum.join`).
+ * A controller's seat: its ID, address and disk, and the incarnation currently running on it. The first seats form the
+ * initial quorum. The others are spares, whose controllers wait to be added (`quorum.join`).
  */
 import type { ControllerNode, Failpoint } from '@fleetmq/controller/sim';
 import type { MemoryDisk } from '@fleetmq/log/testing';

@@ -1,6 +1,7 @@
 /**
- * What members of the quorum, and those who were members, owe once all faults are over (P25): the configuration is not joint, each
- * member runs and has everything, nobody is left to be promoted, and who was removed knows it.
+ * The conditions that current and former quorum members must meet once all faults end (P25). The configuration is not
+ * joint, every member is running and caught up, no learner awaits promotion, and every removed node knows that it was
+ * removed.
  */
 import type { ControllerNode } from '@fleetmq/controller/sim';
 import type { SimCluster } from './cluster.ts';
@@ -33,7 +34,7 @@ export class Settlement {
     const { cluster, survival, operator } = this.#parts;
     const { reference, disks } = this.#parts.invariants;
     const { newest } = reference.configurations;
-    if (operator?.isDone === false) return 'operators are at work';
+    if (operator?.isDone === false) return 'operators are still making changes';
     if (newest.confState.votersOutgoing.length > 0) return 'the configuration is joint';
     for (const id of membersOf(newest.confState)) {
       const seat = cluster.seat(id);
@@ -55,7 +56,7 @@ export class Settlement {
     for (const { id, life } of cluster.seats) {
       if (life?.node === undefined || isMemberOf(newest, id)) continue;
       const { leadership, memberStatus } = life.node;
-      if (leadership.isLeader) return `controller ${id} is no member and leads`;
+      if (leadership.isLeader) return `controller ${id} leads but is not a member`;
       if (memberStatus.state !== 'removed' && this.#canHear(life.node))
         return `controller ${id} was removed and does not know it`;
     }

@@ -1,7 +1,7 @@
 /**
- * What may go wrong with disks, and what operators may ask for, without losing more than the protocol promises to survive: a
- * majority of every configuration that may come to be in force keeps its disks. Requests and log entries whose outcome is not
- * known yet count as carried out, or as not, whichever is worse.
+ * Limits disk faults and operator requests to what the protocol guarantees to survive: a majority of every
+ * configuration that may take effect keeps its disks. Requests and log entries with an unknown outcome count as applied
+ * or not, whichever is worse.
  */
 import { asJointChange, type ConfState, decodeConfChange, type Entry } from '@fleetmq/raft';
 import type { LogIndex } from '@fleetmq/shared';

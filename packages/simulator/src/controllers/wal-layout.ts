@@ -1,7 +1,8 @@
 /**
- * Where the batches of a controllers' write-ahead log lie in its files, read with rules of their own (services/controller, wal
- * format): whoever damages a log must know what the log itself still proves. A batch that is not followed by another one, and
- * that the file `end` does not name, looks as if it had never been finished: no log of this kind can tell the two apart.
+ * Locates the batches in a controller's write-ahead log with an independent parser of the format in
+ * services/controller, because a fault injector must know which losses the log can detect. A corrupt batch that no
+ * other follows, and that the `end` file does not name, looks like an unfinished write. No log of this kind can tell
+ * the two apart.
  */
 import type { MemoryDisk } from '@fleetmq/log/testing';
 import { viewOf } from '@fleetmq/shared';

@@ -1,4 +1,4 @@
-/** What all parts of one run of controllers share, and where everybody is. */
+/** The state and addresses that all parts of a controllers run share. */
 import type { Random } from '@fleetmq/shared';
 import type { SimProcess } from '../process.ts';
 import type { RunWorld } from '../run-world.ts';

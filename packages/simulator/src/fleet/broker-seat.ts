@@ -1,4 +1,4 @@
-/** A place for a broker: its id, its disk, and whoever runs on it now. */
+/** A broker's seat: its ID, its disk and the incarnation currently running on it. */
 import type { BrokerNode } from '@fleetmq/broker/sim';
 import type { MemoryDisk } from '@fleetmq/log/testing';
 import { type DiskState, emptyDisk, healthyDisk } from '../disk.ts';

@@ -1,6 +1,6 @@
 /**
- * The brokers of a run: started, crashed, stopped and started again on what is left of their disks. Each life of a broker is
- * one process with a node of the production code in it; nothing of a dead one is heard of again.
+ * Starts, crashes, stops and restarts a run's brokers on whatever is left of their disks. Each incarnation is one
+ * simulated process running the production node, and a dead one has no further effect.
  */
 import {
   type BrokerConfig,
@@ -122,7 +122,7 @@ export class SimBrokers {
     if (life?.node === undefined || life.isStopping) return;
     this.#world.trace.note('broker stops', [seat.id]);
     life.isStopping = true;
-    life.ending.abort(new DomainError('SHUTTING_DOWN', 'this broker is stopping'));
+    life.ending.abort(new DomainError('SHUTTING_DOWN', 'this broker is shutting down'));
     try {
       await life.node.beginStop();
       life.draining.abort();

@@ -1,6 +1,7 @@
 /**
- * What operators change while everything runs, and anything may fail meanwhile: settings of the topic, how many partitions and replicas it has,
- * where coordinators have their logs, which brokers serve and which ones the cluster knows. One thing after the other, by the calls that operators have.
+ * Live changes that an operator makes during faults, one at a time and through the admin API: the topic's settings,
+ * partition count and replication factor, the placement of coordinator logs, and which brokers are in service or
+ * registered.
  */
 import type { Client } from '@fleetmq/client';
 import { groupsTopic, transactionsTopic } from '@fleetmq/metadata';

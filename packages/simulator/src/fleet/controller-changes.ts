@@ -1,6 +1,6 @@
 /**
- * The members of the controllers change while brokers, gateway and clients work: by the operators of the controllers' own scenario. In
- * the end everybody has to know the members that are left, whom nobody had configured when most of them began.
+ * Changes the controller quorum while brokers, the gateway and clients are running, using the operators of the
+ * controllers scenario. At the end, every node must know the remaining members, which most were never configured with.
  */
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { SimCluster } from '../controllers/cluster.ts';

@@ -1,6 +1,7 @@
 /**
- * Calls that come a second time, as when a proxy or a caller repeats what it took for lost: up to some seconds later, behind whatever has happened
- * since. Only those about transactions and groups, which all promise that a repetition does no harm.
+ * Duplicates calls up to a few seconds later, after whatever has happened since, as a proxy or client does when it
+ * retries a request that it believes was lost. Only transaction and group calls are duplicated, since all of them
+ * promise to be idempotent.
  */
 import type { LaneTransport } from '@fleetmq/shared/runtime';
 import type { SimProcess } from '../process.ts';

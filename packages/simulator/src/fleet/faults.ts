@@ -1,6 +1,6 @@
 /**
- * What goes wrong in a run of a fleet, and when: faults begin at random moments, last a while, and are undone. Any number may
- * be there at once. One thing has a limit: bytes rot on the disk of one broker alone, and that one alone is wiped, so that whole copies are left.
+ * Schedules the faults of a fleet run. Faults start at random times, last a while and are then undone, and any number
+ * can be active at once. Only one broker's disk suffers bit rot or is wiped, so that intact copies remain.
  */
 import type { Random } from '@fleetmq/shared';
 import type { SimCluster } from '../controllers/cluster.ts';

@@ -1,4 +1,4 @@
-/** The gateway of a run. It keeps nothing: whenever it is killed, another one begins in its place. */
+/** A run's gateway. It is stateless, so a new one starts whenever it is killed. */
 import { createGatewayNode, type GatewayNode, gatewayRoutes, gatewaySchema } from '@fleetmq/gateway/sim';
 import { silentLogger } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime';

@@ -1,6 +1,6 @@
 /**
- * Damage to the logs of a broker: bytes of a closed segment rot, and writes land elsewhere in their file. All of it happens
- * to one broker of a run, which the seed names, and only to partitions that have other in-sync replicas at that moment.
+ * Corrupts a broker's logs with bit rot in sealed segments and with misdirected writes. The seed chooses a single
+ * broker per run, and only partitions that have other in-sync replicas at that moment are affected.
  */
 import type { Random } from '@fleetmq/shared';
 import { chooseDamage, damaged } from '../rot.ts';

@@ -1,6 +1,6 @@
 /**
- * One move under a bound of bytes per second in a fleet that is well: it ends in the time that its bound allows, and not before, while
- * writes and reads go on. A much slower one is called off just before, and has left nothing of its bound behind.
+ * One throttled reassignment in a healthy cluster. It must take as long as its throttle implies, and no less, while
+ * writes and reads continue. A much slower reassignment is canceled just before it, and must leave no throttle behind.
  */
 import { createClient } from '@connectrpc/connect';
 import type { Client } from '@fleetmq/client';
@@ -206,6 +206,6 @@ export class MoveTrial {
   }
 
   #fail(text: string): void {
-    this.#world.fail('liveness', 'a throttled move keeps to its bound, and holds up nobody', `${this.#step}: ${text}`);
+    this.#world.fail('liveness', 'a reassignment obeys its throttle and blocks no client', `${this.#step}: ${text}`);
   }
 }

@@ -1,4 +1,4 @@
-/** What all operators of a fleet do alike: they choose brokers by chance, and count what became of what they asked for. */
+/** Helpers that all fleet operators share, for choosing random brokers and counting the outcomes of requests. */
 import { type ErrorName, isDomainError, type Random } from '@fleetmq/shared';
 import type { FleetWorld } from './world.ts';
 

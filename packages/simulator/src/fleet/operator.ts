@@ -1,4 +1,4 @@
-/** Somebody who makes the topic, hands over leaderships and moves replicas, by the calls that operators have. */
+/** An operator who creates the topic, transfers leadership and reassigns replicas through the admin API. */
 import type { Client } from '@fleetmq/client';
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import { apiVersion } from '@fleetmq/metadata';

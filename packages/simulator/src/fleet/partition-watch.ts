@@ -1,4 +1,4 @@
-/** The partitions of all topics as they are committed at the controllers, and what changes in them, counted. */
+/** Tracks all partitions as the controllers have committed them, and counts their changes. */
 import type { PartitionImage } from '@fleetmq/metadata';
 import type { Reference } from '../controllers/reference.ts';
 import { type FleetWorld, partitionName } from './world.ts';

@@ -1,7 +1,7 @@
 /**
- * One run of the scenario "fleet": controllers, brokers, a gateway and clients, a phase with faults (safety), then a healed
- * one in which every partition must take writes again, its replicas converge, and everything that was acknowledged be read
- * (P25). Everything follows from the seed.
+ * One run of the "fleet" scenario, with controllers, brokers, a gateway and clients. A fault phase tests safety. In the
+ * healed phase that follows, every partition must accept writes, its replicas must converge, and every acknowledged
+ * record must be readable (P25). The seed determines everything.
  */
 import { type Logger, silentLogger } from '@fleetmq/shared';
 import { SimCluster } from '../controllers/cluster.ts';
@@ -196,7 +196,7 @@ class FleetRun {
       isReady = true;
     });
     if (!(await this.#until(topicByMs, () => isReady))) {
-      world.fail('liveness', 'a quiet fleet makes a topic', `not within ${topicByMs} ms`);
+      world.fail('liveness', 'a healthy cluster creates a topic', `not within ${topicByMs} ms`);
       return this.result();
     }
     Object.assign(seed.network, { lossRate, straggleRate });
@@ -287,7 +287,7 @@ class FleetRun {
     for (const phase of convergence.phases()) {
       phase.begin();
       if (await this.#until(healedMs + phase.withinMs, () => phase.wants() === undefined)) continue;
-      world.fail('liveness', phase.name, phase.wants() ?? 'well, but too late');
+      world.fail('liveness', phase.name, phase.wants() ?? 'recovered, but too late');
       return;
     }
     counts.add('converged after ms', Math.round(scheduler.time.nowMs - healedMs));

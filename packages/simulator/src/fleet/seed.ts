@@ -1,6 +1,7 @@
 /**
- * From a seed to a whole fleet: its sizes, its topics, who produces and reads, which faults there are and how often. What is
- * said of controllers is drawn as in their own scenario; most kinds of faults are off in each seed (swarm testing).
+ * Derives a whole cluster from a seed: its size, topics, producers and consumers, and which faults occur and how often.
+ * The controllers' parameters are drawn as in their own scenario. Each seed disables most kinds of fault (swarm
+ * testing).
  */
 import { type Random, seededRandom } from '@fleetmq/shared';
 import { type ControllersSeed, calmNetwork, controllersSeed } from '../seed.ts';

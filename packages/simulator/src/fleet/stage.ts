@@ -1,7 +1,7 @@
 /**
- * What the script of a case does with a fleet, instead of faults at random: it waits for a moment, and then takes chosen nodes
- * down, apart or back. The load goes on meanwhile, all invariants are looked at, and in the end everything is healed and has to
- * converge, as in any other run.
+ * The operations that a scripted case uses instead of random faults: wait for a condition, then stop, partition or
+ * restore chosen nodes. As in any other run, the load continues, all invariants are checked, and the cluster must
+ * converge after healing.
  */
 import type { PartitionImage } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';

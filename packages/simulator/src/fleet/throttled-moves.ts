@@ -1,4 +1,4 @@
-/** Replicas that move under a bound of bytes per second while there are faults; some of these moves are called off. */
+/** Starts throttled reassignments during faults, and cancels some of them. */
 import type { Client } from '@fleetmq/client';
 import type { Random } from '@fleetmq/shared';
 import { exponential } from '@fleetmq/testkit/harness';

@@ -1,4 +1,4 @@
-/** How the processes of a fleet reach each other. */
+/** The transports that connect the processes of a fleet run. */
 import type { LaneTransport } from '@fleetmq/shared/runtime';
 import type { SimProcess } from '../process.ts';
 import { withDoubles } from './doubles.ts';

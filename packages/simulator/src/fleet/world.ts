@@ -1,4 +1,4 @@
-/** What all parts of one run of a fleet share, and where everybody is. */
+/** The state and addresses that all parts of a fleet run share. */
 import { membersOf } from '../controllers/configurations.ts';
 import type { Reference } from '../controllers/reference.ts';
 import type { World } from '../controllers/world.ts';

@@ -13,7 +13,7 @@ test('only the named invariant catches a mutant', async () => {
   const run = failingWith(
     failure('crash', 'a handler threw', 'TypeError: one leader per term'),
     undefined,
-    failure('safety', 'the term never falls'),
+    failure('safety', 'the term never decreases'),
     failure('safety', 'one leader per term'),
   );
   const { caught, otherFailures } = await searchSeeds({ caughtBy: 'one leader per term' }, options, run);

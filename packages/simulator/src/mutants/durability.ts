@@ -44,8 +44,8 @@ function trustPageCache(): () => void {
 export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'vote-not-written',
-    about: 'term and vote are answered but never written',
-    caughtBy: 'the term never falls',
+    about: 'term and vote are acknowledged but never written',
+    caughtBy: 'the term never decreases',
     apply: () => patch(HardStateFiles.prototype, 'save', () => async () => undefined),
   },
   {
@@ -64,7 +64,7 @@ export const durabilityMutants: readonly Mutant[] = [
   },
   {
     name: 'failed-tail-believed',
-    about: 'what a failed fsync has left in the page cache is taken for durable after a restart (P21)',
+    about: 'data that a failed fsync left in the page cache is treated as durable after a restart (P21)',
     caughtBy: 'what was durable survives a crash',
     fixed: {
       operationEveryMs: 100,
@@ -76,14 +76,14 @@ export const durabilityMutants: readonly Mutant[] = [
   },
   {
     name: 'new-segment-not-synced',
-    about: 'the folder is not synced when a segment begins',
+    about: 'the directory is not synced when a segment is created',
     caughtBy: { crash: /no write-ahead log segment/ },
     seed: 2,
     twists: liar(/^raft\/wal$/),
   },
   {
     name: 'checksum-ignored',
-    about: 'torn records of the log are taken for whole',
+    about: 'torn log records are treated as intact',
     caughtBy: { crash: /log has a record of unknown kind \d+/ },
     seed: 56,
     fixed: {
@@ -97,7 +97,7 @@ export const durabilityMutants: readonly Mutant[] = [
   },
   {
     name: 'snapshot-not-written',
-    about: 'the log is cut for a snapshot that is nowhere',
+    about: 'the log is truncated for a snapshot that was never stored',
     caughtBy: { crash: /no metadata snapshot is readable/ },
     apply: () => patch(SnapshotFiles.prototype, 'save', () => async (snapshot) => snapshot.index),
   },
@@ -119,8 +119,8 @@ export const durabilityMutants: readonly Mutant[] = [
   },
   {
     name: 'answered-before-durable',
-    about: 'a write is called durable while it is still under way',
-    caughtBy: 'the term never falls',
+    about: 'a write is reported as durable while it is still in flight',
+    caughtBy: 'the term never decreases',
     seed: 197,
     apply: () =>
       patch(
@@ -134,7 +134,7 @@ export const durabilityMutants: readonly Mutant[] = [
   },
   {
     name: 'commit-not-noted',
-    about: 'what is committed is not noted on disk: a restart may go by a configuration that is two changes old',
+    about: 'the commit index is not persisted, so a restart may use a configuration that is two changes old',
     caughtBy: 'a leader has at most one configuration left to apply',
     seed: 7,
     apply: () =>
@@ -145,8 +145,8 @@ export const durabilityMutants: readonly Mutant[] = [
   },
   {
     name: 'committed-before-noted',
-    about: 'a change of the members takes effect before it is noted that it is committed',
-    caughtBy: 'all is well again within a bounded time',
+    about: 'a membership change takes effect before its commit is recorded',
+    caughtBy: 'the cluster recovers within a bounded time',
     seed: 477,
     fixed: {
       operators: 'change',

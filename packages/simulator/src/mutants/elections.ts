@@ -8,8 +8,8 @@ import { type Mutant, method, patch, together, twist } from './mutant.ts';
 export const electionMutants: readonly Mutant[] = [
   {
     name: 'two-votes',
-    about: 'a second candidate of a term gets a vote, too',
-    caughtBy: 'a vote is durable before it is told',
+    about: 'a second candidate in the same term also gets a vote',
+    caughtBy: 'a vote is durable before it is sent',
     seed: 8,
     apply: () =>
       method(RaftInbox.prototype, 'ask').withAwaited((answer, [message]) => {
@@ -29,21 +29,21 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     name: 'no-pre-vote',
-    about: 'a node that is cut off raises its term again and again',
+    about: 'a partitioned node keeps increasing its term',
     caughtBy: 'the term rises only after a majority of pre-votes',
     twists: twist(() => ({ raftOptions: { preVote: false } })),
   },
   {
     name: 'timeouts-not-random',
     about: 'all nodes draw the same election timeout',
-    caughtBy: 'all is well again within a bounded time',
+    caughtBy: 'the cluster recovers within a bounded time',
     seed: 12,
     fixed: { lockstep: true, clockDrift: 0, network: calmNetwork(2, 0) },
     twists: twist(({ random }) => ({ random: { next: () => 0.5, bytes: (length) => random.bytes(length) } })),
   },
   {
     name: 'stranger-accepted',
-    about: 'a wiped disk goes on under the old name',
+    about: 'a wiped disk keeps its old identity',
     caughtBy: { crash: /tocommit\(\d+\) is out of range/ },
     seed: 4,
     fixed: { faults: ['wiped-disk', 'isolate', 'isolate-leader', 'kill'] },
@@ -64,22 +64,22 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     name: 'vote-for-shorter-log',
-    about: 'a vote does not ask whether the candidate has all that the voter has',
+    about: "a voter does not check that the candidate's log is up to date",
     caughtBy: 'a leader has every committed entry',
     seed: 23,
     apply: () => patch(RaftLog.prototype, 'isUpToDate', () => () => true),
   },
   {
     name: 'no-check-quorum',
-    about: 'a leader that hears no majority goes on',
-    caughtBy: 'a leader that hears no majority steps down',
+    about: 'a leader that cannot reach a majority keeps leading',
+    caughtBy: 'a leader without a majority steps down',
     seed: 17,
     apply: () => patch(Tracker.prototype, 'isQuorumActive', () => () => true),
   },
   {
     name: 'no-lease',
-    about: 'votes are given while a leader is heard',
-    caughtBy: 'nobody votes while it hears a leader',
+    about: 'a node votes while it is in contact with a leader',
+    caughtBy: 'no node votes while in contact with a leader',
     seed: 26,
     apply: () =>
       method(RaftInbox.prototype, 'ask').withArguments(([message, options]) => {
@@ -89,8 +89,8 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     name: 'handed-to-who-lags',
-    about: 'a leadership is handed over before the other one has the whole log',
-    caughtBy: 'a leadership is handed to who has the whole log',
+    about: 'leadership is transferred before the target has the whole log',
+    caughtBy: 'leadership goes only to a node with the whole log',
     fixed: { faults: ['transfer', 'slow-disk'] },
     apply: applyHastyTransfer,
   },

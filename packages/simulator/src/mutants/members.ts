@@ -99,7 +99,7 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     name: 'learner-counts',
-    about: 'what learners have acknowledged counts',
+    about: 'acknowledgments from learners count toward a commit',
     caughtBy: 'committed is durable on a majority',
     seed: 2,
     fixed: restless,
@@ -115,7 +115,7 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     name: 'second-change-at-once',
-    about: 'a change of the members is proposed while the one before is not applied',
+    about: 'a membership change is proposed before the previous one is applied',
     caughtBy: 'one uncommitted configuration',
     fixed: restless,
     apply: forgetOpenChange,
@@ -144,7 +144,7 @@ export const memberMutants: readonly Mutant[] = [
   {
     name: 'promoted-at-once',
     about: 'a learner is promoted before it has caught up',
-    caughtBy: 'who is promoted has caught up',
+    caughtBy: 'a promoted learner has caught up',
     seed: 12,
     fixed: restless,
     apply: () =>
@@ -156,7 +156,7 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     name: 'removed-disks-forgotten',
-    about: 'who was removed is not written down: its disk may be added again',
+    about: 'removed disks are not recorded, so they can be added again',
     caughtBy: 'a removed disk never counts again',
     fixed: restless,
     apply: () =>
@@ -168,7 +168,7 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     name: 'removed-leader-goes-on',
-    about: 'a leader that was removed goes on leading',
+    about: 'a removed leader keeps leading',
     caughtBy: 'a removed leader steps down',
     seed: 21,
     fixed: restless,
@@ -177,7 +177,7 @@ export const memberMutants: readonly Mutant[] = [
   {
     name: 'learners-lost-in-snapshot',
     about: 'a snapshot is installed without the learners of its configuration',
-    caughtBy: 'all is well again within a bounded time',
+    caughtBy: 'the cluster recovers within a bounded time',
     seed: 6,
     fixed: restless,
     apply: () =>

@@ -15,7 +15,7 @@ import { type Mutant, method, patchCommands } from './mutant.ts';
 export const metadataMutants: readonly Mutant[] = [
   {
     name: 'isr-epoch-ignored',
-    about: 'a change of the ISR is not compared with the epochs of its partition',
+    about: 'an ISR change is not checked against the epochs of its partition',
     caughtBy: 'the ISR and the leader change only with matching epochs',
     apply: () =>
       patchCommands((entry, machine) => {
@@ -33,7 +33,7 @@ export const metadataMutants: readonly Mutant[] = [
   },
   {
     name: 'broker-epoch-ignored',
-    about: 'commands of an earlier life of a broker are carried out',
+    about: 'commands from an earlier incarnation of a broker are applied',
     caughtBy: 'commands of an old broker epoch change nothing',
     seed: 13,
     apply: () =>
@@ -58,7 +58,7 @@ export const metadataMutants: readonly Mutant[] = [
   },
   {
     name: 'snapshot-too-old',
-    about: 'a snapshot holds the state of the one before',
+    about: 'a snapshot holds the state of the previous snapshot',
     caughtBy: 'equal state at equal index',
     apply: () => {
       const before = new WeakMap<StateMachine, Uint8Array>();
@@ -71,8 +71,8 @@ export const metadataMutants: readonly Mutant[] = [
   },
   {
     name: 'answered-too-early',
-    about: 'a proposal is answered when the entry before it is applied',
-    caughtBy: 'an answered write is committed',
+    about: 'a proposal is acknowledged when the preceding entry is applied',
+    caughtBy: 'an acknowledged write is committed',
     apply: () =>
       method(Proposals.prototype, 'settle').withArguments(([entry, outcome]) => [
         { ...entry, index: (entry.index + 1) as LogIndex },

@@ -8,7 +8,7 @@ import { type Mutant, method, patch, twist } from './mutant.ts';
 export const replicationMutants: readonly Mutant[] = [
   {
     name: 'commit-by-one-less',
-    about: 'an entry counts as committed with one acknowledgement less than a majority',
+    about: 'an entry counts as committed with one acknowledgment less than a majority',
     caughtBy: 'committed is durable on a majority',
     apply: () =>
       patch(
@@ -59,14 +59,14 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     name: 'read-without-quorum',
-    about: 'reads are answered without a round of heartbeats',
+    about: 'reads are served without a round of heartbeats',
     caughtBy: 'a read is confirmed by a majority of its term',
     fixed: { faults: ['pause-leader', 'isolate-leader'] },
     twists: twist(() => ({ raftOptions: { readOnlyOption: 'lease-based' } })),
   },
   {
     name: 'read-confirmed-by-one',
-    about: 'reads are answered when any one node has confirmed them',
+    about: 'reads are served when any one node has confirmed them',
     caughtBy: 'a read is confirmed by a majority of its term',
     seed: 84,
     fixed: { faults: ['split'] },
@@ -87,7 +87,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     name: 'previous-not-compared',
-    about: 'a follower takes entries without looking at the term of the one before',
+    about: 'a follower accepts entries without checking the term of the preceding one',
     caughtBy: 'the same command at the same index',
     seed: 25,
     fixed: { operators: 'none', operationEveryMs: 200, faults: ['split'], faultEveryMs: 1_000, faultLastsMs: 3_000 },
@@ -99,8 +99,8 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     name: 'asks-from-the-beginning',
-    about: 'a follower asks for entries that it has given up',
-    caughtBy: 'a follower asks for nothing that it has given up',
+    about: 'a follower requests entries that it has already compacted',
+    caughtBy: 'a follower never requests compacted entries',
     apply: () => patch(RaftLog.prototype, 'findConflictByTerm', () => () => ({ index: noIndex, term: noTerm })),
   },
 ];

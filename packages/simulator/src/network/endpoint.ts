@@ -1,6 +1,6 @@
 /**
- * What listens at an address of the simulated network: the routes of a real listener, each as a handler from bytes to bytes,
- * so that the wire forms are part of what is simulated.
+ * A listener on the simulated network. It serves a real listener's routes as handlers from bytes to bytes, so that the
+ * wire formats are simulated too.
  */
 import { type DescMessage, type DescMethod, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import { type ContextValues, createContextValues } from '@connectrpc/connect';

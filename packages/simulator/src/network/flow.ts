@@ -1,6 +1,6 @@
 /**
- * Flow control of one direction of a simulated stream, as HTTP/2 has it: at most a window of bytes is under way to the reader
- * or waits there, and what is left of the message that fills it; the rest waits with the sender.
+ * HTTP/2-style flow control for one direction of a simulated stream. At most one window of bytes, plus the rest of the
+ * message that fills it, is in flight or buffered at the reader. Everything else waits at the sender.
  */
 
 export interface FlowOptions {

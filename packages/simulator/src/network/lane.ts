@@ -1,7 +1,7 @@
 /**
- * The client's lane over the simulated network: raw calls with back-pressure, and the typed ones. As the real one it fails
- * with DomainErrors, never repeats a call, and says of a call that was broken that its outcome is not known.
- * A process that is dead gets no answer.
+ * The client's lane over the simulated network, with raw calls that have backpressure and with typed calls. Like the
+ * real lane, it fails with DomainErrors, never retries, and reports a broken call's outcome as unknown. A dead process
+ * gets no response.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import type { Transport } from '@connectrpc/connect';
@@ -85,7 +85,10 @@ export class SimLane implements LaneTransport {
         const bytes = bytesOf(message);
         const { waitingBytes } = requests;
         if (waitingBytes > 0 && waitingBytes + bytes.length > 2 * sendBufferBytes) {
-          throw new DomainError('LIMIT_EXCEEDED', `${waitingBytes} bytes wait to be sent: wait for drained()`);
+          throw new DomainError(
+            'LIMIT_EXCEEDED',
+            `the send buffer is full (${waitingBytes} bytes pending): wait for drained()`,
+          );
         }
         requests.send(bytes);
         return requests.waitingBytes < sendBufferBytes;

@@ -1,6 +1,7 @@
 /**
- * The links between simulated processes: each may be cut in one direction alone, and what passes is late, lost, doubled or
- * overtaken. Packets of a stream keep their order, as TCP does; the first that meets a cut breaks it.
+ * The links between simulated processes. A link can be cut in one direction, and packets can be delayed, lost,
+ * duplicated or reordered. A stream's packets stay in order, as in TCP, and the first one that meets a cut breaks the
+ * stream.
  */
 import type { Random } from '@fleetmq/shared';
 import type { VirtualTime } from '../clock.ts';

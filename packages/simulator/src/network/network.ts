@@ -1,7 +1,7 @@
 /**
- * The network between simulated processes, as they see it: whoever listens at an address mounts the same routes as on a real
- * listener, callers use a Connect `Transport` or a lane (`lane.ts`). Messages travel as bytes (`wire.ts`), so that the wire
- * forms are part of what is simulated.
+ * The network as simulated processes see it. A server mounts the same routes as on a real listener, and callers use a
+ * Connect `Transport` or a lane (`lane.ts`). Messages travel as bytes (`wire.ts`), so that the wire formats are
+ * simulated too.
  */
 import {
   create,

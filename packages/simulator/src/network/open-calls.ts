@@ -1,7 +1,7 @@
 /**
- * Calls under way in the simulated network. Each ends once at its caller: answered, failed, timed out or given up; the server
- * hears of the caller's end, if the news gets through. A process that was killed resets its connections, one that lost power
- * says nothing: then half-open connections end after a while.
+ * The calls in flight on the simulated network. Each ends exactly once for its caller, with a response, a failure, a
+ * timeout or a cancellation, and the server learns of that if the notification gets through. A killed process resets
+ * its connections. One that loses power sends nothing, and its half-open connections end after a delay.
  */
 import { DomainError, type Timer } from '@fleetmq/shared';
 import type { VirtualTime } from '../clock.ts';
@@ -47,7 +47,7 @@ export class OpenCall {
     if (timeoutMs === undefined) return;
     // Who has no time left is told so, as by the real transports.
     this.#timer = process.timers.after(Math.max(0, timeoutMs), () =>
-      this.giveUp(new DomainError('TIMEOUT', `no answer in ${timeoutMs} ms`)),
+      this.giveUp(new DomainError('TIMEOUT', `no response within ${timeoutMs} ms`)),
     );
   }
 
@@ -122,7 +122,7 @@ export class OpenCalls {
   }
 
   tellServer(call: OpenCall): void {
-    this.#links.send(call.from, call.to, () => call.abort(new DomainError('CANCELLED', 'the caller gave up')));
+    this.#links.send(call.from, call.to, () => call.abort(new DomainError('CANCELLED', 'canceled by the caller')));
   }
 
   /** Forgets all calls: Node keeps what listens to some kinds of signals for ever, and with it the whole run. */

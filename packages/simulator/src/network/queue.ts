@@ -1,6 +1,6 @@
 /**
- * Values from events, as async iterables: for the two directions of a simulated stream. Written out, since each value of an
- * async generator costs several promises, and most of what a simulation does is to wait.
+ * Turns events into async iterables, for the two directions of a simulated stream. It avoids async generators, which
+ * cost several promises per value, because waiting is most of what a simulation does.
  */
 
 type Next<Value> = Promise<IteratorResult<Value, undefined>>;

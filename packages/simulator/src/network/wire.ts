@@ -1,10 +1,10 @@
 /**
- * Calls of the simulated network as bytes, over links (`links.ts`): what Connect's transport (`network.ts`) and the lane
- * (`lane.ts`) are made of.
+ * Carries simulated calls as bytes over links (`links.ts`). Connect's transport (`network.ts`) and the lane (`lane.ts`)
+ * are built on it.
  *
- * A lost request leaves its caller waiting until its deadline; a packet to a port that nobody listens on is refused; a process
- * that was killed resets its connections, one that lost power says nothing. A stream keeps its order, as TCP does, and breaks
- * when a packet of it meets a cut.
+ * A lost request leaves its caller waiting until the deadline, and a packet to a port with no listener is refused. A
+ * killed process resets its connections, whereas one that loses power sends nothing. A stream stays in order, as in
+ * TCP, and breaks when one of its packets meets a cut.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import { DomainError, isDomainError } from '@fleetmq/shared';
@@ -301,5 +301,5 @@ function reasonOf(error: unknown): DomainError {
 }
 
 function refused(to: number): DomainError {
-  return new DomainError('NOT_AVAILABLE', `nobody listens at ${to}`, { outcomeUnknown: false });
+  return new DomainError('NOT_AVAILABLE', `nothing is listening at ${to}`, { outcomeUnknown: false });
 }

@@ -1,7 +1,7 @@
 /**
- * How clients behave. A roaming one looks for the leader and stays with it, mostly; now and then it asks some controller
- * whatever it is. A loyal one asks a single controller for ever: it is there when its controller leads, has been deposed and
- * does not know it yet, or comes back from a pause.
+ * Client behaviors. A roaming client finds the leader and mostly stays with it, but occasionally calls an arbitrary
+ * controller. A loyal client only ever calls one controller, so it is there when that controller leads, is deposed
+ * without knowing it, or resumes after a pause.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Random, unreachable } from '@fleetmq/shared';

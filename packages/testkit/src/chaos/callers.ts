@@ -1,7 +1,7 @@
 /**
- * The ways in which a client reaches the controllers: by the production client that looks for the leader and remembers it,
- * straight to one controller whatever it is, or through the gateway. Connections belong to one client; a silent peer is
- * given up after two seconds, so that a healed link is used again at once.
+ * The ways in which a client reaches the controllers: through the production client, which finds and remembers the
+ * leader; directly to one controller, whatever its role; or through the gateway. Each client has its own connections.
+ * An unresponsive peer is dropped after two seconds, so that a healed link is reused promptly.
  */
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { ControllerCalls } from '@fleetmq/metadata/link';

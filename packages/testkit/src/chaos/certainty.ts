@@ -1,6 +1,6 @@
 /**
- * What an error says about a change that was asked for: that it certainly was not made, or nothing. Never more than
- * docs/reference/errors.md and the errors' own fields promise; a code that promises nothing is unknown.
+ * Classifies an error as either "the change was certainly not made" or "unknown". It never assumes more than
+ * docs/reference/errors.md and the error's own fields guarantee, so a code with no guarantee is unknown.
  */
 import type { DomainError, ErrorName } from '@fleetmq/shared';
 

@@ -1,9 +1,9 @@
 /**
- * The cluster under test: controllers, a broker and a gateway as real processes, each in a namespace of its own. One
- * controller more than the quorum has waits to be added, so that members can be exchanged.
+ * The cluster under test: controllers, a broker and a gateway as real processes, each in its own network namespace. One
+ * spare controller waits to be added, so that members can be replaced.
  *
- * A seat is a place for a controller: address, disk, number. Whoever breaks a seat holds it (`isHeld`), so that two faults
- * do not meet on one process. Every second seat, beginning with the first, has a small disk that can be filled.
+ * A seat is a controller's address, disk and ID. A fault holds the seat that it breaks (`isHeld`), so that two faults
+ * never hit the same process. Every second seat, starting with the first, has a small disk that can be filled.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -93,7 +93,7 @@ export class Cluster implements AsyncDisposable {
       },
       onUnexpectedEnd: ({ role, id, name }, { code, signal }) => {
         if (role === 'controller' && seatOf(id).mayEnd) return;
-        onUnexpectedEnd(`${name} ended by itself: ${signal ?? `code ${code}`}`);
+        onUnexpectedEnd(`${name} exited unexpectedly: ${signal ?? `code ${code}`}`);
       },
     });
     return new Cluster(seats, processes);
@@ -136,7 +136,7 @@ export class Cluster implements AsyncDisposable {
 
   /** An empty folder: it waits to be added. */
   async startAnew(seat: Seat): Promise<void> {
-    assert(!seat.isMember, `controller ${seat.id} is a member: its folder is needed`);
+    assert(!seat.isMember, `controller ${seat.id} is a member, so its data directory is still needed`);
     await this.stop(seat);
     for (const name of fs.readdirSync(seat.dataFolder)) {
       fs.rmSync(path.join(seat.dataFolder, name), { recursive: true });

@@ -1,4 +1,4 @@
-/** Programs of the system: run to their end, with what they said when they fail. */
+/** Runs a system command to completion, and reports its output if it fails. */
 import { spawn } from 'node:child_process';
 import { DomainError } from '@fleetmq/shared';
 

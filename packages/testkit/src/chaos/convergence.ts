@@ -1,6 +1,6 @@
 /**
- * After everything was healed all members come to the same index, and hold the same metadata: compared as each of them gives
- * it to its watchers, whole.
+ * Checks that, after healing, all members reach the same index and hold the same metadata. It compares the complete
+ * metadata that each one serves to watchers.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { equalValues, type MetadataSnapshotImage } from '@fleetmq/metadata';
@@ -85,5 +85,5 @@ function differenceOfImages(
   const [first] = images;
   const different = members.filter((_, position) => first === undefined || !equalValues(first, images[position]));
   if (different.length === 0) return undefined;
-  return `the metadata of controller ${members[0]?.id} differ from those of ${different.map(({ id }) => id).join(', ')}`;
+  return `the metadata of controller ${members[0]?.id} differs from that of ${different.map(({ id }) => id).join(', ')}`;
 }

@@ -1,7 +1,7 @@
 /**
- * A disk that fails: the controller is started again under strace, which makes every fsync and fdatasync after the N-th of a
- * thread end with EIO without being carried out. Expected: the controller ends by itself soon after the first, acknowledges nothing
- * that was sent after that moment, and, started again without strace, takes part as before.
+ * Simulates a failing disk by restarting a controller under strace, which skips every fsync and fdatasync after a
+ * thread's Nth and returns EIO. The controller must exit soon after the first failure and acknowledge nothing sent
+ * after it. Once restarted without strace, it must rejoin normally.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -27,15 +27,15 @@ export async function failFsync({ cluster, findings, prober, random }: FaultCont
   const failedMs = firstFailureMs(traceFile);
   if (failedMs === undefined) {
     if (endedMs === undefined) findings.count('controllers that synced too little for an fsync to fail');
-    else findings.add(`controller ${seat.id} ended under strace before any fsync failed; see its log`);
+    else findings.add(`controller ${seat.id} exited under strace before any fsync failed; see its log`);
   } else if (endedMs === undefined) {
-    findings.add(`controller ${seat.id} goes on although its fsync fails`);
+    findings.add(`controller ${seat.id} kept running after its fsync failed`);
   } else {
     findings.count(`controllers that ended within ${Math.ceil((endedMs - failedMs) / 500) / 2} s after a failed fsync`);
   }
   noteLateAcknowledgment(findings, seat, prober.lastSentMs.get(seat.id) ?? 0, failedMs);
   return {
-    text: `fsync of controller ${seat.id} failed from the ${first}th of a thread on`,
+    text: `fsync on controller ${seat.id} failed from call ${first} of a thread onward`,
     victims: [seat],
     endsLeadership: false,
     lastsMs: 0,

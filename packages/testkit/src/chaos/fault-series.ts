@@ -1,8 +1,9 @@
 /**
- * A series of faults: one after the other, drawn by chance or from a list, each announced, measured and mended. Two things are
- * measured: the longest time without an acknowledged change once the leader was hit, and how long after a fault was mended; the
- * latter has a bound (see `recoversWithinMs`) where a majority of the members is well. A leader that is hit while another fault goes
- * on, or soon after one, is counted apart: connections may still be in the state that it left them in.
+ * Runs a series of faults, chosen at random or from a list. Each is announced, measured and healed in turn.
+ *
+ * It measures the longest time without an acknowledged change after the leader is hit, and the recovery time after a
+ * fault is healed. The latter is limited by `recoversWithinMs` when a majority of the members is healthy. A leader that
+ * is hit during or soon after another fault is counted separately, because connections may not have recovered yet.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { exponential } from '../random.ts';

@@ -1,4 +1,4 @@
-/** What a fault is, and what it has to work with. */
+/** The interface of a controller fault, and the context that it runs in. */
 import type { Random } from '@fleetmq/shared';
 import type { Cluster, Seat } from './cluster.ts';
 import type { Findings } from './findings.ts';

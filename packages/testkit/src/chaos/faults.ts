@@ -1,6 +1,7 @@
 /**
- * The faults: what each breaks, and how it is mended. A fault holds the seats whose processes it touches until it is mended;
- * links may be cut by several faults at a time. One that is not possible now (no leader, a seat is held) is not begun.
+ * The controller faults: what each breaks and how it is healed. A fault holds the seats whose processes it affects
+ * until it is healed, but several faults can cut the same link. A fault that is currently impossible (there is no
+ * leader, or a seat is held) is skipped.
  */
 import type { Random } from '@fleetmq/shared';
 import { brokerNode, gatewayNode, type Seat } from './cluster.ts';
@@ -137,7 +138,7 @@ async function isolate(context: FaultContext, seat: Seat | undefined): Promise<F
     context,
     { cuts: cutBetween([seat.node], isWhole ? [...others, ...notControllers] : others) },
     {
-      text: `controller ${seat.id} is cut off from ${isWhole ? 'everybody' : 'the other controllers'}`,
+      text: `controller ${seat.id} is cut off from ${isWhole ? 'all other processes' : 'the other controllers'}`,
       victims: [seat],
       endsLeadership: seat === leaders.current,
     },
@@ -178,7 +179,7 @@ async function oneWay(context: FaultContext, seat: Seat | undefined): Promise<Fa
     context,
     { cuts },
     {
-      text: `controller ${seat.id} ${isDeaf ? 'hears nothing of' : 'is not heard by'} ${whom}`,
+      text: `controller ${seat.id} ${isDeaf ? 'cannot receive from' : 'cannot send to'} ${whom}`,
       victims: [seat, ...(isForAll ? [] : [one])],
       endsLeadership: isForAll && seat === leaders.current,
     },

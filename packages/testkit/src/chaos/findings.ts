@@ -1,4 +1,6 @@
-/** What a run finds: what must not be, in words, and how often things happened. Findings are bounded: the first of a kind tell enough. */
+/**
+ * Collects a run's findings (violations, as text) and event counts. Only the first few findings of each kind are kept.
+ */
 
 const findingsMax = 50;
 

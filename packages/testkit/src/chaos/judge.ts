@@ -1,4 +1,7 @@
-/** The verdict on a run: every check, in words, and the figures. A run in which nothing happened is not well. */
+/**
+ * Computes the verdict of a controller run: each check's result, and the figures. A run in which nothing happened
+ * fails.
+ */
 import { checkHistory, type HistoryReport } from '../check/check-history.ts';
 import type { Operation } from '../check/history.ts';
 import { expectedTopics, lostTopics } from '../check/lost-topics.ts';

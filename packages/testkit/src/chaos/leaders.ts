@@ -1,6 +1,6 @@
 /**
- * Who leads in which term, as each controller says five times a second, and as the controllers' logs tell afterwards. Two
- * leaders of one term are a finding.
+ * Records the leader of each term, by polling every controller five times per second and by reading their logs
+ * afterward. Two leaders in one term are a finding.
  */
 import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { apiVersion } from '@fleetmq/metadata';
@@ -30,7 +30,7 @@ export class Terms {
     const known = this.#leaders.get(term);
     if (known === undefined) this.#leaders.set(term, leaderId);
     else if (known !== leaderId)
-      this.findings.push(`term ${term} is led by ${known}, and by ${leaderId} says ${source}`);
+      this.findings.push(`term ${term} is led by ${known}, but also by ${leaderId} according to ${source}`);
   }
 
   /** Terms that had a leader. */

@@ -1,8 +1,9 @@
 /**
- * Which links between nodes are cut, in which direction, and which nodes lose packets: the sum of all faults that are going
- * on, as a ruleset for each node's own firewall. Rules are text here; network.ts applies them.
+ * Combines all active faults into a firewall ruleset for each node: which links are cut in which direction, and which
+ * nodes lose packets. This file generates the rules as text, and network.ts applies them.
  *
- * What is cut is dropped without a word, as by a broken cable: on arrival, or, on the way to clients, when it leaves.
+ * A cut link drops packets silently, like a broken cable. They are dropped on arrival or, on the way to clients, on
+ * departure.
  */
 
 /** `c1`, `b1`, `gw`; `clients`: everybody on the host itself. */

@@ -1,6 +1,6 @@
 /**
- * One client: it does one thing at a time, through whatever caller it is given, and notes what it calls and is told. Its
- * connections and its values are its own.
+ * One client of the workload. It makes one call at a time through the given caller, and records each call and response.
+ * It has its own connections and values.
  */
 import { isDomainError } from '@fleetmq/shared';
 import type { RpcPool } from '@fleetmq/shared/runtime';
@@ -51,7 +51,7 @@ export class LoadClient implements AsyncDisposable {
     } catch (error) {
       if (!isDomainError(error)) throw error;
       const { code, message } = error;
-      if (code === 'UNKNOWN_ERROR') onBug(`${kind} was answered with ${code}: ${message}`);
+      if (code === 'UNKNOWN_ERROR') onBug(`${kind} failed with ${code}: ${message}`);
       if (type.refusals.includes(code) && !error.outcomeUnknown) {
         recorder.note({ ...common, type: 'ok', output: { refused: code } });
         return { refused: code } as never;

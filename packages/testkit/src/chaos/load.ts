@@ -1,6 +1,6 @@
 /**
- * The clients of a run: some roam, half of them impatient, so that they have left a leader that does not answer, and found the
- * next, while the others still hang on the old one; one goes through the gateway; and each controller has two that are loyal.
+ * The clients of a run. Some roam, and half of those use short timeouts, so that they find a new leader while the
+ * others still wait on the old one. One client uses the gateway, and each controller has two loyal clients.
  */
 import type { Random } from '@fleetmq/shared';
 import { loyalMixes, roam, stayLoyal } from './behaviours.ts';

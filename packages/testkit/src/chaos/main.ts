@@ -1,9 +1,12 @@
 /**
- * `npm run chaos -- [--scenario controllers|fleet|groups] [--minutes N] [--seed S] [--controllers 3|5] [--transactions] [--out FOLDER]
- * [--faults kind,...]`: real processes, faults, and the verdict on what clients saw; docs/internals/fault-testing.md. All but groups need network namespaces: root on
- * Linux.
- * `npm run chaos -- --check FILE` judges a history of controllers that was kept. Exit code 0: all is well; 1: something was found; 2: it
- * cannot run here, or a flag is wrong.
+ * Runs real processes under faults and checks what clients observed (docs/internals/fault-testing.md):
+ *
+ *   npm run chaos -- [--scenario controllers|fleet|groups] [--minutes N] [--seed S] [--controllers 3|5]
+ *                    [--transactions] [--out FOLDER] [--faults kind,...]
+ *
+ * Every scenario except groups needs network namespaces, and so root on Linux. `npm run chaos -- --check FILE` checks a
+ * saved controller history. The exit code is 0 for a pass, 1 for a finding, and 2 for a missing requirement or an
+ * invalid flag.
  */
 import * as fs from 'node:fs';
 import * as os from 'node:os';
@@ -87,17 +90,17 @@ function planOf(flags: Flags): Plan | string {
   const controllers = Number(flags.controllers);
   const faults = flags.faults?.split(',');
   const known = faultsOf[scenario];
-  if (known === undefined) return `there is no scenario ${scenario}: there are ${Object.keys(faultsOf).join(', ')}`;
+  if (known === undefined) return `unknown scenario ${scenario}: expected one of ${Object.keys(faultsOf).join(', ')}`;
   const unknown = faults?.find((kind) => !known.includes(kind));
   if (controllers !== 3 && (controllers !== 5 || scenario !== 'controllers')) {
     return `--controllers is ${flags.controllers}, expected ${scenario === 'controllers' ? '3 or 5' : 3}`;
   }
-  if (flags.transactions && scenario !== 'groups') return '--transactions is for the scenario groups';
+  if (flags.transactions && scenario !== 'groups') return '--transactions requires --scenario groups';
   if (!(minutes > 0 && minutes <= minutesMax)) {
     return `--minutes is ${flags.minutes}, expected a number up to ${minutesMax}`;
   }
   if (!Number.isInteger(seed)) return `--seed is ${flags.seed}, expected a whole number`;
-  if (unknown !== undefined) return `there is no fault ${unknown}; there are ${known.join(', ')}`;
+  if (unknown !== undefined) return `unknown fault ${unknown}: expected one of ${known.join(', ')}`;
   const common = { seed, minutes, print, out: outOf(flags), signal: interrupted() };
   if (scenario === 'fleet') {
     const options = { ...common, ...(faults !== undefined && { faults: faults as FleetFaultKind[] }) };

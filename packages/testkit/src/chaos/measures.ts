@@ -1,4 +1,6 @@
-/** Figures of a run: how often each fault fired, how long changes were impossible, and what took longer than it may. */
+/**
+ * The figures of a run: how often each fault fired, how long changes were unavailable, and which limits were exceeded.
+ */
 import type { FaultKind } from './faults.ts';
 
 export interface Recovery {

@@ -1,7 +1,7 @@
 /**
- * Changes of the quorum while faults go on, through AdminService as an operator would: the controller that waits is added,
- * becomes a voter, then another one is removed, and starts anew with an empty disk as the one that waits. And transfers of
- * the leadership.
+ * Changes the quorum during faults, through AdminService as an operator would. The spare controller is added and
+ * becomes a voter. Another is then removed and restarted with an empty disk as the new spare. This file also transfers
+ * leadership.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { AdminService, type ControllerStatus } from '@fleetmq/gen/controller/admin';
@@ -50,12 +50,12 @@ export class Members implements AsyncDisposable {
     await this.#add(added, deadlineMs);
     added.isMember = true;
     added.isHeld = false;
-    announce(`controller ${added.id} votes`);
+    announce(`controller ${added.id} is now a voter`);
     const removed = await this.#hold(added, deadlineMs);
     announce(`controller ${removed.id} is being removed`);
     await this.#remove(removed, deadlineMs);
     removed.isMember = false;
-    announce(`controller ${removed.id} is removed, and starts anew`);
+    announce(`controller ${removed.id} was removed, and restarts with an empty disk`);
     await cluster.startAnew(removed);
     removed.isHeld = false;
     findings.count('controllers exchanged');
@@ -123,7 +123,7 @@ export async function transferLeadership({ seats, members }: Cluster, random: Ra
   const targetId = random.next() < 0.5 ? 0 : (members[Math.floor(random.next() * members.length)]?.id ?? 0);
   try {
     const { leaderId } = await caller.call(method.transferController, { version, targetId }, { timeoutMs: 4_000 });
-    return `the leadership was handed over to controller ${leaderId}`;
+    return `leadership was transferred to controller ${leaderId}`;
   } catch (error) {
     if (!isDomainError(error)) throw error;
     return undefined;

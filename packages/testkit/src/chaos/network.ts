@@ -1,7 +1,8 @@
 /**
- * A private network for one run: each node in a network namespace of its own, joined by a bridge in another one, which has a link to the
- * host's, where the clients are. In the host's own namespace the firewall that Docker sets up would drop what goes over the bridge.
- * Link faults come and go by name; each changes the firewalls of the nodes that it concerns.
+ * A private network for one run. Each node has its own network namespace. They are joined by a bridge in a further
+ * namespace, which is linked to the host's, where the clients run. The bridge is not in the host's namespace because
+ * Docker's firewall rules would drop its traffic. Link faults are added and removed by name, and each updates the
+ * affected nodes' firewalls.
  */
 import { assert } from '@fleetmq/shared';
 import { run } from './command.ts';

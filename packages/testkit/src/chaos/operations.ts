@@ -1,6 +1,6 @@
 /**
- * The operations of the checked models as calls of the contract: what goes out, and what an answer or a refusal says. A
- * refusal that tells something of the state is an answer; see check/topics.ts and check/settings.ts.
+ * Maps the checked models' operations to RPCs, and their responses and errors back to results. A rejection that reveals
+ * something about the state counts as a result; see check/topics.ts and check/settings.ts.
  */
 import { ConfigSource } from '@fleetmq/gen/common/metadata';
 import { AdminService } from '@fleetmq/gen/controller/admin';

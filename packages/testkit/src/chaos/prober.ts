@@ -1,6 +1,6 @@
 /**
- * Measures when changes of the metadata are possible: every 50 ms it sends one to each controller, on connections of its
- * own, and notes which are acknowledged. It changes one topic that nobody else uses, so that what it leaves open disturbs no
+ * Measures when metadata changes are possible. Every 50 ms it sends one to each controller, over its own connections,
+ * and records which are acknowledged. It changes a topic that nothing else uses, so that its unfinished calls affect no
  * history.
  */
 import { AdminService } from '@fleetmq/gen/controller/admin';

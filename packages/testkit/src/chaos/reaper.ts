@@ -1,4 +1,7 @@
-/** Waits until the process at the other end of stdin is gone, then empties its slot. `node reaper.ts NUMBER`; see slot.ts. */
+/**
+ * `node reaper.ts NUMBER` waits until the process at the other end of stdin exits, and then cleans up its slot
+ * (slot.ts).
+ */
 import { emptySlot, lockSlot } from './slot.ts';
 
 const number = Number(process.argv[2]);

@@ -1,4 +1,6 @@
-/** Notes what clients call and are told, in memory and, line by line, in a file. One clock for all: `performance.now()`. */
+/**
+ * Records clients' calls and responses in memory and, line by line, in a file. All times come from `performance.now()`.
+ */
 
 import { once } from 'node:events';
 import * as fs from 'node:fs';

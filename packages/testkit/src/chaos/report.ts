@@ -1,4 +1,4 @@
-/** A summary as lines for a terminal. */
+/** Formats a run's summary for a terminal. */
 
 import type { Summary, Verdict } from './judge.ts';
 import type { Spread } from './measures.ts';

@@ -1,4 +1,4 @@
-/** What real faults need of the machine: Linux, root, network namespaces, nft, strace, mount. */
+/** Checks the machine's requirements for real faults: Linux, root, network namespaces, nft, strace and mount. */
 import { run } from './command.ts';
 import { rulesetOf } from './links.ts';
 
@@ -14,8 +14,8 @@ export async function missingRequirement(): Promise<string | undefined> {
 
 /** Of private networks alone, and of more programs. */
 export async function missingBasics(more: Packages): Promise<string | undefined> {
-  if (process.platform !== 'linux') return `network namespaces are Linux's own, and this is ${process.platform}`;
-  if (process.getuid?.() !== 0) return 'network namespaces and disks of their own need root';
+  if (process.platform !== 'linux') return `network namespaces require Linux, and this is ${process.platform}`;
+  if (process.getuid?.() !== 0) return 'network namespaces and private disks require root';
   const absent: string[] = [];
   for (const [program, name] of Object.entries({ ...common, ...more })) {
     await run('sh', ['-c', `command -v ${program}`]).catch(() => absent.push(name));

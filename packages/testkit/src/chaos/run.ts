@@ -1,6 +1,6 @@
 /**
- * One run against a cluster of real processes: start, load and faults, heal, read everything, judge. Whatever happens, the
- * machine is left as it was.
+ * One run against a cluster of real processes: start it, apply load and faults, heal it, read everything and check the
+ * results. The machine is always restored to its previous state.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -70,7 +70,7 @@ async function runIn(slot: Slot, options: ChaosOptions, findings: Findings) {
   const onUnexpectedEnd = (text: string): void => findings.add(text);
   const cluster = stack.use(await Cluster.start({ slot, network, controllers, electionTimeoutMs, onUnexpectedEnd }));
   stack.defer(() => keepLogs(cluster, findings, out));
-  announce(`${controllers} controllers, a broker and a gateway run`);
+  announce(`started ${controllers} controllers, a broker and a gateway`);
   const recorder = stack.use(new Recorder(path.join(out, 'history.jsonl')));
   const leaders = stack.use(new Leaders(cluster));
   const prober = stack.use(await Prober.start(cluster));

@@ -1,11 +1,12 @@
 /**
- * One place on this machine for a run: names that begin with `fmqN`, a private /24, a temporary folder. There are 16, so
- * that runs do not meet. Everything in a slot can be found by its name alone, whoever made it: processes by their network
- * namespace, mounts by their source or target, loop devices by their file.
+ * A slot reserves resources on this machine for one run: names that start with `fmqN`, a private /24 and a temporary
+ * directory. There are 16 slots, so that concurrent runs do not collide. Everything in a slot can be found by name,
+ * whoever created it: processes by their network namespace, mounts by their source or target, and loop devices by their
+ * file.
  *
- * A slot is always emptied again: at the end; by the reaper (reaper.ts) when the run's process dies in whatever way; and
- * before the next run, should even that not have worked. Whoever empties it holds its lock, an abstract socket, which the
- * kernel takes back when its process ends. Processes outside the slot's namespaces are never touched.
+ * A slot is cleaned up at the end of the run, by the reaper (reaper.ts) if the run's process dies, and again before the
+ * next run in case both failed. Cleanup holds the slot's lock, an abstract socket that the kernel releases when its
+ * process exits. Processes outside the slot's namespaces are never touched.
  */
 import { spawn } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -53,7 +54,10 @@ export async function claimSlot(): Promise<Slot> {
     };
     return { number, prefix, folder, leftovers, [Symbol.asyncDispose]: leaveOnce };
   }
-  throw new DomainError('LIMIT_EXCEEDED', `${slots} runs with network namespaces are going on, the most there may be`);
+  throw new DomainError(
+    'LIMIT_EXCEEDED',
+    `the maximum of ${slots} runs with network namespaces are already in progress`,
+  );
 }
 
 /** Runs in a slot of its own; what is left behind is a finding. */
@@ -167,7 +171,8 @@ async function endProcesses(namespace: string): Promise<void> {
         // It has ended by itself.
       }
     }
-    if (performance.now() > deadlineMs) throw new DomainError('TIMEOUT', `${pids.join()} in ${namespace} do not end`);
+    if (performance.now() > deadlineMs)
+      throw new DomainError('TIMEOUT', `processes ${pids.join()} in ${namespace} did not exit`);
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
 }

@@ -1,4 +1,4 @@
-/** A small disk of its own (tmpfs) for a data folder, so that it can be filled. */
+/** A small private disk (tmpfs) for a data directory, so that it can be filled. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { run } from './command.ts';

@@ -1,6 +1,6 @@
 /**
- * Ten names that all clients use at a time. A name that has seen enough is left as it is, to be read at the end, and another
- * takes its place: histories of one name stay short enough to be checked.
+ * The ten topic names that all clients currently use. A name that has seen enough operations is retired, to be read at
+ * the end, and replaced, so that each name's history stays short enough to check.
  */
 import type { Random } from '@fleetmq/shared';
 

@@ -1,4 +1,4 @@
-/** A whole history, key by key: how many keys could have been answered that way, and in words what is wrong with the others. */
+/** Checks a whole history key by key. It counts the linearizable keys and explains what is wrong with the others. */
 import type { Operation } from './history.ts';
 import { checkLinearizable, type Verdict, type Violation } from './linearizable.ts';
 import type { Model } from './model.ts';
@@ -57,10 +57,10 @@ function describeViolation<State, Op extends Operation>(
     ...(last.length === 0 ? ['    nothing'] : last.map(line)),
   ]);
   return [
-    `${key}: no order explains the answer of`,
+    `${key}: no order explains the response of`,
     line(operation),
     ...alternatives,
-    `  under way then, or of unknown outcome: ${open.length === 0 ? 'nothing' : ''}`.trimEnd(),
+    `  in flight then, or of unknown outcome: ${open.length === 0 ? 'nothing' : ''}`.trimEnd(),
     ...open.map(line),
     `  (${prefixLength} operations up to there)`,
   ].join('\n');

@@ -33,17 +33,17 @@ describe('history', () => {
   test('what is no history is refused, with the line', () => {
     const invoke = '{"type":"invoke","process":1,"timeMs":0,"kind":"read"}';
     for (const [text, message] of [
-      ['{', /line 1 is no JSON/],
-      [`${invoke}\n\n{"type":"maybe","process":1,"timeMs":0,"kind":"read"}`, /line 3 is no event/],
-      ['{"type":"ok","process":1,"timeMs":null,"kind":"read"}', /line 1 is no event/],
-      ['null', /line 1 is no event/],
+      ['{', /line 1 is not valid JSON/],
+      [`${invoke}\n\n{"type":"maybe","process":1,"timeMs":0,"kind":"read"}`, /line 3 is not a valid history event/],
+      ['{"type":"ok","process":1,"timeMs":null,"kind":"read"}', /line 1 is not a valid history event/],
+      ['null', /line 1 is not a valid history event/],
     ] as const) {
       assert.throws(() => parseEvents(text), { code: 'INVALID_REQUEST', message });
     }
     assert.throws(() => operationsOf(parseEvents(`${invoke}\n${invoke}`)), /process 1 calls read during read/);
     assert.throws(
       () => operationsOf(parseEvents(invoke.replace('invoke', 'ok'))),
-      /answer to read, which it did not call/,
+      /response to read, which it did not call/,
     );
   });
 });

@@ -1,11 +1,11 @@
 /**
- * What clients did and were told, as a history: operations with the moments of their call and of their answer, on one
- * monotonic clock. Outcomes: `ok` (answered; a refusal that tells something of the state is an answer, too), `fail`
- * (certainly not done), `info` (nobody knows: it may take effect at any moment after its call, or never).
+ * A history of clients' operations, with their invocation and response times on one monotonic clock. As in Jepsen, the
+ * outcomes are `ok` (a response, including a rejection that reveals something about the state), `fail` (certainly not
+ * done) and `info` (unknown: it may take effect at any time after its invocation, or never).
  *
- * On disk a history is one JSON line per event (`invoke`, then `ok`, `fail` or `info`), in the order in which they
- * happened, so that a run can be kept and judged again. A process does one thing at a time; what has no second event is
- * `info`. The names follow Jepsen's.
+ * On disk, a history has one JSON line per event (`invoke`, then `ok`, `fail` or `info`) in chronological order, so
+ * that a run can be saved and checked again. A process runs one operation at a time, and one without a second event is
+ * `info`.
  */
 import { DomainError } from '@fleetmq/shared';
 
@@ -72,7 +72,7 @@ export function operationsOf(events: readonly HistoryEvent[]): readonly Operatio
       continue;
     }
     if (invoked?.kind !== event.kind) {
-      throw invalid(`process ${event.process} has an answer to ${event.kind}, which it did not call`);
+      throw invalid(`process ${event.process} has a response to ${event.kind}, which it did not call`);
     }
     open.delete(event.process);
     operations.push(operationOf(invoked, event));
@@ -113,9 +113,9 @@ function parseEvent(line: string, number: number): HistoryEvent {
   try {
     event = JSON.parse(line);
   } catch {
-    throw invalid(`line ${number} is no JSON`);
+    throw invalid(`line ${number} is not valid JSON`);
   }
-  if (!isHistoryEvent(event)) throw invalid(`line ${number} is no event of a history: ${line.slice(0, 200)}`);
+  if (!isHistoryEvent(event)) throw invalid(`line ${number} is not a valid history event: ${line.slice(0, 200)}`);
   return event;
 }
 

@@ -104,7 +104,7 @@ describe('registers by hand', () => {
     const { violations } = checkHistory(registerModel, operations, { nowMs });
     assert.match(
       violations[0] ?? '',
-      /^x: no order explains the answer of\n.*process \d+: read: 1\n.*could have been: 2, after\n/,
+      /^x: no order explains the response of\n.*process \d+: read: 1\n.*could have been: 2, after\n/,
     );
   });
 

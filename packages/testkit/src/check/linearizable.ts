@@ -1,14 +1,16 @@
 /**
- * Whether one object could have answered a history one operation at a time: each takes effect at some moment between its
- * call and its answer (Herlihy and Wing 1990). An operation of unknown outcome may take effect at any moment after its
- * call, or never; one that failed did not happen.
+ * Checks that a history of one object is linearizable, meaning that each operation takes effect at some point between
+ * its invocation and its response (Herlihy and Wing 1990). An operation with an unknown outcome may take effect at any
+ * time after its invocation, or never, and a failed one did not happen.
  *
- * The search of Wing and Gong (1993) with Lowe's improvements ("Testing for linearizability", 2017), as porcupine has them:
- * just in time, that is, an operation is placed only when an answer is due that needs it, and every configuration (state,
- * what is placed) is looked at once. Here all configurations go side by side from answer to answer, so the first answer that
- * none survives ends the shortest prefix that is wrong. Operations of unknown outcome never have to be placed, and would
- * multiply: of those that do the same the oldest is taken, and a configuration that differs from another only in having
- * used up more of them can do nothing that the other cannot, and is dropped.
+ * It uses the search of Wing and Gong (1993) with Lowe's improvements ("Testing for linearizability", 2017), as
+ * porcupine does. An operation is placed just in time, when a response needs it, and each configuration (the state and
+ * the placed operations) is visited once. Here all configurations advance together from response to response, so the
+ * first response that none survives ends the shortest invalid prefix.
+ *
+ * Operations with unknown outcomes never have to be placed, which would multiply the configurations. Among equivalent
+ * ones, only the oldest is tried. A configuration that differs from another only in having used more of them can do
+ * nothing that the other cannot, and is dropped.
  */
 import type { Operation } from './history.ts';
 import type { Model } from './model.ts';

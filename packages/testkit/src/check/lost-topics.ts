@@ -1,6 +1,7 @@
 /**
- * Topics that must be there at the end: their creation was acknowledged, and no deletion of their name, done or of unknown
- * outcome, was under way at that moment or later. Looked for without any search, beside the linearizability of the history.
+ * Finds lost topics without a search, independently of the linearizability check. A topic must exist at the end if its
+ * creation was acknowledged and no deletion of its name, successful or with an unknown outcome, was in flight then or
+ * later.
  */
 import type { TopicOperation } from './topics.ts';
 

@@ -1,6 +1,6 @@
 /**
- * What a checker knows of the object under test: which state there may be, and what an operation does to it. A model is
- * pure, and its states are values.
+ * The checker's model of the object under test: its possible states and the effect of each operation. A model is pure,
+ * and its states are values.
  */
 import type { Operation } from './history.ts';
 

@@ -1,4 +1,4 @@
-/** Registers: read, write, compare-and-set. One per key; empty (null) at first. */
+/** A register model with read, write and compare-and-set. Each key has one register, which starts empty (null). */
 import { unreachable } from '@fleetmq/shared';
 import type { OperationOf } from './history.ts';
 import type { Model } from './model.ts';

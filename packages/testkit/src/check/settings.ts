@@ -1,7 +1,7 @@
 /**
- * One of the cluster's settings as a register (UpdateClusterConfig, GetClusterConfig). A conditional change names a version
- * at which its caller has read a value: since all values differ, it must find just that value, and may be refused
- * (STALE_EPOCH) only when it does not.
+ * Models one cluster setting as a register (UpdateClusterConfig, GetClusterConfig). A conditional update names a
+ * version at which its caller read a value. All values are distinct, so the update must find exactly that value, and
+ * may be rejected (STALE_EPOCH) only if it does not.
  */
 import { unreachable } from '@fleetmq/shared';
 import type { OperationOf } from './history.ts';

@@ -1,9 +1,9 @@
 /**
- * Topics as operators see them, name by name: absent, or present with an id, a number of partitions and the topic's own
- * value of one setting. Ids are given out once: the id of a creation whose answer was lost is the one that is read later.
+ * Models each topic name as operators see it: absent, or present with an ID, a partition count and the topic's override
+ * of one setting. IDs are never reused, so a creation whose response was lost has the ID that is read later.
  *
- * Refusals are answers: they say what the state was. Of unknown outcome is also a creation that ended with TOPIC_NOT_FOUND:
- * the topic was made and deleted at once.
+ * Rejections count as responses, because they reveal the state. A creation that fails with TOPIC_NOT_FOUND has an
+ * unknown outcome, since the topic was created and immediately deleted.
  */
 import { unreachable } from '@fleetmq/shared';
 import type { OperationOf } from './history.ts';

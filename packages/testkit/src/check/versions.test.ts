@@ -24,7 +24,7 @@ test('an answer without a version says nothing', () => {
 test('what one process sees never falls', () => {
   assert.match(
     checkVersions([at(1, 0, 1, 5), at(1, 2, 3, 4)])[0] ?? '',
-    /process 1, called at 2.0, is as of version 4; .* version 5/,
+    /process 1, called at 2.0, saw version 4; .* version 5/,
   );
 });
 

@@ -1,6 +1,7 @@
 /**
- * Metadata versions in answers. What began after an answer with some version was out must know that version: so no version
- * that one process sees falls, and a read covers every write that was answered before it began.
+ * Checks the metadata versions in responses. An operation that starts after a response with some version must see at
+ * least that version. A process therefore never sees the version decrease, and a read covers every write acknowledged
+ * before it began.
  */
 import type { Operation } from './history.ts';
 
@@ -26,8 +27,9 @@ export function checkVersions(operations: readonly Operation[]): readonly string
     if (newest === undefined || version >= newest.version) continue;
     const earlier = `${newest.operation.kind} of process ${newest.operation.process}`;
     findings.push(
-      `${operation.kind} of process ${operation.process}, called at ${operation.invokedMs.toFixed(1)}, is as of version ` +
-        `${version}; ${earlier} was answered with version ${newest.version} at ${newest.operation.returnedMs.toFixed(1)}`,
+      `${operation.kind} of process ${operation.process}, called at ` +
+        `${operation.invokedMs.toFixed(1)}, saw version ${version}; ${earlier} had returned ` +
+        `version ${newest.version} at ${newest.operation.returnedMs.toFixed(1)}`,
     );
     if (findings.length === findingsMax) break;
   }

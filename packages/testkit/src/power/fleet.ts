@@ -1,6 +1,6 @@
 /**
- * The fleet under test as real processes, each in a network namespace of its own: three controllers and a gateway on ordinary
- * folders, and three brokers whose data lie on a disk each that can lose its power.
+ * The cluster under test as real processes, each in its own network namespace. Three controllers and a gateway use
+ * ordinary directories, and three brokers each have a disk whose power can be cut.
  */
 import * as path from 'node:path';
 import { assert } from '@fleetmq/shared';
@@ -78,7 +78,7 @@ export class PowerFleet implements TrialFleet {
         hostOf: (role, id) => network.addressOf(nodeOf(role, id)),
         throughOf: (role, id) => [...network.through(nodeOf(role, id)), 'env', `NODE_COMPILE_CACHE=${compileCache}`],
         onUnexpectedEnd: ({ name }, end) =>
-          onUnexpectedEnd(`${name} ended by itself: ${end.signal ?? `code ${end.code}`}`),
+          onUnexpectedEnd(`${name} exited unexpectedly: ${end.signal ?? `code ${end.code}`}`),
       }),
     );
     if (startsOften) await warm(processes);

@@ -1,4 +1,6 @@
-/** A disk that can lose its power: an ext4 file system of its own in a file, mounted through a loop device. It goes with its slot. */
+/**
+ * A disk whose power can be cut: an ext4 image in a file, mounted through a loop device. It is removed with its slot.
+ */
 import * as fs from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { DomainError } from '@fleetmq/shared';

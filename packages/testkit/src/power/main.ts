@@ -1,7 +1,8 @@
 /**
- * `npm run power -- [--rounds N] [--seed S] [--out FOLDER] [--cuts one,two,all] [--unsafe] [-o json]`: brokers on disks that lose their
- * power under load, and the verdict on what was promised; docs/internals/fault-testing.md. Needs root on Linux. With `-o json` the summary alone goes to
- * stdout, progress to stderr. Exit code 0: all is well; 1: something was found; 2: it cannot run here, or a flag is wrong.
+ * `npm run power -- [--rounds N] [--seed S] [--out FOLDER] [--cuts one,two,all] [--unsafe] [-o json]` cuts the power to
+ * brokers' disks under load, and checks that acknowledged records survive (docs/internals/fault-testing.md). It needs
+ * root on Linux. With `-o json`, only the summary goes to stdout, and progress goes to stderr. The exit code is 0 for a
+ * pass, 1 for a finding, and 2 for a missing requirement or an invalid flag.
  */
 import * as os from 'node:os';
 import * as path from 'node:path';
@@ -55,7 +56,7 @@ function optionsOf(values: ReturnType<typeof readFlags>): PowerOptions | string 
     return `--rounds is ${values.rounds}, expected 1 to ${roundsMax}`;
   }
   if (!Number.isInteger(seed)) return `--seed is ${values.seed}, expected a whole number`;
-  if (unknown !== undefined) return `there is no cut ${unknown}; there are ${cutKinds.join(', ')}`;
+  if (unknown !== undefined) return `unknown cut ${unknown}: expected one of ${cutKinds.join(', ')}`;
   if (values.output !== 'table' && values.output !== 'json') return `-o is ${values.output}, expected table or json`;
   const stream = values.output === 'json' ? process.stderr : process.stdout;
   return {

@@ -1,11 +1,11 @@
 /**
- * Pulls the plug of machines: their processes stop, and their disks are cut off by the shutdown ioctl of ext4 without flushing its
- * journal (EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH, fs/ext4/ext4.h). From that moment on nothing more reaches the image
- * and every access is EIO; what was not synced is gone after the next mount.
+ * Simulates a power cut. It stops the processes and then shuts their disks down with the ext4 shutdown ioctl, without
+ * flushing the journal (EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH, fs/ext4/ext4.h). From then on, nothing
+ * reaches the image and every access fails with EIO. Unsynced data is gone after the next mount.
  *
- * The processes stop first, by microseconds: a write or sync that is under way during the ioctl may be told that it has
- * succeeded although it is lost (Linux 6.18, fdatasync and O_DSYNC alike), which after a power loss nobody is there to hear. Node has no
- * ioctl, so a process of python3 waits with it ready.
+ * The processes are stopped microseconds earlier, because a write or sync that is in flight during the ioctl can report
+ * success although its data is lost (Linux 6.18, with both fdatasync and O_DSYNC). After a real power loss, no process
+ * would be left to see that. Node has no ioctl, so a python3 process waits, ready to issue it.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -72,10 +72,7 @@ export class Plug implements AsyncDisposable {
   async #expect(word: string): Promise<void> {
     const { value, done } = await this.#lines.next();
     if (value !== word) {
-      throw new DomainError(
-        'UNKNOWN_ERROR',
-        `the plug cannot be pulled: ${done === true ? 'python3 has ended' : value}`,
-      );
+      throw new DomainError('UNKNOWN_ERROR', `could not cut the power: ${done === true ? 'python3 exited' : value}`);
     }
   }
 }

@@ -1,4 +1,7 @@
-/** What real power loss needs of the machine: private networks, ext4 images on loop devices, and a kernel that lets a file system be cut off. */
+/**
+ * Checks the machine's requirements for power cuts: private networks, ext4 images on loop devices, and a kernel that
+ * can shut a file system down.
+ */
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
@@ -27,7 +30,7 @@ async function whyNoPowerLoss(): Promise<string | undefined> {
     await plug.pull({ folders: [target], pids: [] });
     return undefined;
   } catch (error) {
-    return `the power of an ext4 image on a loop device cannot be cut here: ${(error as Error).message}`;
+    return `this machine cannot cut the power to an ext4 image on a loop device: ${(error as Error).message}`;
   } finally {
     await run('umount', [target]).catch(() => undefined);
     fs.rmSync(folder, { recursive: true, force: true });

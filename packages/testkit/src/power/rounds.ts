@@ -1,4 +1,4 @@
-/** What a round is, and how chance draws one: which brokers lose their power, in which way, when, how often, and when it is back. */
+/** Chooses a random round: which brokers lose power, in what way, when and how often, and when the power returns. */
 import type { Random } from '@fleetmq/shared';
 import { between } from '../chaos/fault.ts';
 

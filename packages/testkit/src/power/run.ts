@@ -1,4 +1,4 @@
-/** One run: a trial in whose rounds brokers lose their power. */
+/** One power-loss run: a trial in which each round cuts the power to some brokers. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDomainError } from '@fleetmq/shared';
 import { streamsOf } from '../random.ts';
@@ -77,6 +77,6 @@ async function restoreLater(
     await fleet.startBroker(id);
   } catch (error) {
     if (!isDomainError(error)) throw error;
-    findings.add(`${where}: broker ${id} does not come back: ${error.message}`);
+    findings.add(`${where}: broker ${id} did not restart: ${error.message}`);
   }
 }

@@ -1,4 +1,7 @@
-/** What producers were promised and nobody has found on the disks yet, and when each partition answered each of them last. */
+/**
+ * Tracks the acknowledged records that have not yet been found on disk, and each partition's last response to each
+ * producer.
+ */
 
 type Promised = readonly [offset: number, value: string];
 

@@ -1,10 +1,12 @@
 /**
- * What must hold after every round, read from the disks once all replicas are in sync again:
- * - everything that was acknowledged before lies below the high watermark (as the leader gives it), at its offset;
- * - below it the logs of all replicas are the same, byte for byte;
- * - a producer's records lie in the order in which it sent them, each once;
- * - what a former round found there lies there still (`checkAll`, at the end).
- * A round reads what has come since the last one. Each finding names topic, partition, offset and round.
+ * Audits the disks after each round, once all replicas are back in sync:
+ * - Every acknowledged record is at its offset, below the high watermark that the leader reports.
+ * - Below the high watermark, all replicas' logs are byte-identical.
+ * - A producer's records appear once each, in the order in which it sent them.
+ * - Whatever an earlier round found is still there (`checkAll`, at the end).
+ *
+ * Each round reads only what was written since the previous one. A finding names the topic, partition, offset and
+ * round.
  */
 import * as path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -70,7 +72,7 @@ export class Audit {
         const log = await this.#whenEqual(logFolder(topic.topicId, partition), replicas, range, `${place} ${where}`);
         const found = [...readAll(log)].findIndex(([offset, value]) => values[offset] !== value);
         if (found >= 0)
-          this.#found(place, found, where, `lies ${values[found]} no more, which an earlier round found there`);
+          this.#found(place, found, where, `no longer holds ${values[found]}, which an earlier round found there`);
       }
     }
   }
@@ -100,7 +102,7 @@ export class Audit {
     this.records += known.values.length - range.from;
     const lost = acknowledgments.takeBelow(place, known.values.length).flatMap(([offset, value]) => {
       const stored = known.values[offset];
-      return stored === value ? [] : { offset, text: `was acknowledged for ${value}, and holds ${stored}` };
+      return stored === value ? [] : { offset, text: `was acknowledged for ${value}, but holds ${stored}` };
     });
     for (const all of [disordered, lost]) this.#foundFirst(place, all, where);
   }
@@ -120,7 +122,7 @@ export class Audit {
       const [log] = logs.values();
       if (difference === undefined) return log as StoredLog;
       if (performance.now() > deadlineMs) {
-        findings.add(`${where}: below ${range.end} the replicas are not the same: ${difference}`);
+        findings.add(`${where}: the replicas differ below ${range.end}: ${difference}`);
         return log as StoredLog;
       }
       await delay(100);
@@ -153,7 +155,7 @@ function takeRecord({ values, lastNumbers }: Known, offset: number, value: strin
   lastNumbers.set(producer, Math.max(last, Number(number)));
   values[offset] = value;
   if (Number(number) > last) return [];
-  return [{ offset, text: `holds ${value} after ${producer}-${last}: twice, or out of order` }];
+  return [{ offset, text: `holds ${value} after ${producer}-${last}: duplicated or out of order` }];
 }
 
 function* readAll({ frames }: StoredLog): Generator<readonly [offset: number, value: string]> {

@@ -1,4 +1,7 @@
-/** What brokers have written about their logs: how often a recovery, a cut or a rebuild happened, and damage, which there must be none of. */
+/**
+ * Scans the brokers' log output. It counts recoveries, truncations and rebuilds, and reports corruption, which must
+ * never occur.
+ */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { ErrorName } from '@fleetmq/shared';

@@ -1,4 +1,4 @@
-/** What a trial needs to know of its fleet. */
+/** The interface through which a trial uses its cluster. */
 export interface TrialFleet extends AsyncDisposable {
   readonly url: string;
   readonly brokerAddresses: readonly string[];

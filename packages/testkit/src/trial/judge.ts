@@ -1,4 +1,4 @@
-/** The verdict on a run: what the rounds found on the disks, what clients were told in its whole history, and the figures. */
+/** Computes a trial's verdict from the disk audits and the clients' whole history, along with its figures. */
 
 import type { Findings } from '../chaos/findings.ts';
 import type { Verdict } from '../chaos/judge.ts';
@@ -63,7 +63,7 @@ export function judge(run: TrialRun): TrialSummary {
       `${compared.records} records, ${compared.bytes} bytes, on all replicas`,
     ),
     verdict('what clients were told agrees', anomalies, `${counts.acknowledged} acknowledged, ${counts.polled} polled`),
-    verdict('nothing durable was damaged', logs.damage, 'by what the brokers say'),
+    verdict('nothing durable was damaged', logs.damage, "according to the brokers' logs"),
     verdict('writes go on in time', run.late, `${writable.length} times`),
     verdict(
       'something happened',

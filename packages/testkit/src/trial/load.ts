@@ -1,6 +1,7 @@
 /**
- * The clients of a run: for each topic one idempotent producer through the gateway and one that goes straight to the brokers, and
- * the same of consumers. What they are told goes into the history; a value is `producer-number` and is sent once.
+ * The clients of a trial. Each topic has two idempotent producers and two consumers, one of each through the gateway
+ * and one connected directly to the brokers. Their responses go into the history. A value is `producer-number` and is
+ * sent once.
  */
 import { type Client, type Consumer, isDomainError, type PartitionRef } from '@fleetmq/client/node';
 import type { DomainError, ErrorName } from '@fleetmq/shared';
@@ -136,7 +137,7 @@ export class TrialLoad implements AsyncDisposable {
       noteFailure(call, error);
       const { cause } = error;
       if (neverTrue.has(error.code) || (isDomainError(cause) && neverTrue.has(cause.code)))
-        onBug(`a send to ${partition} was told ${error.code}: ${error.message}`);
+        onBug(`a send to ${partition} failed with ${error.code}: ${error.message}`);
     }
   }
 
@@ -166,7 +167,7 @@ export class TrialLoad implements AsyncDisposable {
         if (!isDomainError(error)) throw error;
         if (signal.aborted) return;
         if (error.code === 'OFFSET_OUT_OF_RANGE' || error.code === 'UNKNOWN_ERROR') {
-          this.#options.onBug(`a consumer of ${name} at ${positions} was told ${error.code}: ${error.message}`);
+          this.#options.onBug(`a consumer of ${name} at ${positions} failed with ${error.code}: ${error.message}`);
           return;
         }
       }

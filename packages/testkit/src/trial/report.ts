@@ -1,4 +1,4 @@
-/** A summary as lines for a terminal. */
+/** Formats a trial's summary for a terminal. */
 import type { Spread } from '../chaos/measures.ts';
 import { formatVerdicts } from '../chaos/report.ts';
 import type { TrialSummary } from './judge.ts';

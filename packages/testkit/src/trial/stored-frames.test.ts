@@ -56,9 +56,9 @@ describe('stored frames', () => {
   test('one byte does, a missing end does, and so does a torn frame', () => {
     const cases: readonly (readonly [string, readonly Uint8Array[], RegExp])[] = [
       ['epoch', [frame(0), frame(2, 2), frame(4), frame(6)], /broker 2 has a frame of .* at 2 to 3 of leader epoch 2/],
-      ['short', [frame(0), frame(2), frame(4)], /on broker 2 is not whole: it ends at 6/],
-      ['torn', [frame(0), frame(2), frame(4), frame(6).subarray(0, 40)], /on broker 2 is not whole: it ends at 6/],
-      ['gap', [frame(0), frame(4)], /on broker 2 is not whole: offset 4 follows 2/],
+      ['short', [frame(0), frame(2), frame(4)], /on broker 2 is incomplete: it ends at 6/],
+      ['torn', [frame(0), frame(2), frame(4), frame(6).subarray(0, 40)], /on broker 2 is incomplete: it ends at 6/],
+      ['gap', [frame(0), frame(4)], /on broker 2 is incomplete: offset 4 follows 2/],
     ];
     for (const [name, frames, expected] of cases) {
       const range = { from: 0, end: 8 };

@@ -1,6 +1,6 @@
 /**
- * A replica's log as it lies on its disk: the frames of its segments in order (docs/internals/storage-format.md), each verified. Segments may
- * be closed at other places on other replicas; their frames, put end to end, must be the same bytes.
+ * Reads a replica's log from its disk as a sequence of verified frames (docs/internals/storage-format.md). Replicas may
+ * roll their segments at different offsets, but their concatenated frames must be identical.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -74,7 +74,7 @@ function* framesOf(bytes: Uint8Array): Generator<StoredFrame> {
 /** In words, with the offset: where a replica's log is not that of the first one. Undefined: they are the same, byte for byte. */
 export function differenceOf(logs: ReadonlyMap<number, StoredLog>): string | undefined {
   const [first, ...others] = [...logs];
-  for (const [id, { fault }] of logs) if (fault !== undefined) return `the log on broker ${id} is not whole: ${fault}`;
+  for (const [id, { fault }] of logs) if (fault !== undefined) return `the log on broker ${id} is incomplete: ${fault}`;
   for (const [id, log] of others) {
     const [firstId, firstLog] = first as [number, StoredLog];
     const length = Math.max(firstLog.frames.length, log.frames.length);

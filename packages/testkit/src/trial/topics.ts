@@ -1,4 +1,4 @@
-/** The topics of a run: each promises something else of what was acknowledged. */
+/** The topics of a trial, each with a different guarantee for acknowledged records. */
 import type { Acks, Client, TopicDescription } from '@fleetmq/client/node';
 
 export interface TrialTopic {

@@ -1,8 +1,10 @@
 /**
- * A trial of brokers as real processes: producers and consumers all the time, and rounds in each of which something is broken and
- * mended. After each round the fleet must be whole again in time, and the disks are compared with what was promised; at the end
- * everything is read once more and judged. The first finding ends the rounds, so that what it is about is still on the disks. Whatever
- * happens, the machine is left as it was.
+ * A trial runs brokers as real processes under continuous produce and consume load, and breaks and heals something in
+ * each round. After a round, the cluster must recover in time, and the disks are compared with what was acknowledged.
+ * At the end, everything is read again and checked.
+ *
+ * The first finding ends the rounds, so that the evidence is still on the disks. The machine is always restored to its
+ * previous state.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -92,7 +94,7 @@ async function runIn<Fleet extends TrialFleet>(
   await using stack = new AsyncDisposableStack();
   const file = stack.use(new RecordFile(historyFile));
   const fleet = stack.use(await trial.startFleet(slot, findings));
-  announce('3 controllers, 3 brokers and a gateway run');
+  announce('started 3 controllers, 3 brokers and a gateway');
   const client = stack.use(await connect({ url: fleet.url, timeoutMs: connectTimeoutMs }));
   const direct = stack.use(await connect({ brokers: fleet.brokerAddresses, timeoutMs: connectTimeoutMs }));
   await makeTopics(client, options.isUnsafe === true);
@@ -108,7 +110,7 @@ async function runIn<Fleet extends TrialFleet>(
   stack.defer(() => keep(context));
   load.start();
   const rounds = await runRounds(trial, context);
-  announce(`${rounds.length} rounds are over: everything is read`);
+  announce(`${rounds.length} rounds finished; reading everything`);
   recorder.healed();
   await load.stop();
   if (findings.all.length === 0) await audit.check('at the end');
@@ -175,7 +177,7 @@ async function runRound<Fleet extends TrialFleet>(
     context.late.push(`${where} every partition took writes ${ms(writableMs)}: more than ${boundMs.toFixed(0)} ms`);
   }
   const compared = `${audit.records - before} records compared`;
-  announce(`round ${number}: ${what}; writable ${ms(writableMs)}, whole ${ms(wholeMs)}; ${compared}`);
+  announce(`round ${number}: ${what}; writable ${ms(writableMs)}, in sync ${ms(wholeMs)}; ${compared}`);
   return { writableMs, wholeMs, tookMs: performance.now() - startedMs };
 }
 

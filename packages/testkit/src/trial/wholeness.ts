@@ -1,4 +1,7 @@
-/** When the fleet is itself again: every partition has a leader, all its replicas are in sync, and it takes writes. */
+/**
+ * Detects when the cluster has recovered: every partition has a leader, has all its replicas in sync and accepts
+ * writes.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@fleetmq/client/node';
 import { isDomainError } from '@fleetmq/shared';
@@ -54,7 +57,7 @@ async function missingReplicas({ admin }: Client): Promise<string | undefined> {
         return leaderId === 0 || inSyncReplicas.length < replicas;
       });
       if (lame !== undefined) {
-        return `${partitionName(name, lame.partition)} has leader ${lame.leaderId}, in sync are ${lame.inSyncReplicas}`;
+        return `${partitionName(name, lame.partition)} has leader ${lame.leaderId} and ISR ${lame.inSyncReplicas}`;
       }
     }
     return undefined;

@@ -1,4 +1,4 @@
-/** What a disk owes after a crash: what was durable is there; what was under way is there as a whole, or not at all. */
+/** Checks durability after a crash: durable data survives, and an in-flight write survives completely or not at all. */
 import type { EntryId } from '@fleetmq/raft';
 import type { LogIndex } from '@fleetmq/shared';
 import type { Reference } from '../reference.ts';
@@ -21,7 +21,7 @@ export class Durability {
     const id = nameOf(seen);
     if (after.term < before.term || after.term < seen.spokenTerm) {
       const text = `${id} restarts in term ${after.term}; it was in ${Math.max(before.term, seen.spokenTerm)}`;
-      this.#fail('the term never falls', text);
+      this.#fail('the term never decreases', text);
     }
     const isVoteLost = after.term === before.term && before.vote !== 0 && after.vote !== before.vote;
     if (isVoteLost) this.#fail('one vote per term', `${id} restarts with vote ${after.vote}, not ${before.vote}`);

@@ -1,7 +1,9 @@
 /**
- * Elections: one leader per term, one vote per term and disk, terms that rise only after a majority of pre-votes, leaders that
- * have the votes of a majority and everything that is committed; and that no message leaves under a term or a vote that a
- * crash could take back (P24). A majority is one of the configuration that the node goes by, in both halves of a joint one.
+ * Checks elections. Each term has one leader, and each disk one vote per term. A term increases only after a majority
+ * of pre-votes. A leader has a majority's votes and every committed entry. No message reveals a term or vote that a
+ * crash could undo (P24). A majority is measured against the node's current configuration, in both halves of a joint
+ * one.
+ *
  * Source: Ongaro, dissertation (2014), figure 3.2 and sections 4.2, 9.6.
  */
 import type { ControllerNode } from '@fleetmq/controller/sim';
@@ -36,7 +38,7 @@ export class Elections {
     if (leadershipTransfer || seen.node === undefined) return;
     const granted = this.#preVotesOf(seen.id, term).add(seen.diskId);
     if (this.#isMajority(seen.node, (diskId) => granted.has(diskId))) return;
-    const text = `${nameOf(seen)} asks in term ${term} with pre-votes of ${granted.size}`;
+    const text = `${nameOf(seen)} requests votes in term ${term} with ${granted.size} pre-votes`;
     this.#fail('the term rises only after a majority of pre-votes', text);
   }
 
@@ -54,7 +56,7 @@ export class Elections {
     const number = Number(term);
     const durable = hardStateOf(seen).term;
     if (durable < number) {
-      this.#fail('a term is durable before it is told', `${nameOf(seen)}: ${number}, durable ${durable}`);
+      this.#fail('a term is durable before it is sent', `${nameOf(seen)}: ${number}, durable ${durable}`);
     }
     if (number > seen.spokenTerm) seen.spokenTerm = number;
     return number;
@@ -125,7 +127,7 @@ export class Elections {
     this.#votes.set(key, candidate);
     const state = hardStateOf(seen);
     if (state.term < term || (state.term === term && state.vote !== candidate)) {
-      this.#fail('a vote is durable before it is told', `${nameOf(seen)}, term ${term}: ${JSON.stringify(state)}`);
+      this.#fail('a vote is durable before it is sent', `${nameOf(seen)}, term ${term}: ${JSON.stringify(state)}`);
     }
   }
 

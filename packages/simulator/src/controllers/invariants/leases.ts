@@ -1,7 +1,9 @@
 /**
- * Who must be heard: a leader that hears no majority steps down (check-quorum), nobody votes while it hears a leader (the
- * lease that check-quorum and pre-vote give), and a leadership is handed to whoever has the whole log.
- * Times are those of the run; nodes count in ticks of clocks that drift, so every bound is a little wider than theirs.
+ * Checks that a leader that cannot reach a majority steps down (check-quorum), that no node votes while it is in
+ * contact with a leader (the lease from check-quorum and pre-vote), and that leadership is transferred only to a node
+ * with the whole log. These checks use the run's time, whereas nodes count ticks of drifting clocks, so each limit has
+ * some slack.
+ *
  * Source: Ongaro, dissertation (2014), sections 3.10, 4.2.3, 6.2 and 9.6.
  */
 import { type ControllerNode, isRetired } from '@fleetmq/controller/sim';
@@ -65,8 +67,8 @@ export class Leases {
     if (!voteGranted || lease === undefined || this.#nowMs >= lease.untilMs) return;
     const { leaderId, term } = (seen.node as ControllerNode).driver.leadership;
     if (leaderId !== lease.leaderId || term !== lease.term) return;
-    const text = `${nameOf(seen)} votes for ${candidate} in term ${term}, and hears ${leaderId}`;
-    this.#fail('nobody votes while it hears a leader', text);
+    const text = `${nameOf(seen)} votes for ${candidate} in term ${term} while in contact with leader ${leaderId}`;
+    this.#fail('no node votes while in contact with a leader', text);
   }
 
   /** A leader tells this controller to take over. */
@@ -76,7 +78,7 @@ export class Leases {
     const { lastIndex } = driver.status();
     if (holder === undefined || holder.storage.lastIndex() >= lastIndex) return;
     const text = `${nameOf(seen)} has ${lastIndex}, controller ${target} ${holder.storage.lastIndex()}`;
-    this.#fail('a leadership is handed to who has the whole log', text);
+    this.#fail('leadership goes only to a node with the whole log', text);
   }
 
   /** It was not its own fault if it has heard nobody until now. */
@@ -95,7 +97,7 @@ export class Leases {
     const silentMs = this.#nowMs - reachedByQuorum(driver.confState, heardAtMs);
     if (silentMs <= limitMs) return;
     const text = `${nameOf(seen)} leads term ${driver.leadership.term}, silent for ${silentMs.toFixed(0)} ms`;
-    this.#fail('a leader that hears no majority steps down', text);
+    this.#fail('a leader without a majority steps down', text);
   }
 
   #heardLeader(seen: Observed, heard: Heard, from: number, { term, envelope }: AppendEntriesRequest): void {

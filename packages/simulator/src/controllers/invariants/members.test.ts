@@ -39,7 +39,7 @@ function verdict(committed: readonly number[], term: number, leader: Storage, le
 }
 
 test('a learner that is promoted has what is committed and in the log of the leader that asks', () => {
-  const lags = 'who is promoted has caught up';
+  const lags = 'a promoted learner has caught up';
   const cases: readonly [string, readonly number[], number, Storage, Storage, string | undefined][] = [
     ['it has all', [1, 1, 2], 2, logOf(1, 1, 2), logOf(1, 1, 2), undefined],
     ['it lacks one', [1, 1, 2], 2, logOf(1, 1, 2), logOf(1, 1), lags],

@@ -1,8 +1,10 @@
 /**
- * Changes of the members: one at a time, in a term whose leader has committed an entry of its own, each from a configuration
- * whose majorities intersect with those of the next (dissertation, sections 4.1 and 4.3; the bug of single-server changes that
- * the first of these rules keeps out was published by Ongaro in 2015). A removed disk never comes back, nobody is added or removed unasked,
- * who is promoted has caught up, and every node goes by the configuration that stands in its log.
+ * Checks membership changes. They happen one at a time, only in a term whose leader has committed an entry of its own,
+ * and only between configurations whose majorities intersect (dissertation, sections 4.1 and 4.3). These rules prevent
+ * the single-server change bug that Ongaro published in 2015.
+ *
+ * It also checks that a removed disk never returns, that no member is added or removed without a request, that a
+ * promoted learner has caught up, and that every node uses the configuration in its log.
  */
 import type { ControllerNode } from '@fleetmq/controller/sim';
 import { asJointChange, type ConfChange, type ConfState, type Entry } from '@fleetmq/raft';
@@ -36,7 +38,7 @@ export class Members {
     const expected = this.#reference.configurations.at(index).confState;
     // One that waits to be added has none.
     if (isSameConfState(confState, expected) || index === 0) return;
-    const text = `${nameOf(seen)} goes by ${describeConfState(confState)} at ${index}, not by ${describeConfState(expected)}`;
+    const text = `${nameOf(seen)} uses ${describeConfState(confState)} at ${index}, not ${describeConfState(expected)}`;
     this.#fail('the configuration is that of the log', text);
   }
 
@@ -48,7 +50,10 @@ export class Members {
     const { newest } = this.#reference.configurations;
     if (memberStatus.state !== 'removed' || !isMemberOf(newest, seen.id)) return;
     if (this.#disks.holderOf(seen.id, newest) !== seen) return;
-    this.#fail('no member takes itself for removed', `${nameOf(seen)} is in ${describeConfState(newest.confState)}`);
+    this.#fail(
+      'no member believes that it was removed',
+      `${nameOf(seen)} is in ${describeConfState(newest.confState)}`,
+    );
   }
 
   /** A leader has begun to write a change of its own term, behind `before` of the same write. */
@@ -59,7 +64,7 @@ export class Members {
       return type !== 'EntryNormal' && index > commit && index < entry.index;
     });
     if (open !== undefined) {
-      const text = `${nameOf(seen)} adds ${entry.index} behind ${open.index}, committed is ${commit}`;
+      const text = `${nameOf(seen)} adds ${entry.index} after ${open.index}, with commit index ${commit}`;
       this.#fail('one uncommitted configuration', text);
     }
     // Followers may have been faster than this disk: then the change is committed already.
@@ -67,7 +72,7 @@ export class Members {
     const written = before.find(({ index }) => index === commit)?.term;
     const commitTerm = node.storage.term(commit) ?? written ?? this.#reference.termAt(commit);
     if (commitTerm !== entry.term) {
-      const text = `${nameOf(seen)} adds ${entry.index} in term ${entry.term}, committed is ${commit} of term ${commitTerm}`;
+      const text = `${nameOf(seen)} adds ${entry.index} in term ${entry.term}, with commit index ${commit} of term ${commitTerm}`;
       this.#fail('a leader commits in its own term before it changes the members', text);
     }
   }
@@ -86,7 +91,7 @@ export class Members {
       const holder = this.#disks.holderOf(nodeId, stateMachine);
       if (owed === undefined || (holder !== undefined && hasEntry(holder.storage, owed))) continue;
       const text = `${nameOf(seen)} promotes ${nodeId}, which lacks ${owed.index} and ends at ${holder?.storage.lastIndex()}`;
-      this.#fail('who is promoted has caught up', text);
+      this.#fail('a promoted learner has caught up', text);
     }
   }
 
@@ -108,7 +113,9 @@ export class Members {
     const { appliedIndex } = node.stateMachine;
     const open = entriesBehind(node, appliedIndex).filter(({ type }) => type !== 'EntryNormal');
     if (open.length <= 1) return;
-    const text = `${nameOf(seen)} leads by the configuration of ${appliedIndex}, behind which are ${open.map(({ index }) => index).join(' and ')}`;
+    const text =
+      `${nameOf(seen)} leads with the configuration at ${appliedIndex}, which is ` +
+      `followed by ${open.map(({ index }) => index).join(' and ')}`;
     this.#fail('a leader has at most one configuration left to apply', text);
   }
 
@@ -137,7 +144,7 @@ export class Members {
   }
 
   #checkAsked(before: Configuration, after: Configuration): void {
-    const name = 'nobody is added or removed unasked';
+    const name = 'no member is added or removed without a request';
     for (const id of membersOf(after.confState)) {
       if (!isMemberOf(before, id) && !this.#history.wasAsked('add', id)) this.#fail(name, `controller ${id} is added`);
     }

@@ -1,6 +1,7 @@
 /**
- * What the invariants remember of one disk of one controller, over all lives on it. A Raft id belongs to a (node, disk) pair: a
- * controller that comes back with another disk is another member, and what the old disk has promised stays the old disk's.
+ * What the invariants remember about one controller disk, across all incarnations that use it. A Raft ID belongs to a
+ * (node, disk) pair, so a controller that returns with another disk is a different member, and the old disk's promises
+ * stay with the old disk.
  */
 import type { ControllerNode, StorageWrite } from '@fleetmq/controller/sim';
 import type { HardState } from '@fleetmq/raft';

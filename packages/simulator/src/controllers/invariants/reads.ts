@@ -1,4 +1,7 @@
-/** Linearizable reads: one that comes when a majority is in a newer term already can never be confirmed (J22). */
+/**
+ * Checks linearizable reads: a read that arrives when a majority is already in a newer term must never be confirmed
+ * (J22).
+ */
 import type { ControllerNode } from '@fleetmq/controller/sim';
 import { isBlocking } from '../quorums.ts';
 import type { World } from '../world.ts';

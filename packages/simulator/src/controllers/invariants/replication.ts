@@ -1,10 +1,13 @@
 /**
- * The replicated log: logs match, a leader commits by counting entries of its own term alone, followers acknowledge what is
- * durable, commit and applied index never fall, and what is committed is durable on a majority.
+ * Checks the replicated log. Logs match, a leader commits by counting only entries of its own term, followers
+ * acknowledge only durable entries, the commit and applied indexes never decrease, and committed entries are durable on
+ * a majority.
  *
- * A majority is one of the configuration that its leader went by: the newest one at or before the entry, or the one before
- * that, if the leader had not applied the change when it appended the entry. Both are right, as their majorities intersect.
- * What counts are the disks of that configuration, those that are down or gone included.
+ * The majority is measured against the configuration that the entry's leader used. That is the latest one at or before
+ * the entry, or the previous one if the leader had not yet applied the change when it appended the entry. Both are
+ * valid, because their majorities intersect. All disks of that configuration count, including those that are down or
+ * gone.
+ *
  * Source: Ongaro, dissertation (2014), figure 3.2 and section 4.1.
  */
 import type { ControllerNode, StorageWrite } from '@fleetmq/controller/sim';
@@ -53,7 +56,7 @@ export class Replication {
     const firstIndex = this.#firstIndexOf(seen.storage);
     if (!success && Number(nextIndex) < firstIndex) {
       const text = `${nameOf(seen)} asks for ${nextIndex}, and its log begins at ${firstIndex}`;
-      this.#fail('a follower asks for nothing that it has given up', text);
+      this.#fail('a follower never requests compacted entries', text);
     }
     if (!success) return;
     if (Number(matchIndex) > this.#durableEnd(seen.storage, Number(term))) {
@@ -99,7 +102,8 @@ export class Replication {
 
   lookAtCommit(seen: Observed, node: ControllerNode): void {
     const { commit, lastIndex } = node.driver.summary();
-    if (commit < seen.commit) this.#fail('commit never falls', `${nameOf(seen)}: ${commit} after ${seen.commit}`);
+    if (commit < seen.commit)
+      this.#fail('the commit index never decreases', `${nameOf(seen)}: ${commit} after ${seen.commit}`);
     if (commit > lastIndex) this.#fail('commit is within the log', `${nameOf(seen)}: ${commit} of ${lastIndex}`);
     seen.commit = commit;
     this.#firstIndexOf(seen.storage);
@@ -161,7 +165,7 @@ export class Replication {
     const last = entries[entries.length - 1];
     if (isLast && last !== undefined && lastIndex !== last.index) {
       const text = `${nameOf(seen)} wrote up to ${last.index}, its log ends at ${lastIndex}`;
-      this.#fail('a conflict cuts the log', text);
+      this.#fail('a conflict truncates the log', text);
     }
   }
 
@@ -175,7 +179,7 @@ export class Replication {
       known.data.length === data.length &&
       known.data.every((byte, at) => byte === data[at]) &&
       (previousTerm === undefined || known.previousTerm === undefined || known.previousTerm === previousTerm);
-    if (!isSame) this.#fail('log matching', `${nameOf(seen)} has another entry (${index}, term ${term})`);
+    if (!isSame) this.#fail('log matching', `${nameOf(seen)} has a different entry (${index}, term ${term})`);
   }
 
   #fail(name: string, text: string): void {

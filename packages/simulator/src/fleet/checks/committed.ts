@@ -1,6 +1,7 @@
 /**
- * The one log of each partition that all replicas must have below their watermarks: frames, byte for byte, as the first
- * replica had them that called them committed. Read from the disks of the brokers, past the code that is tested.
+ * The committed log of each partition, which every replica must match byte for byte below its high watermark. Each
+ * frame is taken from the first replica that reported it as committed. Frames are read directly from the brokers'
+ * disks, bypassing the code under test.
  */
 import type { Replica } from '@fleetmq/broker/sim';
 import type { MemoryDisk } from '@fleetmq/log/testing';
@@ -104,7 +105,7 @@ export class CommittedLog {
       const isUnknown =
         isCompacted || this.#unknown.some(({ from, to }) => from <= baseOffset && frame.endOffset <= to);
       if (baseOffset < this.#end && !isUnknown)
-        return `a batch at ${baseOffset}, inside of what is committed as another one`;
+        return `a batch starts at ${baseOffset}, inside another committed batch`;
       if (baseOffset > this.#end) this.#unknown.push({ from: this.#end, to: baseOffset });
       this.#frames.set(baseOffset, frame);
       this.#end = Math.max(this.#end, frame.endOffset);

@@ -1,6 +1,7 @@
 /**
- * What a fleet owes once all faults are over (P25): each partition takes writes again, then all replicas are in sync and equal,
- * then everything can be read. An operator helps: brokers with logs that have failed are started again. A partition whose last in-sync copy has rotted is lost, and nothing more is asked of it.
+ * The conditions that a cluster must meet once all faults end (P25). Every partition accepts writes, then all replicas
+ * are in sync and identical, and then everything can be read. An operator restarts brokers whose logs have failed. A
+ * partition whose last in-sync copy is corrupt is considered lost and is no longer checked.
  */
 import { transactionsTopic } from '@fleetmq/metadata';
 import { isDomainError } from '@fleetmq/shared';
@@ -107,13 +108,13 @@ export class Convergence {
           read.size === wantedReads || this.lost.size > 0 ? undefined : `read to the end: ${[...read].join(', ')}`,
       },
       {
-        name: 'the group comes to the end within a bounded time',
+        name: 'the group reaches the end within a bounded time',
         withinMs: wellWithinMs + 60_000,
         begin: () => undefined,
         wants: this.#rarely(() => this.#wantsOfGroup()),
       },
       {
-        name: 'all that was made can be read within a bounded time',
+        name: 'all output can be read within a bounded time',
         withinMs: wellWithinMs + 90_000,
         begin: () => {
           const { output } = this.#parts;
@@ -122,7 +123,7 @@ export class Convergence {
         },
         wants: () => {
           const isOver = this.#parts.output === undefined || this.lost.size > 0 || read.has('what was made');
-          return isOver ? undefined : 'what members have made was not read to its end';
+          return isOver ? undefined : "the members' output was not read to the end";
         },
       },
     ];
@@ -133,7 +134,7 @@ export class Convergence {
     const { controllerChanges, moveTrial } = this.#parts;
     const phases: Phase[] = [];
     if (controllerChanges !== undefined) {
-      const name = 'everybody knows the members of the controllers within a bounded time';
+      const name = 'every node knows the quorum within a bounded time';
       phases.push({ name, withinMs, begin: () => undefined, wants: this.#rarely(() => controllerChanges.wants()) });
     }
     if (moveTrial !== undefined) {
@@ -226,9 +227,9 @@ export class Convergence {
     const keyed = keyedCaller?.waitsFor;
     const isWaiting =
       (keyed !== undefined && !this.lost.has(partitionName(keyed))) || producers.some(({ isIdle }) => !isIdle);
-    if (isWaiting) return 'a producer waits for an answer';
+    if (isWaiting) return 'a producer is waiting for a response';
     if (transactors.some(({ isIdle }) => !isIdle)) return 'a producer has a transaction open';
-    if (remade?.isIdle === false) return 'a topic is being made anew, or written to';
+    if (remade?.isIdle === false) return 'a topic is being recreated or written to';
     for (const image of this.#partitions()) {
       if (image.move !== undefined || image.leaderId === 0 || image.inSyncReplicas.length < image.replicas.length) {
         return this.#describe(image);
@@ -301,7 +302,7 @@ export class Convergence {
 
   #rarely(wants: () => string | undefined): () => string | undefined {
     let atMs = 0;
-    let last: string | undefined = 'nobody has looked yet';
+    let last: string | undefined = 'not checked yet';
     return () => {
       const { nowMs } = this.#world.scheduler.time;
       if (nowMs < atMs) return last;

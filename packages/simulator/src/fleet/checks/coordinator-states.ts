@@ -1,6 +1,7 @@
 /**
- * What a coordinator goes by is what its partition's log says: the state of each one that may decide is compared with a replay of the log, as another
- * broker would make it that takes over in this moment. Read from the disks of the brokers, past the code that is tested.
+ * Checks that a coordinator's state matches its partition's log. Each active coordinator is compared with a replay of
+ * the log, as a broker that took over at that moment would build it. The log is read directly from the brokers' disks,
+ * bypassing the code under test.
  */
 import {
   decodeGroupRecord,

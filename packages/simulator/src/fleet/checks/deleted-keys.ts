@@ -1,6 +1,6 @@
 /**
- * Keys that were deleted stay so. Once a tombstone is acknowledged no replica may be left with an older record of its key alone: by then the
- * tombstone may be compacted away, but only together with what it deletes.
+ * Checks that deleted keys stay deleted. Once a tombstone is acknowledged, no replica may be left with only an older
+ * record of its key. Compaction may remove the tombstone, but only together with the records that it deletes.
  */
 import type { BrokerSeat } from '../broker-seat.ts';
 import { type FleetWorld, type PartitionId, partitionName, topicName } from '../world.ts';
@@ -49,8 +49,8 @@ export class DeletedKeys {
       const left = newest.get(key);
       if (left === undefined) counts.add('deleted keys of which nothing is left');
       else if (left < offset) {
-        const text = `broker ${seat.id}, ${partitionName(replica)}: ${key} was deleted at ${offset}, and lies at ${left}`;
-        fail('safety', 'what was deleted stays so', text);
+        const text = `broker ${seat.id}, ${partitionName(replica)}: ${key} was deleted at ${offset}, but is still at ${left}`;
+        fail('safety', 'deleted keys stay deleted', text);
       }
     }
   }

@@ -1,6 +1,6 @@
 /**
- * What may be missing from the front of each log, and nothing more (P23): what DeleteRecords was asked for, and what retention may take by
- * size and by age. What was answered as deleted must not come back.
+ * Checks that the front of each log lacks only what DeleteRecords requested and what retention may delete by size or
+ * age (P23). Records whose deletion was acknowledged must not reappear.
  */
 import type { Replica } from '@fleetmq/broker/sim';
 import type { BrokerSeat } from '../broker-seat.ts';
@@ -86,7 +86,8 @@ export class Deletions {
     const madeAtMs = Math.min(last.atMs - deliveryMaxMs, log.madeAtMs(deleted.allowed, start));
     const ageMs = this.#world.scheduler.time.nowMs - madeAtMs;
     const isRight = (isBounded && leftBytes >= retentionBytes) || (cleanup === 'age' && ageMs > retentionMs);
-    if (!isRight) return `it begins at ${start}: ${leftBytes} bytes are left, what went was at most ${ageMs} ms old`;
+    if (!isRight)
+      return `it begins at ${start}: ${leftBytes} bytes are left, and the deleted records were at most ${ageMs} ms old`;
     deleted.allowed = start;
     return undefined;
   }

@@ -1,4 +1,4 @@
-/** How many brokers have had the records of a partition on their disks, those that are down included. */
+/** Counts the brokers that have had a partition's records on disk, including brokers that are down. */
 import type { Replica } from '@fleetmq/broker/sim';
 import type { BrokerSeat } from '../broker-seat.ts';
 

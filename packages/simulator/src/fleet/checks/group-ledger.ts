@@ -1,7 +1,12 @@
 /**
- * What the members of a group were told, and what must follow from it: who has a partition has it alone, until it has confirmed that it has stopped or was silent for too long;
- * committed offsets are never lost and never go back, and are those that somebody has committed; nobody commits for what another one has got since;
- * nobody is removed who was heard of; and what everybody can read in the end some member has got (at least once). Static members: `instances.ts`.
+ * Records the responses to a group's members, and checks that:
+ * - A partition has one owner until that member confirms that it has stopped or its session expires.
+ * - Committed offsets are never lost, never move backward, and were committed by some member.
+ * - No member commits for a partition that another has since been assigned.
+ * - No member is removed while its heartbeats arrive.
+ * - Every record that is readable at the end was delivered to some member at least once.
+ *
+ * `instances.ts` covers static members.
  */
 import type { Counts } from '../../counts.ts';
 import { type FleetWorld, type PartitionId, partitionName } from '../world.ts';
@@ -75,7 +80,8 @@ export class GroupLedger {
     if (successor !== undefined) this.#fail('an instance has one member', `${memberId}, after ${successor} had joined`);
     const known = this.#epochs.get(memberEpoch) ?? memberId;
     this.#epochs.set(memberEpoch, memberId);
-    if (known !== memberId) this.#fail('a member epoch is of one member', `${memberEpoch}: ${known} and ${memberId}`);
+    if (known !== memberId)
+      this.#fail('a member epoch belongs to one member', `${memberEpoch}: ${known} and ${memberId}`);
   }
 
   /** A member learns that it may read a partition. */
@@ -117,7 +123,7 @@ export class GroupLedger {
   removed(memberId: string, reason: string): void {
     this.#counts.add('members removed');
     if (this.#instances.mayBeReplaced(memberId)) this.#counts.add('members replaced');
-    else if (this.#isAlive(memberId)) this.#fail('nobody is removed who was heard of', reason);
+    else if (this.#isAlive(memberId)) this.#fail('no live member is removed', reason);
   }
 
   /** `answered`: to be called with the offset that stands. */
@@ -133,7 +139,7 @@ export class GroupLedger {
         if (owned.moves === moves) owned.committed = Math.max(owned.committed, committed);
         if (newest.memberId === member.memberId || newest.memberEpoch <= member.memberEpoch) return;
         const text = `${partitionName(place)}: ${member.memberId} in epoch ${member.memberEpoch}, after ${newest.memberId} got it in ${newest.memberEpoch}`;
-        this.#fail('only who holds a partition commits for it', text);
+        this.#fail('only the owner of a partition commits for it', text);
       },
     };
   }

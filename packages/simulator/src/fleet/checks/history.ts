@@ -1,4 +1,4 @@
-/** What clients sent and read, and were told, as a history of records that the checker judges; with counts on the way. */
+/** Records clients' sends, polls and responses as a history for the checker, and counts them. */
 
 import type { DomainError } from '@fleetmq/shared';
 import type { Isolation, RecordEvent, SendPart } from '@fleetmq/testkit/records';
@@ -216,7 +216,7 @@ export class FleetHistory {
         }
         const first = records[0]?.offset ?? reader.deleted;
         if (first < reader.deleted) {
-          const text = `${name}: ${first} is read, and all before ${reader.deleted} was deleted`;
+          const text = `${name}: ${first} was read, but everything before ${reader.deleted} was deleted`;
           fail('safety', 'what was deleted does not come back', text);
         }
         reader.watermark = highWatermark;
@@ -231,7 +231,7 @@ export class FleetHistory {
           return position < this.#deletions.allowedStart(place) || this.#told.lost.has(partitionName(place));
         });
         if (error.code === 'OFFSET_OUT_OF_RANGE' && !isBehind)
-          fail('safety', 'a reader keeps its place', error.message);
+          fail('safety', 'a reader keeps its position', error.message);
         call.fail(`${error.code}: ${error.message}`);
       },
       ended: () => call.ok({ polls: [] }),

@@ -1,6 +1,7 @@
 /**
- * Static members, as the ledger of their group sees them. An instance has one member, the one that joined last: its older self is refused from then on. Who
- * comes back before its session is over has its partitions at once, unless others have joined meanwhile.
+ * Static members, as their group's ledger sees them. An instance ID has one member, the last to join, and its
+ * predecessor is rejected from then on. A member that returns before its session expires gets its partitions back
+ * immediately, unless others have joined meanwhile.
  */
 import { callsLastMs, type PartitionId, partitionName } from '../world.ts';
 

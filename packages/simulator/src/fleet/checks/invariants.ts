@@ -1,6 +1,6 @@
 /**
- * What must hold at every moment of a run of a fleet, whatever fails (docs/internals/simulation.md has the list). Fed by a look at all
- * brokers after events, by what clients are told, and by the disks themselves. Nothing in here changes what is observed.
+ * The invariants that must hold throughout a fleet run, whatever fails; docs/internals/simulation.md lists them. They
+ * observe all brokers after events, the responses to clients and the disks, and never change what they observe.
  */
 import type { BrokerNode, Replica } from '@fleetmq/broker/sim';
 import { isInternalTopic, replicationFactorOf } from '@fleetmq/metadata';
@@ -194,7 +194,10 @@ export class FleetInvariants {
       this.#deletions.appended(replica, endOffset);
     } else {
       if (highWatermark < seen.highWatermark) {
-        this.#fail('a watermark never falls', `${where(seat, replica)}: ${seen.highWatermark}, then ${highWatermark}`);
+        this.#fail(
+          'a watermark never decreases',
+          `${where(seat, replica)}: ${seen.highWatermark}, then ${highWatermark}`,
+        );
       }
       if (endOffset < seen.endOffset) {
         this.#world.counts.add('truncations');
@@ -202,7 +205,10 @@ export class FleetInvariants {
         this.#world.trace.note('truncated', [seat.id, replica.partition, seen.endOffset, endOffset]);
       }
       if (leaderEpoch < seen.epoch) {
-        this.#fail('the epoch of a replica never falls', `${where(seat, replica)}: ${seen.epoch}, then ${leaderEpoch}`);
+        this.#fail(
+          'the epoch of a replica never decreases',
+          `${where(seat, replica)}: ${seen.epoch}, then ${leaderEpoch}`,
+        );
       }
       if (endOffset > seen.endOffset) this.#deletions.appended(replica, endOffset);
       seen.highWatermark = highWatermark;
@@ -249,7 +255,7 @@ export class FleetInvariants {
     const ends = { startOffset: 0, highWatermark: 0, endOffset: 0, durableEnd: 0 };
     this.#seen.set(replica, { ...ends, compared: 0, epoch: -1, leads: false, committed });
     if (failure.code === 'STORAGE_FAILED' || seat.isDamaged) return;
-    this.#fail('no log is found damaged on a disk that is whole', `${where(seat, replica)}: ${failure.message}`);
+    this.#fail('no log is corrupt on an intact disk', `${where(seat, replica)}: ${failure.message}`);
   }
 
   /** A leader calls more committed than any before. */
@@ -290,7 +296,7 @@ export class FleetInvariants {
           continue;
         }
         const text = `${where(seat, replica)}: durable up to ${durableEndOffset}, committed up to ${end}; in sync ${inSyncReplicas}, eligible ${eligibleReplicas}`;
-        this.#fail('whoever may lead has all that is committed', text);
+        this.#fail('every electable replica has all committed records', text);
       }
     }
   }

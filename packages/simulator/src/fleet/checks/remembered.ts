@@ -1,6 +1,6 @@
 /**
- * What a log remembers of its producers, compared with the batches that it holds: a batch that is forgotten would be stored
- * again when it is repeated, and one that is remembered without being there would be answered and lost (P15).
+ * Compares a log's producer state with the batches that it holds. A forgotten batch would be duplicated by a retry, and
+ * a batch that is remembered but missing would be acknowledged and lost (P15).
  */
 import type { Replica } from '@fleetmq/broker/sim';
 import type { FrameCursor } from '@fleetmq/record';
@@ -44,7 +44,7 @@ export class RememberedBatches {
         // an older one is among the last five again that is there no more.
         const found = this.#producers.get(baseOffset) ?? this.#compacted?.get(baseOffset);
         const remembered = keyOf(producerId, baseSequence);
-        if (found !== remembered) return `at ${baseOffset} lies ${found}, the log remembers ${remembered}`;
+        if (found !== remembered) return `offset ${baseOffset} holds ${found}, the log remembers ${remembered}`;
       }
     }
     return undefined;

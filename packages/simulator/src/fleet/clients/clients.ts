@@ -1,6 +1,6 @@
 /**
- * Clients of a run, with the production client in them: producers that send unique values in bursts, and consumers that begin
- * anew now and then, at the start or at the end. All that they call and are told goes into the history.
+ * A run's clients, which use the production client. Producers send unique values in bursts, and consumers occasionally
+ * restart from the beginning or the end. All their calls and responses go into the history.
  */
 import type { Client } from '@fleetmq/client';
 import { isDomainError, type Random } from '@fleetmq/shared';

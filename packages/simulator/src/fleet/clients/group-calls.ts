@@ -1,4 +1,4 @@
-/** The calls of consumer groups, as plain values. */
+/** The consumer group RPCs, as plain values. */
 import { type CoordinatorCalls, checkBody } from '@fleetmq/client/sim';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import type { MemberRef } from '../checks/group-ledger.ts';

@@ -1,6 +1,7 @@
 /**
- * A caller without a producer id, as a script with curl: it sends a record at a time through the gateway, each with an idempotency key, and repeats it until it hears
- * what became of it, whoever leads by then. All that it is told goes into the history, in which no record may be there twice.
+ * A caller without a producer ID, like a curl script. It sends one record at a time through the gateway with an
+ * idempotency key, and retries across leader changes until it learns the outcome. Its responses go into the history, in
+ * which no record may appear twice.
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
@@ -76,7 +77,7 @@ export class KeyedCaller {
       call.ok(offset);
       return;
     }
-    call.failed(new DomainError('TIMEOUT', 'nobody knows what became of it'));
+    call.failed(new DomainError('TIMEOUT', 'the outcome is unknown'));
   }
 
   /** Undefined: to be repeated, whether it was written or not; `nowhere`: the partition is still to be added. */

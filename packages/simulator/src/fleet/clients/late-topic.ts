@@ -1,4 +1,7 @@
-/** A topic that is made when groups are there already whose pattern it matches: their members find it, and read it from its beginning. */
+/**
+ * A topic that is created after groups whose pattern matches it. Their members must discover it and read it from the
+ * beginning.
+ */
 import type { Client } from '@fleetmq/client';
 import { isDomainError } from '@fleetmq/shared';
 import type { FleetHistory } from '../checks/history.ts';

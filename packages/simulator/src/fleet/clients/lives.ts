@@ -1,4 +1,4 @@
-/** What happens to a client that is run again and again: it leaves, is killed or paused, and comes back. */
+/** The life cycle of a client that is restarted repeatedly: it leaves, is killed or is paused, and then comes back. */
 import type { Random } from '@fleetmq/shared';
 import { exponential } from '@fleetmq/testkit/harness';
 import { SimProcess } from '../../process.ts';

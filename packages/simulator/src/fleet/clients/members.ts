@@ -1,4 +1,4 @@
-/** A member of the group and its lives: it leaves, is killed or paused, and comes back as another one. */
+/** A group member and its incarnations. It leaves, is killed or is paused, and comes back as a new member. */
 import type { Client } from '@fleetmq/client';
 import type { Random } from '@fleetmq/shared';
 import type { GroupLedger } from '../checks/group-ledger.ts';

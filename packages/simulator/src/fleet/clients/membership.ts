@@ -1,6 +1,6 @@
 /**
- * One life of a member of a group, by the contract's calls: it joins, reads what it is given, says so by its heartbeats, and stops what is taken away before it
- * leaves it out. When it is refused it begins anew.
+ * One incarnation of a group member, using the RPCs directly. It joins, reads its assignment and reports it in
+ * heartbeats, and stops reading a revoked partition before it stops reporting it. When it is rejected, it rejoins.
  */
 import { isDomainError } from '@fleetmq/shared';
 import type { MemberRef } from '../checks/group-ledger.ts';

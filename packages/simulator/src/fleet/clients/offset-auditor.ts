@@ -1,4 +1,7 @@
-/** Somebody who asks now this broker and now that one how far the group has come: also one that was replaced and does not know it must not tell old offsets. */
+/**
+ * Queries the group's committed offsets at varying brokers. Even a coordinator that was replaced without knowing it
+ * must not return stale offsets.
+ */
 import { isDomainError, type Random } from '@fleetmq/shared';
 import { SimProcess } from '../../process.ts';
 import type { GroupLedger } from '../checks/group-ledger.ts';

@@ -1,6 +1,6 @@
 /**
- * An operator who moves the place of the group now and then. As long as it has members that is refused; so all of them are told to leave, and come back when it
- * is done. Then they go on from there.
+ * An operator who occasionally resets the group's offsets. A reset is rejected while the group has members, so they are
+ * all told to leave first. They then rejoin and resume from the new offsets.
  */
 import type { Client } from '@fleetmq/client';
 import { isDomainError, type Random } from '@fleetmq/shared';

@@ -1,4 +1,4 @@
-/** Clients with the production code in them, each at an address of its own. */
+/** Opens production clients, each at its own address. */
 import type { Client } from '@fleetmq/client';
 import { type CoordinatorCalls, createSimClient, createSimCoordinatorCalls } from '@fleetmq/client/sim';
 import { nodeChecksum } from '@fleetmq/shared/runtime';

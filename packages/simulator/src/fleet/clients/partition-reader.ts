@@ -1,4 +1,7 @@
-/** One partition in the hands of a member: read from where its group has committed, handled record by record, and committed now and then. */
+/**
+ * One partition owned by a member, which reads from the group's committed offset, processes records one at a time and
+ * commits periodically.
+ */
 import type { Client } from '@fleetmq/client';
 import { isDomainError, type Random } from '@fleetmq/shared';
 import type { GroupLedger, MemberRef } from '../checks/group-ledger.ts';

@@ -1,6 +1,7 @@
 /**
- * Programs that share the topic as members of a group of their own, by the client's consumer: batch by batch, with a commit before each next one, or many records at
- * once. They leave, are killed or paused, and come back. What the group has passed some program has finished with, and what it has committed is never lost.
+ * Applications that share the topic in a separate group, using the client's consumer. They either process one batch at
+ * a time and commit before the next, or process many records concurrently. They leave, are killed or are paused, and
+ * come back. Every record that the group has passed must have been processed, and committed offsets must never be lost.
  */
 import type { GroupConsumer } from '@fleetmq/client';
 import { isDomainError, type Random } from '@fleetmq/shared';

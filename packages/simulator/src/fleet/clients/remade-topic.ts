@@ -1,6 +1,7 @@
 /**
- * A topic that is deleted again and again, and made anew under its name, while one producer goes on writing to it and somebody reads it. What the last one
- * has acknowledged is there in the end, once and in order; nothing of the topics before it comes back.
+ * A topic that is repeatedly deleted and recreated under the same name, while one producer keeps writing to it and a
+ * consumer reads it. At the end, the records that its last incarnation acknowledged must appear once and in order, and
+ * none from earlier incarnations may reappear.
  */
 import type { Client } from '@fleetmq/client';
 import { isDomainError, type Random } from '@fleetmq/shared';
@@ -86,11 +87,7 @@ export class RemadeTopic {
       ([, value]) => value !== undefined,
     );
     if (wrong.length === 0) return;
-    this.#world.fail(
-      'safety',
-      'a topic that is made anew has its own records',
-      `${JSON.stringify(wrong)} of ${values}`,
-    );
+    this.#world.fail('safety', 'a recreated topic has only its own records', `${JSON.stringify(wrong)} of ${values}`);
   }
 
   async #remake(): Promise<void> {

@@ -1,6 +1,7 @@
 /**
- * Producers with transactions, by the production client. Each transactional id has one life after the other, and now and then two at once: a producer is killed in the middle, or
- * paused until another one has taken its place, and then goes on as if nothing had happened. What each was told of its transactions goes into the history.
+ * Transactional producers, using the production client. Each transactional ID has successive incarnations, and
+ * sometimes two at once. A producer may be killed mid-transaction, or paused until it is replaced and then resume as if
+ * nothing had happened. The outcome that each one sees for its transactions goes into the history.
  */
 import type { Client, Transaction } from '@fleetmq/client';
 import { transactionsTopic } from '@fleetmq/metadata';

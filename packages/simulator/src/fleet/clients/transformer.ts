@@ -1,6 +1,6 @@
 /**
- * Consume, transform, produce: what a member reads of one topic it writes to another one, and commits its offsets in the same transaction. So every
- * input is in the output once, whatever dies meanwhile.
+ * A consume-transform-produce pipeline. A member copies what it reads to another topic and commits its offsets in the
+ * same transaction, so every input must appear in the output exactly once, whatever fails.
  */
 import type { Client, Transaction } from '@fleetmq/client';
 import { isDomainError, type Random } from '@fleetmq/shared';

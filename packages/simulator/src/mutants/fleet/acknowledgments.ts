@@ -10,13 +10,13 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
   {
     name: 'acknowledged-before-durable',
     about: 'batches are acknowledged when they are written, not when they are durable (J4)',
-    caughtBy: 'no log is found damaged on a disk that is whole',
+    caughtBy: 'no log is corrupt on an intact disk',
     seed: 2,
     ...(logsNotSynced === undefined ? {} : { twists: { disk: logsNotSynced } }),
   },
   {
     name: 'acknowledged-at-once',
-    about: 'batches are acknowledged when the leader has taken them, whatever was asked for',
+    about: 'batches are acknowledged once the leader has appended them, whatever level was requested',
     caughtBy: 'what is acknowledged is committed',
     apply: () => method(LeaderState.prototype, 'ackPoint').withAnswer(() => Number.POSITIVE_INFINITY),
   },
@@ -30,7 +30,7 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
   {
     name: 'watermark-of-the-fastest',
     about: 'the watermark follows the fastest follower, not the slowest (P7)',
-    caughtBy: 'whoever may lead has all that is committed',
+    caughtBy: 'every electable replica has all committed records',
     seed: 3,
     apply: () =>
       patch(
@@ -45,14 +45,14 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
   },
   {
     name: 'watermark-over-committed',
-    about: 'who was proposed for the in-sync replicas is not waited for until the controllers have answered (P7)',
-    caughtBy: 'whoever may lead has all that is committed',
+    about: 'a replica proposed for the ISR is not waited for until the controllers respond (P7)',
+    caughtBy: 'every electable replica has all committed records',
     seed: 16,
     apply: () => patchGetter(IsrState.prototype, 'maximal', (_, isr) => isr.committed),
   },
   {
     name: 'watermark-of-a-gone-log',
-    about: 'a recorded watermark is taken for that of the empty log that came in the place of the one it was of',
+    about: 'a saved high watermark is applied to the empty log that replaced the original',
     caughtBy: 'a watermark is inside of its log',
     seed: 3,
     fixed: { fleetFaults: ['failing-disk', 'kill'], lagTimeMaxMs: 1_000 },
@@ -75,7 +75,7 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
   },
   {
     name: 'unknown-told-as-failed',
-    about: 'who waits when the in-sync replicas become too few is told that nothing was written (P5)',
+    about: 'a request that is waiting when the ISR becomes too small is told that nothing was written (P5)',
     caughtBy: 'the history of records is in order',
     fixed: {
       replicationFactor: 3,
@@ -120,8 +120,8 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
   },
   {
     name: 'served-before-confirmed',
-    about: 'a new leader shows readers the watermark that it knows, which may be an old one (P9)',
-    caughtBy: 'a reader keeps its place',
+    about: 'a new leader serves the high watermark that it knows, which may be stale (P9)',
+    caughtBy: 'a reader keeps its position',
     seed: 4,
     fixed: { fleetFaults: ['power-loss-of-all'], faultEveryMs: 4_000, faultLastsMs: 500, sendEveryMs: 150 },
     apply: () => patchGetter(LeaderState.prototype, 'servable', () => true),

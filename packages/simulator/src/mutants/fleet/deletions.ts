@@ -11,7 +11,7 @@ const busy: FleetSeedPart = { sendEveryMs: 150, logSegmentBytes: 4_096, faultEve
 export const deletionMutants: readonly FleetMutant[] = [
   {
     name: 'retention-too-early',
-    about: 'records go half a minute before retention.ms is over (P23)',
+    about: 'records are deleted half a minute before retention.ms expires (P23)',
     caughtBy: 'nothing is deleted that has to stay',
     fixed: { ...busy, cleanup: 'age', fleetFaults: ['transfer'] },
     apply: () => method(Log.prototype, 'applyRetention').withArguments(([at]) => [{ ...at, nowMs: at.nowMs + 30_000 }]),
@@ -37,7 +37,7 @@ export const deletionMutants: readonly FleetMutant[] = [
   },
   {
     name: 'deleted-records-come-back',
-    about: 'DeleteRecords is answered before all in-sync replicas have deleted them',
+    about: 'DeleteRecords responds before all in-sync replicas have deleted the records',
     caughtBy: 'what was deleted does not come back',
     seed: 257,
     fixed: { ...busy, cleanup: 'none', fleetFaults: ['delete-records', 'delete-records', 'kill', 'isolate-leader'] },
@@ -61,8 +61,8 @@ export const deletionMutants: readonly FleetMutant[] = [
   },
   {
     name: 'tombstones-do-not-wait',
-    about: 'tombstones go while a replica is away that still has what they delete',
-    caughtBy: 'what was deleted stays so',
+    about: 'tombstones are removed while a replica that still has the deleted records is down',
+    caughtBy: 'deleted keys stay deleted',
     fixed: {
       ...busy,
       cleanup: 'compact',
@@ -79,7 +79,7 @@ export const deletionMutants: readonly FleetMutant[] = [
   },
   {
     name: 'aborted-records-replace-others',
-    about: 'compaction takes an aborted record for the newest of its key',
+    about: 'compaction treats an aborted record as the newest of its key',
     caughtBy: 'the history of records is in order',
     seed: 2,
     fixed: { ...busy, cleanup: 'compact', keys: 300, transactionalIds: 2, fleetFaults: ['transfer'] },

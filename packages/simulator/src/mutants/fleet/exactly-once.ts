@@ -20,7 +20,7 @@ const busy: FleetSeedPart = {
 export const exactlyOnceMutants: readonly FleetMutant[] = [
   {
     name: 'aborted-offsets-count',
-    about: 'offsets of a transaction count, however it has ended',
+    about: "a transaction's offsets take effect whether it commits or aborts",
     caughtBy: 'each input is in the output once',
     fixed: busy,
     apply: () =>
@@ -30,7 +30,7 @@ export const exactlyOnceMutants: readonly FleetMutant[] = [
   },
   {
     name: 'offsets-count-at-once',
-    about: 'offsets count before their transaction has ended (J17)',
+    about: 'offsets take effect before their transaction has ended (J17)',
     caughtBy: 'each input is in the output once',
     fixed: busy,
     apply: () =>
@@ -40,7 +40,7 @@ export const exactlyOnceMutants: readonly FleetMutant[] = [
   },
   {
     name: 'late-ends-take-later-offsets',
-    about: 'the end of a transaction that comes late drops the offsets of the next one (J20)',
+    about: 'a delayed end of a transaction drops the offsets of the next one (J20)',
     caughtBy: 'each input is in the output once',
     seed: 3,
     fixed: busy,

@@ -32,7 +32,7 @@ function recordsOf(...[{ groupId, memberEpoch, offsets }, { topics, wallMs }]: P
 export const groupMutants: readonly FleetMutant[] = [
   {
     name: 'handed-over-at-once',
-    about: 'a partition goes to its next owner before the last one has confirmed that it has stopped',
+    about: 'a partition is assigned to its next owner before the previous one confirms that it has stopped',
     caughtBy: 'a partition has one reader of its group',
     fixed: busy,
     apply: () =>
@@ -43,7 +43,7 @@ export const groupMutants: readonly FleetMutant[] = [
   },
   {
     name: 'commits-of-old-owners-accepted',
-    about: 'a member commits for a partition that another one has got since',
+    about: 'a member commits for a partition that has since been assigned to another',
     caughtBy: 'no committed offset is lost',
     fixed: busy,
     apply: () =>
@@ -56,7 +56,7 @@ export const groupMutants: readonly FleetMutant[] = [
   },
   {
     name: 'late-commits-take-back',
-    about: 'a commit that was held back takes the offset back to where its owner was then (J20)',
+    about: 'a delayed commit moves the offset backward (J20)',
     caughtBy: 'no committed offset is lost',
     fixed: busy,
     apply: () =>
@@ -73,8 +73,7 @@ export const groupMutants: readonly FleetMutant[] = [
   },
   {
     name: 'static-members-begin-anew',
-    about:
-      'who comes back with its instance id is a new member, and its partitions wait for the end of its old session',
+    about: 'a returning static member is treated as new, and its partitions wait for its old session to expire',
     caughtBy: 'an instance has one member',
     fixed: { ...busy, hasStaticMembers: true },
     apply: () =>
@@ -84,8 +83,8 @@ export const groupMutants: readonly FleetMutant[] = [
   },
   {
     name: 'replaced-members-stay',
-    about: 'who was replaced by another one with its instance id goes on',
-    caughtBy: 'only who holds a partition commits for it',
+    about: 'a static member keeps working after another with its instance ID has replaced it',
+    caughtBy: 'only the owner of a partition commits for it',
     fixed: { ...busy, hasStaticMembers: true },
     apply: () =>
       method(GroupCoordinator.prototype, 'join').withAnswer(({ answer, records }) => {
@@ -94,8 +93,8 @@ export const groupMutants: readonly FleetMutant[] = [
   },
   {
     name: 'silent-members-stay',
-    about: 'a member that is gone keeps its partitions for ever',
-    caughtBy: 'the group comes to the end within a bounded time',
+    about: 'a dead member keeps its partitions forever',
+    caughtBy: 'the group reaches the end within a bounded time',
     seed: 2,
     fixed: busy,
     apply: () => patch(GroupCoordinator.prototype, 'expire', () => function* expire() {}),
@@ -103,7 +102,8 @@ export const groupMutants: readonly FleetMutant[] = [
   {
     name: 'old-coordinators-answer',
     about:
-      'committed offsets are told without a record behind them: a coordinator that was replaced tells old ones (J16)',
+      'committed offsets are returned without a confirming record, so a ' +
+      'replaced coordinator returns stale ones (J16)',
     caughtBy: 'no committed offset is lost',
     seed: 16,
     // Clients still reach who is cut off from all other nodes.
@@ -120,15 +120,15 @@ export const groupMutants: readonly FleetMutant[] = [
   },
   {
     name: 'members-of-two-epochs',
-    about: 'the epoch of a group is not stored: members get epochs that others have had',
-    caughtBy: 'a member epoch is of one member',
+    about: 'the group epoch is not stored, so member epochs are reused',
+    caughtBy: 'a member epoch belongs to one member',
     fixed: busy,
     apply: () =>
       method(GroupChange.prototype, 'records').withAnswer((records) => records.filter(({ kind }) => kind !== 'group')),
   },
   {
     name: 'answered-before-committed',
-    about: 'a coordinator answers as soon as it has decided, not when the records behind it are committed (J16)',
+    about: 'a coordinator responds as soon as it has decided, before its records are committed (J16)',
     caughtBy: 'no committed offset is lost',
     fixed: busy,
     apply: () =>

@@ -100,8 +100,8 @@ export const leadershipMutants: readonly FleetMutant[] = [
   },
   {
     name: 'old-leaders-obeyed',
-    about: 'a follower takes messages of a leader whose epoch is over (J26)',
-    caughtBy: 'no log is found damaged on a disk that is whole',
+    about: 'a follower accepts messages from a leader with a stale epoch (J26)',
+    caughtBy: 'no log is corrupt on an intact disk',
     seed: 3,
     fixed: {
       fleetFaults: ['pause-leader', 'cut-from-controllers'],
@@ -122,15 +122,15 @@ export const leadershipMutants: readonly FleetMutant[] = [
   },
   {
     name: 'in-sync-before-caught-up',
-    about: 'a follower joins the in-sync replicas as soon as it answers (P10)',
-    caughtBy: 'whoever may lead has all that is committed',
+    about: 'a follower joins the ISR as soon as it responds (P10)',
+    caughtBy: 'every electable replica has all committed records',
     seed: 2,
     apply: () => method(FollowerAccount.prototype, 'hasAll').withArguments(([, liveEpoch]) => [0, liveEpoch]),
   },
   {
     name: 'lost-answer-taken-for-no',
-    about: 'a change of the in-sync replicas whose answer is lost is taken for refused (P7)',
-    caughtBy: 'whoever may lead has all that is committed',
+    about: 'an ISR change whose response is lost is treated as rejected (P7)',
+    caughtBy: 'every electable replica has all committed records',
     seed: 2,
     fixed: {
       fleetFaults: ['kill', 'pause'],
@@ -152,8 +152,8 @@ export const leadershipMutants: readonly FleetMutant[] = [
   },
   {
     name: 'in-sync-replicas-of-its-own',
-    about: 'a leader goes by the in-sync replicas that it has asked for, and waits for no answer (P10)',
-    caughtBy: 'whoever may lead has all that is committed',
+    about: 'a leader uses the ISR that it proposed without waiting for the response (P10)',
+    caughtBy: 'every electable replica has all committed records',
     seed: 2,
     fixed: {
       fleetFaults: ['cut-from-controllers', 'cut-pair', 'one-way'],
@@ -165,7 +165,7 @@ export const leadershipMutants: readonly FleetMutant[] = [
   },
   {
     name: 'unclean-election',
-    about: 'a partition that nobody in sync can lead is led by any other replica (J1)',
+    about: 'an out-of-sync replica is elected when no in-sync replica can lead (J1)',
     caughtBy: 'leaders have all committed records',
     seed: 2,
     apply: () =>
@@ -180,8 +180,8 @@ export const leadershipMutants: readonly FleetMutant[] = [
   },
   {
     name: 'failed-logs-count',
-    about: 'what a follower had confirmed before its log failed counts still, when it begins an empty one (P14)',
-    caughtBy: 'whoever may lead has all that is committed',
+    about: 'confirmations from a failed log still count after the follower starts an empty one (P14)',
+    caughtBy: 'every electable replica has all committed records',
     seed: 36,
     fixed: { fleetFaults: ['failing-disk'], faultEveryMs: 2_000, faultLastsMs: 2_000, lagTimeMaxMs: 1_000 },
     apply: () =>

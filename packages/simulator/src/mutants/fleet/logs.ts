@@ -37,14 +37,14 @@ function withoutDisks(command: MetadataCommand): MetadataCommand {
 export const logMutants: readonly FleetMutant[] = [
   {
     name: 'log-segment-not-synced',
-    about: 'the folder is not synced when a segment begins: with the power the whole segment goes',
-    caughtBy: 'no log is found damaged on a disk that is whole',
+    about: 'the directory is not synced when a segment is created, so a power loss removes the whole segment',
+    caughtBy: 'no log is corrupt on an intact disk',
     seed: 2,
     ...(foldersNotSynced === undefined ? {} : { twists: { disk: foldersNotSynced } }),
   },
   {
     name: 'torn-tail-believed',
-    about: 'recovery takes torn batches for whole ones',
+    about: 'recovery treats torn batches as intact',
     caughtBy: 'each partition takes writes again within a bounded time',
     seed: 57,
     fixed: {
@@ -61,8 +61,8 @@ export const logMutants: readonly FleetMutant[] = [
   },
   {
     name: 'failed-sync-believed',
-    about: 'a log goes on after a failed fsync, as if what it was to keep were durable (P21)',
-    caughtBy: 'no log is found damaged on a disk that is whole',
+    about: 'a log continues after a failed fsync as if the data were durable (P21)',
+    caughtBy: 'no log is corrupt on an intact disk',
     seed: 3,
     fixed: { ...powerLosses, fleetFaults: ['failing-disk', 'power-loss', 'power-loss-of-all'] },
     apply: () =>
@@ -77,8 +77,8 @@ export const logMutants: readonly FleetMutant[] = [
   },
   {
     name: 'checkpoint-ahead-of-disk',
-    about: 'the recovery point covers what still waits for the disk',
-    caughtBy: 'no log is found damaged on a disk that is whole',
+    about: 'the recovery point covers data that is not yet durable',
+    caughtBy: 'no log is corrupt on an intact disk',
     seed: 43,
     fixed: { ...powerLosses, logSegmentBytes: 4_096 },
     apply: () => {
@@ -103,8 +103,8 @@ export const logMutants: readonly FleetMutant[] = [
   },
   {
     name: 'failed-read-taken-for-the-end',
-    about: 'a read that fails is taken for the end of the file (P13)',
-    caughtBy: 'no log is found damaged on a disk that is whole',
+    about: 'a failed read is treated as the end of the file (P13)',
+    caughtBy: 'no log is corrupt on an intact disk',
     fixed: { fleetFaults: ['unreadable-disk', 'kill'], faultEveryMs: 1_000 },
     apply: () =>
       method(SimDisk.prototype, 'open').withAwaited((file) => ({
@@ -114,8 +114,8 @@ export const logMutants: readonly FleetMutant[] = [
   },
   {
     name: 'wiped-disk-not-noticed',
-    about: 'a broker that comes back with an empty disk is taken for one that has its logs (P14)',
-    caughtBy: 'whoever may lead has all that is committed',
+    about: 'a broker that returns with an empty disk is treated as if it had its logs (P14)',
+    caughtBy: 'every electable replica has all committed records',
     fixed: { fleetFaults: ['wiped-disk', 'isolate'], faultEveryMs: 2_000 },
     apply: () =>
       patchCommands((entry) => {
@@ -126,7 +126,7 @@ export const logMutants: readonly FleetMutant[] = [
   },
   {
     name: 'epochs-not-cut',
-    about: 'a log that is cut keeps the epochs of what is gone (KIP-101)',
+    about: 'a truncated log keeps the epochs of the removed batches (KIP-101)',
     caughtBy: 'all replicas are in sync and equal within a bounded time',
     seed: 80,
     fixed: {
@@ -139,7 +139,7 @@ export const logMutants: readonly FleetMutant[] = [
   },
   {
     name: 'offsets-given-out-twice',
-    about: 'after a full disk a leader gives offsets again, in the same epoch, that followers may have (P22)',
+    about: 'after a full disk, a leader reuses offsets in the same epoch that followers may already have (P22)',
     caughtBy: 'replicas are equal below their watermarks',
     fixed: { fleetFaults: ['full-disk', 'slow-disk'], faultEveryMs: 2_000, faultLastsMs: 1_000 },
     apply: () =>
@@ -150,7 +150,7 @@ export const logMutants: readonly FleetMutant[] = [
   },
   {
     name: 'rot-served',
-    about: 'bytes that have changed on the disk are sent as they are (J6)',
+    about: 'bytes that were corrupted on disk are served unchecked (J6)',
     caughtBy: 'replicas are equal below their watermarks',
     seed: 4,
     fixed: { fleetFaults: ['bit-rot'], faultEveryMs: 2_000, logSegmentBytes: 4_096 },
@@ -158,7 +158,7 @@ export const logMutants: readonly FleetMutant[] = [
   },
   {
     name: 'rotten-replica-stays',
-    about: 'a replica that has found damage in its log stays in sync and is not rebuilt (J6, P20)',
+    about: 'a replica that finds corruption in its log stays in sync and is not rebuilt (J6, P20)',
     caughtBy: 'everything can be read within a bounded time',
     seed: 462,
     fixed: { fleetFaults: ['bit-rot'], faultEveryMs: 2_000, logSegmentBytes: 4_096 },

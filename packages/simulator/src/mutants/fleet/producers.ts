@@ -6,14 +6,14 @@ import { patch } from '../mutant.ts';
 export const producerMutants: readonly FleetMutant[] = [
   {
     name: 'retries-stored-again',
-    about: 'a batch that comes again is appended again (J9)',
+    about: 'a retried batch is appended again (J9)',
     caughtBy: 'the history of records is in order',
     seed: 2,
     apply: () => patch(ProducerTable.prototype, 'check', () => () => undefined),
   },
   {
     name: 'producers-lost-in-restart',
-    about: 'a log that is opened knows nothing of its producers (J9)',
+    about: 'a reopened log has no producer state (J9)',
     caughtBy: 'replicas are equal below their watermarks',
     seed: 6,
     apply: () =>
@@ -23,7 +23,7 @@ export const producerMutants: readonly FleetMutant[] = [
   },
   {
     name: 'producers-kept-when-cut',
-    about: 'a log that is cut remembers batches that are gone, and answers their retries with their old offsets (P15)',
+    about: 'a truncated log remembers the removed batches, and returns their old offsets to retries (P15)',
     caughtBy: 'replicas are equal below their watermarks',
     seed: 2,
     apply: () => {

@@ -16,7 +16,7 @@ const busy: FleetSeedPart = {
 export const programMutants: readonly FleetMutant[] = [
   {
     name: 'in-hand-is-committed',
-    about: 'a consumer commits what it has handed over, and the program has not finished with (J28)',
+    about: 'a consumer commits records that it has delivered but the application has not processed (J28)',
     caughtBy: 'members get every record at least once',
     seed: 21,
     fixed: busy,

@@ -20,7 +20,7 @@ const busy: FleetSeedPart = {
 export const transactionMutants: readonly FleetMutant[] = [
   {
     name: 'markers-end-later-transactions',
-    about: 'a marker that comes late ends what its producer has open by then (J12)',
+    about: 'a delayed marker ends whichever transaction its producer has open by then (J12)',
     caughtBy: 'no producer is fenced without a successor',
     seed: 7,
     fixed: busy,
@@ -32,7 +32,8 @@ export const transactionMutants: readonly FleetMutant[] = [
   },
   {
     name: 'sequences-kept-across-epochs',
-    about: 'the first batch of a transaction is taken for that of the one before, which had the same sequence (J14)',
+    about:
+      'the first batch of a transaction is mistaken for one with the same sequence in the previous transaction (J14)',
     caughtBy: 'the history of records is in order',
     fixed: busy,
     apply: () =>
@@ -51,7 +52,7 @@ export const transactionMutants: readonly FleetMutant[] = [
   },
   {
     name: 'ends-not-remembered',
-    about: 'a commit that is repeated because its answer was lost is refused (J15)',
+    about: 'a commit that is retried because its response was lost is rejected (J15)',
     caughtBy: 'no producer is fenced without a successor',
     seed: 3,
     fixed: busy,
@@ -62,7 +63,7 @@ export const transactionMutants: readonly FleetMutant[] = [
   },
   {
     name: 'late-commits-end-later-transactions',
-    about: 'a commit or an abort that comes late ends what its producer has open by then (J20)',
+    about: 'a delayed commit or abort ends whichever transaction its producer has open by then (J20)',
     caughtBy: 'the history of records is in order',
     fixed: busy,
     apply: () =>
@@ -81,7 +82,7 @@ export const transactionMutants: readonly FleetMutant[] = [
   },
   {
     name: 'aborted-ones-forgotten-in-restart',
-    about: 'a log that is opened does not know which transactions were aborted',
+    about: 'a reopened log forgets which transactions were aborted',
     caughtBy: 'the history of records is in order',
     fixed: { ...busy, fleetFaults: ['kill', 'controlled-stop'], faultEveryMs: 1_500 },
     apply: () =>
@@ -97,7 +98,7 @@ export const transactionMutants: readonly FleetMutant[] = [
   },
   {
     name: 'aborted-ones-forgotten-when-cut',
-    about: 'a log that is cut does not know any more which transactions were aborted',
+    about: 'a truncated log forgets which transactions were aborted',
     caughtBy: 'the history of records is in order',
     seed: 48,
     fixed: busy,
@@ -117,8 +118,7 @@ export const transactionMutants: readonly FleetMutant[] = [
   },
   {
     name: 'zombies-write-on',
-    about:
-      'the epoch of a producer is not compared: one that was replaced writes into the transaction of its successor',
+    about: 'producer epochs are not compared, so a replaced producer writes into the transaction of its successor',
     caughtBy: 'no producer is fenced without a successor',
     fixed: busy,
     apply: () =>
@@ -143,7 +143,7 @@ export const transactionMutants: readonly FleetMutant[] = [
   },
   {
     name: 'partitions-not-enlisted',
-    about: 'a partition is written to before the coordinator knows that it takes part',
+    about: 'a partition is written to before the coordinator has added it to the transaction',
     caughtBy: 'all replicas are in sync and equal within a bounded time',
     fixed: busy,
     apply: () =>
@@ -165,7 +165,7 @@ export const transactionMutants: readonly FleetMutant[] = [
   },
   {
     name: 'transactions-lost-with-their-coordinator',
-    about: 'a new coordinator does not read what the one before has decided (J13)',
+    about: 'a new coordinator does not load the decisions of its predecessor (J13)',
     caughtBy: 'the state of a coordinator is that of its log',
     fixed: busy,
     apply: () =>

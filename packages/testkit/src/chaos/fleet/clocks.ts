@@ -1,6 +1,6 @@
 /**
- * Wall clocks that can be set while their processes run: libfaketime (package `faketime`) adds to the time what stands in a file. The
- * monotonic clock stays as it is, as it does when a machine's clock is set.
+ * Wall clocks that can be changed while their processes run. libfaketime (package `faketime`) adds an offset that it
+ * reads from a file. The monotonic clock is unaffected, as it is when a machine's clock is set.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';

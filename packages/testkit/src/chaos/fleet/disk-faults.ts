@@ -1,4 +1,4 @@
-/** Disks that are full, and disks that fail. */
+/** Disk faults: full disks and failing writes. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -44,7 +44,7 @@ export const failingDisk: BeginFault = ({ fleet, random, findings }) =>
     victim.tracing = [];
     findings.count(hasFailed ? 'disks that failed' : 'disks that should have failed and were not written to');
     return {
-      text: `writes of ${victim.name} fail from the ${first}th of a thread on`,
+      text: `writes on ${victim.name} fail from call ${first} of a thread onward`,
       lastsMs: between(random, 1_000, 6_000),
       mend: async () => {
         await fleet.start(victim);

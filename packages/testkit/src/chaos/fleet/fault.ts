@@ -1,4 +1,4 @@
-/** What a fault of the fleet is, and what it has to work with. */
+/** The interface of a whole-cluster fault, and the context that it runs in. */
 import type { Random } from '@fleetmq/shared';
 import type { FleetRole } from '@fleetmq/shared/runtime/fleet';
 import type { Findings } from '../findings.ts';

@@ -1,4 +1,4 @@
-/** The faults of a fleet, by name. */
+/** The whole-cluster faults, by name. */
 import { diskFull, failingDisk } from './disk-faults.ts';
 import type { BeginFault } from './fault.ts';
 import { isolate, loss, oneWay, slowLink, split } from './link-faults.ts';

@@ -1,6 +1,6 @@
 /**
- * The fleet under test as real processes: three controllers, three brokers and a gateway, each in a network namespace of its own, with a
- * wall clock of its own that can be set. The brokers' data lie on small disks that can be filled.
+ * The cluster under test as real processes: three controllers, three brokers and a gateway. Each has its own network
+ * namespace and an adjustable wall clock. The brokers store their data on small disks that can be filled.
  */
 import * as path from 'node:path';
 import { assert } from '@fleetmq/shared';
@@ -79,7 +79,8 @@ export class ChaosFleet implements TrialFleet {
         return [...network.through(node), ...tracing, ...clock.through, `NODE_COMPILE_CACHE=${compileCache}`];
       },
       onUnexpectedEnd: ({ role, id, name }, end) => {
-        if (!memberOf(role, id).mayEnd) onUnexpectedEnd(`${name} ended by itself: ${end.signal ?? `code ${end.code}`}`);
+        if (!memberOf(role, id).mayEnd)
+          onUnexpectedEnd(`${name} exited unexpectedly: ${end.signal ?? `code ${end.code}`}`);
       },
     });
     return new ChaosFleet(members, network, processes);

@@ -1,4 +1,6 @@
-/** Links that are cut, in one direction or both, that lose packets, or that are slow. Several may be at work on one node. */
+/**
+ * Network faults: links that are cut in one or both directions, lose packets or are slow. Several can affect one node.
+ */
 import { between } from '../fault.ts';
 import { clients, cutBetween, cutToward, type LinkFault } from '../links.ts';
 import {
@@ -51,7 +53,7 @@ export const oneWay: BeginFault = async (context) => {
   const nodes = far.map(({ node }) => node);
   const cuts = isDeaf ? cutToward(nodes, [victim.node]) : cutToward([victim.node], nodes);
   const whom = far.length > 1 ? 'the others' : one.name;
-  return await cut(context, { cuts }, `${victim.name} ${isDeaf ? 'hears nothing of' : 'is not heard by'} ${whom}`);
+  return await cut(context, { cuts }, `${victim.name} ${isDeaf ? 'cannot receive from' : 'cannot send to'} ${whom}`);
 };
 
 /** Two sides that do not hear each other; clients reach both. */

@@ -1,4 +1,4 @@
-/** Processes that are killed, stand still, or are stopped in order; and clocks that are set. */
+/** Process faults (kill, pause and graceful stop) and clock jumps. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { between } from '../fault.ts';
 import {
@@ -80,7 +80,7 @@ export const clockJump: BeginFault = async ({ fleet, random }) => {
   const ending = new AbortController();
   const strobing = isStrobing ? strobe(set, seconds, ending.signal) : undefined;
   return {
-    text: `the clocks of ${namesOf(members)} jump by ${seconds} s${isStrobing ? ', to and fro' : ''}`,
+    text: `the clocks of ${namesOf(members)} jump by ${seconds} s${isStrobing ? ', back and forth' : ''}`,
     lastsMs: between(random, 3_000, 10_000),
     mend: async () => {
       ending.abort();

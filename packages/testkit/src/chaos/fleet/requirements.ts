@@ -1,4 +1,4 @@
-/** What faults on a whole fleet need beyond those on controllers: clocks that can be set, and links that can be made slow. */
+/** The additional requirements of whole-cluster faults: adjustable clocks and rate-limited links. */
 import { run } from '../command.ts';
 import { missingBasics, missingRequirement as missingForControllers } from '../requirements.ts';
 
@@ -19,7 +19,7 @@ async function whyNoShaping(): Promise<string | undefined> {
     await run('tc', ['-netns', name, 'qdisc', 'add', 'dev', 'lo', ...discipline]);
     return undefined;
   } catch (error) {
-    return `links cannot be made slow here: ${(error as Error).message}`;
+    return `links cannot be rate-limited on this machine: ${(error as Error).message}`;
   } finally {
     await run('ip', ['netns', 'delete', name]).catch(() => undefined);
   }

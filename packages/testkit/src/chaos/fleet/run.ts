@@ -1,4 +1,4 @@
-/** One run: a trial in whose rounds one or two faults hit the fleet, the second while the first goes on. */
+/** One whole-cluster chaos run: a trial in which each round injects one fault, or two that overlap. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDomainError, type Random } from '@fleetmq/shared';
 import { streamsOf } from '../../random.ts';
@@ -77,6 +77,6 @@ async function mendLater(fault: FleetFault, { findings }: StrikeContext<ChaosFle
     await fault.mend();
   } catch (error) {
     if (!isDomainError(error)) throw error;
-    findings.add(`after this it does not come back: ${fault.text}: ${error.message}`);
+    findings.add(`the cluster did not recover from this fault: ${fault.text}: ${error.message}`);
   }
 }

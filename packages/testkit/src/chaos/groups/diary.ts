@@ -1,6 +1,7 @@
 /**
- * What a member writes down while it reads: a line of JSON for each event, in a file of its own, written before the member goes on. So nothing is
- * missing of one that was killed, but for the end of its last line. Times are those of the machine's monotonic clock, which all processes share.
+ * A group member's event log: one JSON line per event, in its own file, written before the member continues. A killed
+ * member can therefore lose only the end of its last line. Timestamps come from the machine's monotonic clock, which
+ * all processes share.
  */
 import * as fs from 'node:fs';
 

@@ -1,4 +1,4 @@
-/** What happens to members. */
+/** The faults that are injected into group members. */
 import type { Random } from '@fleetmq/shared';
 import { between } from '../fault.ts';
 import type { GroupMembers, RunningMember } from './members.ts';

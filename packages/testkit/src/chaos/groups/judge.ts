@@ -1,4 +1,4 @@
-/** The verdict on a run of a group, and its figures. */
+/** Computes the verdict and the figures of a consumer group run. */
 import type { Findings } from '../findings.ts';
 import type { Verdict } from '../judge.ts';
 import { type Spread, spreadOf } from '../measures.ts';
@@ -80,19 +80,19 @@ function judgeUnmoved(unmoved: readonly StandStill[]): Verdict {
     .filter(({ tookMs }) => tookMs >= unmovedMaxMs)
     .toSorted((left, right) => right.tookMs - left.tookMs)
     .map(({ partition, tookMs, fromMs }) => {
-      return `partition ${partition} stood still for ${tookMs.toFixed(0)} ms from ${fromMs.toFixed(0)} on`;
+      return `partition ${partition} stalled for ${tookMs.toFixed(0)} ms, starting at ${fromMs.toFixed(0)}`;
     });
-  return verdict('partitions that stay are read on', wrong, `never still for ${unmovedMaxMs} ms`);
+  return verdict('partitions that stay are read on', wrong, `never stalled for ${unmovedMaxMs} ms`);
 }
 
 function judgeP99(name: string, { count, p99 }: Spread, boundMs: number): Verdict {
-  const text = `p99 of ${count} is ${p99.toFixed(0)} ms, and may be ${boundMs}`;
+  const text = `p99 of ${count} is ${p99.toFixed(0)} ms (limit ${boundMs})`;
   return { name, isGood: p99 < boundMs, text };
 }
 
 function judgeAtLeastOnce(evidence: Evidence): Verdict {
   const wrong = unreadOf(evidence).flatMap((offsets, partition) => {
-    return offsets.length === 0 ? [] : [`partition ${partition}: nobody has read ${offsets.slice(0, 5).join(', ')}`];
+    return offsets.length === 0 ? [] : [`partition ${partition}: no member read ${offsets.slice(0, 5).join(', ')}`];
   });
   return verdict('at least once', wrong, 'every record was read');
 }
@@ -101,10 +101,10 @@ function judgeExactlyOnce({ acknowledgedMs }: Evidence, output: readonly (readon
   const wrong = acknowledgedMs.flatMap((all, partition) => {
     const values = output[partition] ?? [];
     const at = values.findIndex((value, index) => value !== String(index));
-    if (at >= 0) return [`of partition ${partition} the output holds ${values[at]} where ${at} belongs`];
+    if (at >= 0) return [`partition ${partition}: the output has ${values[at]} where ${at} was expected`];
     return values.length === all.length
       ? []
-      : [`of partition ${partition} the output ends at ${values.length} of ${all.length}`];
+      : [`partition ${partition}: the output ends at ${values.length} of ${all.length}`];
   });
   return verdict('exactly once', wrong, 'the output holds every record once, in order');
 }
@@ -112,7 +112,7 @@ function judgeExactlyOnce({ acknowledgedMs }: Evidence, output: readonly (readon
 function judgeCommitted({ committed, evidence }: GroupRun): Verdict {
   const wrong = evidence.acknowledgedMs.flatMap(({ length }, partition) => {
     const offset = committed[partition];
-    return offset === length ? [] : [`partition ${partition} ends at ${length}, and ${offset} is committed`];
+    return offset === length ? [] : [`partition ${partition} ends at ${length}, but the committed offset is ${offset}`];
   });
   return verdict('the group has committed all', wrong, 'up to the end of every partition');
 }

@@ -1,4 +1,6 @@
-/** A steady producer over all partitions: to each the same number of records a second, whose values count from 0. */
+/**
+ * A steady producer that sends the same number of records per second to each partition, with values counting up from 0.
+ */
 import type { Client } from '@fleetmq/client/node';
 import { isDomainError } from '@fleetmq/shared';
 import type { Findings } from '../findings.ts';
@@ -73,7 +75,7 @@ export class SteadyLoad {
       const { offset } = await producer.send(inputTopic, String(value), { partition });
       acknowledged[offset] = machineMs();
       if (offset !== value)
-        this.#options.findings.add(`value ${value} lies at offset ${offset} of partition ${partition}`);
+        this.#options.findings.add(`value ${value} is at offset ${offset} of partition ${partition}`);
     } catch (error) {
       if (!isDomainError(error)) throw error;
       this.#options.findings.add(`value ${value} of partition ${partition} could not be written: ${error.message}`);

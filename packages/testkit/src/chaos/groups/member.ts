@@ -1,7 +1,8 @@
 /**
- * One member of the group under test, as a program: `node member.ts PLAN`, a MemberPlan as JSON. It reads whatever has arrived and keeps a diary;
- * in transactions it writes each record to the output, in one transaction for all that came together. SIGTERM ends it as a program should end, and
- * so does the end of its stdin, which is when whoever has started it is gone.
+ * The program that runs one member of the group under test: `node member.ts PLAN`, where PLAN is a MemberPlan as JSON.
+ * It reads whatever has arrived and logs its events. In transactional mode, it also copies each record to the output,
+ * with one transaction for the records that arrived together. It shuts down cleanly on SIGTERM, and when its stdin
+ * closes, which means that its parent has exited.
  */
 import { type Client, type ConsumedBatch, codec, type GroupConsumer } from '@fleetmq/client';
 import { connect } from '@fleetmq/client/node';

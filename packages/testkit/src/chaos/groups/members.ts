@@ -1,4 +1,4 @@
-/** The members as processes: started, told to leave, killed, paused. */
+/** Starts, stops, kills and pauses the member processes. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import * as os from 'node:os';
@@ -79,8 +79,8 @@ export class GroupMembers implements AsyncDisposable {
       said = (said + text.toString()).slice(-2_000);
     });
     child.once('exit', (code) => {
-      if (member.end === undefined) findings.add(`${name} has ended by itself: ${said}`);
-      else if (member.end.how === 'leave' && code !== 0) findings.add(`${name} did not leave as it should: ${said}`);
+      if (member.end === undefined) findings.add(`${name} exited unexpectedly: ${said}`);
+      else if (member.end.how === 'leave' && code !== 0) findings.add(`${name} did not leave cleanly: ${said}`);
       member.end ??= { how: 'kill', atMs: machineMs() };
     });
     this.#all.push(member);
@@ -132,7 +132,7 @@ export class GroupMembers implements AsyncDisposable {
       await ended;
     } catch {
       child.kill('SIGKILL');
-      throw new DomainError('TIMEOUT', `${name} has not ended ${leavesWithinMs} ms after ${signal}`);
+      throw new DomainError('TIMEOUT', `${name} is still running ${leavesWithinMs} ms after ${signal}`);
     }
   }
 }

@@ -1,4 +1,4 @@
-/** What the harness and the members both name. */
+/** The names that the harness and the members share. */
 export const group = 'readers';
 export const inputTopic = 'in';
 export const outputTopic = 'out';

@@ -1,4 +1,4 @@
-/** What the group, its input and its output look like from outside. */
+/** Observes the group, its input and its output from outside. */
 import { type Client, codec } from '@fleetmq/client';
 import { isDomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
@@ -37,7 +37,7 @@ export class GroupObserver {
     await this.#until(withinMs, async () => {
       const committed = await this.committed();
       const behind = ends.flatMap((end, partition) => (committed[partition] === end ? [] : [partition]));
-      return behind.length === 0 ? undefined : `partitions ${behind.join(', ')} are not read to their end`;
+      return behind.length === 0 ? undefined : `partitions ${behind.join(', ')} have not been read to the end`;
     });
   }
 

@@ -1,14 +1,14 @@
-/** A summary as lines for a terminal. */
+/** Formats a run's summary for a terminal. */
 
 import type { Spread } from '../measures.ts';
 import { formatVerdicts, header, row } from '../report.ts';
 import type { GroupSummary } from './judge.ts';
 
 const handOvers = {
-  leave: 'moved: its member has left',
-  rebalance: 'moved: given up for another member',
+  leave: 'moved: its member left',
+  rebalance: 'moved: revoked for another member',
   kill: 'moved: its member was killed',
-  silent: 'moved while a member was silent',
+  silent: 'moved while a member was unresponsive',
 };
 
 export function formatGroupSummary(summary: GroupSummary): readonly string[] {
@@ -24,8 +24,8 @@ export function formatGroupSummary(summary: GroupSummary): readonly string[] {
     header('records', ['count']),
     ...Object.entries(records).map(([what, count]) => row(what, [count])),
     '',
-    header('a partition stands still, in ms', ['times', 'p50', 'p99', 'max']),
-    row('it stays: the longest time at one member', spread(unmovedMs)),
+    header('partition stall time, in ms', ['times', 'p50', 'p99', 'max']),
+    row('not moved: the longest stall at one member', spread(unmovedMs)),
     ...Object.entries(handOvers).map(([how, text]) => row(text, spread(handOverMs[how as keyof typeof handOvers]))),
     row('the harness itself', spread(lapsesMs)),
     '',

@@ -1,6 +1,6 @@
 /**
- * One run: a group of readers, each a process of its own, over a steady load. In each round members are killed, paused, told to leave or added, one of
- * them or two at a time, until the group is at rest again. What they have read and committed is judged at the end.
+ * One consumer group run: members in separate processes read a steady load. Each round kills, pauses, stops or adds one
+ * or two members, and waits until the group is stable again. What they read and committed is checked at the end.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -99,7 +99,7 @@ export async function runGroupChaos(options: GroupChaosOptions): Promise<GroupSu
   const fromMs = machineMs();
   const rounds = await runRounds(context);
   await load.stop();
-  announce(`${rounds} rounds are over: the rest is read`);
+  announce(`${rounds} rounds finished; reading the remaining records`);
   const ends = load.acknowledgedMs.map(({ length }) => length);
   await observer.untilCommitted(ends, restWithinMs);
   await members.leaveAll();
@@ -143,7 +143,7 @@ async function runRounds(context: Context): Promise<number> {
     const kind = options.faults?.[rounds - 1];
     const text = await strike(kind === undefined ? draw(random) : [kind], context);
     const tookMs = await observer.untilAtRest(() => members.names, restWithinMs);
-    announce(`round ${rounds}: ${text}; at rest after ${tookMs.toFixed(0)} ms`);
+    announce(`round ${rounds}: ${text}; stable after ${tookMs.toFixed(0)} ms`);
   }
   return rounds;
 }

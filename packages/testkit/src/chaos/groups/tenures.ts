@@ -1,9 +1,11 @@
 /**
- * From the diaries of all members to how long partitions stood still. A tenure is the time in which a member has a partition. Within one, reading
- * never stops for longer than an unmoved partition may; from one to the next it stops for the hand-over.
+ * Computes how long partitions stalled from the members' event logs. A tenure is the time for which one member owns a
+ * partition. Within a tenure, reading must not pause for longer than the limit for an unmoved partition. Between
+ * tenures, it pauses for the handover.
  *
- * A partition stands still while there is something to read and nobody gets it: from the last records, or from the acknowledgment of those that come
- * next if that was later. Times in which the harness itself stood still are left out, and so are those in which the member was paused.
+ * A partition is stalled while it has records to read and no member receives them. A stall starts at the last delivery,
+ * or at the acknowledgment of the next records if that is later. Periods in which the harness stalled or the member was
+ * paused are excluded.
  */
 import type { DiaryEvent } from './diary.ts';
 

@@ -105,9 +105,9 @@ describe('the report', () => {
 describe('what is no history is refused', () => {
   const [invoke, answer] = new WrittenHistory().send(['a'], [0]).events;
   for (const [what, events, message] of [
-    ['an answer to nothing', [answer], /answer to send 0, which nobody has called/],
+    ['an answer to nothing', [answer], /send 0 has a response but was never called/],
     ['a call twice', [invoke, invoke], /operation 0 is called twice/],
-    ['too few offsets', [invoke, { ...answer, output: { offsets: [] } }], /1 values are answered with 0 offsets/],
+    ['too few offsets', [invoke, { ...answer, output: { offsets: [] } }], /response to 1 values has 0 offsets/],
     ['a value sent twice', new WrittenHistory().send(['a'], 'info').send(['a'], [0]).events, /a is sent to t\/0 twice/],
   ] as const) {
     test(what, () => {

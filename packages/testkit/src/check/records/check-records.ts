@@ -1,10 +1,11 @@
 /**
- * Judges a history of records by the names of Jepsen's kafka workload: docs/internals/simulation.md has what each means, and what is exempt. A
- * pure function, n log n in the number of records, some 500 bytes of memory for each. It believes no answer further than the answer
- * promises: a send of unknown outcome may lie anywhere or nowhere.
+ * Checks a history of records for the anomalies of Jepsen's kafka workload, which docs/internals/simulation.md defines
+ * along with their exemptions. It is a pure function that takes n log n time in the number of records and about 500
+ * bytes of memory for each. It assumes no more than a response guarantees, so a send with an unknown outcome may be
+ * stored at any offset or not at all.
  *
- * A run has to end with the faults over and every partition polled from its start to its end; otherwise what was not polled is
- * `unseen`.
+ * A run must end with all faults healed and every partition polled from start to end. Otherwise, anything not polled is
+ * reported as `unseen`.
  */
 
 import { none } from './columns.ts';
@@ -84,7 +85,7 @@ function addLag(findings: Findings, lag: Lag | undefined, lagMaxMs: number): voi
   if (lag === undefined || lag.lagMs <= lagMaxMs) return;
   const { lagMs, partition, process, offset, atMs } = lag;
   findings.add('worst-realtime-lag', false, () => ({
-    text: `process ${process} stood at ${offset} of ${partition} for ${lagMs.toFixed(0)} ms after healing`,
+    text: `process ${process} was stuck at ${offset} of ${partition} for ${lagMs.toFixed(0)} ms after healing`,
     operations: [`the poll that began at ${atMs.toFixed(1)}`],
   }));
 }

@@ -1,4 +1,4 @@
-/** Numbers in rows, a column each: a history of millions of records in arrays that hold nothing else. */
+/** Columnar storage for numbers, so that a history of millions of records fits in plain numeric arrays. */
 import { assert } from '@fleetmq/shared';
 
 type Cells = Float64Array<ArrayBuffer> | Uint32Array<ArrayBuffer> | Uint8Array<ArrayBuffer>;

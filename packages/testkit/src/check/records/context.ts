@@ -1,4 +1,4 @@
-/** What every check looks at. */
+/** The context that every check receives. */
 import type { Findings } from './findings.ts';
 import type { Ledger } from './ledger.ts';
 import type { PartitionOrder } from './partition-order.ts';

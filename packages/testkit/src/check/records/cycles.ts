@@ -1,7 +1,7 @@
 /**
- * Cycles among transactions: each polled what the one before it has sent (wr edges, G1c). Edges by the order of writes are not
- * looked at: writes of transactions interleave, so that cycles with them (G0 and others) say nothing. Tarjan's strongly connected
- * components, without recursion.
+ * Finds cycles of transactions in which each polled what the previous one sent (wr edges, G1c), using a non-recursive
+ * version of Tarjan's strongly connected components. Write-order edges are ignored: transactions interleave their
+ * writes, so cycles that include them (G0 and others) mean nothing.
  */
 import type { CheckContext } from './context.ts';
 import { describePoll, describeSend } from './describe.ts';
@@ -22,7 +22,7 @@ export function checkCycles({ ledger, findings }: CheckContext): void {
     if (component.length < 2) continue;
     const cycle = cycleIn(edges, new Set(component));
     findings.add('G1c', false, () => ({
-      text: `${cycle.length} transactions have polled in a circle what each has sent`,
+      text: `${cycle.length} transactions polled each other's writes in a cycle`,
       operations: cycle.flatMap(({ reader, value }) => [
         describeSend(ledger, value),
         describeRead(ledger, reader, value),

@@ -1,4 +1,4 @@
-/** Operations in words, each on a line: enough of them to see what a finding is about. */
+/** Formats the operations that explain a finding, one per line. */
 import type { Ledger } from './ledger.ts';
 
 /** How many records around the one that matters are shown. */
@@ -15,7 +15,7 @@ export function describeSend(ledger: Ledger, value: number): string {
     ok: `acknowledged${place}`,
     fail: `failed, ${error}`,
     info: `unknown, ${error}`,
-    open: 'no answer',
+    open: 'no response',
   };
   return `${head(ledger, operation)} ${ledger.partitionOf(value).name} ${ledger.texts[value]}: ${outcome[certainty]}`;
 }

@@ -1,10 +1,10 @@
 /**
- * The history of records: what clients sent, polled and were told, one event per line of JSON, in the order in which it happened.
- * The envelope is that of `../history.ts`; `id` joins the events of one operation, since a producer has many under way. Simulated and
- * real clients write the same lines.
+ * The format of a record history: clients' sends, polls and responses, as one JSON event per line in chronological
+ * order. The envelope is that of `../history.ts`, and `id` links the events of one operation, because a producer has
+ * many in flight. Simulated and real clients write the same format.
  *
- * A value stands for its record: it is sent once to its partition and never again, not even by whoever repeats a send that has
- * failed. Partitions are named `topic/number`. The names of operations follow Jepsen's kafka workload.
+ * A value identifies its record, so it is sent to its partition only once, even after a failed send. Partitions are
+ * named `topic/number`, and operation names follow Jepsen's kafka workload.
  */
 import { type HistoryEvent, isHistoryEvent } from '../history.ts';
 

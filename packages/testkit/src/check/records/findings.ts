@@ -1,6 +1,6 @@
 /**
- * What a history shows, by name. All are counted, a few of each name are kept with their evidence, and what is exempt is counted
- * apart and never kept.
+ * The anomalies found in a history, by name. All are counted, and a few of each are kept with their evidence. Exempt
+ * ones are counted separately and never kept.
  */
 
 export const findingNames = [

@@ -1,4 +1,6 @@
-/** Where the values of one partition were found: polled there, or acknowledged there so that it binds. In no order. */
+/**
+ * The offsets at which one partition's values were seen, by a poll or a binding acknowledgment, in no particular order.
+ */
 import { type Column, floats, integers, none } from './columns.ts';
 import type { Ledger, Partition } from './ledger.ts';
 import type { Rules } from './rules.ts';

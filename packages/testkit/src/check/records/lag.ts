@@ -1,6 +1,7 @@
 /**
- * The worst realtime lag: for how long, provably, something had been in the log that a poll should have reached and did not. A process
- * that stands at an offset while records above it are known is late by the time from then until its last poll there began.
+ * Computes the worst realtime lag: how long a record was provably in the log while a poll that should have reached it
+ * did not. A process that stays at an offset when higher records are known lags from then until its last poll there
+ * began.
  */
 import type { CheckContext } from './context.ts';
 import type { PartitionOrder } from './partition-order.ts';

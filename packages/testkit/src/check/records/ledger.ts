@@ -1,10 +1,9 @@
 /**
- * A history in columns: operations, the values that were sent or polled, and what each poll handed over. It is filled event by
- * event, so that a history need not be in memory as objects, and knows nothing of what is right.
+ * A history in columnar form: its operations, the values sent or polled, and what each poll returned. It is filled one
+ * event at a time, so that the history is never held as objects, and it does no checking.
  *
- * Rows of `operations` stand in the order of their calls, rows of `sent` in the order in which they were sent, `readings` in the
- * order in which they were answered. A value belongs to a partition: what is polled from one that it was not sent to is another
- * value, which nobody has sent.
+ * `operations` is in invocation order, `sent` in send order and `readings` in response order. A value belongs to one
+ * partition, so the same text polled from another partition is a different value that was never sent.
  */
 import { DomainError } from '@fleetmq/shared';
 import { bytes, type Column, floats, integers, none } from './columns.ts';
@@ -172,7 +171,7 @@ export class Ledger {
     const { operations } = this;
     const operation = this.#open.get(event.id);
     if (operation === undefined || this.kindOf(operation) !== event.kind) {
-      throw invalid(`there is an answer to ${event.kind} ${event.id}, which nobody has called`);
+      throw invalid(`${event.kind} ${event.id} has a response but was never called`);
     }
     this.#open.delete(event.id);
     operations.certainty.set(operation, certainties.indexOf(event.type));
@@ -195,7 +194,7 @@ export class Ledger {
   #acknowledge(operation: number, { offsets }: SendOutput): void {
     const { firstSent, sentCount } = this.operations;
     if (offsets.length !== sentCount.at(operation)) {
-      throw invalid(`${sentCount.at(operation)} values are answered with ${offsets.length} offsets`);
+      throw invalid(`the response to ${sentCount.at(operation)} values has ${offsets.length} offsets`);
     }
     for (const [position, offset] of offsets.entries()) {
       this.values.ackedOffset.set(this.sent.at(firstSent.at(operation) + position), offset ?? -1);

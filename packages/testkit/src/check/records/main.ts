@@ -1,7 +1,8 @@
 /**
- * `npm run check:history -- FILE [-o json] [--findings N] [--lag-max-ms N]`: judges a history of records that was kept
- * (docs/internals/simulation.md). `--findings` is how many of each name are shown, `--lag-max-ms` how late a poll may be after healing. Exit code 0:
- * all is well; 1: something was found; 2: a flag is wrong, or the file is no history of records.
+ * `npm run check:history -- FILE [-o json] [--findings N] [--lag-max-ms N]` checks a saved record history
+ * (docs/internals/simulation.md). `--findings` is how many of each anomaly to show, and `--lag-max-ms` is how far a
+ * poll may lag after healing. The exit code is 0 for a pass, 1 for a finding, and 2 for an invalid flag or a file that
+ * is not a record history.
  */
 import { parseArgs } from 'node:util';
 import { checkRecords } from './check-records.ts';

@@ -1,9 +1,9 @@
 /**
- * What is known of one log: the offsets at which something was polled, or acknowledged so that it binds, in order. Offsets have
- * gaps (markers of transactions, compaction), hence ranks: the rank of an offset is how many known ones are smaller.
+ * The known offsets of one log, in order: those that were polled or have a binding acknowledgment. Transaction markers
+ * and compaction leave gaps, so the checks use ranks. An offset's rank is the number of smaller known offsets.
  *
- * A record is required when no reader may pass it over: not one that lies behind the start of the log, has a successor of its key in
- * a compacted topic, or may have been aborted.
+ * A record is required if no reader may skip it. That excludes records before the log start, records superseded by key
+ * in a compacted topic, and records that may have been aborted.
  */
 import { none } from './columns.ts';
 import { collectOffsets, type KnownOffsets } from './known-offsets.ts';

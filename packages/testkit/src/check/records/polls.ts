@@ -1,6 +1,6 @@
 /**
- * The order of polls: from one assignment to the next a process moves through a partition upwards and leaves nothing out (int-:
- * within one operation); and a transaction does not poll what it has itself sent.
+ * Checks the order of polls. Between assignments, a process must read a partition in increasing offset order without
+ * skipping records (the int- variants apply within one operation). A transaction must not poll its own writes.
  */
 import type { CheckContext } from './context.ts';
 import { describePoll, describeSend } from './describe.ts';
@@ -84,7 +84,7 @@ function comparePositions(
     const skipped = order.valuesBetween(last.offset, next.offset, skippedMax).map((value) => ledger.texts[value]);
     const more = count > skipped.length ? `, ... (${count})` : '';
     return {
-      text: `from ${last.offset} to ${next.offset} of ${name} a process passed over ${skipped.join(', ')}${more}`,
+      text: `from ${last.offset} to ${next.offset} of ${name} a process skipped ${skipped.join(', ')}${more}`,
       operations: operations(),
     };
   });

@@ -45,7 +45,11 @@ describe('a file of records', () => {
     ]) {
       const file = path.join(folder, 'bad');
       fs.writeFileSync(file, `\n${line}\n`);
-      assert.throws(() => [...readRecordFile(file)], { code: 'INVALID_REQUEST', message: /line 2 is no event/ }, line);
+      assert.throws(
+        () => [...readRecordFile(file)],
+        { code: 'INVALID_REQUEST', message: /line 2 is not a valid record history event/ },
+        line,
+      );
     }
   });
 });

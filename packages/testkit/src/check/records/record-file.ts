@@ -1,4 +1,4 @@
-/** Histories of records in files, a line per event: written and read piece by piece, so that their length does not matter. */
+/** Reads and writes record history files, one event per line. Both are streamed, so a history can have any length. */
 import * as fs from 'node:fs';
 import { StringDecoder } from 'node:string_decoder';
 import { DomainError } from '@fleetmq/shared';
@@ -53,7 +53,7 @@ function parseLines(lines: readonly string[], firstNumber: number): readonly Rec
     if (isRecordEvent(event)) return [event];
     throw new DomainError(
       'INVALID_REQUEST',
-      `line ${firstNumber + position} is no event of records: ${line.slice(0, 200)}`,
+      `line ${firstNumber + position} is not a valid record history event: ${line.slice(0, 200)}`,
     );
   });
 }

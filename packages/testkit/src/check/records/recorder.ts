@@ -1,4 +1,6 @@
-/** Notes what clients of records call and are told. Where the lines go, a file or memory, is the caller's. */
+/**
+ * Records the calls and responses of producers and consumers. The caller decides whether lines go to a file or memory.
+ */
 import type { Exemptions, RecordCalls, RecordEvent, RecordKind } from './events.ts';
 
 export interface RecorderOptions {

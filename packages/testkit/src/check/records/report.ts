@@ -1,4 +1,4 @@
-/** A verdict on records as lines for a terminal. */
+/** Formats the verdict on a record history for a terminal. */
 import type { RecordReport } from './check-records.ts';
 import type { Lag } from './lag.ts';
 

@@ -1,4 +1,4 @@
-/** Which values are exempt from which rule: see `Exemptions` and docs/internals/simulation.md, where each of these has its reason. */
+/** Decides which values are exempt from which rule. `Exemptions` and docs/internals/simulation.md give the reasons. */
 import { none } from './columns.ts';
 import type { Exemptions } from './events.ts';
 import type { Ledger, Partition } from './ledger.ts';

@@ -1,4 +1,7 @@
-/** The order of sends: what a process sends later to a partition lies at a higher offset (int-: within one operation). */
+/**
+ * Checks the order of sends: a process's later send to a partition must have a higher offset (the int- variants apply
+ * within one operation).
+ */
 import type { CheckContext } from './context.ts';
 import { describeSend } from './describe.ts';
 import type { Ledger } from './ledger.ts';
@@ -36,7 +39,7 @@ function compareSends({ ledger, findings, orders }: CheckContext, last: Sent, ne
   const [before, after] = [ledger.texts[last.value], ledger.texts[next.value]];
   if (next.offset <= last.offset) {
     findings.add(isInside ? 'int-nonmonotonic-send' : 'nonmonotonic-send', false, () => ({
-      text: `${after}, sent to ${name} after ${before}, lies at ${next.offset} and not above ${last.offset}`,
+      text: `${after}, sent to ${name} after ${before}, is at ${next.offset}, which is not above ${last.offset}`,
       operations: operations(),
     }));
     return;

@@ -1,6 +1,6 @@
 /**
- * Transactions of which a part counts: a reader of committed records has seen some of it, and nobody the rest. Only those are looked at whose
- * producer does not know how they have ended; of the others `lost-write` and `G1a` say the same.
+ * Finds torn transactions, of which a READ_COMMITTED reader saw some records and no reader saw the rest. Only
+ * transactions whose producer does not know the outcome are examined, because `lost-write` and `G1a` cover the others.
  */
 import type { CheckContext } from './context.ts';
 import { describePoll, describeSend } from './describe.ts';
@@ -21,7 +21,7 @@ export function checkTorn({ ledger, rules, findings }: CheckContext): void {
       const value = required as number;
       const focus = { partition: values.partition.at(seen), offset: values.readOffset.at(seen) };
       return {
-        text: `${ledger.texts[seen]} of a transaction was polled, ${ledger.texts[value]} never`,
+        text: `${ledger.texts[seen]} of a transaction was polled, but ${ledger.texts[value]} never was`,
         operations: [
           describeSend(ledger, value),
           describeSend(ledger, seen),

@@ -1,4 +1,7 @@
-/** What became of each value: lost, unseen, stored twice, read although it failed or was never sent; and offsets with two values. */
+/**
+ * Checks each value's fate (lost, unseen, duplicated, or read although it failed or was never sent), and finds offsets
+ * with two values.
+ */
 import { none } from './columns.ts';
 import type { CheckContext } from './context.ts';
 import { describePoll, describeSend } from './describe.ts';
@@ -85,7 +88,7 @@ function addDuplicate(
   offsets: readonly number[],
 ): void {
   findings.add('duplicate', false, () => ({
-    text: `${ledger.texts[value]} of ${partition.name} lies at ${offsets.join(' and ')}`,
+    text: `${ledger.texts[value]} of ${partition.name} is at ${offsets.join(' and ')}`,
     operations: evidenceOf(ledger, value),
   }));
 }
