@@ -18,6 +18,9 @@ test('a timer that is not due yet needs only the rest of its time', async () => 
 
 test('time does not go back, nor by halves', () => {
   for (const ms of [-1, 0.5, Number.NaN]) {
-    assert.throws(() => new ShiftedClock().advance(ms), { code: 'INVALID_REQUEST', message: `${ms} ms cannot pass` });
+    assert.throws(() => new ShiftedClock().advance(ms), {
+      code: 'INVALID_REQUEST',
+      message: `cannot advance the clock by ${ms} ms: expected a whole number of 0 or more`,
+    });
   }
 });
