@@ -17,13 +17,15 @@ COPY services/broker/package.json services/broker/
 COPY services/controller/package.json services/controller/
 COPY services/gateway/package.json services/gateway/
 COPY apps/cli/package.json apps/cli/
-# The workspace lists these too; their folders are not needed in the image.
+# The workspace lists these too; the image does not need their sources.
 COPY packages/testkit/package.json packages/testkit/
 COPY packages/simulator/package.json packages/simulator/
 COPY apps/demo/package.json apps/demo/
 COPY bench/package.json bench/
+COPY examples/package.json examples/
+COPY scripts/package.json scripts/
 COPY test/package.json test/
-RUN pnpm install --prod --frozen-lockfile \
+RUN npm pkg delete scripts.prepare && pnpm install --prod --frozen-lockfile \
       --filter @fleetmq/controller... --filter @fleetmq/broker... --filter @fleetmq/gateway... --filter @fleetmq/cli...
 COPY . /source
 RUN node /source/scripts/image-sources.ts /source /app
@@ -35,7 +37,7 @@ ENV NODE_OPTIONS=--max-semi-space-size=16 UV_THREADPOOL_SIZE=16
 WORKDIR /app
 COPY --from=build /app /app
 COPY deploy/healthcheck.mjs /app/deploy/healthcheck.mjs
-# The `node` user of the image has uid 1000; named volumes inherit the owner of the folder that they are mounted on.
+# The `node` user of the image has uid 1000; named volumes inherit the owner of the directory that they are mounted on.
 RUN mkdir /data && chown 1000:1000 /data && chmod 700 /data
 USER 1000:1000
 VOLUME /data

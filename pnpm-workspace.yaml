@@ -4,9 +4,14 @@ packages:
   - services/*
   - apps/*
   - bench
+  - examples
+  - scripts
   - test
 
-# Install scripts run only for these: node (picks its binary), zstd-napi (optional native codec), esbuild (browser test pages).
+# The tools are dependencies of scripts/, because `npm install git+URL` would download all those of the root package.
+publicHoistPattern: ["@biomejs/biome", "@bufbuild/buf", "@bufbuild/protoc-gen-es", esbuild, knip, node, typescript]
+
+# Install scripts run only for these: node (picks its binary), zstd-napi (optional native codec), esbuild.
 allowBuilds:
   node: true
   zstd-napi: true

@@ -4,7 +4,7 @@
  */
 import { cpSync, existsSync, globSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type EntryPoints, reachableFiles } from './reachable.ts';
+import { assetFiles, type Contents, reachableFiles } from './reachable.ts';
 
 const [source, target] = process.argv.slice(2);
 if (source === undefined || target === undefined) throw new Error('usage: node scripts/image-sources.ts SOURCE TARGET');
@@ -12,7 +12,8 @@ if (source === undefined || target === undefined) throw new Error('usage: node s
 for (const path of globSync(['*/package.json', '{packages,services,apps}/*/package.json'], { cwd: target })) {
   const [from, to] = [join(source, dirname(path)), join(target, dirname(path))];
   if (existsSync(join(to, 'node_modules'))) {
-    const manifest = JSON.parse(readFileSync(join(target, path), 'utf8')) as EntryPoints;
-    for (const file of reachableFiles(from, manifest)) cpSync(join(from, file), join(to, file));
+    const manifest = JSON.parse(readFileSync(join(target, path), 'utf8')) as Contents;
+    const files = [...reachableFiles(from, manifest), ...assetFiles(from, manifest)];
+    for (const file of files) cpSync(join(from, file), join(to, file));
   } else rmSync(to, { recursive: true });
 }

@@ -1,124 +1,100 @@
-/**
- * The packages as a registry takes them: JavaScript beside its declarations, without tests, and with exact versions of what they need. A client runs in
- * Node >= 22.18 (HTTP/2 requests with raw headers) and in browsers, everything else in Node >= 24. In the workspace the same packages run from their sources.
- */
-import { copyFileSync, existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+/** Lists the packages that users install, and packs them as npm archives: JavaScript and declarations, without tests. */
+import { execFileSync } from 'node:child_process';
+import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
 import { transform } from 'esbuild';
-import { type EntryPoints, reachableFiles, relativeSource } from './reachable.ts';
+import { publishedManifest, readManifest, type WorkspacePackage } from './package-manifest.ts';
+import { assetFiles, reachableFiles, relativeSource } from './reachable.ts';
 import { root } from './tools.ts';
 
-export interface WorkspacePackage {
-  readonly folder: string;
-  readonly manifest: Manifest;
-  /** Of Node, such as `22.18`. */
-  readonly oldestNode: string;
+interface PackOptions {
+  /** Omits what only a library needs: the CommonJS build, and the declarations, which `tsc -b` must otherwise have written. */
+  readonly cliOnly?: boolean;
 }
 
-interface Manifest extends EntryPoints {
-  readonly name: string;
-  readonly version: string;
-  readonly description?: string;
-  readonly dependencies?: Dependencies;
-  readonly optionalDependencies?: Dependencies;
-}
+/** These also get a CommonJS build, for Jest and other loaders that cannot `require()` an ES module. */
+const clientPackages = withDependencies('@fleetmq/client').map(({ manifest }) => manifest.name);
 
-type Dependencies = Readonly<Record<string, string>>;
-
-/** What people install, and the oldest Node that it runs in. The rest is what these need; the first of them that does counts. */
-const roots = { '@fleetmq/client': '22.18', '@fleetmq/testkit': '24', '@fleetmq/cli': '24' };
-/** Where `tsc -b` puts declarations, beside each of its projects. */
-const declarations = /(^|\/)dist\/types\//;
-
-/** All packages to publish. */
-export function publishedPackages(): WorkspacePackage[] {
-  const folders = globSync(['gen', 'packages/*', 'services/*', 'apps/*'], { cwd: root }).map((path) =>
-    join(root, path),
-  );
-  const all = new Map(folders.map((folder) => [readManifest(folder).name, folder]));
-  const found = new Map<string, WorkspacePackage>();
-  const visit = (name: string, oldestNode: string): void => {
-    const folder = all.get(name);
-    if (folder === undefined || found.has(name)) return;
-    const manifest = readManifest(folder);
-    found.set(name, { folder, manifest, oldestNode });
-    for (const needed of Object.keys(manifest.dependencies ?? {})) visit(needed, oldestNode);
-  };
-  for (const [name, oldestNode] of Object.entries(roots)) visit(name, oldestNode);
-  return [...found.values()];
-}
-
-/** Writes one package to `target`. The declarations have to be there (`tsc -b`). */
-export async function writePackage(entry: WorkspacePackage, target: string): Promise<void> {
-  const { folder, manifest } = entry;
-  const declarationOf = new Map(
-    globSync('{.,*}/dist/types/**/*.d.ts', { cwd: folder }).map((path) => [path.replace(declarations, '$1'), path]),
-  );
-  for (const file of reachableFiles(folder, manifest)) {
-    const path = file.slice(0, -'.ts'.length);
-    const source = join(folder, file);
-    const declaration = declarationOf.get(`${path}.d.ts`);
-    if (declaration === undefined) throw new Error(`${source} is shipped, but no tsconfig.json includes it`);
-    const { code } = await transform(readFileSync(source, 'utf8'), {
-      loader: 'ts',
-      target: 'node22',
-      sourcefile: path,
-    });
-    mkdirSync(dirname(join(target, path)), { recursive: true });
-    writeFileSync(join(target, `${path}.js`), toJavaScriptPaths(code));
-    writeFileSync(join(target, `${path}.d.ts`), toJavaScriptPaths(readFileSync(join(folder, declaration), 'utf8')));
+/** Returns the named packages and the workspace packages that they depend on. */
+export function withDependencies(...names: string[]): WorkspacePackage[] {
+  const all = globSync(['gen/package.json', '{packages,services,apps}/*/package.json'], { cwd: root })
+    .map((path) => join(root, dirname(path)))
+    .map((directory) => ({ directory, manifest: readManifest(directory) }));
+  const found = new Set(all.filter(({ manifest }) => names.includes(manifest.name)));
+  for (const { manifest } of found) {
+    for (const other of all) if (other.manifest.name in (manifest.dependencies ?? {})) found.add(other);
   }
-  writeFileSync(join(target, 'package.json'), `${JSON.stringify(publishedManifest(entry), null, 2)}\n`);
-  copyFileSync(join(root, 'LICENSE'), join(target, 'LICENSE'));
-  writeFileSync(join(target, 'README.md'), readmeOf(manifest));
+  return [...found];
 }
 
-/** Other files of the package, in imports and in `new URL('./thread.ts', import.meta.url)`. */
-function toJavaScriptPaths(code: string): string {
-  return code.replace(relativeSource, '$1$2.js$1');
+/** Writes one archive for each package into `target`, and returns their paths. */
+export async function pack(
+  packages: readonly WorkspacePackage[],
+  target: string,
+  options: PackOptions = {},
+): Promise<string[]> {
+  const scratch = mkdtempSync(join(tmpdir(), 'fleetmq-packages-'));
+  const stagedAt = ({ directory }: WorkspacePackage): string => join(scratch, basename(directory));
+  try {
+    await Promise.all(packages.map((entry) => writePackage(entry, stagedAt(entry), options)));
+    mkdirSync(target, { recursive: true });
+    const names = npm(target, 'pack', '--loglevel=error', '--json=false', ...packages.map(stagedAt));
+    return names.match(/^.+\.tgz$/gm)?.map((name) => join(target, name)) ?? [];
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
 }
 
-function publishedManifest({ folder, manifest, oldestNode }: WorkspacePackage): object {
-  const { name, version, exports, bin, dependencies, optionalDependencies } = manifest;
-  const entries = Object.entries(exports ?? {}).map(([key, path]) => {
-    const base = path.slice(0, -'.ts'.length);
-    return [key, { types: `${base}.d.ts`, default: `${base}.js` }];
-  });
-  const programs = Object.entries(bin ?? {}).map(([program, path]) => [program, path.replace(/\.ts$/, '.js')]);
-  return {
-    name,
-    version,
-    description: descriptionOf(manifest),
-    license: 'Apache-2.0',
-    type: 'module',
-    engines: { node: `>=${oldestNode}` },
-    sideEffects: false,
-    ...(entries.length > 0 && { exports: Object.fromEntries(entries) }),
-    ...(programs.length > 0 && { bin: Object.fromEntries(programs) }),
-    dependencies: exactVersions(folder, dependencies),
-    ...(optionalDependencies !== undefined && {
-      optionalDependencies: exactVersions(folder, optionalDependencies),
-    }),
+/** Runs npm in a directory and returns its stdout. */
+export function npm(cwd: string, ...args: string[]): string {
+  return execFileSync('npm', args, { cwd, encoding: 'utf8', shell: process.platform === 'win32' });
+}
+
+async function writePackage(entry: WorkspacePackage, target: string, { cliOnly = false }: PackOptions): Promise<void> {
+  const { directory, manifest } = entry;
+  const isDual = !cliOnly && clientPackages.includes(manifest.name);
+  const write = (path: string, text: string): void => {
+    mkdirSync(dirname(join(target, path)), { recursive: true });
+    writeFileSync(join(target, path), text);
   };
+  // `tsc -b` writes declarations to dist/types next to each tsconfig.json.
+  const declarations = new Map(
+    globSync('{.,*}/dist/types/**/*.d.ts', { cwd: directory }).map((path) => [
+      path.replace(/dist[\\/]types[\\/]/, '').replace(/\.d\.ts$/, '.ts'),
+      path,
+    ]),
+  );
+  for (const file of reachableFiles(directory, manifest)) {
+    const source = readFileSync(join(directory, file), 'utf8');
+    if (!file.endsWith('.ts')) {
+      write(file, withExtension(source, 'js'));
+      continue;
+    }
+    const declaration = declarations.get(file);
+    for (const [format, extension] of Object.entries(isDual ? { esm: 'js', cjs: 'cjs' } : { esm: 'js' })) {
+      const { code } = await transform(source, {
+        loader: 'ts',
+        target: 'node22',
+        sourcefile: file,
+        ...(format === 'cjs' && { format, platform: 'node' }),
+      });
+      write(file.replace(/ts$/, extension), withExtension(code, extension));
+      if (cliOnly) continue;
+      if (declaration === undefined)
+        throw new Error(`${join(directory, file)} ships, but no tsconfig.json includes it`);
+      const text = readFileSync(join(directory, declaration), 'utf8');
+      write(file.replace(/ts$/, `d.${extension.replace('js', 'ts')}`), withExtension(text, extension));
+    }
+  }
+  for (const file of assetFiles(directory, manifest)) cpSync(join(directory, file), join(target, file));
+  const contract = manifest.name === '@fleetmq/gen' ? globSync('proto/**/*.proto', { cwd: root }) : [];
+  for (const file of ['LICENSE', ...contract]) cpSync(join(root, file), join(target, file));
+  const published = publishedManifest(entry, isDual);
+  write('package.json', `${JSON.stringify(published, null, 2)}\n`);
+  write('README.md', `# ${manifest.name}\n\n${published.description}\n`);
 }
 
-/** As they are installed here. */
-function exactVersions(folder: string, dependencies: Dependencies = {}): Dependencies {
-  const versions = Object.entries(dependencies).map(([name, wanted]) => {
-    const installed = join(folder, 'node_modules', name);
-    return [name, existsSync(installed) ? readManifest(installed).version : wanted];
-  });
-  return Object.fromEntries(versions);
-}
-
-function readManifest(folder: string): Manifest {
-  return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
-}
-
-function descriptionOf({ name, description }: Manifest): string {
-  return description ?? `Part of FleetMQ, a distributed message log: ${name.slice('@fleetmq/'.length)}.`;
-}
-
-function readmeOf(manifest: Manifest): string {
-  return `# ${manifest.name}\n\n${descriptionOf(manifest)}\n`;
+function withExtension(code: string, extension: string): string {
+  return code.replace(relativeSource, (path) => path.replace(/ts(?=.$)/, extension));
 }

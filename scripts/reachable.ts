@@ -1,29 +1,45 @@
 /**
- * Finds the files that a package ships: those that its `exports` and `bin` reach through relative imports and worker
- * URLs. The published packages and the image contain nothing else. This file must run without dev dependencies.
+ * Decides which files a package ships, in its archive and in the image:
+ *
+ * - the sources that its `exports` and `bin` reach through quoted relative paths, such as an import or the
+ *   `new URL('./child.ts', import.meta.url)` of a worker or child process;
+ * - the assets that its `files` lists, which are copied unchanged.
+ *
+ * This file must run without dev dependencies.
  */
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 
-export interface EntryPoints {
+export interface Contents {
   readonly exports?: Readonly<Record<string, string>>;
   readonly bin?: Readonly<Record<string, string>>;
+  /** Directories, files or glob patterns. */
+  readonly files?: readonly string[];
 }
 
-/** A quoted relative path to a source file, as in an import or in `new URL('./thread.ts', import.meta.url)`. */
-export const relativeSource = /(["'])(\.{1,2}\/[^"'\n]+)\.ts\1/g;
+/** A quoted relative path to a source file. The groups are the quote, the path without its extension, and the extension. */
+export const relativeSource = /(["'])(\.{1,2}\/[^"'\n]+)(?<!\.d)\.(ts|mjs)\1/g;
 
-/** Returns the paths relative to the package's directory, sorted. */
-export function reachableFiles(directory: string, { exports, bin }: EntryPoints): string[] {
-  const entries = Object.values({ ...exports, ...bin }).flatMap((path) =>
-    globSync(path.replace('*', '**/*'), { cwd: directory }),
-  );
-  const found = new Set(entries.map((path) => normalize(path)));
+/** Returns the sources as sorted paths relative to the package's directory. */
+export function reachableFiles(directory: string, { exports, bin }: Contents): string[] {
+  // In `exports`, a star also matches slashes.
+  const patterns = Object.values({ ...exports, ...bin }).map((path) => path.replace('*', '**/*'));
+  const found = new Set(globSync(patterns, { cwd: directory }).map(normalize));
   // Iterating over a Set also visits the elements that are added meanwhile.
   for (const file of found) {
-    for (const [, , path] of readFileSync(join(directory, file), 'utf8').matchAll(relativeSource)) {
-      if (!path?.endsWith('.d')) found.add(join(dirname(file), `${path}.ts`));
+    for (const [, , path, extension] of readFileSync(join(directory, file), 'utf8').matchAll(relativeSource)) {
+      found.add(join(dirname(file), `${path}.${extension}`));
     }
   }
   return [...found].sort();
+}
+
+/** Returns the assets as paths relative to the package's directory. Throws if an entry of `files` matches nothing. */
+export function assetFiles(directory: string, { files = [] }: Contents): string[] {
+  return files.flatMap((pattern) => {
+    const matches = globSync([pattern, `${pattern}/**`], { cwd: directory });
+    const found = matches.filter((path) => statSync(join(directory, path)).isFile());
+    if (found.length === 0) throw new Error(`${directory}: "${pattern}" in "files" matches nothing; build it first`);
+    return found;
+  });
 }

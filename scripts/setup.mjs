@@ -1,8 +1,7 @@
 /**
- * Makes the workspace runnable: installs the dependencies when the record of the last install is out of date, and does
- * nothing otherwise. Plain JavaScript for Node 20 and newer, because it runs before anything is installed; it needs npm
- * (which ships with Node) and, on the first run, a package registry. It writes only to `node_modules` folders.
- * Everything else runs on the Node 24 that this install brings along (`nodeBinary`).
+ * Installs the workspace's dependencies if they changed since the last install. This is plain JavaScript for Node 20,
+ * because it runs before anything is installed. It needs npm and a package registry, and writes only to `node_modules`
+ * directories. Everything else runs on the Node 24 that it installs (`nodeBinary`).
  */
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -11,24 +10,27 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
-const PNPM = 'pnpm@12.21.0';
-const OLDEST_NODE = 20;
+export const pnpm = 'pnpm@12.21.0';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const stampPath = join(root, 'node_modules', '.fleetmq-setup-stamp');
 
 /** The Node 24 of this workspace. */
 export const nodeBinary = join(root, 'node_modules', 'node', 'bin', process.platform === 'win32' ? 'node.exe' : 'node');
 
-/** Where Node keeps compiled programs. */
+/** The directory of Node's compile cache. */
 export const compileCache = join(root, 'node_modules', '.cache', 'compiled');
 
-/** Installs if needed. Ends the process with a message and code 1 when the install fails. */
+export function requireSupportedNode() {
+  const { node } = process.versions;
+  if (parseInt(node, 10) < 20) fail(`Node ${node} is not supported; install Node 20 or later`);
+}
+
+/** Installs if needed. Exits with a message and code 1 if the install fails. */
 export async function setUp() {
-  const major = Number(process.versions.node.split('.')[0]);
-  if (major < OLDEST_NODE) fail(`Node ${OLDEST_NODE} or newer is needed to set up, this is ${process.version}.`);
+  requireSupportedNode();
   const stamp = currentStamp();
   if (existsSync(nodeBinary) && readIfThere(stampPath) === stamp) return;
-  process.stderr.write(`Installing dependencies with ${PNPM} (only when they change)...\n`);
+  process.stderr.write(`Installing dependencies with ${pnpm} (only when they change)...\n`);
   const ending = await install();
   if (ending.error !== undefined) {
     fail(`npx could not be started (${ending.error.message}). It comes with npm: install npm, then try again.`);
@@ -42,7 +44,7 @@ export async function setUp() {
 /** Resolves with how the install ended, `{ code, signal }` or `{ error }`. Its output goes to stderr as it comes. */
 function install() {
   // `--yes` keeps npx from asking; the package runs from npm's own cache, nothing is added to this folder.
-  const child = spawn('npx', ['--yes', PNPM, 'install', '--frozen-lockfile'], {
+  const child = spawn('npx', ['--yes', pnpm, 'install', '--frozen-lockfile'], {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],
     env: installEnvironment(),
@@ -57,8 +59,8 @@ function install() {
 }
 
 /**
- * Hides two things that look like trouble and are none: the long failure of the optional zstd addon where there is no
- * compiler (one line says it), and the engines of packages that run on the workspace's Node, not on the one that installs.
+ * Hides two harmless kinds of output: the build log of the optional zstd addon, which becomes one line, and engine
+ * warnings, which are about the Node that installs and not the one that runs the code.
  */
 function showLine(line) {
   if (/Unsupported engine|zstd-napi install\$/.test(line)) return;
@@ -82,14 +84,15 @@ function explain({ code, signal }) {
   ].join('\n');
 }
 
-/** pnpm asks before it rebuilds node_modules unless it runs unattended; npm's variables of an outer `npm run` would leak in. */
-function installEnvironment() {
-  const inherited = Object.entries(process.env).filter(([name]) => !/^npm_(package|lifecycle|command)/.test(name));
+/** Drops the variables that describe the outer npm command. `CI` stops pnpm from asking before it rebuilds node_modules. */
+export function installEnvironment() {
+  const outer = /^npm_(package|lifecycle|command|config_(global|location|omit|dry_run)$)/;
+  const inherited = Object.entries(process.env).filter(([name]) => !outer.test(name));
   return { ...Object.fromEntries(inherited), CI: process.env.CI ?? '1', npm_config_update_notifier: 'false' };
 }
 
 function currentStamp() {
-  const hash = createHash('sha256').update(`${PNPM} ${process.platform} ${process.arch}\n`);
+  const hash = createHash('sha256').update(`${pnpm} ${process.platform} ${process.arch}\n`);
   for (const file of ['pnpm-lock.yaml', 'pnpm-workspace.yaml', ...manifests()]) {
     hash.update(`${file}\n`).update(readFileSync(join(root, file)));
   }
@@ -97,7 +100,15 @@ function currentStamp() {
 }
 
 function manifests() {
-  const folders = ['.', 'gen', 'bench', 'test', ...['packages', 'services', 'apps'].flatMap(foldersIn)];
+  const folders = [
+    '.',
+    'gen',
+    'bench',
+    'examples',
+    'scripts',
+    'test',
+    ...['packages', 'services', 'apps'].flatMap(foldersIn),
+  ];
   return folders.map((folder) => join(folder, 'package.json')).filter((path) => existsSync(join(root, path)));
 }
 
@@ -113,7 +124,7 @@ function readIfThere(path) {
 }
 
 function fail(message) {
-  process.stderr.write(`\nsetup: ${message}\n`);
+  process.stderr.write(`setup: ${message}\n`);
   process.exit(1);
 }
 

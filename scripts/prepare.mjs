@@ -1,0 +1,64 @@
+/**
+ * The `prepare` script, which makes `npm install git+URL` work. npm clones the repository, runs this script, and installs
+ * the `files` of the root package.json. Node does not run TypeScript under node_modules, so this script builds the CLI's
+ * packages and installs them, with their dependencies, into dist/cli. It is plain JavaScript for Node 20.
+ */
+import { spawnSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, unlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { privateNode } from '../apps/cli/bin/node-runtime.mjs';
+import { installEnvironment, pnpm, requireSupportedNode } from './setup.mjs';
+
+const root = realpathSync(fileURLToPath(new URL('..', import.meta.url)));
+
+// `prepare` also runs after every `npm install` or `pnpm install`. Only when npm is about to pack is this an absolute path.
+if (/^(\/|\w:)/.test(process.env.npm_package_resolved ?? '')) {
+  requireSupportedNode();
+  try {
+    buildCli();
+    removeGlobalLink();
+  } catch (error) {
+    process.stderr.write(`fleetmq: ${error.message}\n`);
+    process.exitCode = 1;
+  }
+}
+
+/** Builds in a copy, because the partial install would break the node_modules of a developer who runs `npm pack`. */
+function buildCli() {
+  // If the launcher will need the private Node, this also downloads it ahead of the first command.
+  const node = parseInt(process.versions.node, 10) >= 24 ? process.execPath : privateNode();
+  const copy = mkdtempSync(join(tmpdir(), 'fleetmq-build-'));
+  const run = (command, args) => {
+    const shell = process.platform === 'win32' && command === 'npx';
+    const { status } = spawnSync(command, args, {
+      cwd: copy,
+      env: installEnvironment(),
+      stdio: ['ignore', 2, 2],
+      shell,
+    });
+    if (status !== 0) throw new Error(`the build failed in: ${command} ${args.join(' ')}`);
+  };
+  try {
+    const filter = (path) => !['.git', '.fleetmq', 'node_modules', 'dist'].includes(basename(path));
+    cpSync(root, copy, { recursive: true, filter });
+    const selection = ['--prod', '--filter', '@fleetmq/scripts', '--filter', '@fleetmq/cli...'];
+    run('npx', ['--yes', pnpm, 'install', '--frozen-lockfile', '--ignore-scripts', ...selection]);
+    run(node, ['scripts/package-cli.ts', join(root, 'dist', 'cli')]);
+  } finally {
+    rmSync(copy, { recursive: true, force: true });
+  }
+}
+
+/**
+ * With `--global`, npm passes that flag on to the install that it runs in its temporary clone, which links the clone into
+ * the global directory. npm would then unpack the package through the link and delete it together with the clone.
+ */
+function removeGlobalLink() {
+  const { npm_config_global_prefix: prefix = '', npm_package_name: name = '' } = process.env;
+  const target = join(prefix, process.platform === 'win32' ? '' : 'lib', 'node_modules', name);
+  if (!basename(root).startsWith('git-clone') || !existsSync(target) || realpathSync(target) !== root) return;
+  unlinkSync(target);
+  mkdirSync(target);
+}

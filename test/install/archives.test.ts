@@ -1,0 +1,77 @@
+/** The archives of `npm run package`, installed with npm and Node 20 into a project outside the checkout. */
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, test } from 'node:test';
+import { publint } from 'publint';
+import { formatMessage } from 'publint/utils';
+import { root, runTool } from '../../scripts/tools.ts';
+import { assertCommandWorks, Project } from './testing/user.ts';
+
+const project = new Project();
+const installed = join(project.directory, 'node_modules/@fleetmq');
+const archives = () => globSync(join(project.directory, 'archives/*.tgz'));
+
+before(async () => {
+  await project.run('"$NODE24" "$CLONE/scripts/package.ts" archives && npm install ./archives/*.tgz');
+  project.write(
+    'embedded.ts',
+    `import { codec } from '@fleetmq/client';
+     import { startFleet } from '@fleetmq/testkit';
+
+     await using fleet = await startFleet({ controllers: 1, brokers: 1, topics: { orders: { partitions: 3 } } });
+     await fleet.client.producer().send('orders', 'one coffee');
+     const consumer = fleet.client.consumer({ topic: 'orders', from: 'earliest', until: 'end', value: codec.string });
+     for await (const { value } of consumer) console.log(value);
+     // @ts-expect-error: this would compile if the types were missing.
+     export const wrong: number = fleet.url;`,
+  );
+});
+
+test('the command runs dev, produce and consume', () => assertCommandWorks(project, 'node_modules/.bin/fleetmq'));
+
+test('the test kit embeds a cluster', async () => {
+  assert.equal(await project.run('"$NODE24" embedded.ts'), 'one coffee\n');
+});
+
+test('that program and the README example pass the type check', async () => {
+  project.write('readme.ts', /```ts\n(.*?)```/s.exec(readFileSync(join(root, 'README.md'), 'utf8'))[1]);
+  const options =
+    '--noEmit --strict --skipLibCheck --module nodenext --target es2024 --lib es2024,esnext.disposable,dom';
+  const types = ['--types', 'node', '--typeRoots', join(root, 'test/node_modules/@types')];
+  const { code, output } = await runTool('tsc', [...options.split(' '), ...types, 'embedded.ts', 'readme.ts'], {
+    folder: project.directory,
+  });
+  assert.equal(code, 0, output);
+});
+
+test('they contain the .proto files and the worker entry points, but no tests and no simulator', () => {
+  const protos = (directory) => globSync('proto/**/*.proto', { cwd: directory }).sort();
+  assert.deepEqual(protos(join(installed, 'gen')), protos(root));
+  const shipped = globSync('**/*.js', { cwd: installed });
+  assert.ok(shipped.includes('testkit/src/hostile/worker.js'));
+  const unwanted = /\.test\.js$|^simulator|controller\/src\/testing\/(?!sim)|interaction/;
+  assert.deepEqual(
+    shipped.filter((path) => unwanted.test(path)),
+    [],
+  );
+});
+
+// The client's packages must work with every kind of module resolution. The others are ES modules only.
+for (const [name, profile] of Object.entries({ client: 'strict', testkit: 'esm-only' })) {
+  test(`the types of ${name} resolve (attw, ${profile})`, async () => {
+    const attw = '"$CLONE/test/node_modules/@arethetypeswrong/cli/dist/index.js"';
+    await project.run(`"$NODE24" ${attw} --profile ${profile} --no-definitely-typed archives/fleetmq-${name}-*.tgz`);
+  });
+}
+
+test('publint has no remarks', async () => {
+  assert.ok(archives().length > 10);
+  for (const archive of archives()) {
+    const { messages, pkg } = await publint({ pack: { tarball: new Uint8Array(readFileSync(archive)).buffer } });
+    assert.deepEqual(
+      messages.map((message) => `${pkg.name}: ${formatMessage(message, pkg)}`),
+      [],
+    );
+  }
+});

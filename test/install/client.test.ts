@@ -1,0 +1,89 @@
+/** The client alone, installed as the README says, in each of the ways that applications load it. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { type Fleet, startFleet } from '@fleetmq/testkit';
+import { build } from 'esbuild';
+import { pack, withDependencies } from '../../scripts/packages.ts';
+import { root, runTool } from '../../scripts/tools.ts';
+import { Project } from './testing/user.ts';
+
+const [project, withoutPackages] = [new Project(), new Project()];
+const codecs = ['none', 'lz4', 'snappy', 'zstd'];
+const roundTrips = codecs.map((codec) => `${codec} true\n`).join('');
+let fleet: Fleet;
+
+const program = (url) => `
+  (async () => {
+    const client = await connect({ url: '${url}' });
+    const value = 'a long and repetitive text '.repeat(5000);
+    for (const compression of ${JSON.stringify(codecs)}) {
+      const { offset } = await client.producer({ compression }).send('texts', value, { key: Buffer.from('key') });
+      const consumer = client.consumer({ topic: 'texts', from: offset, until: 'end', value: codec.string });
+      for await (const record of consumer) console.log(compression, record.value === value);
+    }
+    await client.close();
+  })();`;
+
+before(async () => {
+  const types = await runTool('tsc', ['-b', 'packages/client/tsconfig.node.json']);
+  assert.equal(types.code, 0, types.output);
+  await pack(withDependencies('@fleetmq/client'), join(project.directory, 'dist/packages'));
+  const [install] = /^npm install .*fleetmq-\{client.*/m.exec(readFileSync(join(root, 'README.md'), 'utf8'));
+  await project.run(install.replace('/path/to/fleetmq', '.'));
+  fleet = await startFleet({ controllers: 1, brokers: 1, topics: { texts: { partitions: 1 } } });
+  project.write('app.mjs', `import { codec, connect } from '@fleetmq/client/node';${program(fleet.url)}`);
+  project.write('app.cjs', `const { codec, connect } = require('@fleetmq/client/node');${program(fleet.url)}`);
+});
+after(() => fleet[Symbol.asyncDispose]());
+
+async function assertRoundTrips(where, args) {
+  assert.deepEqual(await where.attempt(`"$NODE24" ${args}`), { code: 0, stdout: roundTrips, stderr: '' });
+}
+
+async function bundle(format, where) {
+  const outfile = join(where.directory, format === 'esm' ? 'bundle.mjs' : 'bundle.cjs');
+  const entryPoints = [join(project.directory, 'app.mjs')];
+  const { warnings } = await build({ entryPoints, outfile, format, bundle: true, platform: 'node' });
+  assert.deepEqual(warnings, []);
+  return outfile;
+}
+
+test('import', () => assertRoundTrips(project, 'app.mjs'));
+
+test('require()', () => assertRoundTrips(project, 'app.cjs'));
+
+test('require() in a loader without ES modules', () =>
+  assertRoundTrips(project, '--no-experimental-require-module app.cjs'));
+
+test('require() and import share one copy', async () => {
+  const compare =
+    "import('@fleetmq/client').then(({ Client }) => console.log(Client === require('@fleetmq/client').Client))";
+  assert.equal(await project.run(`"$NODE24" -e "${compare}"`), 'true\n');
+});
+
+for (const format of ['esm', 'cjs']) {
+  test(`an esbuild bundle (${format}) without node_modules`, async () => {
+    await assertRoundTrips(withoutPackages, await bundle(format, withoutPackages));
+  });
+}
+
+test('jsdom', async () => {
+  await assertRoundTrips(project, `"$CLONE/test/install/testing/in-jsdom.ts" ${await bundle('cjs', project)}`);
+});
+
+test('the Node client does not load the server runtime', async () => {
+  project.write(
+    'probe.mjs',
+    `import { registerHooks } from 'node:module';
+     registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) });
+     await import('@fleetmq/client/node');`,
+  );
+  const loaded = (await project.run('"$NODE24" probe.mjs')).split('\n');
+  assert.ok(loaded.some((url) => url.endsWith('/runtime/lane/client.js')));
+  assert.deepEqual(
+    loaded.filter((url) => /\/(pino|zod|yaml|fastify)\/|node:sqlite|runtime\/(server|config|disk|ops)\//.test(url)),
+    [],
+  );
+});

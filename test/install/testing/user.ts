@@ -1,0 +1,90 @@
+/** A user who has Node 20 and npm, and works in an empty directory outside the checkout. npm's cache is reused. */
+import assert from 'node:assert/strict';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { after } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { privateNode } from '../../../apps/cli/bin/node-runtime.mjs';
+import { root } from '../../../scripts/tools.ts';
+
+const cache = join(root, 'node_modules', '.cache');
+const { npm_node_execpath: npmNode, npm_config_user_agent: agent = '', PATH = '' } = process.env;
+
+/** The Node that runs npm if it is Node 20, and a downloaded one otherwise. */
+const node20: string = npmNode && agent.includes('node/v20.') ? npmNode : privateNode('20.20.2', cache);
+
+const environment = {
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_(?!config_)|^NODE_ENV$/.test(name))),
+  PATH: [dirname(node20), ...PATH.split(delimiter).filter((path) => !path.includes('node_modules'))].join(delimiter),
+  XDG_CACHE_HOME: cache,
+  npm_config_prefer_offline: 'true',
+  npm_config_audit: 'false',
+};
+
+interface Result {
+  readonly code: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+export class Project {
+  readonly directory: string = mkdtempSync(join(tmpdir(), 'fleetmq-project-'));
+
+  constructor() {
+    after(() => rmSync(this.directory, { recursive: true, force: true }));
+    this.write('package.json', '{ "type": "module" }');
+  }
+
+  write(path: string, content: string): void {
+    writeFileSync(join(this.directory, path), content);
+  }
+
+  /** Starts a Bash command line. `$NODE24` is the workspace's Node, and `$CLONE` is the checkout. */
+  start(command: string): ChildProcess {
+    const env = { ...environment, NODE24: process.execPath, CLONE: root };
+    return spawn('bash', ['-c', command], { cwd: this.directory, env, stdio: ['ignore', 'pipe', 'pipe'] });
+  }
+
+  async attempt(command: string): Promise<Result> {
+    const child = this.start(command);
+    const [stdout, stderr, [code]] = await Promise.all([
+      text(child.stdout!),
+      text(child.stderr!),
+      once(child, 'close'),
+    ]);
+    return { code, stdout, stderr };
+  }
+
+  /** Returns the stdout of a command that must succeed. */
+  async run(command: string): Promise<string> {
+    const { code, stdout, stderr } = await this.attempt(command);
+    assert.equal(code, 0, `${command}\n${stdout}${stderr}`);
+    return stdout;
+  }
+}
+
+/** Runs `dev`, `produce` and `consume` with an installed command, then stops the cluster with SIGTERM. */
+export async function assertCommandWorks(project: Project, fleetmq: string): Promise<void> {
+  const dev = project.start(`exec ${fleetmq} dev --controllers 1 --brokers 1 --port 0 --quiet`);
+  const [errors, closed] = [text(dev.stderr!), once(dev, 'close')];
+  let output = '';
+  dev.stdout!.on('data', (chunk) => {
+    output += chunk;
+  });
+  try {
+    await waitFor('dev is ready', () => output.endsWith('\n') || dev.exitCode !== null, { timeoutMs: 120_000 });
+    if (dev.exitCode !== null) assert.fail(await errors);
+    const command = `FLEETMQ_URL=${JSON.parse(output).gateway.url} ${fleetmq}`;
+    await project.run(`${command} topic create greetings --partitions 1`);
+    await project.run(`echo hello | ${command} produce greetings --compression zstd`);
+    const consumed = await project.attempt(`${command} consume greetings --from earliest --until end --quiet`);
+    assert.deepEqual(consumed, { code: 0, stdout: 'hello\n', stderr: '' });
+  } finally {
+    dev.kill('SIGTERM');
+  }
+  assert.deepEqual([await closed, await errors], [[0, null], '']);
+}
