@@ -3,7 +3,6 @@
  * it live, over Connect and over gRPC-Web, from another origin than the gateway's (so CORS is part of the test).
  */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, test } from 'node:test';
@@ -12,21 +11,8 @@ import { connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { build } from 'esbuild';
-import { type Browser, chromium, type Page } from 'playwright-core';
-
-const executablePath = [process.env['CHROMIUM'], '/usr/bin/chromium', '/usr/bin/chromium-browser'].find(
-  (path) => path !== undefined && existsSync(path),
-);
-
-const chromiumFlags = [
-  '--no-sandbox',
-  '--disable-gpu',
-  '--disable-quic',
-  '--no-first-run',
-  '--disable-background-networking',
-  '--disable-component-update',
-  '--disable-sync',
-];
+import type { Browser, Page } from 'playwright-core';
+import { launchChromium, needsChromium } from './testing/chromium.ts';
 
 /** Serves a bundled page; returns its URL. */
 async function servePage(program: string): Promise<{ server: Server; url: string }> {
@@ -55,7 +41,7 @@ interface RoundTrip {
 
 type Driven = { page: { seen: string[] } & Record<string, (...args: unknown[]) => unknown> };
 
-describe('a page in Chromium', { skip: executablePath ? false : 'Chromium is not installed' }, () => {
+describe('a page in Chromium', needsChromium, () => {
   let fleet: TestFleet;
   let browser: Browser;
   let site: Awaited<ReturnType<typeof servePage>>;
@@ -65,7 +51,7 @@ describe('a page in Chromium', { skip: executablePath ? false : 'Chromium is not
     fleet = await startTestFleet({ controllers: 1, brokers: 1 });
     site = await servePage('./page.ts');
     clientSite = await servePage('./client-page.ts');
-    browser = await chromium.launch({ executablePath: executablePath as string, headless: true, args: chromiumFlags });
+    browser = await launchChromium();
   });
 
   after(async () => {

@@ -1,0 +1,110 @@
+/** Runs every program in examples/ as its README describes, against one cluster. */
+import assert from 'node:assert/strict';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { promisify } from 'node:util';
+import { codec } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { type Fleet, startFleet } from '@fleetmq/testkit';
+import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
+import { buf, hasCommand, pythonClient } from '../foreign/toolchains.ts';
+
+const examples = join(import.meta.dirname, '../../examples');
+// Installing the Python packages blocks the event loop, so it must happen before the cluster starts.
+const python = hasCommand('python3', '-m', 'pip', '--version') && pythonClient().command;
+let fleet: Fleet;
+let env: NodeJS.ProcessEnv;
+
+before(async () => {
+  const topics = { sales: { partitions: 1 }, greetings: { partitions: 3 } };
+  fleet = await startFleet({ controllers: 1, brokers: 1, topics });
+  await fleet.client.producer().send('greetings', 'hello from Node', { partition: 2 });
+  env = { ...process.env, FLEETMQ_URL: fleet.url, PORT: '0', GOFLAGS: '-buildvcs=false' };
+});
+after(() => fleet[Symbol.asyncDispose]());
+
+async function run(directory, command, ...args) {
+  const { stdout } = await promisify(execFile)(command, args, {
+    cwd: join(examples, directory),
+    env,
+    timeout: 240_000,
+  });
+  return stdout;
+}
+
+function start(t, file) {
+  const child = spawn(process.execPath, [file], { cwd: examples, env, stdio: ['ignore', 'pipe', 'inherit'] });
+  const program = { child, output: '', closed: once(child, 'close') };
+  child.stdout.on('data', (chunk) => {
+    program.output += chunk;
+  });
+  t.after(() => child.kill());
+  return program;
+}
+
+function read(topic, options) {
+  const consumer = fleet.client.consumer({ topic, from: 'earliest', until: 'end', value: codec.string, ...options });
+  return Array.fromAsync(consumer, ({ value }) => value);
+}
+
+test('two workers share the jobs, and the invalid job goes to the dead-letter topic', async (t) => {
+  const workers = [start(t, 'worker-group/worker.ts'), start(t, 'worker-group/worker.ts')];
+  const isBalanced = async () => {
+    const { members } = await fleet.client.admin.groups.describe('resizers');
+    return members.filter(({ assignment }) => assignment.length === 3).length === 2;
+  };
+  await waitFor('each worker has three partitions', isBalanced, {
+    retryErrors: true,
+    intervalMs: 100,
+    timeoutMs: 60_000,
+  });
+  await run('worker-group', process.execPath, 'enqueue.ts');
+  const resized = ({ output }) => output.match(/^resized .*/gm) ?? [];
+  await waitFor('the valid jobs are done', () => new Set(workers.flatMap(resized)).size === 19);
+  assert.deepEqual(await read('failed-jobs', { until: { count: 1 } }), ['{"photo":"photo-13.jpg","width":0}']);
+  for (const worker of workers) {
+    assert.notDeepEqual(resized(worker), []);
+    worker.child.kill('SIGINT');
+    assert.deepEqual(await worker.closed, [0, null]);
+  }
+});
+
+test('the pipeline writes each invoice once, despite a crash', async () => {
+  await fleet.client.producer().send(['coffee', 'tea'].map((value) => ({ topic: 'sales', value })));
+  await assert.rejects(run('exactly-once', process.execPath, 'pipeline.ts', '--crash'), { signal: 'SIGKILL' });
+  assert.equal(await run('exactly-once', process.execPath, 'pipeline.ts'), 'committed 2 invoices\n');
+  assert.deepEqual(await read('invoices'), ['invoice for coffee', 'invoice for tea']);
+  assert.equal((await read('invoices', { isolation: 'uncommitted' })).length, 4);
+});
+
+test('a chat message reaches another tab as text, over gRPC-Web', needsChromium, async (t) => {
+  const server = start(t, 'browser/serve.ts');
+  const [url] = await waitFor('the page is served', () => /http:\S+(?=\n)/.exec(server.output));
+  await using browser = await launchChromium();
+  const [writer, reader] = [await browser.newPage(), await browser.newPage()];
+  for (const tab of [writer, reader]) await tab.goto(url);
+  await reader.getByText('Live').waitFor();
+  await writer.getByLabel('Message', { exact: true }).fill('<i>hello</i>');
+  const [request] = await Promise.all([writer.waitForRequest(/Produce/), writer.getByText('Send').click()]);
+  assert.match(request.headers()['content-type'], /grpc-web/);
+  assert.match(await reader.getByRole('listitem').textContent(), /^Ada .* offset 0<i>hello<\/i>$/);
+});
+
+async function assertGreets(language, runExample) {
+  const [wrote, ...lines] = (await runExample).trimEnd().split('\n');
+  assert.match(wrote, /^wrote offset \d+$/);
+  assert.ok(lines.includes(`read hello from ${language}`));
+  const stored = (await read('greetings')).map((value) => `read ${value}`);
+  assert.deepEqual(lines.sort(), stored.sort());
+}
+
+test('Python', { skip: !python && 'pip is not installed' }, async () => {
+  await assertGreets('Python', run('python', python, 'main.py'));
+});
+
+test('Go', { skip: !hasCommand('go', 'version') && 'Go is not installed' }, async () => {
+  await run('go', buf, 'generate');
+  await assertGreets('Go', run('go', 'go', 'run', '.'));
+});
