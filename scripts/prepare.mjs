@@ -6,15 +6,17 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, unlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, isAbsolute, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { privateNode } from '../apps/cli/bin/node-runtime.mjs';
-import { installEnvironment, pnpm, requireSupportedNode } from './setup.mjs';
+import { installEnvironment, pnpm, requireSupportedNode, setUp } from './setup.mjs';
 
 const root = realpathSync(fileURLToPath(new URL('..', import.meta.url)));
+const isTemporaryClone = basename(root).startsWith('git-clone');
+const { npm_package_resolved: resolved = '', npm_command: command, npm_config_user_agent: agent = '' } = process.env;
 
-// `prepare` also runs after every `npm install` or `pnpm install`. Only when npm is about to pack is this an absolute path.
-if (/^(\/|\w:)/.test(process.env.npm_package_resolved ?? '')) {
+// npm sets an absolute path only when it is about to pack this directory.
+if (isAbsolute(resolved)) {
   requireSupportedNode();
   try {
     buildCli();
@@ -23,6 +25,9 @@ if (/^(\/|\w:)/.test(process.env.npm_package_resolved ?? '')) {
     process.stderr.write(`fleetmq: ${error.message}\n`);
     process.exitCode = 1;
   }
+} else if (command === 'install' && agent.startsWith('npm/') && !isTemporaryClone) {
+  // A plain `npm install` in a developer's clone.
+  await setUp();
 }
 
 /** Builds in a copy, because the partial install would break the node_modules of a developer who runs `npm pack`. */
@@ -30,15 +35,15 @@ function buildCli() {
   // If the launcher will need the private Node, this also downloads it ahead of the first command.
   const node = parseInt(process.versions.node, 10) >= 24 ? process.execPath : privateNode();
   const copy = mkdtempSync(join(tmpdir(), 'fleetmq-build-'));
-  const run = (command, args) => {
-    const shell = process.platform === 'win32' && command === 'npx';
-    const { status } = spawnSync(command, args, {
+  const run = (program, args) => {
+    const shell = process.platform === 'win32' && program === 'npx';
+    const { status } = spawnSync(program, args, {
       cwd: copy,
       env: installEnvironment(),
       stdio: ['ignore', 2, 2],
       shell,
     });
-    if (status !== 0) throw new Error(`the build failed in: ${command} ${args.join(' ')}`);
+    if (status !== 0) throw new Error(`the build failed in: ${program} ${args.join(' ')}`);
   };
   try {
     const filter = (path) => !['.git', '.fleetmq', 'node_modules', 'dist'].includes(basename(path));
@@ -58,7 +63,7 @@ function buildCli() {
 function removeGlobalLink() {
   const { npm_config_global_prefix: prefix = '', npm_package_name: name = '' } = process.env;
   const target = join(prefix, process.platform === 'win32' ? '' : 'lib', 'node_modules', name);
-  if (!basename(root).startsWith('git-clone') || !existsSync(target) || realpathSync(target) !== root) return;
+  if (!isTemporaryClone || !existsSync(target) || realpathSync(target) !== root) return;
   unlinkSync(target);
   mkdirSync(target);
 }

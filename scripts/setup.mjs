@@ -5,7 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -31,6 +31,8 @@ export async function setUp() {
   const stamp = currentStamp();
   if (existsSync(nodeBinary) && readIfThere(stampPath) === stamp) return;
   process.stderr.write(`Installing dependencies with ${pnpm} (only when they change)...\n`);
+  // `npm install` removes the links to the tools, and pnpm restores them only in a new node_modules.
+  if (!existsSync(nodeBinary)) rmSync(join(root, 'node_modules'), { recursive: true, force: true });
   const ending = await install();
   if (ending.error !== undefined) {
     fail(`npx could not be started (${ending.error.message}). It comes with npm: install npm, then try again.`);
