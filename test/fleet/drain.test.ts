@@ -46,7 +46,7 @@ test('a broker that a partition moves to is not emptied, and the partition is na
   const id = await startMove('coming', [1], [2]);
   await assert.rejects(drain(2, '--move-replicas'), {
     code: 1,
-    stderr: new RegExp(`^error REASSIGNMENT_IN_PROGRESS: .*reassignment ${id} moves coming-0 to broker 2`),
+    stderr: new RegExp(`^error REASSIGNMENT_IN_PROGRESS: .*reassignment ${id} is moving coming-0 to it`),
   });
   await admin.reassignments.cancel(id);
   await admin.deleteTopic('coming');

@@ -51,7 +51,7 @@ export function findInBatch(
   return undefined;
 }
 
-/** Brokers store compressed batches without a look at their records, so there may be some that nobody can inflate. */
+/** A log written by release 0.1.0 can contain compressed batches that nobody can decompress. */
 function openIfPossible(batch: Uint8Array, codecs: Codecs): OpenBatch | undefined {
   try {
     return openBatch(batch, { codecs });

@@ -84,6 +84,7 @@ function inflateUnlessUnreadable(
     if (!isDomainError(error)) throw error;
     if (!isFirst) return undefined;
     const { baseOffset, endOffset } = cursor.trailer;
+    // The client parses both offsets from this text to build its UnreadableBatchError.
     const text = `cannot read offsets ${baseOffset} to ${endOffset - 1}: ${error.message}; to skip them, resume from offset ${endOffset}`;
     throw new DomainError(error.code, text, { cause: error });
   }

@@ -20,7 +20,7 @@ const told: Readonly<Record<string, string>> = {
   "resetting the log at the leader's request": 'followers begun anew',
 };
 
-const damage: readonly unknown[] = ['log failed', 'a log that nobody was reading is damaged'];
+const damage: readonly unknown[] = ['log failed', 'the scrubber found a corrupt log'];
 
 /** `excused`: codes of failures that are right, since disks were made to fail. They are counted. */
 export function readBrokerLogs(logFolder: string, excused: readonly ErrorName[]): BrokerLogs {

@@ -111,7 +111,7 @@ export class Scrubber {
     // The log was cut, or closed, behind its back.
     if (error.code === 'OFFSET_OUT_OF_RANGE' || error.code === 'SHUTTING_DOWN') return;
     const { logger, onDamage } = this.#options;
-    logger.error({ partition: replica.name, offset, error }, 'a log that nobody was reading is damaged');
+    logger.error({ partition: replica.name, offset, error }, 'the scrubber found a corrupt log');
     onDamage();
     replica.onReadFailure(error);
   }
