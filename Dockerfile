@@ -5,6 +5,7 @@ WORKDIR /app
 RUN npm install --global --silent pnpm@12.21.0
 COPY package.json pnpm-workspace.yaml pnpm-lock.yaml ./
 COPY gen/package.json gen/
+COPY packages/certificates/package.json packages/certificates/
 COPY packages/client/package.json packages/client/
 COPY packages/coordinator/package.json packages/coordinator/
 COPY packages/log/package.json packages/log/

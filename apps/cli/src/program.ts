@@ -7,6 +7,7 @@
 import { Command, CommanderError } from 'commander';
 import { describeFailure, exitCode, formatFailure, UsageError } from './failure.ts';
 import { addBroker } from './grammar/broker.ts';
+import { addCerts } from './grammar/certs.ts';
 import { addCluster } from './grammar/cluster.ts';
 import { addCompletion } from './grammar/completion.ts';
 import { addConsume } from './grammar/consume.ts';
@@ -31,6 +32,7 @@ const groups = [
   addBroker,
   addPartition,
   addController,
+  addCerts,
   addDev,
   addCompletion,
 ];

@@ -4,6 +4,7 @@ export type { Origin } from './config/config-sources.ts';
 export { listenerLimitsOf, listenerSettings } from './config/listener-settings.ts';
 export {
   type ControllerSecuritySettings,
+  checkOidcSettings,
   controllerSecuritySettings,
   requireOpenMode,
   type SecuritySettings,
@@ -73,3 +74,4 @@ export { type ConnectParts, connectHandler } from './server/rpc-server-connect.t
 export { defaultListenerLimits, type ListenerLimits, type NodeHandler } from './server/rpc-server-limits.ts';
 export { createSniffingServer, type SniffingServer, type SniffingServerOptions } from './server/rpc-server-listener.ts';
 export * from './server/tls.ts';
+export { openTransportSecurity, type TransportSecurity } from './server/transport-security.ts';

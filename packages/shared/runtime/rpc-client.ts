@@ -16,6 +16,8 @@ export interface RpcPoolOptions extends Omit<LaneTransportOptions, 'baseUrl'> {
   readonly idleMs?: number;
   /** How often idle transports are looked for. Default 30 s. */
   readonly checkMs?: number;
+  /** Uses TLS for `http://` addresses too. Default false. */
+  readonly forceTls?: boolean;
 }
 
 export interface RpcPool extends AsyncDisposable {
@@ -33,7 +35,7 @@ interface Entry {
 }
 
 export function createRpcPool(options: RpcPoolOptions = {}): RpcPool {
-  const { transportsMax = 1_000, idleMs = 300_000, checkMs = 30_000, ...transportOptions } = options;
+  const { transportsMax = 1_000, idleMs = 300_000, checkMs = 30_000, forceTls = false, ...transportOptions } = options;
   const entries = new Map<string, Entry>();
   const closing = new Set<Promise<void>>();
   let isClosed = false;
@@ -77,7 +79,8 @@ export function createRpcPool(options: RpcPoolOptions = {}): RpcPool {
       let entry = entries.get(baseUrl);
       if (entry === undefined) {
         if (entries.size >= transportsMax) makeRoom();
-        entry = { transport: createLaneTransport({ ...transportOptions, baseUrl }), usedAtMs: 0 };
+        const url = forceTls ? baseUrl.replace(/^http:/i, 'https:') : baseUrl;
+        entry = { transport: createLaneTransport({ ...transportOptions, baseUrl: url }), usedAtMs: 0 };
         entries.set(baseUrl, entry);
       }
       entry.usedAtMs = performance.now();

@@ -5,15 +5,18 @@
  */
 import * as fs from 'node:fs';
 import * as os from 'node:os';
-import * as path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Client, connect } from '@fleetmq/client/node';
+import { prepareLocalSecurity } from '@fleetmq/certificates';
+import type { Client } from '@fleetmq/client/node';
 import {
   type FleetProcesses,
   type FleetProcessesOptions,
   type FleetRole,
+  fleetSize,
   startFleetProcesses,
 } from '@fleetmq/shared/runtime/fleet';
+import { connectAdministrator, type FleetSecurity, fleetSecurityOf, type Secured } from './security.ts';
+import { temporaryFolder } from './temporary-folder.ts';
 import { waitForActiveBrokers } from './waiting.ts';
 
 /** The options of `startTestFleet`. `flags` adds command-line flags by role, and `onStarted` receives each new process. */
@@ -24,6 +27,11 @@ export interface TestFleetOptions extends Pick<FleetProcessesOptions, 'flags' | 
   readonly brokers?: number;
   /** Whether to start a gateway. Without one, `client` connects to the brokers. Default: true. */
   readonly gateway?: boolean;
+  /**
+   * Runs the cluster in secured mode, with its own CA and an administrator; see `security`. `client` is logged in as the
+   * administrator. Default: false.
+   */
+  readonly secure?: boolean;
   /**
    * The directory for the nodes' data and logs, which is kept afterward. Default: a temporary directory that is removed
    * with the cluster, unless the FLEETMQ_KEEP_DATA environment variable is set.
@@ -51,6 +59,8 @@ export interface TestFleet extends AsyncDisposable {
   readonly brokers: readonly string[];
   /** A client that is connected to the gateway, or to the brokers if there is none. It is closed with the cluster. */
   readonly client: Client;
+  /** The CA and the administrator of a cluster that was started with `secure: true`. */
+  readonly security: FleetSecurity | undefined;
   /**
    * Resolves when exactly `count` brokers are in service.
    *
@@ -72,16 +82,21 @@ const memoryFolderBytesMin = 1024 ** 3;
  * await using fleet = await startTestFleet({ controllers: 1, brokers: 1 });
  * await fleet.client.admin.createTopic('orders');
  */
+export function startTestFleet(options: TestFleetOptions & { readonly secure: true }): Promise<TestFleet & Secured>;
+export function startTestFleet(options?: TestFleetOptions): Promise<TestFleet>;
 export async function startTestFleet(options: TestFleetOptions = {}): Promise<TestFleet> {
   await using stack = new AsyncDisposableStack();
   const { controllers = 3, brokers = 3, gateway = true, startTimeoutMs = 60_000 } = options;
   const dataFolder = options.dataFolder ?? temporaryFolder(stack, options.inMemory ? memoryFolder() : os.tmpdir());
+  const files = options.secure ? await prepareLocalSecurity(dataFolder, fleetSize(options)) : undefined;
+  const security = files && fleetSecurityOf(files);
   const processes = stack.use(
     await startFleetProcesses({
       controllers,
       brokers,
       gateway,
       dataFolder,
+      security: files,
       entryPoint: mainOf,
       startTimeoutMs,
       ...(options.flags !== undefined && { flags: options.flags }),
@@ -89,7 +104,9 @@ export async function startTestFleet(options: TestFleetOptions = {}): Promise<Te
     }),
   );
   const entrance = gateway ? { url: processes.url } : { brokers: processes.brokerAddresses };
-  const client = stack.use(await connect({ ...entrance, timeoutMs: startTimeoutMs, clientId: 'testkit' }));
+  const client = stack.use(
+    await connectAdministrator({ ...entrance, timeoutMs: startTimeoutMs, clientId: 'testkit' }, security),
+  );
   await waitForActiveBrokers(client, brokers, startTimeoutMs);
   const owned = stack.move();
   return {
@@ -97,6 +114,7 @@ export async function startTestFleet(options: TestFleetOptions = {}): Promise<Te
     url: processes.url,
     brokers: processes.brokerAddresses,
     client,
+    security,
     waitForActiveBrokers: (count, timeoutMs = 30_000) => waitForActiveBrokers(client, count, timeoutMs),
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
   };
@@ -113,12 +131,4 @@ function memoryFolder(): string {
   if (!fs.existsSync(folder)) return os.tmpdir();
   const { bavail, bsize } = fs.statfsSync(folder);
   return bavail * bsize >= memoryFolderBytesMin ? folder : os.tmpdir();
-}
-
-function temporaryFolder(stack: AsyncDisposableStack, parent: string): string {
-  const folder = fs.mkdtempSync(path.join(parent, 'fleetmq-'));
-  if (process.env['FLEETMQ_KEEP_DATA'] === undefined) {
-    stack.defer(() => fs.rmSync(folder, { recursive: true, force: true }));
-  }
-  return folder;
 }

@@ -20,8 +20,8 @@ import {
 } from '@fleetmq/shared';
 import {
   addProcessMetrics,
+  checkOidcSettings,
   createHealthState,
-  createRpcPool,
   type DataFolder,
   type HealthState,
   internalLimits,
@@ -33,12 +33,11 @@ import {
   nodeTimers,
   observeCalls,
   openDataFolder,
+  openTransportSecurity,
   Readiness,
   type RpcServer,
-  type RpcServerOptions,
-  requireOpenMode,
   startOps,
-  startRpcServer,
+  type TransportSecurity,
 } from '@fleetmq/shared/runtime';
 import type { BrokerConfig } from './config.ts';
 import { brokerRoutes, serverVersion } from './rpc/routes.ts';
@@ -85,16 +84,18 @@ export interface Broker extends AsyncDisposable {
 /** Of connections to controllers and other brokers: one without a sign of life under open calls is closed after both. */
 const keepalive = { intervalMs: 2_000, timeoutMs: 2_000 };
 
-/** Resolves when the broker is in service. Rejects with INVALID_CONFIG, UNIMPLEMENTED, WRONG_CLUSTER, DUPLICATE_REQUEST ... */
+/** Resolves when the broker is in service. Rejects with INVALID_CONFIG, WRONG_CLUSTER, DUPLICATE_REQUEST ... */
 export async function createBroker(config: BrokerConfig, overrides: Partial<BrokerPorts> = {}): Promise<Broker> {
   checkConfig(config);
   const ports: BrokerPorts = { ...nodePorts(), ...overrides };
   const { logger } = ports;
   await using opened = new AsyncDisposableStack();
 
+  const self = { role: 'broker', id: config.node.id, host: advertisedHost(config, 'internal') } as const;
+  const security = opened.use(await openTransportSecurity({ settings: config.security, node: self, logger }));
   const watching = await openWatching(config, opened);
   const folder = await openFolder(config, ports, opened);
-  const pool = opened.use(createRpcPool({ keepalive }));
+  const pool = opened.use(security.createPool({ keepalive }));
   const waitingMax = config.limits['inflations-waiting'];
   const inflater = opened.use(new Inflater({ limits: defaultInflationLimits, waitingMax, logger }));
   const node = opened.use(
@@ -108,7 +109,7 @@ export async function createBroker(config: BrokerConfig, overrides: Partial<Brok
       listener: watching.service,
     }),
   );
-  const servers = await openListeners(config, ports, watching, node, opened);
+  const servers = await openListeners(config, ports, security, watching, node, opened);
   const listeners = { client: placeOf(servers.client), internal: placeOf(servers.internal) };
 
   await node.start(advertisedEndpoints(config, listeners), ports.stopping);
@@ -176,6 +177,7 @@ async function openFolder(
 async function openListeners(
   config: BrokerConfig,
   { logger }: BrokerPorts,
+  security: TransportSecurity,
   { registry, health, service }: Watching,
   node: BrokerNode,
   opened: AsyncDisposableStack,
@@ -184,10 +186,10 @@ async function openListeners(
   service.serves(['', ...client.map((routes) => routes.service.typeName)]);
   const shared = { health, logger, buffers: node.buffers, reflection: true, onCall: observeCalls(registry) };
   const limits = { ...listenerLimitsOf(config.limits), drainMs: drainCallsMs };
-  const open = async (options: RpcServerOptions): Promise<RpcServer> => opened.use(await startRpcServer(options));
+  const open: TransportSecurity['listen'] = async (...options) => opened.use(await security.listen(...options));
   return {
-    client: await open({ ...shared, listen: config.listen.client, services: client, limits }),
-    internal: await open({
+    client: await open('client', { ...shared, listen: config.listen.client, services: client, limits }),
+    internal: await open('internal', {
       ...shared,
       listen: config.listen.internal,
       services: brokerRoutes(node, 'internal'),
@@ -201,7 +203,7 @@ function placeOf({ address: { host, port } }: RpcServer): ListenerAddress {
 }
 
 function checkConfig(config: BrokerConfig): void {
-  requireOpenMode(config.security);
+  checkOidcSettings(config.security);
   for (const listener of ['client', 'internal'] as const) assertReachable(config, listener);
   const { limits, groups } = config;
   if (groups['heartbeat-ms'] * 3 > groups['session-timeout-ms']) {
@@ -219,11 +221,15 @@ function checkConfig(config: BrokerConfig): void {
 }
 
 /** On another machine the address that means "all of mine" is another one. */
-function assertReachable({ advertise, listen }: BrokerConfig, listener: keyof Listeners): void {
-  const host = advertise[listener].host ?? listen[listener].host;
+function assertReachable(config: BrokerConfig, listener: keyof Listeners): void {
+  const host = advertisedHost(config, listener);
   if (host !== '0.0.0.0' && host !== '::') return;
   const text = `other machines cannot reach this broker at ${host}: set advertise.${listener}.host to a name or address of this machine`;
   throw new DomainError('INVALID_CONFIG', text);
+}
+
+function advertisedHost({ advertise, listen }: BrokerConfig, listener: keyof Listeners): string {
+  return advertise[listener].host ?? listen[listener].host;
 }
 
 function nodePorts(): BrokerPorts {
@@ -249,9 +255,11 @@ function allocate(length: number): Uint8Array {
 const drainCallsMs = 5_000;
 
 /** The listeners as others reach them. */
-function advertisedEndpoints({ advertise }: BrokerConfig, listeners: Listeners): EndpointImage[] {
-  return (['client', 'internal'] as const).map((listener) => {
-    const { host, port } = listeners[listener];
-    return { listener, host: advertise[listener].host ?? host, port: advertise[listener].port ?? port, tls: false };
-  });
+function advertisedEndpoints(config: BrokerConfig, listeners: Listeners): EndpointImage[] {
+  return (['client', 'internal'] as const).map((listener) => ({
+    listener,
+    host: advertisedHost(config, listener),
+    port: config.advertise[listener].port ?? listeners[listener].port,
+    tls: config.security.mode === 'secured',
+  }));
 }

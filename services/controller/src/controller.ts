@@ -23,16 +23,17 @@ import {
   nodeTimers,
   observeCalls,
   openDataFolder,
+  openTransportSecurity,
   Readiness,
-  requireOpenMode,
   startOps,
-  startRpcServer,
+  type TransportSecurity,
 } from '@fleetmq/shared/runtime';
 import type { ControllerConfig } from './config.ts';
 import { type PartitionHealth, partitionHealth } from './domain/partition-health.ts';
 import { parsePeers } from './domain/peers.ts';
 import { controllerRoutes } from './rpc/routes.ts';
 import { type ControllerNode, createNode } from './shell/node.ts';
+import { authorityOf } from './shell/node-members.ts';
 import type { NodeState } from './shell/quorum/member-status.ts';
 import type { Failpoints } from './shell/raft/failpoint.ts';
 
@@ -83,6 +84,9 @@ export async function createController(
   const peers = new Map(parsePeers(config.quorum.peers, config.node.id, config.quorum.join));
   await using opened = new AsyncDisposableStack();
 
+  const self = { role: 'controller', id: config.node.id, host: peers.get(config.node.id)?.host } as const;
+  const security = opened.use(await openTransportSecurity({ settings: config.security, node: self, logger }));
+  const transportAt = openPool(config, security, opened);
   const folder = opened.use(
     await openDataFolder({
       path: config.data.folder,
@@ -92,7 +96,7 @@ export async function createController(
       disk: ports.disk,
     }),
   );
-  const node = opened.use(await createNode(config, folder, peers, { ...ports, checksum: nodeChecksum }));
+  const node = opened.use(await createNode(config, folder, peers, { ...ports, checksum: nodeChecksum, transportAt }));
 
   const metrics = new MetricsRegistry();
   opened.use(addProcessMetrics(metrics, { service: 'controller', version }));
@@ -102,7 +106,7 @@ export async function createController(
   const health = createHealthState();
   const stopping = new AbortController();
   const routes = controllerRoutes(node, config, stopping.signal);
-  const server = await startRpcServer({
+  const server = await security.listen('internal', {
     listen: config.listen.internal,
     services: routes,
     limits: { ...internalLimits, drainMs: 2_000 },
@@ -155,6 +159,15 @@ export async function createController(
   };
 }
 
+/** Connections to the other controllers. */
+function openPool({ raft }: ControllerConfig, security: TransportSecurity, opened: AsyncDisposableStack) {
+  const electionTimeoutMs = raft['election-timeout-ms'];
+  // After a network partition, reconnecting is faster than waiting for the old connection, and an election may depend on it.
+  const keepalive = { intervalMs: Math.max(100, electionTimeoutMs / 2), timeoutMs: Math.max(500, electionTimeoutMs) };
+  const pool = opened.use(security.createPool({ connectTimeoutMs: electionTimeoutMs, keepalive }));
+  return (address: ListenerAddress) => pool.get(`http://${authorityOf(address)}`);
+}
+
 function nodePorts(logger: Logger): ControllerPorts {
   return {
     clock: nodeClock,
@@ -166,7 +179,6 @@ function nodePorts(logger: Logger): ControllerPorts {
 }
 
 function checkConfig(config: ControllerConfig): void {
-  requireOpenMode(config.security);
   const { raft, broker } = config;
   if (raft['heartbeat-ms'] * 2 > raft['election-timeout-ms']) {
     throw new DomainError(

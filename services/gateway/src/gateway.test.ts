@@ -251,7 +251,7 @@ describe('the configuration of a gateway', () => {
       ...changes,
     });
   const cases: readonly (readonly [string, Record<string, unknown>, string])[] = [
-    ['the secured mode', { security: { mode: 'secured' } }, 'UNIMPLEMENTED'],
+    ['secured mode without certificates', { security: { mode: 'secured' } }, 'INVALID_CONFIG'],
     ['no address of a controller', { controllers: 'somewhere' }, 'INVALID_CONFIG'],
     ['an origin that is none', { cors: { origins: ['*'] } }, 'INVALID_CONFIG'],
     [

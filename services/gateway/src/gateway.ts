@@ -15,11 +15,10 @@ import {
 } from '@fleetmq/shared';
 import {
   addProcessMetrics,
+  checkOidcSettings,
   createHealthState,
-  createRpcPool,
   type HealthState,
   listenerLimitsOf,
-  loadTlsFiles,
   MetricsRegistry,
   nodeChecksum,
   nodeClock,
@@ -27,14 +26,13 @@ import {
   nodeTimers,
   observeAnswers,
   observeCalls,
+  openTransportSecurity,
   Readiness,
   type RpcServer,
-  requireOpenMode,
   type ServiceRoutes,
   startOps,
-  startRpcServer,
   type TlsFiles,
-  watchTlsFiles,
+  type TransportSecurity,
 } from '@fleetmq/shared/runtime';
 import type { GatewayConfig } from './config.ts';
 import { loopbackOrigins, originMatcher } from './domain/origins.ts';
@@ -71,11 +69,19 @@ export function nodePorts(logger: Logger): GatewayPorts {
   return { clock: nodeClock, timers: nodeTimers, random: nodeRandom, checksum: nodeChecksum, logger };
 }
 
-/** Opens the listeners. INVALID_CONFIG, and UNIMPLEMENTED for the secured mode. */
+/** Opens the listeners. Rejects with INVALID_CONFIG. */
 export async function createGateway(config: GatewayConfig, ports: GatewayPorts): Promise<Gateway> {
-  requireOpenMode(config.security);
+  checkOidcSettings(config.security);
   const { logger } = ports;
   await using stack = new AsyncDisposableStack();
+  const security = stack.use(
+    await openTransportSecurity({
+      settings: config.security,
+      node: { role: 'gateway' },
+      clientListener: clientListenerOf(config),
+      logger,
+    }),
+  );
 
   const metrics = new MetricsRegistry();
   stack.use(addProcessMetrics(metrics, { service: 'gateway', version: serverVersion }));
@@ -86,7 +92,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     idleBytesMax: config.limits['idle-buffer-bytes'],
     allocate: (length) => Buffer.allocUnsafeSlow(length),
   });
-  const { pool, subscriptionPool } = openPools(config, buffers, stack);
+  const { pool, subscriptionPool } = openPools(config, security, buffers, stack);
   const node = stack.use(
     createGatewayNode(config, {
       ...ports,
@@ -101,7 +107,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   const ops = stack.use(await startOps({ ...config.listen.ops, readiness, metrics }));
   observeAnswers(metrics, 'fleetmq_gateway', node.answers);
   const services = gatewayRoutes(node);
-  const options = { config, services, health, readiness, metrics, logger };
+  const options = { config, security, services, health, readiness, metrics, logger };
   const server = stack.use(await openClientListener(options, stack));
   stack.defer(() => {
     readiness.fail('running', 'stopping');
@@ -123,15 +129,20 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
 }
 
 /** Connections to brokers and controllers: for calls, and for subscriptions with their small buffers. */
-function openPools({ limits }: GatewayConfig, buffers: BufferPool, stack: AsyncDisposableStack) {
+function openPools(
+  { limits }: GatewayConfig,
+  security: TransportSecurity,
+  buffers: BufferPool,
+  stack: AsyncDisposableStack,
+) {
   const callsMax = limits['calls-per-broker'];
   const bufferBytes = limits['subscription-buffer-bytes'];
   const shared = { readMaxBytes: internalBytes, writeMaxBytes: internalBytes, callsMax };
   // A produce stream never has more under way than its window: its requests always fit the buffer.
   const sendBufferBytes = limits['stream-bytes'];
-  const pool = stack.use(createRpcPool({ limits: { ...shared, sendBufferBytes }, keepalive, buffers }));
+  const pool = stack.use(security.createPool({ limits: { ...shared, sendBufferBytes }, keepalive, buffers }));
   const subscriptionPool = stack.use(
-    createRpcPool({
+    security.createPool({
       // The window lets in as much as may wait; beside it there is only the message that the caller is to get next.
       limits: { ...shared, receiveBufferBytes: 0 },
       windows: { streamBytes: Math.max(65_535, bufferBytes) },
@@ -147,6 +158,7 @@ const internalBytes = 16 * 1024 * 1024;
 
 interface ClientListenerOptions {
   readonly config: GatewayConfig;
+  readonly security: TransportSecurity;
   readonly services: readonly ServiceRoutes[];
   readonly health: HealthState;
   readonly readiness: Readiness;
@@ -155,13 +167,11 @@ interface ClientListenerOptions {
 }
 
 async function openClientListener(options: ClientListenerOptions, stack: AsyncDisposableStack): Promise<RpcServer> {
-  const { config, services, health, readiness, metrics, logger } = options;
+  const { config, security, services, health, readiness, metrics, logger } = options;
   const { limits, listen } = config;
   const allowsOrigin = originMatcher(config.cors.origins ?? loopbackOrigins);
-  const tlsFiles = tlsFilesOf(config);
-  const server = await startRpcServer({
+  return await security.listen('client', {
     listen: { host: listen.client.host, port: listen.client.port },
-    tls: tlsFiles && (await loadTlsFiles(tlsFiles)),
     services,
     limits: {
       readMaxBytes: limits['message-bytes'],
@@ -181,17 +191,20 @@ async function openClientListener(options: ClientListenerOptions, stack: AsyncDi
       return stack.use(await createWeb(parts, web)).handler;
     },
   });
-  // Certificates are renewed every few weeks.
-  if (tlsFiles !== undefined) stack.use(watchTlsFiles(tlsFiles, (tls) => server.reloadTls(tls), { logger }));
-  return server;
 }
 
 /** Brokers and controllers are near: one that is gone without a word is found within seconds. */
 const keepalive = { intervalMs: 5_000, timeoutMs: 5_000 };
 
-function tlsFilesOf({ listen }: GatewayConfig): TlsFiles | undefined {
-  const { 'tls-cert': certFile, 'tls-key': keyFile } = listen.client;
-  if (certFile === undefined && keyFile === undefined) return undefined;
+function clientListenerOf({ listen }: GatewayConfig): TlsFiles | 'plaintext' | undefined {
+  const { 'tls-cert': certFile, 'tls-key': keyFile, plaintext } = listen.client;
+  if (certFile === undefined && keyFile === undefined) return plaintext ? 'plaintext' : undefined;
+  if (plaintext) {
+    throw new DomainError(
+      'INVALID_CONFIG',
+      'set listen.client.plaintext or listen.client.tls-cert and tls-key, not both',
+    );
+  }
   if (certFile === undefined || keyFile === undefined) {
     throw new DomainError('INVALID_CONFIG', 'set both listen.client.tls-cert and listen.client.tls-key, or neither');
   }

@@ -19,6 +19,8 @@ await runService({
           {},
           'security.mode = open: there is no authentication, so any client that reaches this port has full access',
         );
+      else if (config.listen.client.plaintext)
+        logger.warn({}, 'listen.client.plaintext = true: only an ingress that terminates TLS should reach this port');
       await gateway.whenReady(stopping);
     } catch (error) {
       await gateway.stop();

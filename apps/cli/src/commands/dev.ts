@@ -1,9 +1,10 @@
 /**
- * `fleetmq dev`: runs a cluster as local processes, in open mode on the loopback interface. It prints one line of JSON when the
+ * `fleetmq dev`: runs a cluster as local processes, on the loopback interface. It prints one line of JSON when the
  * cluster accepts records, and stops the cluster on SIGINT, SIGTERM or SIGHUP. It does not restart a process that exits.
  */
 import * as path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { type LocalSecurity, prepareLocalSecurity } from '@fleetmq/certificates';
 import { connect } from '@fleetmq/client/node';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
 import { DomainError, isDomainError } from '@fleetmq/shared';
@@ -12,6 +13,7 @@ import {
   checkDataFolder,
   type FleetProcesses,
   type FleetRole,
+  fleetSize,
   type ServiceProcess,
   startFleetProcesses,
 } from '@fleetmq/shared/runtime/fleet';
@@ -29,11 +31,13 @@ interface DevOptions extends QuietOption {
   readonly port: number;
   readonly timeout: number;
   readonly logLevel?: string;
+  readonly secure?: boolean;
 }
 
 export async function dev(terminal: Terminal, options: DevOptions): Promise<void> {
   checkDataFolder(options.data, options);
   checkBrokerCount(options.data, options);
+  const security = options.secure ? await prepareLocalSecurity(options.data, fleetSize(options)) : undefined;
   const flags = options.logLevel === undefined ? [] : [`--log.level=${options.logLevel}`];
   const running = new Set<ServiceProcess>();
   const killAll = (): void => {
@@ -53,6 +57,7 @@ export async function dev(terminal: Terminal, options: DevOptions): Promise<void
       dataFolder: options.data,
       ports: options.port === 0 ? 'free' : options.port,
       startTimeoutMs: options.timeout,
+      security,
       entryPoint: mainOf,
       flags: { controller: flags, broker: flags, gateway: flags },
       signal: terminal.interrupted,
@@ -65,9 +70,9 @@ export async function dev(terminal: Terminal, options: DevOptions): Promise<void
         void say(terminal, {}, `${member.name} exited with ${how}; see ${member.logFile}`);
       },
     });
-    await waitUntilUsable(terminal, fleet, options);
+    await waitUntilUsable(terminal, fleet, security, options);
     starting[Symbol.dispose]();
-    await printOne(terminal, 'ndjson', describe(fleet));
+    await printOne(terminal, 'ndjson', describe(fleet, security));
     await say(terminal, options, `ready at ${fleet.url}; try: fleetmq topic create TOPIC --url ${fleet.url}`);
     await interruption(terminal);
     await say(terminal, options, 'stopping');
@@ -83,9 +88,18 @@ export async function dev(terminal: Terminal, options: DevOptions): Promise<void
 }
 
 /** Waits until the gateway reports every broker as active. */
-async function waitUntilUsable(terminal: Terminal, fleet: FleetProcesses, options: DevOptions): Promise<void> {
+async function waitUntilUsable(
+  terminal: Terminal,
+  fleet: FleetProcesses,
+  security: LocalSecurity | undefined,
+  options: DevOptions,
+): Promise<void> {
   const deadlineMs = performance.now() + options.timeout;
-  await using client = await connect({ url: fleet.url, timeoutMs: options.timeout, clientId: 'fleetmq-dev' });
+  const login = security && {
+    tls: { ca: security.ca },
+    auth: { username: security.user, password: security.password },
+  };
+  await using client = await connect({ url: fleet.url, ...login, timeoutMs: options.timeout, clientId: 'fleetmq-dev' });
   for (;;) {
     const brokers = await client.admin.brokers({ signal: terminal.interrupted });
     const count = brokers.filter(({ state }) => state === BrokerState.ACTIVE).length;
@@ -100,7 +114,7 @@ async function waitUntilUsable(terminal: Terminal, fleet: FleetProcesses, option
   }
 }
 
-function describe(fleet: FleetProcesses): object {
+function describe(fleet: FleetProcesses, security: LocalSecurity | undefined): object {
   const addressOf = (port: number): string => `127.0.0.1:${port}`;
   const { brokers, controllers } = fleet.ports;
   return {
@@ -119,6 +133,7 @@ function describe(fleet: FleetProcesses): object {
       pid: fleet.member('controller', index + 1).pid,
     })),
     data: path.resolve(fleet.dataFolder),
+    security: security && { caFile: security.caFile, user: security.user, passwordFile: security.passwordFile },
   };
 }
 

@@ -9,7 +9,8 @@ export function addDev(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/dev.ts'));
   program
     .command('dev')
-    .description('run a local cluster, without authentication, until Ctrl-C')
+    .description('run a local cluster until Ctrl-C')
+    .option('--secure', 'require TLS and logins, with a CA and an administrator that are kept in the data directory')
     .option('--controllers <count>', 'the number of controllers', checked(parsePositive), 3)
     .option('--brokers <count>', 'the number of brokers', checked(parsePositive), 3)
     .option('--data <directory>', 'where to keep data and logs', '.fleetmq')
@@ -32,7 +33,11 @@ export function addDev(program: Command, terminal: Terminal): void {
     })
     .addHelpText(
       'after',
-      examples('fleetmq dev', 'fleetmq dev --controllers 1 --brokers 1 --data /tmp/scratch --free-ports'),
+      examples(
+        'fleetmq dev',
+        'fleetmq dev --secure',
+        'fleetmq dev --controllers 1 --brokers 1 --data /tmp/scratch --free-ports',
+      ),
     )
     .action(action((m) => m.dev));
 }

@@ -1,6 +1,7 @@
 /** The `security` section of each service. Its settings name files, so that no secret is ever part of the configuration. */
 import { DomainError } from '@fleetmq/shared';
 import { z } from 'zod';
+import type { TlsFiles } from '../server/tls.ts';
 import { setting } from './setting-types.ts';
 
 const text = z.string().min(1);
@@ -57,7 +58,47 @@ export const controllerSecuritySettings = z.strictObject({
 export type SecuritySettings = z.output<typeof securitySettings>;
 export type ControllerSecuritySettings = z.output<typeof controllerSecuritySettings>;
 
-/** Throws UNIMPLEMENTED for the secured mode. */
+export type CommonSecuritySettings = Pick<SecuritySettings, 'mode' | 'tls'>;
+
+/**
+ * The node's certificate files, or undefined in open mode.
+ * @throws DomainError INVALID_CONFIG if secured mode lacks one, or open mode has one and would silently ignore it.
+ */
+export function nodeTlsFiles({ mode, tls }: CommonSecuritySettings): TlsFiles | undefined {
+  const { ca: caFile, cert: certFile, key: keyFile } = tls;
+  const wrong = (['ca', 'cert', 'key'] as const)
+    .filter((name) => (tls[name] === undefined) === (mode === 'secured'))
+    .map((name) => `security.tls.${name}`)
+    .join(', ');
+  if (wrong === '') return certFile && keyFile ? { caFile, certFile, keyFile } : undefined;
+  throw new DomainError(
+    'INVALID_CONFIG',
+    mode === 'secured'
+      ? `security.mode = secured requires ${wrong}: create the files with "fleetmq certs"`
+      : `security.mode = open does not use TLS between nodes: remove ${wrong}, or set the mode to secured`,
+  );
+}
+
+/** @throws DomainError INVALID_CONFIG for incomplete OIDC settings, or a provider whose keys could be forged in transit. */
+export function checkOidcSettings({ oidc }: SecuritySettings): void {
+  const invalid = (text: string) => new DomainError('INVALID_CONFIG', text);
+  const dependent = (['audience', 'jwks-url', 'ca', 'client-id'] as const).find((name) => oidc[name] !== undefined);
+  if (oidc.issuer === undefined && dependent !== undefined) {
+    throw invalid(`security.oidc.${dependent} requires security.oidc.issuer`);
+  }
+  if (oidc.issuer !== undefined && oidc.audience === undefined) {
+    throw invalid(
+      'security.oidc.issuer requires security.oidc.audience, or tokens for any application would be accepted',
+    );
+  }
+  const name = oidc['jwks-url'] === undefined ? 'issuer' : 'jwks-url';
+  const source = URL.parse(oidc[name] ?? '');
+  if (source?.protocol === 'http:' && !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(source.hostname)) {
+    throw invalid(`security.oidc.${name} must be an https:// URL unless the provider runs on this machine`);
+  }
+}
+
+/** Throws UNIMPLEMENTED for the secured mode. For programs that support only open mode. */
 export function requireOpenMode({ mode }: Pick<SecuritySettings, 'mode'>): void {
   if (mode === 'open') return;
   const text = `security.mode = ${mode} is not implemented: set it to open and run on a private network`;

@@ -49,7 +49,7 @@ function splitList(value: unknown): unknown {
 
 const listType = { type: ['array', 'string'], items: { type: 'string' } };
 
-/** Nodes always talk plain HTTP/2 to each other, so `http://host:port/` means `host:port`. */
+/** `http://host:port/` means `host:port`. Only `security.mode` decides whether nodes use TLS with each other. */
 function joinAddresses(value: unknown): unknown {
   const items = splitList(value);
   if (!Array.isArray(items) || items.some((item) => typeof item !== 'string')) return value;

@@ -50,7 +50,8 @@ export interface LaneClientLimits {
 export interface LaneTransportOptions {
   /** `http://host:port` or `https://host:port`. A path is put before the path of every call. */
   readonly baseUrl: string;
-  readonly tls?: ClientTls | undefined;
+  /** A function must return the same object until the options change. New calls then use a new connection. */
+  readonly tls?: ClientTls | (() => ClientTls | undefined) | undefined;
   readonly limits?: Partial<LaneClientLimits>;
   /** Flow control: bytes per stream (default 1 MiB) and per connection (default 16 MiB). */
   readonly windows?: { readonly streamBytes?: number; readonly connectionBytes?: number };
@@ -135,9 +136,10 @@ class LaneClient implements LaneTransport {
   constructor(options: LaneTransportOptions) {
     this.baseUrl = options.baseUrl;
     this.#limits = { ...defaultLimits, ...options.limits };
+    const { tls } = options;
     this.#session = new LaneSession({
       baseUrl: options.baseUrl,
-      tls: options.tls,
+      tls: typeof tls === 'function' ? tls : () => tls,
       connectTimeoutMs: options.connectTimeoutMs ?? 5_000,
       keepaliveMs: options.keepalive?.intervalMs ?? 30_000,
       keepaliveTimeoutMs: options.keepalive?.timeoutMs ?? 10_000,

@@ -11,7 +11,7 @@ import type { Http2ServerRequest, Http2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { type ContextKey, createContextKey } from '@connectrpc/connect';
-import { type NodeIdentity, nodeIdentityOf } from './node-identity.ts';
+import { commonNameOf, type NodeIdentity, nodeIdentityOf } from './node-identity.ts';
 
 export interface PeerConnection {
   /** `address:port` of the peer, IPv6 in brackets. */
@@ -61,12 +61,10 @@ export function describeConnection(socket: Socket, protocol: PeerConnection['pro
 }
 
 function describeCertificate(certificate: X509Certificate | undefined) {
-  // Several common names are reported as an array.
-  const commonName: unknown = certificate?.toLegacyObject().subject?.CN;
   return {
     certificate,
     node: certificate && nodeIdentityOf(certificate),
-    commonName: typeof commonName === 'string' ? commonName : undefined,
+    commonName: certificate && commonNameOf(certificate),
     certificateExpiresAtMs: certificate?.validToDate.getTime(),
   };
 }

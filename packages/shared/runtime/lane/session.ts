@@ -2,6 +2,8 @@
  * The HTTP/2 connections of a client transport. A connection is opened when a call needs it, and replaced when it is
  * lost or the peer sends GOAWAY. Calls on a retired connection continue until they end.
  *
+ * A connection is also retired when the TLS options change, so that new calls use a renewed certificate.
+ *
  * Normally one connection takes all calls, and those beyond the peer's stream limit wait in it. With `spreadCalls`,
  * they open further connections instead. At most one connection is being opened, and all waiting callers share that
  * attempt.
@@ -12,19 +14,20 @@
  * keepaliveTimeoutMs`, or later once that has proved too short for a slow link.
  */
 import * as http2 from 'node:http2';
-import * as net from 'node:net';
+import type * as net from 'node:net';
 // Under jsdom the global timers may be a browser's, which have no `unref`.
 import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
 import * as tls from 'node:tls';
 import { DomainError } from '@fleetmq/shared';
+import { type ClientTls, openSocket, reasonOf, watchOpening } from './client-socket.ts';
 import { PingPatience } from './ping-patience.ts';
 
-/** What a client needs for TLS: PEM texts, in the form of Node's own options. */
-export type ClientTls = Pick<tls.ConnectionOptions, 'ca' | 'cert' | 'key' | 'servername' | 'checkServerIdentity'>;
+export type { ClientTls };
 
 export interface SessionOptions {
   readonly baseUrl: string;
-  readonly tls: ClientTls | undefined;
+  /** Returns the same object until the options change. */
+  readonly tls: () => ClientTls | undefined;
   /** Default 5 s. */
   readonly connectTimeoutMs: number;
   /** While calls are open and the peer is silent, a PING is sent so often. Default 30 s. */
@@ -52,6 +55,7 @@ const closeMs = 250;
 interface Connection {
   readonly session: http2.ClientHttp2Session;
   readonly socket: net.Socket;
+  readonly tls: ClientTls | undefined;
   readonly opened: Promise<void>;
   isOpen: boolean;
   /** The peer's SETTINGS_MAX_CONCURRENT_STREAMS. */
@@ -92,6 +96,7 @@ export class LaneSession {
     this.#owners.set(stream, connection);
     stream.once('close', () => {
       connection.openCalls--;
+      if (!this.#active.has(connection)) this.#retire(connection);
     });
     if (connection.requests >= requestsPerSessionMax) this.#retire(connection);
     return stream;
@@ -106,7 +111,7 @@ export class LaneSession {
   /** Why the connection under this stream was lost, for error texts. */
   failureText(stream: http2.ClientHttp2Stream): string {
     const failure = this.#owners.get(stream)?.failure;
-    return failure === undefined ? 'the connection is lost' : textOf(failure);
+    return failure === undefined ? 'the connection is lost' : reasonOf(failure);
   }
 
   /** Ends all sessions and with them their calls. */
@@ -128,18 +133,22 @@ export class LaneSession {
   #available(): Connection | undefined {
     for (const connection of this.#active) {
       const isFull = this.#options.spreadCalls && connection.openCalls >= connection.streamsMax;
-      if (!isFull && isUsable(connection)) return connection;
+      if (connection.isOpen && connection.tls !== this.#options.tls()) this.#retire(connection);
+      else if (!isFull && isUsable(connection)) return connection;
     }
     return undefined;
   }
 
+  /** Closes after the last call, because GOAWAY would overtake calls that are still queued in the session. */
   #retire(connection: Connection): void {
     this.#active.delete(connection);
-    connection.session.close();
+    if (connection.openCalls === 0) connection.session.close();
   }
 
   #connect(): Connection {
-    const socket = openSocket(this.#url, this.#options.tls);
+    const tlsOptions = this.#options.tls();
+    const socket = openSocket(this.#url, tlsOptions);
+    const explain = watchOpening(socket);
     const session = http2.connect(this.#url, {
       createConnection: () => socket,
       settings: { enablePush: false, initialWindowSize: this.#options.streamWindowBytes, maxHeaderListSize: 16_384 },
@@ -151,6 +160,7 @@ export class LaneSession {
     const connection: Connection = {
       session,
       socket,
+      tls: tlsOptions,
       opened: opened.promise,
       isOpen: false,
       streamsMax: assumedStreamsMax,
@@ -195,10 +205,8 @@ export class LaneSession {
       stopKeepalive();
       this.#connections.delete(connection);
       this.#active.delete(connection);
-      const text = connection.failure === undefined ? 'the connection was closed' : textOf(connection.failure);
-      opened.reject(
-        new DomainError('NOT_AVAILABLE', `cannot reach ${this.#url.host}: ${text}`, { cause: connection.failure }),
-      );
+      const cause = connection.failure;
+      opened.reject(new DomainError('NOT_AVAILABLE', `cannot reach ${this.#url.host}: ${explain(cause)}`, { cause }));
     });
     return connection;
   }
@@ -246,25 +254,6 @@ function cut(connection: Connection, reason: Error): void {
   connection.socket.destroy();
 }
 
-/** OpenSSL puts its whole error queue into the message, and the part for people into `reason`. */
-function textOf(failure: Error & { readonly reason?: unknown }): string {
-  return typeof failure.reason === 'string' ? failure.reason : failure.message;
-}
-
 function isUsable({ session }: Connection): boolean {
   return !session.closed && !session.destroyed;
-}
-
-function openSocket(url: URL, options: ClientTls | undefined): net.Socket {
-  const host = url.hostname.replace(/^\[|\]$/g, '');
-  if (url.protocol === 'http:') return net.connect({ host, port: Number(url.port || 80) });
-  if (url.protocol !== 'https:') throw new DomainError('INVALID_CONFIG', `${url.href} is neither http:// nor https://`);
-  return tls.connect({
-    host,
-    port: Number(url.port || 443),
-    minVersion: 'TLSv1.2',
-    ALPNProtocols: ['h2'],
-    ...(net.isIP(host) === 0 ? { servername: host } : {}),
-    ...options,
-  });
 }

@@ -1,7 +1,17 @@
 /** The addresses and data directories of a local cluster, and the flags that configure each process with them. */
 import * as path from 'node:path';
+import type { NodeIdentity } from '../lane/node-identity.ts';
 import type { FleetPorts } from './fleet-ports.ts';
 import type { FleetRole } from './service-process.ts';
+
+/** The files of a secured cluster. */
+export interface FleetSecurityFiles {
+  readonly caFile: string;
+  /** The first administrator. */
+  readonly user: string;
+  readonly passwordFile: string;
+  filesOf(node: NodeIdentity): { readonly certFile: string; readonly keyFile: string };
+}
 
 export interface FleetPlanOptions {
   readonly ports: FleetPorts;
@@ -9,6 +19,8 @@ export interface FleetPlanOptions {
   readonly dataFolder: string;
   /** The host that a process listens on. Default 127.0.0.1. */
   readonly hostOf?: ((role: FleetRole, id: number) => string) | undefined;
+  /** Default: open mode. */
+  readonly security?: FleetSecurityFiles | undefined;
 }
 
 export class FleetPlan {
@@ -20,7 +32,8 @@ export class FleetPlan {
 
   /** Base URL of the gateway. */
   get url(): string {
-    return `http://${this.#host('gateway', 1)}:${this.#options.ports.gateway.client}`;
+    const scheme = this.#options.security === undefined ? 'http' : 'https';
+    return `${scheme}://${this.#host('gateway', 1)}:${this.#options.ports.gateway.client}`;
   }
 
   /** `host:port` of the brokers' client listeners. */
@@ -42,7 +55,7 @@ export class FleetPlan {
     const addresses = this.controllerAddresses.join(',');
     const host = this.#host(role, id);
     const data = path.resolve(this.#options.dataFolder, `${role}-${id}`);
-    const common = ['--security.mode=open', `--listen.ops.host=${host}`];
+    const common = [...this.#securityFlags(role, id), `--listen.ops.host=${host}`];
     const listen = (listener: string, port: number): string[] => [
       `--listen.${listener}.host=${host}`,
       `--listen.${listener}.port=${port}`,
@@ -75,6 +88,21 @@ export class FleetPlan {
       `--controllers=${addresses}`,
       ...listen('client', gateway.client),
       `--listen.ops.port=${gateway.ops}`,
+    ];
+  }
+
+  #securityFlags(role: FleetRole, id: number): readonly string[] {
+    const { security } = this.#options;
+    if (security === undefined) return ['--security.mode=open'];
+    const { caFile, user, passwordFile } = security;
+    const { certFile, keyFile } = security.filesOf(role === 'gateway' ? { role } : { role, id });
+    const bootstrap = [`--security.bootstrap.user=${user}`, `--security.bootstrap.password-file=${passwordFile}`];
+    return [
+      '--security.mode=secured',
+      `--security.tls.ca=${caFile}`,
+      `--security.tls.cert=${certFile}`,
+      `--security.tls.key=${keyFile}`,
+      ...(role === 'controller' ? bootstrap : []),
     ];
   }
 

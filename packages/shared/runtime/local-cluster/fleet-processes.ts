@@ -1,5 +1,5 @@
 /**
- * Runs a cluster as local processes: controllers, brokers and a gateway, in open mode, on the loopback interface or on hosts that the
+ * Runs a cluster as local processes: controllers, brokers and a gateway, on the loopback interface or on hosts that the
  * caller provides. `fleetmq dev`, tests and benchmarks use it. It never restarts a process automatically.
  *
  * All processes start together, because brokers and gateways wait for their controllers. A failed start stops whatever was started.
@@ -8,7 +8,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { DomainError } from '@fleetmq/shared';
-import { FleetPlan } from './fleet-plan.ts';
+import { FleetPlan, type FleetSecurityFiles } from './fleet-plan.ts';
 import { type FleetPorts, type FleetSize, fleetSize, freePorts, plannedPorts } from './fleet-ports.ts';
 import { type FleetRole, type ProcessEnd, ServiceProcess } from './service-process.ts';
 
@@ -23,6 +23,8 @@ export interface FleetProcessesOptions {
   readonly dataFolder: string;
   /** A base port for the fixed plan (see fleet-ports.ts), or 'free'. Default 'free'. */
   readonly ports?: number | 'free';
+  /** Runs the cluster in secured mode. Default: open mode. */
+  readonly security?: FleetSecurityFiles | undefined;
   /** Path of a role's `main.ts`. */
   readonly entryPoint: (role: FleetRole) => string;
   /** More flags per role, such as `--log.level=debug`; the last value of a flag wins. A function is called each time a process starts. */
@@ -209,6 +211,6 @@ function keyOf(role: FleetRole, id: number): string {
   return `${role}-${id}`;
 }
 
-export { FleetPlan, type FleetPlanOptions } from './fleet-plan.ts';
+export { FleetPlan, type FleetPlanOptions, type FleetSecurityFiles } from './fleet-plan.ts';
 export { type FleetPorts, fleetSize, freePorts } from './fleet-ports.ts';
 export { type FleetRole, type ListenerAddress, type ProcessEnd, ServiceProcess } from './service-process.ts';

@@ -18,6 +18,7 @@ import type { Lane } from '../lane/server.ts';
 import { Http2Half } from './rpc-server-http2.ts';
 import { defaultListenerLimits, type ListenerLimits, type NodeHandler } from './rpc-server-limits.ts';
 import { type ServerTls, tlsServerOptions } from './tls.ts';
+import { watchHandshakes } from './tls-handshakes.ts';
 import { closeAfterRequest } from './unread-body.ts';
 
 export interface SniffingServerOptions {
@@ -60,11 +61,7 @@ export function createSniffingServer(handler: NodeHandler, options: SniffingServ
   const { tls: material } = options;
   const tlsServer = material && tls.createServer({ ...tlsServerOptions(material, limits.firstBytesMs), noDelay: true });
   const server = tlsServer ?? net.createServer({ noDelay: true }, (socket) => listener.acceptPlain(socket));
-  tlsServer?.on('secureConnection', (socket) => listener.acceptTls(socket));
-  tlsServer?.on('tlsClientError', (error, socket) => {
-    options.logger?.debug({ err: error }, 'TLS handshake failed');
-    socket.destroy(); // Node leaves that to the listener, also when the handshake's time is over.
-  });
+  if (tlsServer !== undefined) watchHandshakes(tlsServer, options, (socket) => listener.acceptTls(socket));
   server.maxConnections = limits.connectionsMax;
   server.prependListener('connection', (socket: net.Socket) => listener.track(socket));
 

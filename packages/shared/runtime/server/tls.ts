@@ -4,10 +4,12 @@
  * It allows TLS 1.3, or 1.2 with forward secrecy and authenticated encryption. It never renegotiates or responds in plaintext.
  * A new certificate is used only if it matches its key; otherwise the old one stays and the reason is logged.
  */
-import { unwatchFile, watchFile } from 'node:fs';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext, type TlsOptions } from 'node:tls';
 import { DomainError, type Logger } from '@fleetmq/shared';
+import { reasonOf } from '../lane/client-socket.ts';
+import { parseCertificates } from '../lane/node-identity.ts';
 
 /** PEM texts of a node. */
 export interface TlsMaterial {
@@ -18,8 +20,11 @@ export interface TlsMaterial {
 }
 
 export interface ServerTls extends TlsMaterial {
-  /** `required`: no connection without a verified certificate. `optional`: an unverified one counts as none. Default `none`. */
-  readonly clientCertificate?: 'none' | 'optional' | 'required';
+  /**
+   * `required` refuses a connection without a verified certificate. `if-presented` refuses only an invalid certificate, and
+   * `optional` ignores one. Default `none`.
+   */
+  readonly clientCertificate?: 'none' | 'optional' | 'if-presented' | 'required';
 }
 
 export interface TlsFiles {
@@ -61,27 +66,36 @@ export function tlsServerOptions(tls: ServerTls, handshakeTimeoutMs: number): Tl
   };
 }
 
-/** Throws INVALID_CONFIG unless the texts are a certificate with its key. */
-export function checkMaterial({ cert, key, ca }: TlsMaterial): void {
-  try {
-    createSecureContext({ cert, key, ...(ca === undefined ? {} : { ca }) });
-  } catch (error) {
-    throw new DomainError('INVALID_CONFIG', `certificate and key cannot be used: ${(error as Error).message}`, {
-      cause: error,
-    });
-  }
+/** Throws INVALID_CONFIG unless the texts are a certificate with its key. `files` are named in the error. */
+export function checkMaterial({ cert, key, ca }: TlsMaterial, files?: TlsFiles): void {
+  const check = (what: string, parse: () => unknown): void => {
+    try {
+      if (!parse()) throw new Error('no PEM certificate found');
+    } catch (error) {
+      throw new DomainError('INVALID_CONFIG', `${what} cannot be used: ${reasonOf(error as Error)}`, { cause: error });
+    }
+  };
+  // Node silently ignores a CA text that it cannot parse.
+  if (ca !== undefined) check(files?.caFile ?? 'the CA', () => parseCertificates(ca).length);
+  const pair = files === undefined ? 'certificate and key' : `certificate ${files.certFile} and key ${files.keyFile}`;
+  check(pair, () => {
+    createSecureContext({ cert, key });
+    // Node also accepts empty texts, and a key of another type than the certificate's.
+    if (parseCertificates(cert)[0]?.checkPrivateKey(createPrivateKey(key)) === false) throw new Error('key mismatch');
+    return cert !== '';
+  });
 }
 
 /** Reads the files of a node's certificate and checks that they fit. INVALID_CONFIG names the file that cannot be read. */
 export async function loadTlsFiles(files: TlsFiles): Promise<TlsMaterial> {
-  const [cert, key, ca] = await Promise.all([
-    readPem(files.certFile),
-    readPem(files.keyFile),
-    files.caFile === undefined ? undefined : readPem(files.caFile),
-  ]);
-  const material: TlsMaterial = { cert, key, ca };
-  checkMaterial(material);
+  const material = await readTlsFiles(files);
+  checkMaterial(material, files);
   return material;
+}
+
+async function readTlsFiles({ certFile, keyFile, caFile }: TlsFiles): Promise<TlsMaterial> {
+  const cert = await readPem(certFile);
+  return { cert, key: await readPem(keyFile), ca: caFile === undefined ? undefined : await readPem(caFile) };
 }
 
 async function readPem(path: string): Promise<string> {
@@ -95,35 +109,52 @@ async function readPem(path: string): Promise<string> {
 }
 
 export interface WatchTlsOptions {
-  /** How often the files are looked at. Default 10 s. */
+  /** How often the files are read. Default 10 s. */
   readonly pollMs?: number;
+  /** The material in use. Without it, the first poll counts as a change. */
+  readonly current?: TlsMaterial;
   readonly logger: Logger;
 }
 
-/** Calls `onChange` with the new material each time the files change and fit together again. Dispose to stop. */
+/**
+ * Calls `onChange` whenever the files have new, valid contents. If it throws, it is called again on the next poll. Comparing
+ * contents instead of timestamps also detects swapped symbolic links and restored files. Dispose to stop.
+ */
 export function watchTlsFiles(
   files: TlsFiles,
-  onChange: (material: TlsMaterial) => void,
+  onChange: (material: TlsMaterial) => unknown,
   options: WatchTlsOptions,
 ): Disposable {
-  const paths = [files.certFile, files.keyFile, files.caFile].filter((path) => path !== undefined);
-  const reload = async (): Promise<void> => {
+  const { pollMs = 10_000, logger } = options;
+  const { certFile } = files;
+  let { current } = options;
+  let lastProblem: string | undefined;
+  let isStopped = false;
+  const poll = async (): Promise<void> => {
     try {
-      onChange(await loadTlsFiles(files));
-      options.logger.info({ certFile: files.certFile }, 'certificate reloaded');
+      const next = await readTlsFiles(files);
+      if (!isStopped && (next.cert !== current?.cert || next.key !== current.key || next.ca !== current.ca)) {
+        checkMaterial(next, files);
+        await onChange(next);
+        current = next;
+        const expiresAt = new X509Certificate(next.cert).validToDate.toISOString();
+        logger.info({ certFile, expiresAt }, 'certificate reloaded');
+      }
+      lastProblem = undefined;
     } catch (error) {
-      // A certificate and its key are two files: between the two writes they do not fit, and the next change comes soon.
-      options.logger.warn(
-        { err: error, certFile: files.certFile },
-        'cannot reload the TLS certificate; keeping the old one',
-      );
+      // This is expected between the writes of a certificate and of its key.
+      const problem = (error as Error).message;
+      if (problem !== lastProblem)
+        logger.warn({ certFile, problem }, 'cannot reload the TLS certificate; keeping the old one');
+      lastProblem = problem;
     }
+    if (!isStopped) timer.refresh();
   };
-  const listener = (): void => void reload();
-  for (const path of paths) watchFile(path, { interval: options.pollMs ?? 10_000, persistent: false }, listener);
+  const timer = setTimeout(poll, pollMs).unref();
   return {
     [Symbol.dispose]() {
-      for (const path of paths) unwatchFile(path, listener);
+      isStopped = true;
+      clearTimeout(timer);
     },
   };
 }

@@ -4,12 +4,15 @@
  * left behind.
  */
 import type { Broker } from '@fleetmq/broker';
-import { type Client, type CreateTopicOptions, connect } from '@fleetmq/client/node';
+import { prepareLocalSecurity } from '@fleetmq/certificates';
+import type { Client, CreateTopicOptions } from '@fleetmq/client/node';
 import type { Controller } from '@fleetmq/controller';
 import type { Gateway } from '@fleetmq/gateway';
 import { type Disk, DomainError, type Logger, silentLogger } from '@fleetmq/shared';
 import { checkDataFolder, FleetPlan, type FleetRole, fleetSize, freePorts } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { connectAdministrator, type FleetSecurity, fleetSecurityOf, type Secured } from '../security.ts';
+import { temporaryFolder } from '../temporary-folder.ts';
 import { waitForActiveBrokers } from '../waiting.ts';
 import { type FleetClock, ShiftedClock } from './clock.ts';
 import { type MembersOptions, seatBroker, seatController, seatGateway } from './members.ts';
@@ -27,6 +30,11 @@ export interface FleetOptions {
    * Whether to start a gateway. Without one, `client` connects to the brokers and cannot create topics. Default: true.
    */
   readonly gateway?: boolean;
+  /**
+   * Runs the cluster in secured mode, with its own CA and an administrator; see `security`. `client` is logged in as the
+   * administrator. Default: false.
+   */
+  readonly secure?: boolean;
   /**
    * Where the nodes store their data. With `{ folder }`, the directory is created if needed and kept afterward, and a
    * later cluster of the same size can reopen it. Default: `'memory'`.
@@ -64,6 +72,8 @@ export interface Fleet extends AsyncDisposable {
    * brokers, and admin calls fail with UNIMPLEMENTED.
    */
   readonly client: Client;
+  /** The CA and the administrator of a cluster that was started with `secure: true`. */
+  readonly security: FleetSecurity | undefined;
   /** The clock that all nodes and `client` share. Advance it to test retention and other time-based behavior. */
   readonly clock: FleetClock;
   /**
@@ -117,11 +127,13 @@ const triesMax = 3;
  * await using fleet = await startFleet({ controllers: 1, brokers: 1, topics: { orders: { partitions: 3 } } });
  * await fleet.client.producer().send('orders', 'one coffee');
  */
+export function startFleet(options: FleetOptions & { readonly secure: true }): Promise<Fleet & Secured>;
+export function startFleet(options?: FleetOptions): Promise<Fleet>;
 export async function startFleet(options: FleetOptions = {}): Promise<Fleet> {
   for (let tries = 1; ; tries++) {
     try {
       await using opened = new AsyncDisposableStack();
-      const fleet = opened.use(new FleetInProcess(options, await freePlan(options)));
+      const fleet = opened.use(await planFleet(options));
       await fleet.start();
       opened.move();
       return fleet;
@@ -131,12 +143,17 @@ export async function startFleet(options: FleetOptions = {}): Promise<Fleet> {
   }
 }
 
-async function freePlan(options: FleetOptions): Promise<FleetPlan> {
-  const { storage = 'memory' } = options;
+async function planFleet(options: FleetOptions): Promise<FleetInProcess> {
+  const { storage = 'memory', secure = false } = options;
   const size = fleetSize(options);
-  const dataFolder = storage === 'memory' ? 'memory' : storage.folder;
-  if (storage !== 'memory') checkDataFolder(dataFolder, size);
-  return new FleetPlan({ ports: await freePorts(size), dataFolder });
+  const folder = storage === 'memory' ? undefined : storage.folder;
+  if (folder !== undefined) checkDataFolder(folder, size);
+  await using files = new AsyncDisposableStack();
+  const security = secure ? await prepareLocalSecurity(folder ?? temporaryFolder(files), size) : undefined;
+  const plan = new FleetPlan({ ports: await freePorts(size), dataFolder: folder ?? 'memory', security });
+  const fleet = new FleetInProcess(options, plan, security && fleetSecurityOf(security));
+  fleet.files.use(files.move());
+  return fleet;
 }
 
 function isPortInUse(error: unknown): boolean {
@@ -151,9 +168,12 @@ class FleetInProcess implements Fleet {
   readonly #brokers: readonly Seat<Broker>[];
   readonly #gateway: Seat<Gateway> | undefined;
   readonly clock: ShiftedClock = new ShiftedClock();
+  readonly security: FleetSecurity | undefined;
+  /** Removed after the nodes have stopped. */
+  readonly files: AsyncDisposableStack = new AsyncDisposableStack();
   #client: Client | undefined;
 
-  constructor(options: FleetOptions, plan: FleetPlan) {
+  constructor(options: FleetOptions, plan: FleetPlan, security: FleetSecurity | undefined) {
     const { gateway = true, storage = 'memory', memoryBytesMax = 512 * 1024 * 1024 } = options;
     const { settings = {}, logger = silentLogger } = options;
     // Apart from each other, so that a topic can be deleted when there is no room for another record.
@@ -163,13 +183,15 @@ class FleetInProcess implements Fleet {
     const members: MembersOptions = { plan, settings, logger, clock: this.clock, newDisk };
     this.#options = options;
     this.#plan = plan;
+    this.security = security;
     this.#controllers = plan.controllerAddresses.map((_, index) => seatController(members, index + 1));
     this.#brokers = plan.brokerAddresses.map((_, index) => seatBroker(members, index + 1));
     this.#gateway = gateway ? seatGateway(members) : undefined;
   }
 
   get url(): string {
-    return this.#plan.url;
+    const isPlaintext = this.#options.settings?.gateway?.['listen.client.plaintext'] === true;
+    return isPlaintext ? this.#plan.url.replace('https:', 'http:') : this.#plan.url;
   }
 
   get brokers(): readonly string[] {
@@ -185,7 +207,8 @@ class FleetInProcess implements Fleet {
     const { startTimeoutMs = 30_000, topics = {} } = this.#options;
     await within(startTimeoutMs, this.#startMembers());
     const entrance = this.#gateway === undefined ? { brokers: this.brokers } : { url: this.url };
-    this.#client = await connect({ ...entrance, clientId: 'testkit', timeoutMs: startTimeoutMs, clock: this.clock });
+    const clientOptions = { ...entrance, clientId: 'testkit', timeoutMs: startTimeoutMs, clock: this.clock };
+    this.#client = await connectAdministrator(clientOptions, this.security);
     for (const [name, options] of Object.entries(topics)) {
       await this.#client.admin.createTopic(name, { ifNotExists: this.#isKept, ...options });
     }
@@ -220,6 +243,7 @@ class FleetInProcess implements Fleet {
     await this.#gateway?.kill();
     await end(this.#brokers);
     await end(this.#controllers);
+    await this.files.disposeAsync();
   }
 
   get #isKept(): boolean {

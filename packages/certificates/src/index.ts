@@ -1,0 +1,10 @@
+export { directoryFiles, loadAuthority, type PemFiles, saveAuthority, saveCertificate } from './directory.ts';
+export {
+  type Authority,
+  type Certificate,
+  type CertificateRequest,
+  createAuthority,
+  issueCertificate,
+  nodeNameOf,
+} from './issue.ts';
+export { type LocalCluster, type LocalSecurity, loopbackHosts, prepareLocalSecurity } from './local-security.ts';

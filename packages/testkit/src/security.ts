@@ -1,0 +1,54 @@
+/** The certificates and the administrator of a secured test cluster. */
+import { type Certificate, issueCertificate, type LocalSecurity, loopbackHosts } from '@fleetmq/certificates';
+import { type Client, connect, type NodeConnectOptions } from '@fleetmq/client/node';
+import type { NodeIdentity } from '@fleetmq/shared/runtime';
+
+/** A certificate for a client, by common name, or for a node. A node's `hosts` default to the loopback names. */
+export type TestCertificateRequest = (
+  | { readonly client: string }
+  | { readonly node: NodeIdentity; readonly hosts?: readonly string[] }
+) & {
+  /** The lifetime in milliseconds. With a negative value, the certificate has already expired. Default: one year. */
+  readonly validForMs?: number;
+};
+
+/** What a test needs to connect to a secured cluster. */
+export interface FleetSecurity {
+  /** The cluster's CA as PEM text, for `connect({ tls: { ca } })`. */
+  readonly ca: string;
+  /** The file that holds `ca`. The nodes' certificates are in the same directory. */
+  readonly caFile: string;
+  /** The first administrator, whose ACLs allow everything. */
+  readonly user: string;
+  readonly password: string;
+  readonly passwordFile: string;
+  /**
+   * Issues a certificate from the cluster's CA, and resolves with it and its key as PEM text.
+   *
+   * @example
+   * const alice = await fleet.security.issue({ client: 'alice' }); // the principal User:CN=alice
+   * await using client = await connect({ url: fleet.url, tls: { ca: fleet.security.ca, ...alice } });
+   */
+  issue(request: TestCertificateRequest): Promise<Certificate>;
+}
+
+export interface Secured {
+  readonly security: FleetSecurity;
+}
+
+export function fleetSecurityOf({ authority, ca, caFile, user, password, passwordFile }: LocalSecurity): FleetSecurity {
+  const issue: FleetSecurity['issue'] = (request) =>
+    issueCertificate(authority, 'node' in request ? { hosts: loopbackHosts, ...request } : request);
+  return { ca, caFile, user, password, passwordFile, issue };
+}
+
+/** Connects a cluster's own client, as the administrator if the cluster is secured. */
+export function connectAdministrator(
+  options: NodeConnectOptions,
+  security: FleetSecurity | undefined,
+): Promise<Client> {
+  if (security === undefined) return connect(options);
+  const { ca, user: username, password } = security;
+  const login = { tls: { ca }, auth: { username, password } };
+  return connect({ ...options, ...login, ping: false }).catch(() => connect({ ...options, ping: false }));
+}
