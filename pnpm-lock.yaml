@@ -322,12 +322,24 @@ importers:
 
   packages/security:
     dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@connectrpc/connect':
+        specifier: 'catalog:'
+        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+      '@fleetmq/gen':
+        specifier: workspace:*
+        version: link:../../gen
       '@fleetmq/metadata':
         specifier: workspace:*
         version: link:../metadata
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../shared
+      jose:
+        specifier: 6.3.1
+        version: 6.3.1
     devDependencies:
       '@types/node':
         specifier: 'catalog:'
@@ -2123,6 +2135,9 @@ packages:
     resolution: {integrity: sha512-AC/7JofJvZGrrneWNaEnJeOLUx+JlGt7tNa0wZiRPT4MY1wmfKjt2+6O2p2uz2+skll8OZZmJMNqeke7kKbNgQ==}
     hasBin: true
 
+  jose@6.3.1:
+    resolution: {integrity: sha512-mk93iX+xGxYGLrE4ClUZQ7ejfBIr6BO8ZZJ0/sFHlMAA1lJJRkVTN1eOOf+OWHvX6d0yEAixxyPOE7P6oZhOEg==}
+
   jsdom@31.3.0:
     resolution: {integrity: sha512-hyf2HAV7ephSEDFJmJDEgNqPb303dTULcAgSJWnbNMzSd1Rcaj/CNZ6NUKnA3b59WvlMnq4jufTJ1x9TNY1fmQ==}
     engines: {node: ^22.22.2 || ^24.15.0 || >=26.0.0}
@@ -3732,6 +3747,8 @@ snapshots:
   is-potential-custom-element-name@1.0.1: {}
 
   jiti@2.7.0: {}
+
+  jose@6.3.1: {}
 
   jsdom@31.3.0:
     dependencies:

@@ -141,7 +141,8 @@ export type CreateTokenRequest = Message<"rustmq.client.CreateTokenRequest"> & {
   scope: Grant[];
 
   /**
-   * How long the token is valid. The default is 15 minutes.
+   * How long the token is valid. The default is 15 minutes, and the maximum is security.token-max-ms. The token never
+   * outlives the password, certificate or OIDC token with which the caller authenticated.
    *
    * @generated from field: google.protobuf.Duration lifetime = 4;
    */
@@ -396,12 +397,14 @@ export const OidcProviderSchema: GenMessage<OidcProvider> = /*@__PURE__*/
 /**
  * Served by gateways and on the client listener of brokers. Authenticate and ListLoginMethods need no credentials.
  * Every other call carries a token in the header "authorization: Bearer TOKEN", or uses a client certificate.
+ * In open mode, Authenticate, Logout and CreateToken fail with INVALID_REQUEST.
  *
  * @generated from service rustmq.client.AuthService
  */
 export const AuthService: GenService<{
   /**
    * Performs one step of a login. SCRAM-SHA-256 (RFC 5802, RFC 7677) takes two steps, and PLAIN takes one.
+   * After repeated wrong passwords for one user from one address, it fails with LIMIT_EXCEEDED until retry_after.
    *
    * @generated from rpc rustmq.client.AuthService.Authenticate
    */
@@ -411,7 +414,7 @@ export const AuthService: GenService<{
     output: typeof AuthenticationResponseSchema;
   },
   /**
-   * Revokes the token that the call carries, on every node.
+   * Revokes the token that the call carries, on every node. Scoped tokens that were created with it stay valid.
    *
    * @generated from rpc rustmq.client.AuthService.Logout
    */
@@ -422,6 +425,7 @@ export const AuthService: GenService<{
   },
   /**
    * Creates a short-lived token that is limited to some resources and operations, for example for a browser.
+   * Requires CREATE on the resource of type "token" that has the caller's name. A scoped token cannot create tokens.
    *
    * @generated from rpc rustmq.client.AuthService.CreateToken
    */

@@ -151,7 +151,7 @@ export type AuthenticationResponse = Message<"rustmq.common.AuthenticationRespon
   authData: Uint8Array;
 
   /**
-   * The value to send with the next step. It is sealed, so any gateway can handle that step.
+   * The value to send with the next step, within 30 s. It is sealed, so any gateway or broker can handle that step.
    *
    * @generated from field: bytes conversation_id = 5;
    */

@@ -250,6 +250,7 @@ export const QuotaStateSchema: GenMessage<QuotaState> = /*@__PURE__*/
 
 /**
  * A key for signing tokens and sealing SCRAM conversations. The key with the highest ID signs, and all keys verify.
+ * Key 0 is the exception: it is permanent, and only derives the salts that are reported for unknown users.
  *
  * @generated from message rustmq.controller.TokenKeyState
  */

@@ -258,6 +258,7 @@ export class TestController implements AsyncDisposable {
         return create(AllocateProducerIdsResponseSchema, { firstProducerId, count });
       },
       unregisterBroker: refuse,
+      revokeSession: refuse,
       createPartitions: refuse,
       deletePartitions: refuse,
       reassignPartitions: refuse,

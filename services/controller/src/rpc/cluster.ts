@@ -12,12 +12,15 @@ import {
   ReassignPartitionsProgressSchema,
   type ReassignPartitionsRequest,
   RegisterBrokerResponseSchema,
+  type RevokeSessionRequest,
   UnregisterBrokerResponseSchema,
   UpdateClusterConfigResponseSchema,
   WatchMetadataResponseSchema,
 } from '@fleetmq/gen/controller/cluster';
+import type { RevocationEntry } from '@fleetmq/metadata';
 import { brokerIdFromProto, durationToProto, partitionToProto, topicIdFromProto } from '@fleetmq/metadata/wire';
-import { DomainError } from '@fleetmq/shared';
+import { checkPrincipal } from '@fleetmq/security';
+import { DomainError, toSafeInteger } from '@fleetmq/shared';
 import { rawServerStream, type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';
 import type { ReassignmentAdmin } from '../shell/metadata/reassignment-admin.ts';
@@ -120,12 +123,29 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
       );
       return create(AllocateProducerIdsResponseSchema, { firstProducerId: block.first, count: block.count });
     },
+    async revokeSession(request, { signal }) {
+      const put = [revocationFromProto(request)];
+      await proposals.propose({ kind: 'alter-security', put, remove: [], onlyIfNoUsers: false }, signal);
+      return { metadataVersion: BigInt(image().version) };
+    },
   });
   const { watchMetadata: method } = ControllerBrokerService.method;
   const rawWatch = rawServerStream(method, (bytes, { signal }) =>
     watchMetadata(options, decodeRequest(method, bytes), signal),
   );
   return { ...routes, raw: [rawWatch] };
+}
+
+function revocationFromProto({ sessionId, principal, expiresAtMs }: RevokeSessionRequest): RevocationEntry {
+  if (sessionId.length < 1 || sessionId.length > 64) {
+    throw new DomainError('INVALID_REQUEST', `a session ID has 1 to 64 characters, not ${sessionId.length}`);
+  }
+  return {
+    kind: 'revocation',
+    sessionId,
+    principal: checkPrincipal(principal),
+    expiresAtMs: toSafeInteger<number>(expiresAtMs, 'expires_at_ms'),
+  };
 }
 
 /** Begins moves, joins a watch of running ones, or takes them back; in the end all three watch. */

@@ -1,5 +1,6 @@
 /** Wires up the services that a node offers to brokers, gateways and operators on top of its consensus layer. */
 import type { MetadataImage } from '@fleetmq/metadata';
+import { readPasswordFile } from '@fleetmq/security/login';
 import type { LogIndex } from '@fleetmq/shared';
 import { defaultPlanLimits } from '../domain/planning/plan.ts';
 import { BrokerRemoval } from './metadata/broker-removal.ts';
@@ -9,6 +10,7 @@ import { LeaderAdmin } from './metadata/leader-admin.ts';
 import { LeaderView } from './metadata/leader-view.ts';
 import { MetadataFeed } from './metadata/metadata-feed.ts';
 import { ReassignmentAdmin } from './metadata/reassignment-admin.ts';
+import { SecurityMaintenance } from './metadata/security-maintenance.ts';
 import type { StateMachine } from './metadata/state-machine.ts';
 import { TopicAdmin } from './metadata/topic-admin.ts';
 import type { Start } from './node-ports.ts';
@@ -25,11 +27,9 @@ export interface ServiceParts {
   readonly feed: MetadataFeed;
 }
 
-export function createServices(
-  { config, ports, opened }: Start,
-  stateMachine: StateMachine,
-  { leadership, proposals, reads, addresses, quorum, ask, memberStatus }: RaftParts,
-): ServiceParts {
+export function createServices(start: Start, stateMachine: StateMachine, raft: RaftParts): ServiceParts {
+  const { config, ports, opened } = start;
+  const { leadership, proposals, reads, addresses, quorum, ask, memberStatus } = raft;
   const { clock, timers, random, logger } = ports;
   const { limits } = config;
   const view = (): MetadataImage => stateMachine.image;
@@ -100,5 +100,21 @@ export function createServices(
     ask,
     logger,
   });
+  maintainSecurity(start, stateMachine, raft);
   return { leader, feed, topics, reassignments, features, sessions, removal, leaders };
+}
+
+function maintainSecurity({ config, ports, opened }: Start, stateMachine: StateMachine, raft: RaftParts): void {
+  const { mode, bootstrap } = config.security;
+  const file = bootstrap['password-file'];
+  if (mode === 'open' && file === undefined) return;
+  const maintenance = new SecurityMaintenance({
+    ...ports,
+    stateMachine,
+    leadership: raft.leadership,
+    proposals: raft.proposals,
+    isSecured: mode === 'secured',
+    administrator: file === undefined ? undefined : { name: bootstrap.user, password: () => readPasswordFile(file) },
+  });
+  opened.use(maintenance);
 }

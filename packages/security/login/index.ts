@@ -1,0 +1,5 @@
+/** Authentication for gateways and brokers. docs/internals/authentication.md describes the design. */
+export type { LoginDeps, LoginMethod } from './deps.ts';
+export { createLogins, type Logins } from './logins.ts';
+export { readPasswordFile } from './password-file.ts';
+export { saltKeyId } from './token-keys.ts';

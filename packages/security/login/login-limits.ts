@@ -1,0 +1,70 @@
+/** Limits how fast passwords can be guessed, and how much CPU time PLAIN logins can use. All limits are per node. */
+import { type Clock, DomainError } from '@fleetmq/shared';
+import { BoundedMap } from './bounded-map.ts';
+import type { Attempt } from './refusals.ts';
+
+const failuresWithoutDelay = 2;
+const firstDelayMs = 250;
+const delayMaxMs = 30_000;
+const forgetAfterMs = 900_000;
+
+/**
+ * Delays the next attempt after repeated wrong passwords for one principal from one address. An early attempt is refused
+ * without checking its password. Holding back the response instead would not slow down parallel guesses.
+ */
+export class LoginThrottle {
+  readonly #clock: Clock;
+  readonly #failures = new BoundedMap<{ readonly count: number; readonly atMs: number }>(50_000);
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Throws LIMIT_EXCEEDED with the remaining delay. */
+  check(attempt: Attempt): void {
+    const failures = this.#failures.get(keyOf(attempt));
+    if (failures === undefined || failures.count <= failuresWithoutDelay) return;
+    const delayMs = Math.min(firstDelayMs * 2 ** (failures.count - failuresWithoutDelay - 1), delayMaxMs);
+    const retryAfterMs = Math.ceil(failures.atMs + delayMs - this.#clock.monotonicMs());
+    if (retryAfterMs <= 0) return;
+    const text = `too many failed logins as ${attempt.principal} from this address: retry in ${retryAfterMs} ms`;
+    throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs });
+  }
+
+  failed(attempt: Attempt): void {
+    const atMs = this.#clock.monotonicMs();
+    const last = this.#failures.get(keyOf(attempt));
+    const count = last !== undefined && atMs - last.atMs < forgetAfterMs ? last.count + 1 : 1;
+    this.#failures.set(keyOf(attempt), { count, atMs });
+  }
+
+  succeeded(attempt: Attempt): void {
+    this.#failures.delete(keyOf(attempt));
+  }
+}
+
+function keyOf({ host, principal }: Attempt): string {
+  return `${host} ${principal}`;
+}
+
+const queuedMax = 64;
+const queuedPerHostMax = 16;
+
+/** Runs one password hash at a time, because PBKDF2 shares Node's small thread pool with the log's disk writes. */
+export class HashQueue {
+  /** The address of each queued or running task, oldest first. */
+  readonly #hosts: string[] = [];
+  #last: Promise<unknown> = Promise.resolve();
+
+  /** Rejects with LIMIT_EXCEEDED if the queue, or this address's share of it, is full. */
+  async run<Result>(host: string, task: () => Promise<Result>): Promise<Result> {
+    if (this.#hosts.length >= queuedMax || this.#hosts.filter((each) => each === host).length >= queuedPerHostMax) {
+      const text = 'too many PLAIN logins are waiting: retry, or log in with SCRAM-SHA-256';
+      throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 1_000 });
+    }
+    this.#hosts.push(host);
+    const result = this.#last.then(task).finally(() => this.#hosts.shift());
+    this.#last = result.catch(() => undefined);
+    return await result;
+  }
+}

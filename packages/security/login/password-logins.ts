@@ -1,0 +1,198 @@
+/**
+ * Serves Authenticate: it checks a password with SCRAM-SHA-256 or PLAIN and issues a session token.
+ *
+ * Neither the responses nor the work may reveal whether a user exists, so an unknown user is checked against a fake
+ * credential. The state of a SCRAM conversation is sealed and travels with the client, so any node can finish it.
+ */
+import { timingSafeEqual } from 'node:crypto';
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+import {
+  type AuthenticationRequest,
+  type AuthenticationResponse,
+  AuthenticationResponseSchema,
+} from '@fleetmq/gen/common/metadata';
+import { ScramConversationSchema } from '@fleetmq/gen/controller/tokens';
+import type { UserEntry } from '@fleetmq/metadata';
+import { durationToProto } from '@fleetmq/metadata/wire';
+import { deriveCredential, type ScramCredential, scramIterations, scramMechanism } from '@fleetmq/security/scram';
+import { DomainError, isDomainError, pause, randomId } from '@fleetmq/shared';
+import type { LoginDeps } from './deps.ts';
+import { HashQueue, LoginThrottle } from './login-limits.ts';
+import { type Attempt, refuse } from './refusals.ts';
+import { decodeMessage, parseClientFinal, parseClientFirst, parsePlain, verifyProof } from './sasl.ts';
+import type { TokenKeys } from './token-keys.ts';
+import { issueToken } from './tokens.ts';
+
+interface Step {
+  readonly message: string;
+  readonly host: string;
+  readonly signal: AbortSignal;
+}
+
+type PasswordAttempt = Required<Attempt>;
+
+const conversationMs = 30_000;
+const finishedMax = 100_000;
+/** How long a login waits for the latest metadata before it uses the local copy. */
+const catchUpMs = 500;
+
+export class PasswordLogins {
+  readonly #deps: LoginDeps;
+  readonly #keys: TokenKeys;
+  readonly #throttle: LoginThrottle;
+  readonly #hashes = new HashQueue();
+  /** The expiry of each SCRAM conversation that succeeded at this node, by its server nonce. */
+  readonly #finished = new Map<string, number>();
+  readonly #usualIterations = new WeakMap<readonly UserEntry[], number>();
+
+  constructor(deps: LoginDeps, keys: TokenKeys) {
+    this.#deps = deps;
+    this.#keys = keys;
+    this.#throttle = new LoginThrottle(deps.clock);
+  }
+
+  async step(request: AuthenticationRequest, host: string, signal: AbortSignal): Promise<AuthenticationResponse> {
+    const { mechanism, conversationId } = request;
+    const step = { message: decodeMessage(request.authData), host, signal };
+    if (mechanism === scramMechanism) {
+      return await (conversationId.length === 0 ? this.#beginScram(step) : this.#finishScram(step, conversationId));
+    }
+    if (mechanism !== 'PLAIN') {
+      const text = `unknown mechanism ${JSON.stringify(mechanism.slice(0, 40))}: expected ${scramMechanism} or PLAIN`;
+      throw new DomainError('INVALID_REQUEST', text);
+    }
+    if (conversationId.length > 0) throw new DomainError('INVALID_REQUEST', 'PLAIN does not use a conversation_id');
+    return await this.#plain(step);
+  }
+
+  async #plain({ message, host, signal }: Step): Promise<AuthenticationResponse> {
+    const { name, password } = parsePlain(message);
+    const attempt = { method: 'PLAIN', host, principal: `User:${name}` } as const;
+    this.#throttle.check(attempt);
+    await this.#catchUp(signal);
+    return await this.#hashes.run(host, async () => {
+      signal.throwIfAborted();
+      // Guesses that were queued earlier may have failed in the meantime.
+      this.#throttle.check(attempt);
+      const { user, credential } = this.#lookUp(name);
+      const derived = await (this.#deps.deriveCredential ?? deriveCredential)(password, credential).catch((error) => {
+        // A password that SASLprep refuses cannot be the right one.
+        if (!isDomainError(error)) throw error;
+      });
+      const isCorrect = derived !== undefined && timingSafeEqual(derived.storedKey, credential.storedKey);
+      return this.#conclude(attempt, user, isCorrect ? '' : undefined);
+    });
+  }
+
+  async #beginScram({ message, host, signal }: Step): Promise<AuthenticationResponse> {
+    const { clock, random, watch } = this.#deps;
+    const { name, nonce } = parseClientFirst(message);
+    this.#throttle.check({ method: scramMechanism, host, principal: `User:${name}` });
+    await this.#catchUp(signal);
+    const { salt, iterations } = this.#lookUp(name).credential;
+    const serverNonce = randomId(random);
+    const serverFirst = `r=${nonce}${serverNonce},s=${Buffer.from(salt).toString('base64')},i=${iterations}`;
+    const conversation = create(ScramConversationSchema, {
+      clientFirst: message,
+      serverFirst,
+      serverNonce,
+      expiresAtMs: BigInt(Math.floor(clock.wallMs() + conversationMs)),
+      metadataVersion: BigInt(watch.image.version),
+    });
+    return create(AuthenticationResponseSchema, {
+      authData: Buffer.from(serverFirst),
+      conversationId: this.#keys.seal('scram', toBinary(ScramConversationSchema, conversation)),
+    });
+  }
+
+  async #finishScram({ message, host, signal }: Step, sealed: Uint8Array): Promise<AuthenticationResponse> {
+    const deps = this.#deps;
+    const final = parseClientFinal(message);
+    if (this.#keys.isNewer(sealed)) await this.#catchUp(signal);
+    const payload = this.#keys.open('scram', sealed);
+    if (payload === undefined) throw refuse(deps, { method: scramMechanism, host }, 'the conversation ID is invalid');
+    const conversation = fromBinary(ScramConversationSchema, payload);
+    if (conversation.metadataVersion > deps.watch.image.version) await this.#catchUp(signal);
+
+    const { serverFirst, serverNonce } = conversation;
+    const first = parseClientFirst(conversation.clientFirst);
+    const attempt = { method: scramMechanism, host, principal: `User:${first.name}` } as const;
+    const expiresAtMs = Number(conversation.expiresAtMs);
+    if (deps.clock.wallMs() >= expiresAtMs) throw refuse(deps, attempt, 'the conversation has expired');
+    if (this.#finished.has(serverNonce)) throw refuse(deps, attempt, 'the final message was replayed');
+    if (final.nonce !== first.nonce + serverNonce) throw refuse(deps, attempt, 'the nonce was changed');
+    if (final.binding !== Buffer.from(first.header).toString('base64')) {
+      throw refuse(deps, attempt, 'the GS2 header was changed');
+    }
+    this.#throttle.check(attempt);
+    this.#pruneFinished();
+    const { user, credential } = this.#lookUp(first.name);
+    const response = this.#conclude(attempt, user, verifyProof(credential, first, serverFirst, final));
+    this.#finished.set(serverNonce, expiresAtMs);
+    return response;
+  }
+
+  /** `serverFinal` is the mechanism's last message, or undefined if the password is wrong. */
+  #conclude(
+    attempt: PasswordAttempt,
+    user: UserEntry | undefined,
+    serverFinal: string | undefined,
+  ): AuthenticationResponse {
+    const { settings, clock, random } = this.#deps;
+    if (user === undefined || serverFinal === undefined) {
+      this.#throttle.failed(attempt);
+      throw refuse(this.#deps, attempt, user === undefined ? 'the user does not exist' : 'the password is wrong');
+    }
+    this.#throttle.succeeded(attempt);
+    const sessionToken = issueToken(this.#keys, {
+      principal: attempt.principal,
+      groups: [],
+      method: 'password',
+      expiresAtMs: clock.wallMs() + settings['session-ms'],
+      session: { id: randomId(random), userVersion: user.version },
+    });
+    return create(AuthenticationResponseSchema, {
+      authenticated: true,
+      sessionToken,
+      expiresIn: durationToProto(settings['session-ms']),
+      authData: Buffer.from(serverFinal),
+    });
+  }
+
+  /** Throws NOT_AVAILABLE until the token keys exist. */
+  #lookUp(name: string): { readonly user: UserEntry | undefined; readonly credential: ScramCredential } {
+    const { security } = this.#deps.watch.image;
+    const users = security.list('user');
+    const iterations = this.#usualIterations.get(users) ?? mostCommonIterations(users);
+    this.#usualIterations.set(users, iterations);
+    const noKey = new Uint8Array(32);
+    const fake = { salt: this.#keys.fakeSalt(name), iterations, storedKey: noKey, serverKey: noKey };
+    const user = security.get({ kind: 'user', name });
+    return { user, credential: user ?? fake };
+  }
+
+  /** Lets a user or password that was just set through another node work at once. */
+  #catchUp(signal: AbortSignal): Promise<unknown> {
+    const { timers, latest } = this.#deps;
+    const done = new AbortController();
+    const timeout = pause(timers, catchUpMs, AbortSignal.any([signal, done.signal]));
+    return Promise.race([latest.reach(), timeout]).finally(() => done.abort());
+  }
+
+  /** An entry that has not expired is never evicted, because that would allow a replay. */
+  #pruneFinished(): void {
+    const nowMs = this.#deps.clock.wallMs();
+    for (const [nonce, expiresAtMs] of this.#finished) {
+      if (expiresAtMs > nowMs) break;
+      this.#finished.delete(nonce);
+    }
+    if (this.#finished.size < finishedMax) return;
+    const text = `this node has served ${finishedMax} SCRAM logins within ${conversationMs / 1_000} s`;
+    throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 1_000 });
+  }
+}
+
+function mostCommonIterations(users: readonly UserEntry[]): number {
+  const groups = [...Map.groupBy(users, ({ iterations }) => iterations)];
+  return groups.sort(([, left], [, right]) => right.length - left.length)[0]?.[0] ?? scramIterations.default;
+}

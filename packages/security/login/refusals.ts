@@ -1,0 +1,40 @@
+/** Refuses credentials. The client always gets the same text, and only the audit log has the reason. */
+
+import { canonicalHost } from '@fleetmq/security';
+import { DomainError } from '@fleetmq/shared';
+import type { Connection, LoginDeps, LoginMethod } from './deps.ts';
+
+export interface Attempt {
+  readonly method: LoginMethod;
+  readonly host: string;
+  /** The principal that the client claims to be, if that is known. */
+  readonly principal?: string;
+}
+
+export function unauthenticated(): DomainError {
+  return new DomainError('UNAUTHENTICATED', 'the credentials are missing, invalid or expired');
+}
+
+/** Audits a failed login and returns the error for the client. `reason` must not quote a password or a token. */
+export function refuse(
+  deps: Pick<LoginDeps, 'logger' | 'onFailedLogin'>,
+  attempt: Attempt,
+  reason: string,
+): DomainError {
+  deps.logger.warn({ audit: true, ...attempt, reason }, 'login failed');
+  deps.onFailedLogin?.(attempt.method);
+  return unauthenticated();
+}
+
+const hosts = new WeakMap<Connection, string>();
+
+/** The client's IP address in the form that ACLs match. */
+export function hostOf(connection: Connection): string {
+  let host = hosts.get(connection);
+  if (host === undefined) {
+    const address = connection.address.replace(/^\[|]?:\d+$/g, '');
+    host = canonicalHost(address) ?? address;
+    hosts.set(connection, host);
+  }
+  return host;
+}

@@ -1,0 +1,75 @@
+/** AuthService, which gateways and brokers serve to clients. */
+
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
+import type { HandlerContext } from '@connectrpc/connect';
+import { AuthService } from '@fleetmq/gen/client/auth';
+import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
+import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
+import type { Caller } from '@fleetmq/security';
+import { scramMechanism } from '@fleetmq/security/scram';
+import { apiVersion, DomainError } from '@fleetmq/shared';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
+import type { LoginDeps } from './deps.ts';
+import type { PasswordLogins } from './password-logins.ts';
+import { hostOf, unauthenticated } from './refusals.ts';
+import { createScopedToken } from './scoped-tokens.ts';
+import type { TokenKeys } from './token-keys.ts';
+
+export function authRoutes(deps: LoginDeps, keys: TokenKeys, passwords: PasswordLogins): ServiceRoutes {
+  const { settings, connectionOf } = deps;
+  if (settings.mode === 'open') return openRoutes();
+  const callerOf = (context: HandlerContext): Caller => {
+    const caller = deps.callerOf(context);
+    if (caller === undefined) throw unauthenticated();
+    return caller;
+  };
+  return typedRoutes(AuthService, {
+    authenticate: (request, context) => passwords.step(request, hostOf(connectionOf(context)), context.signal),
+    async logout(_request, context) {
+      await revoke(deps, callerOf(context), context.signal);
+      return {};
+    },
+    async createToken({ scope, lifetime }, context) {
+      const request = { scope, lifetimeMs: durationFromProto(lifetime, 'a lifetime') };
+      const { token, lifetimeMs } = await createScopedToken(deps, keys, callerOf(context), request);
+      return { token, expiresIn: durationToProto(lifetimeMs) };
+    },
+    whoAmI(_request, context) {
+      const { principal, groups, method, expiresAtMs, scope = [] } = callerOf(context);
+      return { principal, groups: [...groups], method, expiresAt: timestampFromMs(expiresAtMs), scope: [...scope] };
+    },
+    listLoginMethods(_request, context) {
+      const methods = [scramMechanism, 'PLAIN', ...(connectionOf(context).encrypted ? ['certificate'] : [])];
+      const { issuer, audience = '', 'client-id': clientId = '', scopes } = settings.oidc;
+      if (issuer === undefined) return { securityMode: 'secured', methods };
+      const oidc = { issuer, audience, clientId, scopes: [...scopes] };
+      return { securityMode: 'secured', methods: [...methods, 'oidc'], oidc };
+    },
+  });
+}
+
+function openRoutes(): ServiceRoutes {
+  const refuse = (): never => {
+    throw new DomainError('INVALID_REQUEST', 'this cluster has no logins or tokens, because security.mode is "open"');
+  };
+  return typedRoutes(AuthService, {
+    authenticate: refuse,
+    logout: refuse,
+    createToken: refuse,
+    whoAmI: () => ({ principal: 'User:ANONYMOUS', method: 'none' }),
+    listLoginMethods: () => ({ securityMode: 'open' }),
+  });
+}
+
+/** Resolves once this node refuses the token. The other nodes do so as soon as they receive the metadata. */
+async function revoke({ calls, watch }: LoginDeps, caller: Caller, signal: AbortSignal): Promise<void> {
+  const { session, principal, expiresAtMs } = caller;
+  if (session === undefined) {
+    const text = 'Logout revokes only tokens that this cluster issued, not certificates or OIDC tokens';
+    throw new DomainError('INVALID_REQUEST', text);
+  }
+  const request = { version: apiVersion, sessionId: session.id, principal, expiresAtMs: BigInt(expiresAtMs) };
+  const options = { signal, idempotent: true, timeoutMs: 10_000 };
+  const { metadataVersion } = await calls.unary(ControllerBrokerService.method.revokeSession, request, options);
+  await watch.waitForVersion(Number(metadataVersion), signal);
+}

@@ -1,0 +1,47 @@
+/** Converts between an identity and the token that this cluster issues for it. */
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+import { TokenClaimsSchema } from '@fleetmq/gen/controller/tokens';
+import { type Caller, checkGrant, type Session } from '@fleetmq/security';
+import type { TokenKeys } from './token-keys.ts';
+
+/** A caller without its address, because a token is valid from anywhere. */
+export type Identity = Omit<Caller, 'host'>;
+export type TokenIdentity = Identity & { readonly session: Session };
+
+export function issueToken(keys: TokenKeys, identity: TokenIdentity): Buffer {
+  const claims = create(TokenClaimsSchema, {
+    sessionId: identity.session.id,
+    principal: identity.principal,
+    groups: [...identity.groups],
+    method: identity.method,
+    userVersion: BigInt(identity.session.userVersion),
+    expiresAtMs: BigInt(Math.floor(identity.expiresAtMs)),
+    scope: [...(identity.scope ?? [])],
+  });
+  return keys.seal('token', toBinary(TokenClaimsSchema, claims));
+}
+
+/** Verifies only the signature. The token may have expired or been revoked. */
+export function readToken(keys: TokenKeys, token: Uint8Array): TokenIdentity | undefined {
+  const payload = keys.open('token', token);
+  if (payload === undefined) return undefined;
+  const claims = fromBinary(TokenClaimsSchema, payload);
+  return {
+    principal: claims.principal,
+    groups: claims.groups,
+    method: claims.method as Caller['method'],
+    expiresAtMs: Number(claims.expiresAtMs),
+    session: { id: claims.sessionId, userVersion: Number(claims.userVersion) },
+    ...(claims.scope.length > 0 && { scope: claims.scope.map(checkGrant) }),
+  };
+}
+
+/** Accepts base64url and base64, with or without padding. `Buffer.from` alone would skip invalid characters. */
+export function decodeBase64(text: string): Uint8Array | undefined {
+  const bytes = Buffer.from(text, 'base64');
+  const canonical = text
+    .replace(/={1,2}$/, '')
+    .replaceAll('+', '-')
+    .replaceAll('/', '_');
+  return bytes.toString('base64url') === canonical ? bytes : undefined;
+}

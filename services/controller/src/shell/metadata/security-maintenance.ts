@@ -1,0 +1,129 @@
+/**
+ * The leader's background task for authentication: it creates the first administrator while no user exists, and creates
+ * and rotates the token keys. The administrator comes first, because nodes ask clients to retry their login until a key
+ * exists. A failure is logged once and retried every second.
+ */
+import { create } from '@bufbuild/protobuf';
+import { UpsertScramUserRequestSchema } from '@fleetmq/gen/controller/admin';
+import { levelOf, resourceTypes, type SecurityEntry, securityKey, type TokenKeyEntry } from '@fleetmq/metadata';
+import { checkAcl } from '@fleetmq/security';
+import { deriveCredential } from '@fleetmq/security/scram';
+import type { Clock, Logger, Random, Timer, Timers } from '@fleetmq/shared';
+import { userFromProto } from '../../wire/security.ts';
+import type { LeadershipState } from '../raft/leadership.ts';
+import type { Proposals } from '../raft/propose.ts';
+import type { StateMachine } from './state-machine.ts';
+import { planKeyRotation } from './token-keys.ts';
+
+interface Administrator {
+  readonly name: string;
+  /** Called only while no user exists, so the password file can be deleted afterwards. */
+  readonly password: () => Promise<string>;
+}
+
+export interface SecurityMaintenanceOptions {
+  readonly stateMachine: Pick<StateMachine, 'image' | 'addListener'>;
+  readonly leadership: Pick<LeadershipState, 'isReady' | 'addListener'>;
+  readonly proposals: Pick<Proposals, 'propose'>;
+  readonly isSecured: boolean;
+  readonly administrator: Administrator | undefined;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+export class SecurityMaintenance implements Disposable {
+  readonly #options: SecurityMaintenanceOptions;
+  readonly #timer: Timer;
+  /** A proposal that timed out may still commit, so its retry must carry the same secret. */
+  readonly #proposedKeys = new Map<number, TokenKeyEntry>();
+  readonly #reported = new Set<string>();
+  #isRunning = false;
+
+  constructor(options: SecurityMaintenanceOptions) {
+    this.#options = options;
+    const run = (): void => void this.#run();
+    this.#timer = options.timers.every(1_000, run);
+    options.leadership.addListener(run);
+    options.stateMachine.addListener({
+      onEvents: (events) => {
+        if (events.some(({ kind }) => kind === 'cluster-changed')) run();
+      },
+    });
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer.cancel();
+  }
+
+  async #run(): Promise<void> {
+    // Listeners call this while an entry is being applied, which must finish before anything is proposed.
+    await Promise.resolve();
+    const { stateMachine, leadership, isSecured, administrator } = this.#options;
+    const { cluster, security } = stateMachine.image;
+    if (this.#isRunning || !leadership.isReady || cluster.clusterId === '') return;
+    const level = levelOf(cluster.features, 'metadata.version');
+    if (level < 6) {
+      const needs = `users and tokens need metadata.version 6, and the cluster is at ${level}`;
+      const upgrade = 'run "fleetmq cluster upgrade"';
+      if (isSecured) this.#report('error', `nobody can log in: ${needs}; restart in open mode and ${upgrade}`);
+      else this.#report('warn', `cannot create the first administrator yet: ${needs}; ${upgrade}`);
+      return;
+    }
+    this.#isRunning = true;
+    if (security.list('user').length === 0) {
+      if (administrator !== undefined) await this.#try('create the first administrator', this.#create(administrator));
+      else if (security.list('acl').length === 0) {
+        this.#report('error', 'the cluster has no users and no ACLs: set security.bootstrap.password-file');
+      }
+    }
+    if (isSecured) await this.#try('rotate the token keys', this.#rotateKeys());
+    this.#isRunning = false;
+  }
+
+  async #create({ name, password }: Administrator): Promise<void> {
+    const { proposals, stateMachine, random, logger } = this.#options;
+    const credential = await deriveCredential(await password(), { salt: random.bytes(16) });
+    const principal = `User:${name}`;
+    const everything = { principal, host: '*', allow: true, operation: 'ALL', resourceName: '*', prefixed: false };
+    const put: SecurityEntry[] = [userFromProto(create(UpsertScramUserRequestSchema, { name, ...credential }))];
+    for (const resourceType of resourceTypes) {
+      put.push({ kind: 'acl', ...checkAcl({ ...everything, resourceType }), sequence: 0 });
+    }
+    await proposals.propose({ kind: 'alter-security', put, remove: [], onlyIfNoUsers: true });
+    if (stateMachine.image.security.get({ kind: 'user', name }) === undefined) return;
+    logger.info({ audit: true, principal }, 'first administrator created');
+  }
+
+  async #rotateKeys(): Promise<void> {
+    const { proposals, stateMachine, clock, random, logger } = this.#options;
+    const createdAtMs = Math.floor(clock.wallMs());
+    const { created, retired } = planKeyRotation(stateMachine.image.security.list('token-key'), createdAtMs);
+    if (created.length === 0) this.#proposedKeys.clear();
+    if (created.length + retired.length === 0) return;
+    const put = created.map((keyId) => {
+      const key = this.#proposedKeys.get(keyId) ?? { kind: 'token-key', keyId, secret: random.bytes(32), createdAtMs };
+      this.#proposedKeys.set(keyId, key);
+      return key;
+    });
+    await proposals.propose({ kind: 'alter-security', put, remove: retired.map(securityKey), onlyIfNoUsers: false });
+    logger.info({ created, retired: retired.map(({ keyId }) => keyId) }, 'token keys rotated');
+  }
+
+  async #try(task: string, work: Promise<void>): Promise<void> {
+    try {
+      await work;
+    } catch (error) {
+      // A lost election is not a fault: the next leader takes over.
+      if (this.#options.leadership.isReady) this.#report('error', `cannot ${task}: ${(error as Error).message}`);
+    }
+  }
+
+  #report(level: 'warn' | 'error', message: string): void {
+    if (this.#reported.has(message)) return;
+    if (this.#reported.size >= 100) this.#reported.clear();
+    this.#reported.add(message);
+    this.#options.logger[level]({}, message);
+  }
+}
