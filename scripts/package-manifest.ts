@@ -49,7 +49,7 @@ export function publishedManifest({ directory, manifest }: WorkspacePackage, isD
       './package.json': './package.json',
     },
     // For TypeScript's `moduleResolution: node10`, which ignores `exports`.
-    typesVersions: exports && { '*': Object.fromEntries(declarations) },
+    typesVersions: exports && { '*': { ...Object.fromEntries(declarations), 'package.json': ['./package.json'] } },
     dependencies: mapValues(dependencies, (_, needed) => readManifest(join(directory, 'node_modules', needed)).version),
     // An optional addon may compile for minutes when it is installed, so users opt in by installing it themselves.
     peerDependencies: optionalDependencies,

@@ -58,7 +58,7 @@ test('they contain the .proto files and the worker entry points, but no tests an
 });
 
 // The client's packages must work with every kind of module resolution. The others are ES modules only.
-for (const [name, profile] of Object.entries({ client: 'strict', testkit: 'esm-only' })) {
+for (const [name, profile] of Object.entries({ client: 'strict', gen: 'strict', testkit: 'esm-only' })) {
   test(`the types of ${name} resolve (attw, ${profile})`, async () => {
     const attw = '"$CLONE/test/node_modules/@arethetypeswrong/cli/dist/index.js"';
     await project.run(`"$NODE24" ${attw} --profile ${profile} --no-definitely-typed archives/fleetmq-${name}-*.tgz`);
