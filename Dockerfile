@@ -27,7 +27,8 @@ COPY examples/package.json examples/
 COPY scripts/package.json scripts/
 COPY test/package.json test/
 RUN npm pkg delete scripts.prepare && pnpm install --prod --frozen-lockfile \
-      --filter @fleetmq/controller... --filter @fleetmq/broker... --filter @fleetmq/gateway... --filter @fleetmq/cli...
+      --filter-prod @fleetmq/controller... --filter-prod @fleetmq/broker... \
+      --filter-prod @fleetmq/gateway... --filter-prod @fleetmq/cli...
 COPY . /source
 RUN node /source/scripts/image-sources.ts /source /app
 
