@@ -11,10 +11,10 @@ export type Addresses = string | URL | readonly (string | URL)[];
 
 type Option = 'url' | 'brokers';
 
-/** Throws INVALID_CONFIG unless there is at least one address and all are valid. */
-export function parseAddresses(option: Option, addresses: Addresses | undefined): Entrance {
+/** Throws INVALID_CONFIG unless there is at least one address and all are valid. `usesTls` makes them all `https`. */
+export function parseAddresses(option: Option, addresses: Addresses | undefined, usesTls = false): Entrance {
   const entries: readonly unknown[] = Array.isArray(addresses) ? addresses : [addresses];
-  const urls = entries.flatMap((entry) => split(option, entry)).map((address) => toBaseUrl(option, address));
+  const urls = entries.flatMap((entry) => split(option, entry)).map((address) => toBaseUrl(option, address, usesTls));
   if (urls.length === 0) throw new DomainError('INVALID_CONFIG', `${option} is empty, expected at least one address`);
   return { kind: option === 'url' ? 'gateway' : 'brokers', urls };
 }
@@ -26,7 +26,7 @@ function split(option: Option, entry: unknown): string[] {
   }
   // The message leaves out the address, which would put the password in logs.
   if (/(?:^|,|\/\/)[^/]*@/.test(text)) {
-    throw new DomainError('INVALID_CONFIG', `${option} contains credentials, which the client does not send`);
+    throw new DomainError('INVALID_CONFIG', `${option} contains credentials, which belong in the auth option`);
   }
   return text
     .split(',')
@@ -34,19 +34,20 @@ function split(option: Option, entry: unknown): string[] {
     .filter((address) => address !== '');
 }
 
-function toBaseUrl(option: Option, address: string): string {
+function toBaseUrl(option: Option, address: string, usesTls: boolean): string {
   // A query may hold a token, so it is left out of messages too.
   const shown = show(address.replace(/([?#]).+/s, '$1...'));
   const invalid = (reason: string): DomainError =>
     new DomainError('INVALID_CONFIG', `invalid address ${shown} in ${option}: ${reason}`);
   const hasScheme = address.includes('://');
-  const text = hasScheme ? address : `http://${address}`;
+  const text = hasScheme ? address : `${usesTls ? 'https' : 'http'}://${address}`;
   // Without a scheme or a port, a word is more likely a relative path or a typo than a gateway on port 80.
   const isBare = !hasScheme && option === 'url' && !/^[^/]+:\d+(?:[/?#]|$)/.test(address);
   if (isBare || !/^https?:\/\/[^\s/]\S*$/i.test(text) || !URL.canParse(text)) {
     throw invalid('expected host:port, http://host:port or https://host');
   }
   const url = new URL(text);
+  if (usesTls && url.protocol === 'http:') throw invalid('the tls option needs https://');
   if (url.search !== '') throw invalid('a query is not supported');
   if (url.hash !== '') throw invalid('a fragment is not supported');
   const prefix = url.pathname.replace(/\/+$/, '');

@@ -7,6 +7,7 @@ import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata
 import type { BrokerMetadata, ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { AdminService, type ControllerStatus, type DescribeTopicResponse } from '@fleetmq/gen/controller/admin';
 import { DomainError, isDomainError, type Offset, randomId } from '@fleetmq/shared';
+import { Acls } from './admin/acls.ts';
 import {
   checkChanges,
   checkPartitions,
@@ -22,6 +23,7 @@ import { ClusterConfig } from './admin/cluster-config.ts';
 import { Features } from './admin/features.ts';
 import { Groups } from './admin/groups.ts';
 import { Leaders } from './admin/leaders.ts';
+import { Quotas } from './admin/quotas.ts';
 import { Reassignments } from './admin/reassignments.ts';
 import { Transactions } from './admin/transactions.ts';
 import type {
@@ -33,11 +35,13 @@ import type {
   CreateTopicOptions,
   DrainedBroker,
   DrainOptions,
+  ListOffsetsOptions,
   ListTopicsOptions,
   OffsetListing,
   TopicDescription,
 } from './admin/types.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds } from './call-bounds.ts';
+import { Users } from './admin/users.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from './call-bounds.ts';
 import { is } from './check-options.ts';
 import type { CallBounds, Metadata } from './metadata.ts';
 import {
@@ -65,7 +69,7 @@ const afterCreateTopic = { shared: ['partitions', 'replicationFactor', 'config',
 
 /**
  * Manages a cluster; use it as `client.admin`. Every call throws INVALID_REQUEST for an invalid or unknown argument, and
- * retries retriable errors until its `timeoutMs` expires. Kafka: `AdminClient`.
+ * UNAUTHORIZED if the ACLs do not allow it. It retries retriable errors until its `timeoutMs` expires. Kafka: `AdminClient`.
  */
 export class Admin {
   readonly #metadata: Metadata;
@@ -83,6 +87,12 @@ export class Admin {
   readonly transactions: Transactions;
   /** Lists, describes, resets and deletes consumer groups. */
   readonly groups: Groups;
+  /** Creates, lists and deletes the users who log in with a password. */
+  readonly users: Users;
+  /** Creates, lists, tests and deletes access rules. */
+  readonly acls: Acls;
+  /** Limits the throughput of users and clients. */
+  readonly quotas: Quotas;
 
   constructor(deps: AdminDeps) {
     this.#metadata = deps.metadata;
@@ -94,6 +104,9 @@ export class Admin {
     this.features = new Features(this.#calls);
     this.transactions = new Transactions(this.#calls, deps.metadata);
     this.groups = new Groups(this.#calls, deps.metadata);
+    this.users = new Users(this.#calls);
+    this.acls = new Acls(this.#calls);
+    this.quotas = new Quotas(this.#calls);
   }
 
   /**
@@ -393,9 +406,9 @@ export class Admin {
   async listOffsets(
     target: string | readonly PartitionRef[],
     position: Position,
-    given: CallBounds = {},
+    given: ListOffsetsOptions = {},
   ): Promise<readonly PartitionListing[]> {
-    const options = checkReadBounds('listOffsets()', given);
+    const { sizes = false, ...options } = checkCall('listOffsets()', given, { sizes: is.boolean }, readSettings);
     const bounds = this.#calls.bounds(options);
     const partitions: readonly PartitionRef[] =
       typeof target === 'string'
@@ -405,7 +418,7 @@ export class Admin {
           }))
         : checkPartitions('listOffsets()', target, {});
     const questions = partitions.map((ref) => ({ ...ref, position }));
-    return await listOffsets(this.#metadata, this.#clientId, questions, bounds);
+    return await listOffsets(this.#metadata, this.#clientId, questions, { ...bounds, sizes });
   }
 
   /**

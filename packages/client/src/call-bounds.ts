@@ -22,6 +22,9 @@ const extensionKeys = [
   'ping',
   'clientId',
   'clock',
+  'auth',
+  'allowPlaintextAuth',
+  'tls',
   'protocol',
   'fetch',
   'partitions',
@@ -40,7 +43,11 @@ const extensionKeys = [
   'moveReplicas',
   'cancel',
   'bytesPerSecondMax',
+  'sizes',
 ];
+
+/** What a call that only reads accepts besides its own options. */
+export const readSettings: CheckSettings = { shared: [...extensionKeys, 'validateOnly', 'dryRun'] };
 
 export function checkArgument(name: string, value: unknown, rule: Rule): void {
   checkValue(name, value, rule, 'INVALID_REQUEST');
@@ -67,7 +74,7 @@ export function checkBounds(call: string, bounds: CallBounds): CallBounds {
 
 /** For a call that only reads. */
 export function checkReadBounds(call: string, bounds: CallBounds): CallBounds {
-  return checkCall(call, bounds, {}, { shared: [...extensionKeys, 'validateOnly', 'dryRun'] });
+  return checkCall(call, bounds, {}, readSettings);
 }
 
 /** As an event listener, a `close` is given a signal's name or an exit code, which is not meant for it. */

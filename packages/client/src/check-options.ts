@@ -11,6 +11,8 @@ export interface Rule {
   /** Completes the message "x is 3, expected ...". */
   readonly expected: string;
   accepts(value: unknown): boolean;
+  /** Keeps a refused value out of the message. */
+  readonly isSecret?: boolean;
 }
 
 /** One rule for each option, so that the compiler reports an option without one. */
@@ -56,13 +58,16 @@ export const is = {
   integer: (min: number, max: number): Rule =>
     rule(`a whole number from ${min} to ${max}`, (value) => Number.isInteger(value) && isWithin(value, min, max)),
   oneOf: (...words: string[]): Rule => rule(words.join(' or '), (value) => words.includes(value as string)),
+  secret: (rule: Rule): Rule => ({ ...rule, isSecret: true }),
   listOf: (item: Rule): Rule =>
     rule(`a list, each item ${item.expected}`, (value) => Array.isArray(value) && [...value].every(item.accepts)),
 };
 
 /** Throws unless the value, which is required, follows the rule. */
 export function checkValue(name: string, value: unknown, rule: Rule, code: ErrorName = 'INVALID_CONFIG'): void {
-  if (!rule.accepts(value)) throw new DomainError(code, `${name} is ${show(value)}, expected ${rule.expected}`);
+  if (rule.accepts(value)) return;
+  const isHarmless = rule.isSecret !== true || value === undefined || value === null || value === '';
+  throw new DomainError(code, `${name} is ${isHarmless ? show(value) : 'invalid'}, expected ${rule.expected}`);
 }
 
 /**

@@ -5,6 +5,16 @@
 import type { Codecs } from '@fleetmq/record';
 import { type Checksum, type Clock, DomainError, type Timers } from '@fleetmq/shared';
 import { Admin } from './admin.ts';
+import { authenticatedChannel } from './auth/authenticated-channel.ts';
+import {
+  type AccessToken,
+  AuthCalls,
+  type CreateTokenOptions,
+  type Identity,
+  type LoginMethods,
+} from './auth/calls.ts';
+import { type Auth, assertEncrypted, authRule, checkAuth, type PasswordAuth } from './auth/options.ts';
+import { Session } from './auth/session.ts';
 import { checkCloseBounds, checkReadBounds } from './call-bounds.ts';
 import { checkOptions, is, type Rules, show } from './check-options.ts';
 import { type Consumer, createConsumer } from './consumer/consumer.ts';
@@ -18,7 +28,7 @@ import type { ProducerOptions } from './producer/options.ts';
 import { Producer, type ProducerDeps } from './producer/producer.ts';
 import type { TransactionalOptions } from './producer/transaction-options.ts';
 import { TransactionalProducer } from './producer/transactional.ts';
-import type { ChannelPool } from './rpc/channel.ts';
+import { type ChannelPool, createChannelPool } from './rpc/channel.ts';
 import { cancelled } from './rpc/errors.ts';
 import type { Plain } from './serde.ts';
 
@@ -30,6 +40,17 @@ export interface ClientOptions {
   readonly clientId?: string | undefined;
   /** The default timeout of a call, including its retries. Default 30,000 ms. Kafka: `default.api.timeout.ms`. */
   readonly timeoutMs?: number | undefined;
+  /**
+   * The credentials for a secured cluster: `{ username, password }`, or `{ token }` with a string or a function. With a
+   * password or a function, the client renews its token before it expires, unnoticed by producers and consumers. Kafka:
+   * `sasl.jaas.config`.
+   */
+  readonly auth?: Auth | undefined;
+  /**
+   * Allows credentials to be sent over `http://` to other machines, where anyone on the network path can take the token.
+   * It is meant for a service mesh that encrypts the traffic itself. Default false.
+   */
+  readonly allowPlaintextAuth?: boolean | undefined;
   /** Cancels `connect` itself. It has no effect on the client afterwards. */
   readonly signal?: AbortSignal | undefined;
   /**
@@ -56,13 +77,19 @@ const clientRules: Rules<ClientOptions> = {
     (value) => is.string.accepts(value) && new TextEncoder().encode(value as string).length <= 249,
   ),
   timeoutMs: is.number(1),
+  auth: authRule,
+  allowPlaintextAuth: is.boolean,
   signal: is.signal,
   clock: is.objectWith('a clock with wallMs() and monotonicMs()', 'wallMs', 'monotonicMs'),
 };
 
 const connectHints = {
   ssl: 'use an https:// address for TLS',
-  tls: 'use an https:// address for TLS',
+  tls: 'the web client leaves certificates to the browser, so just use an https:// address',
+  sasl: 'use auth: { username, password }',
+  username: 'use auth: { username, password }',
+  password: 'use auth: { username, password }',
+  token: 'use auth: { token }',
   brokers: 'a browser reaches the cluster through a gateway, so give url',
   fetch: 'only the web client uses fetch',
   protocol: 'only the web client has a choice of protocols',
@@ -81,11 +108,13 @@ const flushShare = 0.2;
 
 /** A connection to a cluster. Create one with `connect`, share it within the process, and close it before exiting. */
 export class Client implements AsyncDisposable {
-  /** Manages topics, groups, brokers and controllers. */
+  /** Manages topics, groups, users, ACLs, brokers and controllers. */
   readonly admin: Admin;
   readonly #clientId: string;
   readonly #deps: ClientDeps;
   readonly #metadata: Metadata;
+  readonly #session: Session;
+  readonly #auth: AuthCalls;
   readonly #ports: ClientPorts;
   readonly #timeoutMs: number;
   readonly #children = new Map<Child, ChildKind>();
@@ -94,7 +123,7 @@ export class Client implements AsyncDisposable {
   #closed: Promise<void> | undefined;
 
   constructor(options: ClientOptions, deps: ClientDeps) {
-    const shared = ['url', 'brokers', 'ping', 'protocol', 'fetch'];
+    const shared = ['url', 'brokers', 'ping', 'protocol', 'fetch', 'tls'];
     const checked = checkOptions('Client', options, clientRules, { shared });
     const { clientId = 'fleetmq', timeoutMs = 30_000, clock = ambientPorts.clock } = checked;
     this.#clientId = clientId;
@@ -102,13 +131,21 @@ export class Client implements AsyncDisposable {
     this.#deps = deps;
     const timers = hasTimers(clock) ? clock : ambientPorts.timers;
     this.#ports = { ...ambientPorts, clock, timers, ...deps.ports };
+    const { auth, allowPlaintextAuth = false } = checked;
+    this.#session = new Session(auth && checkAuth(auth), {
+      ports: this.#ports,
+      timeoutMs,
+      call: (bounds, run) => this.#metadata.call(bounds, run),
+    });
+    if (auth !== undefined && !allowPlaintextAuth) deps.entrance.urls.forEach(assertEncrypted);
     this.#metadata = new Metadata({
       entrance: deps.entrance,
-      pool: deps.pool,
+      pool: createChannelPool((url) => authenticatedChannel(deps.pool.channel(url), this.#session, allowPlaintextAuth)),
       ports: this.#ports,
       clientId,
       timeoutMs,
     });
+    this.#auth = new AuthCalls(this.#metadata, this.#session, clientId);
     this.admin = new Admin({ metadata: this.#metadata, clientId, timeoutMs });
   }
 
@@ -120,6 +157,60 @@ export class Client implements AsyncDisposable {
   async ping(bounds: CallBounds = {}): Promise<{ readonly clusterId: string; readonly serverVersion: string }> {
     const { clusterId, serverVersion } = await this.admin.clusterMetadata(checkReadBounds('ping()', bounds));
     return { clusterId, serverVersion };
+  }
+
+  /**
+   * Returns who the cluster takes this client for, and when its credentials expire.
+   *
+   * @throws UNAUTHENTICATED if the cluster is secured and the credentials are missing or invalid.
+   */
+  whoAmI(bounds: CallBounds = {}): Promise<Identity> {
+    return this.#auth.whoAmI(bounds);
+  }
+
+  /**
+   * Creates a short-lived token, typically in a backend for a browser. The token acts as this client's principal, and allows
+   * only what both its scope and that principal's ACLs allow.
+   *
+   * @throws UNAUTHORIZED if this client may not create tokens.
+   * @throws INVALID_REQUEST for an invalid scope or lifetime.
+   * @example
+   * const { token } = await client.createToken({
+   *   scope: [{ operation: 'READ', resourceType: 'topic', resourceName: 'prices' }],
+   *   lifetimeMs: 5 * 60_000,
+   * });
+   */
+  createToken(options: CreateTokenOptions): Promise<AccessToken> {
+    return this.#auth.createToken(options);
+  }
+
+  /** Returns whether the cluster is secured and how clients can log in. The call needs no credentials. */
+  loginMethods(bounds: CallBounds = {}): Promise<LoginMethods> {
+    return this.#auth.loginMethods(bounds);
+  }
+
+  /**
+   * Logs in a client that was created without `auth`, and returns the session token, which a program can store instead of
+   * the password. From then on the client behaves as if it had been given `auth`.
+   *
+   * @throws UNAUTHENTICATED for a wrong name or password. The client can then try again.
+   * @throws INVALID_REQUEST if the client already has a password or a token.
+   * @example
+   * const client = await connect({ url, ping: false });
+   * const { token, expiresAt } = await client.login({ username: 'alice', password });
+   */
+  login(auth: PasswordAuth, bounds: CallBounds = {}): Promise<AccessToken> {
+    return this.#auth.login(auth, bounds);
+  }
+
+  /**
+   * Revokes this client's current token on every node, and makes the client forget its `auth`. `close` does not log out.
+   *
+   * @throws UNAUTHENTICATED if the token has already expired or been revoked.
+   * @throws INVALID_REQUEST for a certificate or an OIDC token, which the cluster cannot revoke.
+   */
+  logout(bounds: CallBounds = {}): Promise<void> {
+    return this.#auth.logout(bounds);
   }
 
   /**
@@ -230,6 +321,7 @@ export class Client implements AsyncDisposable {
       results.push(...(await Promise.allSettled(children.map((child) => child.close({ timeoutMs: leftMs, signal })))));
     }
     this.#children.clear();
+    this.#session.close();
     await this.#deps.pool.close();
     const failed = results.find((result) => result.status === 'rejected');
     if (failed !== undefined) throw failed.reason;

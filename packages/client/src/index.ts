@@ -9,6 +9,7 @@ export {
   toOffset,
 } from '@fleetmq/shared';
 export type { Addresses } from './addresses.ts';
+export type { Access, Acl, AclDecision, AclListing, Acls, ListAclsOptions } from './admin/acls.ts';
 export type {
   AlterClusterConfigOptions,
   ClusterConfig,
@@ -17,6 +18,7 @@ export type {
 export type { Features, UpdateFeaturesOptions } from './admin/features.ts';
 export type { GroupDescription, Groups, ListGroupsOptions, ResetOptions } from './admin/groups.ts';
 export type { Leaders, WantedLeader } from './admin/leaders.ts';
+export type { Quota, Quotas, QuotaTarget } from './admin/quotas.ts';
 export type {
   CancelledReassignment,
   ReassignmentList,
@@ -35,11 +37,16 @@ export type {
   CreateTopicOptions,
   DrainedBroker,
   DrainOptions,
+  ListOffsetsOptions,
   ListTopicsOptions,
   OffsetListing,
   TopicDescription,
 } from './admin/types.ts';
+export type { SetUserOptions, UserListing, Users } from './admin/users.ts';
 export { Admin } from './admin.ts';
+export type { AccessToken, CreateTokenOptions, Identity, LoginMethods, OidcProvider } from './auth/calls.ts';
+export type { Grant, Operation, ResourceType } from './auth/grants.ts';
+export type { Auth, PasswordAuth, TokenAuth, TokenProvider } from './auth/options.ts';
 export { Client, type ClientDeps, type ClientOptions } from './client.ts';
 export { Consumer } from './consumer/consumer.ts';
 export type { CommitResult, GroupMemberRef, PartitionOffset } from './consumer/group/calls.ts';

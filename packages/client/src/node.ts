@@ -10,6 +10,8 @@ import { type Addresses, parseAddresses } from './addresses.ts';
 import { is } from './check-options.ts';
 import { Client, type ClientOptions, checkConnectOptions, whenReached } from './client.ts';
 import { laneChannel } from './node/lane-channel.ts';
+import { TlsFailures } from './node/tls-failures.ts';
+import { checkTls, type TlsOptions, tlsRule } from './node/tls-options.ts';
 import { createChannelPool } from './rpc/channel.ts';
 
 /** Give exactly one of `url` and `brokers`. */
@@ -24,6 +26,11 @@ export interface NodeConnectOptions extends ClientOptions {
    * instead. Kafka: `bootstrap.servers`.
    */
   readonly brokers?: readonly string[] | string | undefined;
+  /**
+   * The CA to trust, and a client certificate. With this option, `host:port` means `https://host:port`. A server whose
+   * certificate comes from a public CA needs only an `https://` address.
+   */
+  readonly tls?: TlsOptions | undefined;
   /** Whether `connect` waits until the cluster responds. Default true. */
   readonly ping?: boolean | undefined;
 }
@@ -39,28 +46,44 @@ const subscriptionsMax = 65_536;
  * Connects to a cluster. One client serves any number of producers and consumers.
  *
  * @throws INVALID_CONFIG for an invalid or unknown option.
- * @throws NOT_AVAILABLE or TIMEOUT if the cluster does not respond within `timeoutMs`.
+ * @throws NOT_AVAILABLE or TIMEOUT if the cluster does not respond within `timeoutMs`, and NOT_AVAILABLE at once if TLS fails.
+ * @throws UNAUTHENTICATED if the cluster is secured and the credentials are missing or wrong.
  * @example
  * await using client = await connect({ url: 'localhost:7600' });
  * await client.producer().send('orders', 'one coffee');
+ * @example
+ * await using client = await connect({
+ *   url: 'https://mq.example.com:7600',
+ *   tls: { ca: await readFile('ca.pem') },
+ *   auth: { username: 'billing', password: process.env.FLEETMQ_PASSWORD },
+ * });
  */
 export async function connect(options: NodeConnectOptions): Promise<Client> {
-  const checked = checkConnectOptions(options, { url: is.anything, brokers: is.anything, ping: is.boolean });
+  const checked = checkConnectOptions(options, {
+    url: is.anything,
+    brokers: is.anything,
+    tls: tlsRule,
+    ping: is.boolean,
+  });
   const { url, brokers, ping = true, timeoutMs, signal } = checked;
   if ((url === undefined) === (brokers === undefined)) {
     throw new DomainError('INVALID_CONFIG', 'connect() needs exactly one of url (a gateway) and brokers');
   }
-  const entrance = url === undefined ? parseAddresses('brokers', brokers) : parseAddresses('url', url);
-  const calls = createRpcPool({ limits: { receiveBufferBytes }, keepalive });
+  const tls = checked.tls && checkTls(checked.tls);
+  const entrance = parseAddresses(url === undefined ? 'brokers' : 'url', url ?? brokers, tls !== undefined);
+  const calls = createRpcPool({ limits: { receiveBufferBytes }, keepalive, tls });
   // Subscriptions have their own connections, so that they never use up the streams or the memory of other calls.
   const limits = { receiveBufferBytes, callsMax: subscriptionsMax };
-  const subscriptions = createRpcPool({ limits, keepalive, spreadCalls: true });
+  const subscriptions = createRpcPool({ limits, keepalive, tls, spreadCalls: true });
+  const tlsFailures = new TlsFailures(entrance.urls);
   const pool = createChannelPool(
     (baseUrl) =>
-      laneChannel(
-        baseUrl,
-        () => calls.get(baseUrl),
-        () => subscriptions.get(baseUrl),
+      tlsFailures.watch(
+        laneChannel(
+          baseUrl,
+          () => calls.get(baseUrl),
+          () => subscriptions.get(baseUrl),
+        ),
       ),
     async () => void (await Promise.all([calls.close(), subscriptions.close()])),
   );
@@ -75,3 +98,4 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
 }
 
 export * from './index.ts';
+export type { Pem, TlsOptions } from './node/tls-options.ts';

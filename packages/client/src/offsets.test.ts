@@ -4,12 +4,14 @@ import { create } from '@bufbuild/protobuf';
 import { ListOffsetsResponseSchema } from '@fleetmq/gen/client/consumer';
 import { listOffsets } from './offsets.ts';
 
-test('listOffsets reports a size of 0 as 0, and no size if the leader sent none', async () => {
+test('listOffsets reports sizes only on request: 0 as 0, and none if the leader sent none', async () => {
   const partitions = [{ offset: 7n, sizeBytes: 4096n }, { offset: 0n, sizeBytes: 0n }, { offset: 3n }];
   const channel = { unary: async () => create(ListOffsetsResponseSchema, { partitions }) };
   const metadata = { ports: { clock: { monotonicMs: () => 0 } }, topic: async () => undefined, route: () => channel };
   const questions = [0, 1, 2].map((partition) => ({ topic: 't', partition, position: 'latest' }));
-  assert.deepEqual(await listOffsets(metadata, 'test', questions, { timeoutMs: 1_000 }), [
+  const [plain] = await listOffsets(metadata, 'test', questions, { timeoutMs: 1_000 });
+  assert.deepEqual(plain, { topic: 't', partition: 0, offset: 7 });
+  assert.deepEqual(await listOffsets(metadata, 'test', questions, { timeoutMs: 1_000, sizes: true }), [
     { topic: 't', partition: 0, offset: 7, sizeBytes: 4096 },
     { topic: 't', partition: 1, offset: 0, sizeBytes: 0 },
     { topic: 't', partition: 2, offset: 3 },

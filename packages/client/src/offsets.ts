@@ -64,7 +64,10 @@ export function isolationLevelOf(isolation: Isolation): IsolationLevel {
 
 export interface PartitionListing extends PartitionRef {
   readonly offset: Offset;
-  /** The size of the partition's whole log at its leader, after compression. Absent if the leader runs release 0.1.0. */
+  /**
+   * The size of the partition's whole log at its leader, after compression. Present only with the `sizes` option, and
+   * only if the leader runs a release after 0.1.0.
+   */
   readonly sizeBytes?: number;
 }
 
@@ -78,7 +81,7 @@ export async function listOffsets(
   metadata: Metadata,
   clientId: string,
   questions: readonly (PartitionRef & { readonly position: Position })[],
-  bounds: Bounds & { readonly isolation?: Isolation },
+  bounds: Bounds & { readonly isolation?: Isolation; readonly sizes?: boolean },
 ): Promise<PartitionListing[]> {
   const isolationLevel = isolationLevelOf(bounds.isolation ?? 'uncommitted');
   const results = await askLeaders(
@@ -97,7 +100,7 @@ export async function listOffsets(
   );
   return results.map(({ offset, sizeBytes }, index) => {
     const { topic, partition } = questions[index] as PartitionRef;
-    const size = sizeBytes === undefined ? {} : { sizeBytes: Number(sizeBytes) };
+    const size = bounds.sizes === true && sizeBytes !== undefined ? { sizeBytes: Number(sizeBytes) } : {};
     return { topic, partition, offset: toOffset(offset), ...size };
   });
 }

@@ -33,9 +33,13 @@ export interface WebConnectOptions extends ClientOptions {
  *
  * @throws INVALID_CONFIG for an invalid or unknown option.
  * @throws NOT_AVAILABLE or TIMEOUT if the gateway does not respond within `timeoutMs`, or CORS blocks the call.
+ * @throws UNAUTHENTICATED if the cluster is secured and the credentials are missing or wrong.
  * @example
  * const client = await connect({ url: 'https://mq.example.com' });
  * await client.producer().send('clicks', location.pathname);
+ * @example
+ * const token = async () => (await fetch('/api/token', { method: 'POST' })).text();
+ * const client = await connect({ url: 'https://mq.example.com', auth: { token } });
  */
 export async function connect(options: WebConnectOptions): Promise<Client> {
   const checked = checkConnectOptions(options, {
@@ -60,7 +64,8 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
       ...channelBy(fetch),
       rawServerStream(method, request, call) {
         const channel = channelBy(async (input, init) => watched(await fetch(input, init), call.onData));
-        const subscribe = (signal: AbortSignal) => channel.rawServerStream(method, request, { signal });
+        const subscribe = (signal: AbortSignal) =>
+          channel.rawServerStream(method, request, { signal, token: call.token });
         return slots?.run(call, subscribe) ?? subscribe(call.signal);
       },
     };

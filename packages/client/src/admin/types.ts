@@ -81,6 +81,11 @@ export interface ListTopicsOptions extends CallBounds {
   readonly includeInternal?: boolean;
 }
 
+export interface ListOffsetsOptions extends CallBounds {
+  /** Adds each partition's `sizeBytes` to the results. Default false. */
+  readonly sizes?: boolean;
+}
+
 export interface OffsetListing extends PartitionRef {
   readonly offset: Offset;
 }

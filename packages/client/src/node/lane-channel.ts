@@ -1,6 +1,6 @@
 /** A Channel over the lane's transport: typed calls go through Connect, and hot ones as raw bytes. */
 import type { LaneTransport } from '@fleetmq/shared/runtime/client';
-import type { Channel } from '../rpc/channel.ts';
+import { type CallCredentials, type Channel, headersOf } from '../rpc/channel.ts';
 import { createConnectChannel } from '../rpc/connect-channel.ts';
 import { toClientError } from '../rpc/errors.ts';
 
@@ -11,19 +11,23 @@ export function laneChannel(baseUrl: string, transport: () => LaneTransport, sub
     unary: (method, request, call) => createConnectChannel(baseUrl, transport()).unary(method, request, call),
     async rawUnary(method, request, call) {
       try {
-        return await transport().rawUnary(method, request, call);
+        return await transport().rawUnary(method, request, withHeaders(call));
       } catch (thrown) {
         throw toClientError(thrown);
       }
     },
     async *rawServerStream(method, request, call) {
       try {
-        yield* subscriptions().rawServerStream(method, request, call);
+        yield* subscriptions().rawServerStream(method, request, withHeaders(call));
       } catch (thrown) {
         throw toClientError(thrown);
       }
     },
-    rawBidi: (method, call) => transport().rawBidi(method, call),
+    rawBidi: (method, call) => transport().rawBidi(method, withHeaders(call)),
     hasRoomForBidi: () => transport().hasRoomForStream ?? true,
   };
+}
+
+function withHeaders<Call extends CallCredentials>(call: Call): Call {
+  return call.token === undefined ? call : { ...call, headers: headersOf(call) };
 }

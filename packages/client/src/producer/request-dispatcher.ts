@@ -79,7 +79,7 @@ export class RequestDispatcher {
   /** The batches as they go by a stream, in the order of the parts; undefined when they have to go by a call. */
   #looseParts({ channel, parts, bytes }: CarriedRequest): LoosePart[] | undefined {
     if (channel.rawBidi === undefined || bytes > looseBytesMax || parts.length > loosePartsMax) return undefined;
-    if (!this.#streamTo(channel as StreamingChannel).isAvailable) return undefined;
+    if (!this.#streamTo(channel as StreamingChannel).prepare()) return undefined;
     // In one message, so that the server asks once for all of them whether they may take part.
     if (this.#options.transactionalId !== undefined && parts.length > 1) return undefined;
     const loose: LoosePart[] = [];

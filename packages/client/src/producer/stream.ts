@@ -5,6 +5,9 @@
  *
  * A request is settled once: by its response, by the end of the stream, or at its deadline. The last two leave its
  * outcome unknown. The sender limits the number and size of requests.
+ *
+ * A server ends the stream when its token expires. To leave no outcome unknown, the stream stops taking requests well
+ * before that, and is replaced once the last of them has its response. Meanwhile requests go as separate calls.
  */
 import { fromBinary } from '@bufbuild/protobuf';
 import { type ProduceResponse, ProduceResponseSchema, ProducerService } from '@fleetmq/gen/client/producer';
@@ -42,8 +45,12 @@ export class ProduceStream {
     signal.addEventListener('abort', () => this.#close(), { once: true });
   }
 
-  /** False if the stream would have to be opened and the connection has no room for it. */
-  get isAvailable(): boolean {
+  /** Returns whether a request can be sent now. It cannot while the stream drains, or if none can be opened. */
+  prepare(): boolean {
+    if (this.#call?.isExpiring?.() === true) {
+      if (this.#waiters.size > 0) return false;
+      this.#end();
+    }
     return this.#call !== undefined || (this.#channel.hasRoomForBidi?.() ?? true);
   }
 
@@ -85,6 +92,11 @@ export class ProduceStream {
       for await (const answer of call.responses) this.#take(fromBinary(ProduceResponseSchema, answer));
     } catch (thrown) {
       reason = toClientError(thrown);
+      // The server may have written the requests in flight before the token expired or was revoked.
+      if (reason.code === 'UNAUTHENTICATED') {
+        const { code, message, retriable } = reason;
+        reason = new DomainError(code, message, { retriable, outcomeUnknown: true, cause: reason });
+      }
     }
     if (this.#call !== call) return;
     this.#call = undefined;
@@ -110,11 +122,13 @@ export class ProduceStream {
       this.#waiters.delete(id);
       reject(new DomainError('TIMEOUT', `${this.#channel.address} did not respond in time`, { outcomeUnknown: true }));
     }
-    if (this.#waiters.size === 0 && nowMs - this.#usedAtMs > idleMs) {
-      this.#call?.end();
-      this.#call = undefined;
-    }
+    if (this.#waiters.size === 0 && nowMs - this.#usedAtMs > idleMs) this.#end();
     if (this.#call !== undefined) this.#timer = this.#lookLater();
+  }
+
+  #end(): void {
+    this.#call?.end();
+    this.#call = undefined;
   }
 
   #lookLater(): Timer {

@@ -17,13 +17,22 @@ import type {
 /** One encoded protobuf message, whole or in consecutive pieces. It must not be changed until the call has ended. */
 export type RawMessage = Uint8Array | readonly Uint8Array[];
 
-export interface UnaryCall {
+export interface CallCredentials {
+  /** Sent as `authorization: Bearer TOKEN`. If it is empty, the call carries no token even if the client has one. */
+  readonly token?: string | undefined;
+}
+
+export function headersOf({ token }: CallCredentials): Record<string, string> | undefined {
+  return token ? { authorization: `Bearer ${token}` } : undefined;
+}
+
+export interface UnaryCall extends CallCredentials {
   /** At least 1 ms. When it expires, the call fails with TIMEOUT and its outcome is unknown. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface ServerStreamCall {
+export interface ServerStreamCall extends CallCredentials {
   readonly signal: AbortSignal;
   /** Called whenever bytes arrive, even part of a message: on a slow link, one message can take a minute. */
   readonly onData?: (() => void) | undefined;
@@ -45,8 +54,8 @@ export interface Channel {
     call: ServerStreamCall,
   ): AsyncIterable<Uint8Array>;
   /** Opens a bidirectional stream. Absent if the transport has none, as in a browser. */
-  rawBidi?(method: DescMethodBiDiStreaming, call: { readonly signal: AbortSignal }): BidiCall;
-  /** False if another `rawBidi` stream might starve unary calls. Absent means true. */
+  rawBidi?(method: DescMethodBiDiStreaming, call: CallCredentials & { readonly signal: AbortSignal }): BidiCall;
+  /** False if another `rawBidi` stream might starve unary calls, or would lack a fresh token. Absent means true. */
   hasRoomForBidi?(): boolean;
 }
 
@@ -58,6 +67,8 @@ export interface BidiCall {
   /** Ends the request stream. Responses still arrive. */
   end(): void;
   readonly responses: AsyncIterable<Uint8Array>;
+  /** True once the stream should be replaced, because the server will end it when its token expires. */
+  isExpiring?(): boolean;
 }
 
 /** Opens channels by base URL, one each; closes them all. */

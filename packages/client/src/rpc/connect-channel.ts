@@ -18,7 +18,7 @@ import {
 import { type Empty, EmptySchema } from '@bufbuild/protobuf/wkt';
 import type { Transport } from '@connectrpc/connect';
 import { concatBytes, DomainError } from '@fleetmq/shared';
-import type { Channel, RawMessage } from './channel.ts';
+import { type Channel, headersOf, type RawMessage } from './channel.ts';
 import { toClientError } from './errors.ts';
 
 export function createConnectChannel(address: string, transport: Transport): Channel {
@@ -26,7 +26,13 @@ export function createConnectChannel(address: string, transport: Transport): Cha
     address,
     async unary(method, request, call) {
       try {
-        const response = await transport.unary(method, call.signal, Math.ceil(call.timeoutMs), undefined, request);
+        const response = await transport.unary(
+          method,
+          call.signal,
+          Math.ceil(call.timeoutMs),
+          headersOf(call),
+          request,
+        );
         return response.message;
       } catch (thrown) {
         assertEncodes(method.input, request);
@@ -40,7 +46,7 @@ export function createConnectChannel(address: string, transport: Transport): Cha
           carried,
           call.signal,
           Math.ceil(call.timeoutMs),
-          undefined,
+          headersOf(call),
           wrap(request),
         );
         return unwrap(response.message);
@@ -51,7 +57,7 @@ export function createConnectChannel(address: string, transport: Transport): Cha
     async *rawServerStream(method, request, call) {
       const carried: DescMethodServerStreaming = { ...method, input: EmptySchema, output: EmptySchema };
       try {
-        const response = await transport.stream(carried, call.signal, undefined, undefined, once(wrap(request)));
+        const response = await transport.stream(carried, call.signal, undefined, headersOf(call), once(wrap(request)));
         for await (const message of response.message) yield unwrap(message);
       } catch (thrown) {
         throw toClientError(thrown);

@@ -30,7 +30,7 @@ export function toClientError(thrown: unknown): DomainError {
   if (thrown instanceof ConnectError) {
     // fetch reports every network error as a TypeError, even if the request was sent (https://fetch.spec.whatwg.org).
     if (thrown.code === Code.Unknown && nameOf(thrown.cause) === 'TypeError') {
-      const text = `no response (${thrown.rawMessage}): the gateway is unreachable, or its cors.origins does not include this origin`;
+      const text = `no response (${thrown.rawMessage}): the gateway is unreachable, its certificate is not trusted, or its cors.origins does not include this origin`;
       return new DomainError('NOT_AVAILABLE', text, { cause: thrown, outcomeUnknown: true });
     }
     return fromConnectError(thrown);
@@ -66,7 +66,8 @@ export function errorOfResult(result: WireResult, what: string): DomainError | u
   const code = errorName(result.errorCode);
   const options: { -readonly [Key in keyof DomainErrorOptions]: DomainErrorOptions[Key] } = {};
   if (result.leaderHint !== undefined && result.leaderHint !== '') options.leaderHint = result.leaderHint;
-  if (result.retriable === true) options.retriable = true;
+  // A server that refuses a token fails the whole call. In a result, the code means that the token expired in flight.
+  if (result.retriable === true || code === 'UNAUTHENTICATED') options.retriable = true;
   if (result.retryAfter !== undefined) options.retryAfterMs = durationMs(result.retryAfter);
   return new DomainError(code, `${what}: ${result.errorMessage === '' ? code : result.errorMessage}`, options);
 }

@@ -42,6 +42,7 @@ export function inTurn(channels: readonly Channel[]): Channel {
       send: (message) => opened.send(message),
       end: () => opened.end(),
       responses: watched(channel, opened.responses),
+      isExpiring: () => opened.isExpiring?.() ?? false,
     };
   };
   return {

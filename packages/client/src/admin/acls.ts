@@ -1,0 +1,143 @@
+/** Access control lists. A secured cluster denies whatever no ACL allows, and a deny rule wins over every allow rule. */
+import { AdminService, type Acl as WireAcl } from '@fleetmq/gen/controller/admin';
+import { type Complete, checkEach, completeGrant, type Grant, grantRules, type ResourceType } from '../auth/grants.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
+import { checkOptions, is, type Rules } from '../check-options.ts';
+import type { CallBounds } from '../metadata.ts';
+import { checkBody } from '../rpc/errors.ts';
+import type { AdminCalls } from './calls.ts';
+
+/** A rule that allows or denies an operation on some resources to a principal. */
+export interface Acl extends Grant {
+  /** `User:NAME`, `Group:NAME` for a group in OIDC tokens, or `User:*` for everyone who has authenticated. */
+  readonly principal: string;
+  /** The client's IP address. Default `*`, which is any. */
+  readonly host?: string | undefined;
+  /** False makes it a deny rule. Default true. */
+  readonly allow?: boolean | undefined;
+}
+
+/** An ACL as the cluster stores it, with every field present. */
+export type AclListing = Complete<Acl>;
+
+/** Each field that is given must equal the ACL's. To find the rule that applies to a resource, use `check`. */
+export interface ListAclsOptions extends CallBounds {
+  readonly principal?: string | undefined;
+  readonly resourceType?: ResourceType | undefined;
+  readonly resourceName?: string | undefined;
+}
+
+/** One operation by one principal on one resource. */
+export interface Access extends Omit<Grant, 'prefixed'> {
+  /** Such as `User:alice`. */
+  readonly principal: string;
+  /** The principal's groups, each as `Group:NAME`. Default: none. */
+  readonly groups?: readonly string[] | undefined;
+  /** The client's IP address. Default: one that no ACL names. */
+  readonly host?: string | undefined;
+}
+
+export interface AclDecision {
+  readonly allowed: boolean;
+  /** Undefined if no rule matches, which denies the access. */
+  readonly decidedBy: AclListing | undefined;
+}
+
+const aclRules: Rules<Acl> = { principal: is.string, host: is.string, allow: is.boolean, ...grantRules };
+const accessRules: Rules<Access> = {
+  principal: is.string,
+  groups: is.listOf(
+    is.rule('of the form "Group:NAME"', (value) => is.string.accepts(value) && /^Group:./.test(`${value}`)),
+  ),
+  host: is.string,
+  operation: is.string,
+  resourceType: is.string,
+  resourceName: is.string,
+};
+
+/** A change is in force at this client's gateway when its call resolves, and at the other nodes a moment later. */
+export class Acls {
+  readonly #calls: AdminCalls;
+
+  constructor(calls: AdminCalls) {
+    this.#calls = calls;
+  }
+
+  /**
+   * Adds one ACL, or up to 1,000 atomically. Adding one that exists changes nothing. Kafka: `createAcls`.
+   *
+   * @throws INVALID_REQUEST for a rule that could never match, such as one for `alice` instead of `User:alice`.
+   * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 6.
+   * @example
+   * await client.admin.acls.create([
+   *   { principal: 'User:billing', operation: 'READ', resourceType: 'topic', resourceName: 'orders' },
+   *   { principal: 'User:billing', operation: 'READ', resourceType: 'group', resourceName: 'billing-', prefixed: true },
+   * ]);
+   */
+  async create(acls: Acl | readonly Acl[], options: CallBounds = {}): Promise<void> {
+    const request = { clientId: this.#calls.clientId, acls: checkEach<Acl>('an ACL', acls, aclRules).map(completeAcl) };
+    const bounds = checkBounds('acls.create()', options);
+    const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
+      checkBody(await channel.unary(AdminService.method.createAcls, request, call), 'create ACLs'),
+    );
+    await this.#calls.awaitVersion(metadataVersion, bounds);
+  }
+
+  /**
+   * Deletes exactly the given ACLs, up to 1,000, and returns how many of them existed. The count is too low if the call had
+   * to be retried after its response was lost. Unlike Kafka's `deleteAcls`, it takes no filter: pass the result of `list`.
+   */
+  async delete(acls: Acl | readonly Acl[], options: CallBounds = {}): Promise<number> {
+    const request = { clientId: this.#calls.clientId, acls: checkEach<Acl>('an ACL', acls, aclRules).map(completeAcl) };
+    const bounds = checkBounds('acls.delete()', options);
+    if (request.acls.length === 0) return 0;
+    const { deletedCount, metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
+      checkBody(await channel.unary(AdminService.method.deleteAcls, request, call), 'delete ACLs'),
+    );
+    await this.#calls.awaitVersion(metadataVersion, bounds);
+    return deletedCount;
+  }
+
+  /** Returns the ACLs in the order of their creation. The read is linearizable. Kafka: `describeAcls`. */
+  async list(options: ListAclsOptions = {}): Promise<readonly AclListing[]> {
+    const rules = { principal: is.string, resourceType: is.string, resourceName: is.string };
+    const {
+      principal = '',
+      resourceType = '',
+      resourceName = '',
+      ...bounds
+    } = checkCall('acls.list()', options, rules);
+    const request = { clientId: this.#calls.clientId, principal, resourceType, resourceName };
+    const { acls } = await this.#calls.idempotent(bounds, async (channel, call) =>
+      checkBody(await channel.unary(AdminService.method.listAcls, request, call), 'list ACLs'),
+    );
+    return acls.map(completeAcl);
+  }
+
+  /**
+   * Returns whether the ACLs allow an access, and which rule decides it. It also works in open mode, so you can test the
+   * rules before you enforce them.
+   *
+   * @example
+   * const { allowed, decidedBy } = await client.admin.acls.check({
+   *   principal: 'User:billing', operation: 'WRITE', resourceType: 'topic', resourceName: 'orders',
+   * });
+   */
+  async check(access: Access, options: CallBounds = {}): Promise<AclDecision> {
+    const checked = checkOptions('acls.check()', access, accessRules, { code: 'INVALID_REQUEST' });
+    const { principal, host, operation, resourceType, resourceName } = completeAcl(checked);
+    const groups = [...(checked.groups ?? [])];
+    const request = { clientId: this.#calls.clientId, principal, groups, host, operation, resourceType, resourceName };
+    const { allowed, decidedBy } = await this.#calls.idempotent(
+      checkReadBounds('acls.check()', options),
+      async (channel, call) => checkBody(await channel.unary(AdminService.method.evaluateAcl, request, call), 'check'),
+    );
+    return { allowed, decidedBy: decidedBy && completeAcl(decidedBy) };
+  }
+}
+
+function completeAcl(acl: Acl | WireAcl): AclListing {
+  const { principal, host = '*', allow = true } = acl;
+  checkArgument('principal', principal, is.string);
+  return { principal, host, allow, ...completeGrant(acl) };
+}

@@ -1,0 +1,79 @@
+/** The users who log in with a password. The client derives each credential, so the cluster never sees a password. */
+import { AdminService } from '@fleetmq/gen/controller/admin';
+import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
+import { is } from '../check-options.ts';
+import type { CallBounds } from '../metadata.ts';
+import { checkBody } from '../rpc/errors.ts';
+import { countRule } from './arguments.ts';
+import type { AdminCalls } from './calls.ts';
+
+export interface SetUserOptions extends CallBounds {
+  /**
+   * PBKDF2 rounds, from 4,096 to 10,000,000. Default 600,000. More rounds make a stolen credential harder to crack, and
+   * the first login of each client slower.
+   */
+  readonly iterations?: number | undefined;
+}
+
+export interface UserListing {
+  /** ACLs refer to the user as `User:NAME`. */
+  readonly name: string;
+  /** Always `SCRAM-SHA-256`. */
+  readonly mechanism: string;
+  readonly iterations: number;
+}
+
+export class Users {
+  readonly #calls: AdminCalls;
+
+  constructor(calls: AdminCalls) {
+    this.#calls = calls;
+  }
+
+  /**
+   * Creates a user, or changes a user's password and thereby revokes the user's tokens. A new user can do nothing until an
+   * ACL allows it. Kafka: `alterUserScramCredentials`.
+   *
+   * @throws INVALID_REQUEST for an empty password, or a name that begins with `User:`, `CN=` or `oidc:`.
+   * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 6.
+   * @example
+   * await client.admin.users.set('billing', process.env.BILLING_PASSWORD);
+   */
+  async set(name: string, password: string, options: SetUserOptions = {}): Promise<void> {
+    checkArgument('name', name, is.string);
+    checkArgument('password', password, is.secret(is.string));
+    const { iterations, ...bounds } = checkCall('users.set()', options, { iterations: countRule });
+    const { deriveCredential, scramMechanism: mechanism } = await import('@fleetmq/security/scram');
+    const credential = await deriveCredential(password, { iterations });
+    const request = { clientId: this.#calls.clientId, name, mechanism, ...credential };
+    const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
+      checkBody(await channel.unary(AdminService.method.upsertScramUser, request, call), `set user ${name}`),
+    );
+    await this.#calls.awaitVersion(metadataVersion, bounds);
+  }
+
+  /**
+   * Deletes a user, which revokes the user's tokens and ends the user's open streams. ACLs and quotas that name the user
+   * remain, and would apply to a new user of the same name.
+   *
+   * @throws USER_NOT_FOUND.
+   */
+  async delete(name: string, options: CallBounds = {}): Promise<void> {
+    checkArgument('name', name, is.string);
+    const bounds = checkBounds('users.delete()', options);
+    const request = { clientId: this.#calls.clientId, name };
+    const response = await this.#calls.change('USER_NOT_FOUND', bounds, async (channel, call) =>
+      checkBody(await channel.unary(AdminService.method.deleteScramUser, request, call), `delete user ${name}`),
+    );
+    if (response !== undefined) await this.#calls.awaitVersion(response.metadataVersion, bounds);
+  }
+
+  /** Returns the users, ordered by name. The read is linearizable. Kafka: `describeUserScramCredentials`. */
+  async list(options: CallBounds = {}): Promise<readonly UserListing[]> {
+    const request = { clientId: this.#calls.clientId };
+    const { users } = await this.#calls.idempotent(checkReadBounds('users.list()', options), async (channel, call) =>
+      checkBody(await channel.unary(AdminService.method.listScramUsers, request, call), 'list users'),
+    );
+    return users.map(({ name, mechanism, iterations }) => ({ name, mechanism, iterations }));
+  }
+}

@@ -1,0 +1,90 @@
+/**
+ * Adds the session's token to the calls of a channel, and reports refusals to the session. A call that already names a
+ * token, as the calls of a login do, passes unchanged. So does every call of a client without credentials.
+ */
+import type { BidiCall, Channel, ServerStreamCall, StreamingChannel, UnaryCall } from '../rpc/channel.ts';
+import { assertEncrypted } from './options.ts';
+import type { Session, Token } from './session.ts';
+
+export function authenticatedChannel(channel: Channel, session: Session, allowsPlaintext: boolean): Channel {
+  // Brokers are reached at the addresses that they advertise, so each channel is checked before its first use.
+  let isSafe = allowsPlaintext;
+  const assertSafe = (): void => {
+    if (!isSafe) assertEncrypted(channel.address);
+    isSafe = true;
+  };
+
+  async function withToken<Result>(call: UnaryCall, run: (call: UnaryCall) => Promise<Result>): Promise<Result> {
+    assertSafe();
+    if (call.token !== undefined) return await run(call);
+    const startedAtMs = session.nowMs;
+    const token = session.current() ?? (await session.renewed(call));
+    const timeoutMs = Math.max(1, call.timeoutMs - (session.nowMs - startedAtMs));
+    try {
+      return await run({ ...call, timeoutMs, token: token.value });
+    } catch (thrown) {
+      throw session.onError(token, thrown);
+    }
+  }
+
+  function unary<Result>(call: UnaryCall, run: (call: UnaryCall) => Promise<Result>): Promise<Result> {
+    return session.hasCredentials || call.token !== undefined ? withToken(call, run) : run(call);
+  }
+
+  async function* responsesOf(token: Token, responses: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    try {
+      for await (const response of responses) {
+        // Even a stream's heartbeats count as use, so the next token is ready when the server ends the stream.
+        session.current();
+        yield response;
+      }
+    } catch (thrown) {
+      throw session.onError(token, thrown);
+    }
+  }
+
+  async function* serverStream(
+    call: ServerStreamCall,
+    open: (call: ServerStreamCall) => AsyncIterable<Uint8Array>,
+  ): AsyncGenerator<Uint8Array> {
+    assertSafe();
+    const token = session.current() ?? (await session.renewed({ signal: call.signal }));
+    yield* responsesOf(token, open({ ...call, token: token.value }));
+  }
+
+  const rawBidi: StreamingChannel['rawBidi'] = (method, call): BidiCall => {
+    // `hasRoomForBidi` has made sure that a client with credentials has a token.
+    const token = session.current();
+    if (token === undefined) return (channel as StreamingChannel).rawBidi(method, call);
+    assertSafe();
+    const opened = (channel as StreamingChannel).rawBidi(method, { ...call, token: token.value });
+    return {
+      send(message) {
+        try {
+          opened.send(message);
+        } catch (thrown) {
+          throw session.onError(token, thrown);
+        }
+      },
+      end: () => opened.end(),
+      responses: responsesOf(token, opened.responses),
+      isExpiring: () => !session.isFresh(token),
+    };
+  };
+
+  return {
+    address: channel.address,
+    unary: (method, request, call) => unary(call, (signed) => channel.unary(method, request, signed)),
+    rawUnary: (method, request, call) => unary(call, (signed) => channel.rawUnary(method, request, signed)),
+    rawServerStream(method, request, call) {
+      const open = (signed: ServerStreamCall) => channel.rawServerStream(method, request, signed);
+      return session.hasCredentials ? serverStream(call, open) : open(call);
+    },
+    hasRoomForBidi() {
+      const token = session.current();
+      const isReady = token === undefined ? !session.hasCredentials : session.isFresh(token);
+      return isReady && (channel.hasRoomForBidi?.() ?? true);
+    },
+    ...(channel.rawBidi !== undefined && { rawBidi }),
+  };
+}

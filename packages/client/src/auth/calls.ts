@@ -1,0 +1,135 @@
+/** The calls of AuthService that applications make, with their results as plain values. `Client` documents them. */
+import { AuthService } from '@fleetmq/gen/client/auth';
+import { DomainError } from '@fleetmq/shared';
+import { orDone } from '../admin/calls.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
+import { is } from '../check-options.ts';
+import type { CallBounds, Metadata } from '../metadata.ts';
+import { checkBody, durationMs, toDuration } from '../rpc/errors.ts';
+import { type Complete, checkEach, completeGrant, type Grant, grantRules } from './grants.ts';
+import { checkPasswordAuth, type PasswordAuth } from './options.ts';
+import type { Session } from './session.ts';
+
+/** Who the cluster takes a client for. */
+export interface Identity {
+  /** As ACLs name it: `User:alice`, `User:CN=alice`, `User:oidc:ISSUER#SUBJECT`, or `User:ANONYMOUS` in open mode. */
+  readonly principal: string;
+  /** The groups of an OIDC token, each as `Group:NAME`. */
+  readonly groups: readonly string[];
+  /** How the client authenticated. It is `none` in open mode. */
+  readonly method: 'password' | 'certificate' | 'oidc' | 'none';
+  /** When the current token or the certificate expires. Undefined in open mode. */
+  readonly expiresAt: Date | undefined;
+  /** The limits of a token from `createToken()`. Empty for other credentials. */
+  readonly scope: readonly Complete<Grant>[];
+}
+
+export interface CreateTokenOptions extends CallBounds {
+  /** What the token may do, as 1 to 32 grants. The caller's ACLs limit it further. */
+  readonly scope: readonly Grant[];
+  /** Default 15 minutes. The gateway's `security.token-max-ms` is the maximum, by default 24 hours. */
+  readonly lifetimeMs?: number | undefined;
+}
+
+export interface AccessToken {
+  /** A secret. Pass it as `auth: { token }`, or in the header `authorization: Bearer TOKEN`. */
+  readonly token: string;
+  /** By this machine's clock. */
+  readonly expiresAt: Date;
+}
+
+export interface LoginMethods {
+  /** An open cluster needs no login. */
+  readonly securityMode: 'open' | 'secured';
+  /** Those of `SCRAM-SHA-256`, `PLAIN`, `certificate` and `oidc` that the server accepts. */
+  readonly methods: readonly string[];
+  /** The provider whose access tokens the cluster accepts, if it has one. */
+  readonly oidc: OidcProvider | undefined;
+}
+
+export interface OidcProvider {
+  readonly issuer: string;
+  /** The audience that a token must have. */
+  readonly audience: string;
+  /** The public OAuth client for interactive logins, or empty if there is none. */
+  readonly clientId: string;
+  /** The OAuth scopes that an interactive login requests. */
+  readonly scopes: readonly string[];
+}
+
+const scopeRule = is.rule('a list of { operation, resourceType, resourceName }', Array.isArray);
+
+export class AuthCalls {
+  readonly #metadata: Metadata;
+  readonly #session: Session;
+  readonly #clientId: string;
+
+  constructor(metadata: Metadata, session: Session, clientId: string) {
+    this.#metadata = metadata;
+    this.#session = session;
+    this.#clientId = clientId;
+  }
+
+  async whoAmI(bounds: CallBounds): Promise<Identity> {
+    const { principal, groups, method, expiresAt, scope } = await this.#metadata.call(
+      checkReadBounds('whoAmI()', bounds),
+      async (channel, call) => checkBody(await channel.unary(AuthService.method.whoAmI, {}, call), 'identity'),
+    );
+    return {
+      principal,
+      groups,
+      method: method as Identity['method'],
+      expiresAt: expiresAt && new Date(durationMs(expiresAt)),
+      scope: scope.map(completeGrant),
+    };
+  }
+
+  async loginMethods(bounds: CallBounds): Promise<LoginMethods> {
+    const { securityMode, methods, oidc } = await this.#metadata.call(
+      checkReadBounds('loginMethods()', bounds),
+      async (channel, call) => {
+        const response = await channel.unary(AuthService.method.listLoginMethods, {}, { ...call, token: '' });
+        return checkBody(response, 'login methods');
+      },
+    );
+    return {
+      securityMode: securityMode as LoginMethods['securityMode'],
+      methods,
+      oidc: oidc && { issuer: oidc.issuer, audience: oidc.audience, clientId: oidc.clientId, scopes: oidc.scopes },
+    };
+  }
+
+  async createToken(options: CreateTokenOptions): Promise<AccessToken> {
+    const rules = { scope: is.anything, lifetimeMs: is.number(1) };
+    const { scope, lifetimeMs, ...bounds } = checkCall('createToken()', options, rules);
+    checkArgument('scope', scope, scopeRule);
+    const request = {
+      clientId: this.#clientId,
+      scope: checkEach<Grant>('a grant in scope', scope, grantRules).map(completeGrant),
+      ...(lifetimeMs !== undefined && { lifetime: toDuration(lifetimeMs) }),
+    };
+    return await this.#metadata.call(bounds, async (channel, call) => {
+      const sentAtMs = this.#metadata.ports.clock.wallMs();
+      const response = checkBody(await channel.unary(AuthService.method.createToken, request, call), 'create token');
+      const expiresInMs = response.expiresIn === undefined ? 0 : durationMs(response.expiresIn);
+      return { token: response.token, expiresAt: new Date(sentAtMs + expiresInMs) };
+    });
+  }
+
+  async login(auth: PasswordAuth, bounds: CallBounds): Promise<AccessToken> {
+    if (this.#session.hasCredentials) {
+      throw new DomainError('INVALID_REQUEST', 'this client already has credentials: log out, or use another client');
+    }
+    const token = await this.#session.logIn(checkPasswordAuth('login()', auth), checkBounds('login()', bounds));
+    const { clock } = this.#metadata.ports;
+    return { token: token.value, expiresAt: new Date(clock.wallMs() + token.expiresAtMs - clock.monotonicMs()) };
+  }
+
+  async logout(bounds: CallBounds): Promise<void> {
+    const logout = orDone('UNAUTHENTICATED', async (channel, call) =>
+      checkBody(await channel.unary(AuthService.method.logout, {}, call), 'log out'),
+    );
+    await this.#metadata.call(checkBounds('logout()', bounds), logout);
+    this.#session.forget();
+  }
+}

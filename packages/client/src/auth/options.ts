@@ -1,0 +1,73 @@
+/** The credentials that a client can be given, and their validation. No message ever quotes a password or a token. */
+import { DomainError } from '@fleetmq/shared';
+import { checkOptions, checkValue, is } from '../check-options.ts';
+
+/** A user's name and password. The client logs in with SCRAM-SHA-256, so the password itself is never sent. */
+export interface PasswordAuth {
+  /** The name without `User:`. */
+  readonly username: string;
+  readonly password: string;
+}
+
+/**
+ * Returns a token. The client calls it for its first call, again before each token expires, and when the cluster refuses
+ * the current one. Calls never overlap, unless one is abandoned after the client's `timeoutMs`, which aborts its `signal`.
+ *
+ * If it throws before it has ever returned a token, the client's call fails at once. Later failures are retried, so that
+ * a client outlasts an outage of your backend. To stop the retries, throw `new DomainError('UNAUTHENTICATED', reason)`.
+ */
+export type TokenProvider = (context: { readonly signal: AbortSignal }) => string | Promise<string>;
+
+/** A bearer token: one from `createToken()` or `login()`, or an access token from the cluster's OIDC provider. */
+export interface TokenAuth {
+  /** A string works until it expires. Give a function to have the client renew the token. */
+  readonly token: string | TokenProvider;
+}
+
+export type Auth = PasswordAuth | TokenAuth;
+
+const usernameRule = is.rule('a user name', (value) => is.string.accepts(value) && value !== '');
+const passwordRule = is.secret(is.rule('a string that is not empty', usernameRule.accepts));
+export const tokenRule = is.secret(
+  is.rule(
+    'a token alone, without "Bearer", spaces or line breaks',
+    (value) => typeof value === 'string' && /^[\x21-\x7e]+$/.test(value),
+  ),
+);
+export const authRule = is.secret(
+  is.rule('{ username, password } or { token }', (value) => typeof value === 'object' && !Array.isArray(value)),
+);
+
+const hints = {
+  user: 'use username',
+  mechanism: 'passwords always use SCRAM-SHA-256',
+  cert: 'a client certificate goes in the tls option',
+};
+
+/** Throws INVALID_CONFIG unless it is exactly one kind of credentials. */
+export function checkAuth(auth: Auth): Auth {
+  const rules = { username: is.anything, password: is.anything, token: is.anything };
+  const { token, ...login } = checkOptions<Partial<PasswordAuth & TokenAuth>>('auth', auth, rules, { hints });
+  if ((token === undefined) === (Object.keys(login).length === 0)) {
+    throw new DomainError('INVALID_CONFIG', 'auth needs either a username and a password, or a token');
+  }
+  if (token === undefined) return checkPasswordAuth('auth', login as PasswordAuth);
+  if (typeof token !== 'function') checkValue('token', token, tokenRule);
+  return { token };
+}
+
+export function checkPasswordAuth(call: string, auth: PasswordAuth): PasswordAuth {
+  checkValue(`the argument of ${call}`, auth, is.secret(is.rule('{ username, password }', authRule.accepts)));
+  const { username, password } = checkOptions(call, auth, { username: is.anything, password: is.anything }, { hints });
+  checkValue('username', username, usernameRule);
+  checkValue('password', password, passwordRule);
+  return { username, password };
+}
+
+/** Throws INVALID_CONFIG if credentials sent to this base URL would cross a network unencrypted. */
+export function assertEncrypted(baseUrl: string): void {
+  const { protocol, hostname } = new URL(baseUrl);
+  if (protocol === 'https:' || /^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname)) return;
+  const text = `refusing to send credentials to ${baseUrl} without TLS: use https://, or set allowPlaintextAuth on a network that you trust`;
+  throw new DomainError('INVALID_CONFIG', text);
+}

@@ -1,0 +1,170 @@
+/**
+ * Holds the token that all calls of a client share, and decides when to renew it. At most one renewal is in flight.
+ *
+ * A token is fresh for about the first two thirds of its lifetime. After that, the next use starts a renewal in the
+ * background. Shortly before the token expires, calls stop using it and wait for the renewal. There is no timer, so an
+ * idle client does not log in.
+ *
+ * The session retries no calls. When a server refuses a token that can be replaced, the session drops the token and
+ * makes the error retriable. The caller's own retry, which knows how to keep records in order, then gets a new token.
+ */
+import { DomainError } from '@fleetmq/shared';
+import type { CallBounds, Metadata } from '../metadata.ts';
+import type { ClientPorts } from '../ports.ts';
+import { toClientError } from '../rpc/errors.ts';
+import { withDeadline } from '../rpc/retry.ts';
+import type { Auth, PasswordAuth } from './options.ts';
+import { type IssuedToken, PasswordSource, ProviderSource, type TokenSource } from './token-sources.ts';
+
+/** Times are on the monotonic clock. */
+export interface Token extends IssuedToken {
+  readonly freshUntilMs: number;
+  readonly usableUntilMs: number;
+  /** Set if it replaces a refused token. A refusal before this time shows that renewing does not help. */
+  readonly onTrialUntilMs: number;
+}
+
+export interface SessionDeps {
+  readonly ports: ClientPorts;
+  readonly timeoutMs: number;
+  readonly call: Metadata['call'];
+}
+
+const trialMs = 1000;
+/** The pause after a renewal fails with a retriable error. */
+const retryPauseMs = 250;
+/** A token is not used in the last tenth of its lifetime, up to this long, so that it does not expire in flight. */
+const marginMaxMs = 30_000;
+
+export class Session {
+  readonly #deps: SessionDeps;
+  readonly #closing = new AbortController();
+  /** Undefined if the token cannot be renewed. */
+  #source: TokenSource | undefined;
+  #token: Token | undefined;
+  #wasRefused = false;
+  #renewal: Promise<Token> | undefined;
+  /** Why the last attempt of the renewal in flight failed. */
+  #lastError: DomainError | undefined;
+  #failure: { readonly error: DomainError; readonly untilMs: number } | undefined;
+
+  constructor(auth: Auth | undefined, deps: SessionDeps) {
+    this.#deps = deps;
+    if (auth === undefined) return;
+    if (!('token' in auth)) this.#source = new PasswordSource(auth);
+    else if (typeof auth.token === 'function') this.#source = new ProviderSource(auth.token);
+    else this.#adopt({ value: auth.token, expiresAtMs: Number.POSITIVE_INFINITY });
+  }
+
+  get hasCredentials(): boolean {
+    return this.#source !== undefined || this.#token !== undefined;
+  }
+
+  /** Returns the token if it can be used without waiting, and starts a renewal if one is due. */
+  current(): Token | undefined {
+    const token = this.#token;
+    if (token === undefined || this.isFresh(token)) return token;
+    this.#renew().catch(() => undefined); // A call that has to wait gets the error.
+    return this.nowMs < token.usableUntilMs ? token : undefined;
+  }
+
+  isFresh(token: Token): boolean {
+    return token === this.#token && this.nowMs < token.freshUntilMs;
+  }
+
+  /** Waits for a new token. Throws the renewal's error, or NOT_AVAILABLE after `timeoutMs`. */
+  async renewed(bounds: CallBounds): Promise<Token> {
+    try {
+      return await withDeadline(this.#renew(), 'authentication', this.#deps.ports.timers, bounds);
+    } catch (thrown) {
+      const error = toClientError(thrown);
+      if (error.code !== 'TIMEOUT') throw error;
+      // TIMEOUT would suggest that the caller's request was sent.
+      const cause = this.#lastError ?? error;
+      throw new DomainError('NOT_AVAILABLE', cause.message, { cause });
+    }
+  }
+
+  /** Takes what a call with this token threw, and returns the error for its caller. */
+  onError(token: Token, thrown: unknown): DomainError {
+    const error = toClientError(thrown);
+    if (error.code !== 'UNAUTHENTICATED' || this.#source === undefined) return error;
+    if (token === this.#token) {
+      if (this.isFresh(token) && this.nowMs < token.onTrialUntilMs) return error;
+      this.#token = undefined;
+      this.#wasRefused = true;
+    }
+    const { code, message, outcomeUnknown } = error;
+    return new DomainError(code, message, { retriable: true, outcomeUnknown, cause: error });
+  }
+
+  /** Logs in, and uses the password from then on. A failure changes nothing. */
+  async logIn(auth: PasswordAuth, bounds: CallBounds): Promise<Token> {
+    const source = new PasswordSource(auth);
+    const issued = await this.#obtain(source, bounds);
+    this.#source = source;
+    return this.#adopt(issued);
+  }
+
+  /** Drops the credentials, so that later calls carry none. */
+  forget(): void {
+    this.#source = undefined;
+    this.#token = undefined;
+    this.#renewal = undefined;
+    this.#failure = undefined;
+  }
+
+  close(): void {
+    this.#closing.abort(new DomainError('CANCELLED', 'the client is closed'));
+  }
+
+  #renew(): Promise<Token> {
+    if (this.#renewal !== undefined) return this.#renewal;
+    if (this.#failure !== undefined && this.nowMs < this.#failure.untilMs) return Promise.reject(this.#failure.error);
+    this.#renewal = this.#runRenewal(this.#source as TokenSource);
+    return this.#renewal;
+  }
+
+  async #runRenewal(source: TokenSource): Promise<Token> {
+    const result = await this.#obtain(source, { signal: this.#closing.signal }).catch(toClientError);
+    if (source !== this.#source) throw new DomainError('UNAUTHENTICATED', 'the client has logged out');
+    this.#renewal = undefined;
+    if (!(result instanceof DomainError)) return this.#adopt(result);
+    this.#failure = { error: result, untilMs: this.nowMs + (result.retriable ? retryPauseMs : source.refusalPauseMs) };
+    throw result;
+  }
+
+  #obtain(source: TokenSource, { timeoutMs = this.#deps.timeoutMs, signal }: CallBounds): Promise<IssuedToken> {
+    this.#lastError = undefined;
+    return source.obtain({
+      ports: this.#deps.ports,
+      timeoutMs,
+      signal,
+      call: (attempt) =>
+        this.#deps.call({ timeoutMs, signal }, (channel, call) =>
+          attempt(channel, call).catch((thrown: unknown) => {
+            this.#lastError = toClientError(thrown);
+            throw this.#lastError;
+          }),
+        ),
+    });
+  }
+
+  #adopt(issued: IssuedToken): Token {
+    const nowMs = this.nowMs;
+    const lifetimeMs = issued.expiresAtMs - nowMs;
+    this.#token = {
+      ...issued,
+      // The jitter keeps clients that started together from renewing together.
+      freshUntilMs: nowMs + lifetimeMs * (0.6 + 0.1 * this.#deps.ports.random.next()),
+      usableUntilMs: issued.expiresAtMs - Math.min(marginMaxMs, lifetimeMs / 10),
+      onTrialUntilMs: this.#wasRefused ? nowMs + trialMs : 0,
+    };
+    this.#wasRefused = false;
+    return this.#token;
+  }
+
+  get nowMs(): number {
+    return this.#deps.ports.clock.monotonicMs();
+  }
+}

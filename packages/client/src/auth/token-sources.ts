@@ -1,0 +1,122 @@
+/** Obtains bearer tokens, by logging in with a password or by asking the application, and finds out when they expire. */
+import { AuthService } from '@fleetmq/gen/client/auth';
+import type { ScramClient } from '@fleetmq/security/scram';
+import { DomainError, isDomainError } from '@fleetmq/shared';
+import { checkValue } from '../check-options.ts';
+import type { ClientPorts } from '../ports.ts';
+import type { Channel, UnaryCall } from '../rpc/channel.ts';
+import { checkBody, durationMs, toClientError } from '../rpc/errors.ts';
+import { withDeadline } from '../rpc/retry.ts';
+import { type PasswordAuth, type TokenProvider, tokenRule } from './options.ts';
+
+export interface IssuedToken {
+  readonly value: string;
+  /** On the monotonic clock. Infinity if it is not known. */
+  readonly expiresAtMs: number;
+}
+
+export interface SourceContext {
+  readonly ports: ClientPorts;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal | undefined;
+  /** Runs `attempt` against any server, with retries. */
+  readonly call: <Result>(attempt: (channel: Channel, call: UnaryCall) => Promise<Result>) => Promise<Result>;
+}
+
+export interface TokenSource {
+  /** After a permanent failure, calls get the same error for this long, and the source is left alone. */
+  readonly refusalPauseMs: number;
+  obtain(context: SourceContext): Promise<IssuedToken>;
+}
+
+export class PasswordSource implements TokenSource {
+  /** Long, because the cluster delays the logins of a user after repeated wrong passwords. */
+  readonly refusalPauseMs = 10_000;
+  readonly #auth: PasswordAuth;
+  /** Caches the derived keys, so that renewals do not run PBKDF2. */
+  #scram: ScramClient | undefined;
+
+  constructor(auth: PasswordAuth) {
+    this.#auth = auth;
+  }
+
+  async obtain({ ports, call: callAny }: SourceContext): Promise<IssuedToken> {
+    const { username, password } = this.#auth;
+    this.#scram ??= new (await import('@fleetmq/security/scram')).ScramClient(username, password);
+    const scram = this.#scram;
+    let sentAtMs = 0;
+    try {
+      // A retry restarts the conversation, because a server refuses a final message that it has seen before.
+      const { sessionToken, expiresIn } = await callAny((channel, call) =>
+        scram.login((request) => {
+          sentAtMs = ports.clock.monotonicMs();
+          return channel.unary(AuthService.method.authenticate, request, { ...call, token: '' });
+        }),
+      );
+      const lifetimeMs = expiresIn === undefined ? Number.POSITIVE_INFINITY : durationMs(expiresIn);
+      return { value: base64url(sessionToken), expiresAtMs: sentAtMs + lifetimeMs };
+    } catch (thrown) {
+      const cause = toClientError(thrown);
+      const text = `cannot log in as ${JSON.stringify(username)}: ${cause.message}`;
+      throw new DomainError(cause.code, text, { retriable: cause.retriable, cause });
+    }
+  }
+}
+
+export class ProviderSource implements TokenSource {
+  readonly refusalPauseMs = 1000;
+  readonly #provider: TokenProvider;
+  #hasProvided = false;
+
+  constructor(provider: TokenProvider) {
+    this.#provider = provider;
+  }
+
+  async obtain(context: SourceContext): Promise<IssuedToken> {
+    // A provider that caches can return a token in its last moment, so it gets a second chance.
+    for (let attempt = 1; ; attempt++) {
+      const value = await this.#provide(context);
+      try {
+        return { value, expiresAtMs: await expiryOf(value, context) };
+      } catch (cause) {
+        if (!isDomainError(cause) || cause.code !== 'UNAUTHENTICATED') throw cause;
+        if (attempt === 1) continue;
+        const text = `the cluster refused the token that auth.token() returned: ${cause.message}`;
+        throw new DomainError('UNAUTHENTICATED', text, { cause });
+      }
+    }
+  }
+
+  async #provide({ ports, timeoutMs, signal }: SourceContext): Promise<string> {
+    const abandon = new AbortController();
+    const provided = (async () => this.#provider({ signal: abandon.signal }))().catch((cause: unknown) => {
+      if (isDomainError(cause)) throw cause;
+      const text = `auth.token() failed: ${(cause as Partial<Error> | undefined)?.message ?? String(cause)}`;
+      throw new DomainError('UNAUTHENTICATED', text, { retriable: this.#hasProvided, cause });
+    });
+    try {
+      const token = await withDeadline(provided, 'auth.token()', ports.timers, { timeoutMs, signal });
+      checkValue('the result of auth.token()', token, tokenRule);
+      this.#hasProvided = true;
+      return token;
+    } catch (error) {
+      abandon.abort(error);
+      throw error;
+    }
+  }
+}
+
+/** Tokens are opaque to the client, so it asks the cluster. The result is only as good as this machine's wall clock. */
+async function expiryOf(token: string, { ports: { clock }, call: callAny }: SourceContext): Promise<number> {
+  const { expiresAt } = await callAny(async (channel, call) =>
+    checkBody(await channel.unary(AuthService.method.whoAmI, {}, { ...call, token }), 'token'),
+  );
+  const leftMs = expiresAt === undefined ? 0 : durationMs(expiresAt) - clock.wallMs();
+  // The cluster has just accepted the token. If it seems to have expired, this clock is fast.
+  return leftMs > 0 ? clock.monotonicMs() + leftMs : Number.POSITIVE_INFINITY;
+}
+
+function base64url(bytes: Uint8Array): string {
+  const base64 = btoa(String.fromCharCode(...bytes));
+  return base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+}

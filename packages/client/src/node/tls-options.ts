@@ -1,0 +1,77 @@
+/** The `tls` option of the Node client, and its validation. No message ever quotes a key. */
+import { createSecureContext } from 'node:tls';
+import { DomainError } from '@fleetmq/shared';
+import { checkOptions, is, type Rules } from '../check-options.ts';
+
+/** The contents of a PEM file, not its path. */
+export type Pem = string | Uint8Array;
+
+export interface TlsOptions {
+  /** The CAs to trust instead of the system's, such as the cluster's own. Kafka: `ssl.truststore.certificates`. */
+  readonly ca?: Pem | readonly Pem[] | undefined;
+  /**
+   * A client certificate, followed by any intermediate CAs. Without `auth`, it identifies the client as
+   * `User:CN=COMMON_NAME`. Kafka: `ssl.keystore.certificate.chain`.
+   */
+  readonly cert?: Pem | undefined;
+  /** The unencrypted private key of `cert`. Kafka: `ssl.keystore.key`. */
+  readonly key?: Pem | undefined;
+  /** The name that every server's certificate must have, as when you connect through a tunnel. Default: the host's. */
+  readonly servername?: string | undefined;
+}
+
+interface CheckedTls {
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly servername?: string;
+}
+
+export const tlsRule = is.secret(is.rule('an object such as { ca }', (value) => typeof value === 'object'));
+
+const pemRule = is.secret(
+  is.rule(
+    'the contents of a PEM file, not its path',
+    (value) => (typeof value === 'string' || ArrayBuffer.isView(value)) && toText(value as Pem).includes('-----BEGIN '),
+  ),
+);
+
+const rules: Rules<TlsOptions> = {
+  ca: { ...pemRule, accepts: (value) => [value].flat().length > 0 && [value].flat().every(pemRule.accepts) },
+  cert: pemRule,
+  key: pemRule,
+  servername: is.rule('a DNS name', (value) => typeof value === 'string' && /^(?![\d.]+$)[\w.-]+$/.test(value)),
+};
+
+const hints = {
+  rejectUnauthorized: "certificates are always verified, so give the cluster's CA as ca",
+  passphrase: 'give the key unencrypted',
+};
+
+/** Throws INVALID_CONFIG, also for a key that does not match its certificate. */
+export function checkTls(options: TlsOptions): CheckedTls {
+  const { ca, cert, key, servername } = checkOptions('tls', options, rules, { hints });
+  if ((cert === undefined) !== (key === undefined)) {
+    throw new DomainError('INVALID_CONFIG', 'tls needs both cert and key, or neither');
+  }
+  const checked: CheckedTls = {
+    ...(ca !== undefined && { ca: [ca].flat().map(toText).join('\n') }),
+    ...(cert !== undefined && key !== undefined && { cert: toText(cert), key: toText(key) }),
+    ...(servername !== undefined && { servername }),
+  };
+  if (checked.ca?.includes('CERTIFICATE-----') === false) {
+    throw new DomainError('INVALID_CONFIG', 'tls.ca contains no certificate');
+  }
+  try {
+    createSecureContext(checked);
+  } catch (cause) {
+    const { reason, message } = cause as Error & { readonly reason?: string };
+    const text = `tls.cert and tls.key are not a certificate and its unencrypted key: ${reason ?? message}`;
+    throw new DomainError('INVALID_CONFIG', text, { cause });
+  }
+  return checked;
+}
+
+function toText(pem: Pem): string {
+  return typeof pem === 'string' ? pem : new TextDecoder().decode(pem);
+}
