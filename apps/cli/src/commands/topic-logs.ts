@@ -27,7 +27,7 @@ export async function measureLogs(
       const refs = partitions.map(({ partition }) => ({ topic: topic.name, partition }));
       // The start is read first, so that it is never past the end.
       const starts = await admin.listOffsets(refs, 'earliest', bounds);
-      const ends = await admin.listOffsets(refs, 'latest', bounds);
+      const ends = await admin.listOffsets(refs, 'latest', { ...bounds, sizes: true });
       return ends.map(({ partition, offset: endOffset, sizeBytes }, index) => {
         const startOffset = starts[index]?.offset ?? 0;
         return { partition, startOffset, endOffset, records: endOffset - startOffset, sizeBytes };
