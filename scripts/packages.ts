@@ -16,6 +16,16 @@ interface PackOptions {
 /** These also get a CommonJS build, for Jest and other loaders that cannot `require()` an ES module. */
 const clientPackages = withDependencies('@fleetmq/client').map(({ manifest }) => manifest.name);
 
+/** Node 20 lacks `Promise.withResolvers`. This replaces each use, and leaves the application's `Promise` untouched. */
+const lowerWithResolvers = {
+  define: { 'Promise.withResolvers': 'withResolvers' },
+  footer: `function withResolvers() {
+  let resolve, reject;
+  const promise = new Promise((onValue, onError) => { resolve = onValue; reject = onError; });
+  return { promise, resolve, reject };
+}`,
+};
+
 /** Returns the named packages and the workspace packages that they depend on. */
 export function withDependencies(...names: string[]): WorkspacePackage[] {
   const all = globSync(['gen/package.json', '{packages,services,apps}/*/package.json'], { cwd: root })
@@ -75,7 +85,8 @@ async function writePackage(entry: WorkspacePackage, target: string, { cliOnly =
     for (const [format, extension] of Object.entries(isDual ? { esm: 'js', cjs: 'cjs' } : { esm: 'js' })) {
       const { code } = await transform(source, {
         loader: 'ts',
-        target: 'node22',
+        target: 'node20',
+        ...(source.includes('Promise.withResolvers') && lowerWithResolvers),
         sourcefile: file,
         ...(format === 'cjs' && { format, platform: 'node' }),
       });

@@ -32,7 +32,7 @@ before(async () => {
   await pack(withDependencies('@fleetmq/client'), join(project.directory, 'dist/packages'));
   const [install] = /^npm install .*fleetmq-\{client.*/m.exec(readFileSync(join(root, 'README.md'), 'utf8'));
   await project.run(install.replace('/path/to/fleetmq', '.'));
-  fleet = await startFleet({ controllers: 1, brokers: 1, topics: { texts: { partitions: 1 } } });
+  fleet = await startFleet({ controllers: 1, brokers: 1, topics: { texts: { partitions: 1 }, copies: {} } });
   project.write('app.mjs', `import { codec, connect } from '@fleetmq/client/node';${program(fleet.url)}`);
   project.write('app.cjs', `const { codec, connect } = require('@fleetmq/client/node');${program(fleet.url)}`);
 });
@@ -51,6 +51,28 @@ async function bundle(format, where) {
 }
 
 test('import', () => assertRoundTrips(project, 'app.mjs'));
+
+test('Node 20 does everything except write zstd', async () => {
+  await project.run('"$NODE24" app.mjs');
+  project.write(
+    'node20.mjs',
+    `import { codec, connect } from '@fleetmq/client/node';
+    const client = await connect({ url: '${fleet.url}' });
+    const lengths = new Set();
+    const consumer = client.consumer({ group: 'node20', topic: 'texts', from: 'earliest', until: 'end', commit: 'manual' });
+    const producer = client.transactionalProducer({ transactionalId: 'node20' });
+    for await (const batches of consumer.polls()) {
+      for (const { value } of batches.flatMap((batch) => batch.records)) lengths.add(value.length);
+      await producer.transaction((transaction) => transaction.send('copies', 'a copy'), { consumer });
+    }
+    console.log(...lengths);
+    await client.close();`,
+  );
+  assert.deepEqual(await project.attempt('node node20.mjs'), { code: 0, stdout: '135000\n', stderr: '' });
+  const { stdout, stderr } = await project.attempt('node app.mjs');
+  assert.equal(stdout, 'none true\nlz4 true\nsnappy true\n');
+  assert.match(stderr, /Node 20 can read zstd but not write it/);
+});
 
 test('require()', () => assertRoundTrips(project, 'app.cjs'));
 

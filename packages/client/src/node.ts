@@ -3,6 +3,7 @@
  * codecs and checksums where they are installed.
  */
 import { setImmediate } from 'node:timers';
+import zlib from 'node:zlib';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { DomainError } from '@fleetmq/shared';
 import { createRpcPool, nodeChecksum } from '@fleetmq/shared/runtime/client';
@@ -59,6 +60,13 @@ const subscriptionsMax = 65_536;
  * });
  */
 export async function connect(options: NodeConnectOptions): Promise<Client> {
+  // Node 20.15 and 22.2 added `crc32`.
+  if (zlib.crc32 === undefined) {
+    throw new DomainError(
+      'INVALID_CONFIG',
+      `Node ${process.versions.node} is not supported; install the latest Node 20, 22 or 24`,
+    );
+  }
   const checked = checkConnectOptions(options, {
     url: is.anything,
     brokers: is.anything,

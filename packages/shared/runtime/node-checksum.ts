@@ -5,7 +5,7 @@
  * has it and reaches 4 to 8 GB/s, but each call costs half a microsecond, so it gets only long inputs.
  */
 import { createRequire } from 'node:module';
-import { crc32 as crc32ByZlib } from 'node:zlib';
+import zlib from 'node:zlib';
 import type { Checksum } from '@fleetmq/shared';
 
 /** The length from which the addon is faster despite its call overhead. */
@@ -21,6 +21,8 @@ function loadAddon(): typeof import('@node-rs/crc32') | undefined {
   }
 }
 
+// A named import would fail before `connect()` can explain that this Node is too old.
+const crc32ByZlib = zlib.crc32;
 const crc32OfLong = loadAddon()?.crc32 ?? crc32ByZlib;
 
 export const nodeChecksum: Checksum = {

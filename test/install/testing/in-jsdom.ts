@@ -11,5 +11,4 @@ import { JSDOM } from 'jsdom';
 const bundle = resolve(process.argv[2]);
 const dom = new JSDOM('', { runScripts: 'outside-only' });
 Object.assign(dom.window, { Buffer, console, process, require: createRequire(bundle), __filename: bundle });
-Object.assign(dom.window, { setImmediate, setInterval, clearInterval, setTimeout, clearTimeout });
 runInContext(readFileSync(bundle, 'utf8'), dom.getInternalVMContext(), { filename: bundle });

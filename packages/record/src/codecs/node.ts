@@ -12,14 +12,8 @@
  */
 import { createRequire } from 'node:module';
 import { promisify } from 'node:util';
-import {
-  constants,
-  type ZstdOptions,
-  zstdCompress,
-  zstdCompressSync,
-  zstdDecompress,
-  zstdDecompressSync,
-} from 'node:zlib';
+// Node 20 has no zstd, so named imports would fail there.
+import zlib, { type ZstdOptions } from 'node:zlib';
 import { type BackgroundCodec, type Codec, type Codecs, codecsOf, overInflationCap } from '../compression.ts';
 import { codecId } from '../layout.ts';
 import { corruptBatch } from '../limits.ts';
@@ -101,9 +95,6 @@ function snappyBy(addon: typeof import('snappy')): Codec {
 
 const windowLogMax = 23;
 
-const zlibCompress = promisify<Uint8Array, ZstdOptions, Buffer>(zstdCompress);
-const zlibDecompress = promisify<Uint8Array, ZstdOptions, Buffer>(zstdDecompress);
-
 /**
  * Uses one output chunk that is never filled (ZSTD_COMPRESSBOUND in zstd.h). If a chunk fills exactly, node:zlib asks for more
  * and appends an empty frame, which readers refuse. Each extra chunk would also cost a trip to another thread. The content
@@ -118,13 +109,13 @@ function zstdOptionsFor(length: number): ZstdOptions {
 export const zstdByZlib: Codec = {
   id: codecId.zstd,
   name: 'zstd',
-  compress: (bytes) => plainBytes(zstdCompressSync(bytes, zstdOptionsFor(bytes.length))),
+  compress: (bytes) => plainBytes(zlib.zstdCompressSync(bytes, zstdOptionsFor(bytes.length))),
   sizeBound: zstdSizeBound,
   checkPortable: checkZstdLiterals,
   decompress(bytes, maxOutputBytes) {
     const { contentBytes, options } = readZstdClaim(bytes, maxOutputBytes);
     try {
-      return expectZstdSize(zstdDecompressSync(bytes, options), contentBytes, maxOutputBytes);
+      return expectZstdSize(zlib.zstdDecompressSync(bytes, options), contentBytes, maxOutputBytes);
     } catch (error) {
       throw asZstdError(error, maxOutputBytes);
     }
@@ -132,11 +123,18 @@ export const zstdByZlib: Codec = {
   background: {
     compressFrom,
     decompressFrom,
-    compress: async (bytes) => plainBytes(await zlibCompress(bytes, zstdOptionsFor(bytes.length))),
+    compress: async (bytes) =>
+      plainBytes(
+        await promisify<Uint8Array, ZstdOptions, Buffer>(zlib.zstdCompress)(bytes, zstdOptionsFor(bytes.length)),
+      ),
     async decompress(bytes, maxOutputBytes) {
       const { contentBytes, options } = readZstdClaim(bytes, maxOutputBytes);
       try {
-        return expectZstdSize(await zlibDecompress(bytes, options), contentBytes, maxOutputBytes);
+        return expectZstdSize(
+          await promisify<Uint8Array, ZstdOptions, Buffer>(zlib.zstdDecompress)(bytes, options),
+          contentBytes,
+          maxOutputBytes,
+        );
       } catch (error) {
         throw asZstdError(error, maxOutputBytes);
       }
@@ -153,7 +151,7 @@ function readZstdClaim(
   const maxOutputLength = Math.min(contentBytesMax, maxOutputBytes) + 1;
   // With room for the whole content, libzstd decodes in a single pass, and so accepts the same frames as zstd-napi.
   const chunk = contentBytes === undefined ? {} : { chunkSize: contentBytes + 64 };
-  const params = { [constants.ZSTD_d_windowLogMax]: windowLogMax };
+  const params = { [zlib.constants.ZSTD_d_windowLogMax]: windowLogMax };
   return { contentBytes, options: { ...chunk, maxOutputLength, params } };
 }
 
@@ -188,7 +186,7 @@ export const snappy: Codec = snappyAddon === undefined ? web.snappy : snappyBy(s
 /** `zstd-napi` or `node:zlib`, for the log line at start. */
 export const zstdImplementation: 'zstd-napi' | 'node:zlib' = zstdAddon === undefined ? 'node:zlib' : 'zstd-napi';
 
-export const zstd: Codec =
+const nativeZstd: Codec =
   zstdAddon === undefined
     ? zstdByZlib
     : {
@@ -205,6 +203,9 @@ export const zstd: Codec =
         },
         background: zstdByZlib.background as BackgroundCodec,
       };
+
+/** Node 20 can read zstd but not write it. */
+export const zstd: Codec = zlib.zstdCompress === undefined ? web.zstd : nativeZstd;
 
 /** All three codecs. */
 export const nodeCodecs: Codecs = codecsOf(lz4, zstd, snappy);
