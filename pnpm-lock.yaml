@@ -67,6 +67,9 @@ importers:
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
+      '@fleetmq/security':
+        specifier: workspace:*
+        version: link:../../packages/security
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../../packages/shared

@@ -4,13 +4,15 @@ import { Cancelled, UsageError } from './failure.ts';
 import { escapeText } from './output/escape.ts';
 import { say } from './output/notices.ts';
 import { printOne } from './output/print.ts';
-import type { CommonOptions } from './session.ts';
+import type { CommonOptions, OutputOptions } from './session.ts';
 import type { Terminal } from './terminal.ts';
 
-export interface DestructiveOptions extends CommonOptions {
+export interface ConfirmOptions extends OutputOptions {
   readonly yes?: boolean;
   readonly dryRun?: boolean;
 }
+
+export interface DestructiveOptions extends CommonOptions, ConfirmOptions {}
 
 export interface Plan {
   /** Completes "This will ...", and names everything that would be lost. */
@@ -20,7 +22,7 @@ export interface Plan {
 }
 
 /** Fails if `confirm` would have to ask and cannot. Commands call it before they connect. */
-export function requireConfirmable(terminal: Terminal, options: DestructiveOptions, action: string): void {
+export function requireConfirmable(terminal: Terminal, options: ConfirmOptions, action: string): void {
   if (options.yes === true || options.dryRun === true || terminal.isInteractive) return;
   throw new UsageError(
     `this would ${action}, and there is no terminal to ask on: give --yes`,
@@ -32,11 +34,7 @@ export function requireConfirmable(terminal: Terminal, options: DestructiveOptio
  * @returns true to proceed, or false for a dry run, after printing the plan.
  * @throws UsageError if the user declines or cannot be asked.
  */
-export async function confirm(
-  terminal: Terminal,
-  options: DestructiveOptions,
-  { action, plain }: Plan,
-): Promise<boolean> {
+export async function confirm(terminal: Terminal, options: ConfirmOptions, { action, plain }: Plan): Promise<boolean> {
   requireConfirmable(terminal, options, action);
   if (options.dryRun === true) {
     await printOne(terminal, options.output, { ...plain, dryRun: true }, () => [`dry run: this would ${action}`]);

@@ -1,7 +1,7 @@
 /** Decides how an error ends the program: its exit code, and its text with the error code, the leader hint and what to try. */
 import { type DomainError, errorCatalogue, isDomainError } from '@fleetmq/shared';
 import { InputError } from './input/input-error.ts';
-import { escapeJson, escapeText } from './output/escape.ts';
+import { escapeJson, escapeText, shellWord } from './output/escape.ts';
 
 export const exitCode = { ok: 0, failed: 1, usage: 2, unavailable: 3, denied: 4 } as const;
 
@@ -75,8 +75,28 @@ function exitCodeOf(code: keyof typeof errorCatalogue): number {
   return code === 'INVALID_CONFIG' ? exitCode.usage : exitCode.failed;
 }
 
+/** The client explains a TLS failure in its message. These are the remedies at the command line. */
+const tlsAdvice: readonly (readonly [message: RegExp, advice: string])[] = [
+  [/not signed by a CA/, "give the cluster's CA certificate with --tls-ca or FLEETMQ_TLS_CA"],
+  [/certificate is not valid now/, "check this machine's clock, and the server's certificate with fleetmq certs show"],
+  [
+    /certificate is for another host/,
+    'use one of those names in --url, or issue the certificate again with this --host',
+  ],
+  [/requires a client certificate/, "use a gateway's address; internal listeners accept only nodes"],
+  [/refused this client's certificate/, 'check the issuer and expiry of --tls-cert with fleetmq certs show'],
+  [/the server uses TLS|without TLS/, 'use an https:// address, with --tls-ca if the cluster has its own CA'],
+  [/does not use TLS/, 'use an http:// address, without --tls-ca'],
+  [/tls option needs https/, 'use an https:// address, or drop --tls-ca and --tls-cert and their variables'],
+];
+
 /** The catalogue's advice is written for programs. Some errors need different advice at the command line. */
 function adviceOf({ code, message }: DomainError): string | undefined {
+  const isSetup = code === 'NOT_AVAILABLE' || code === 'INVALID_CONFIG';
+  const forTls = isSetup ? tlsAdvice.find(([pattern]) => pattern.test(message)) : undefined;
+  if (forTls !== undefined) return forTls[1];
+  if (code === 'UNAUTHORIZED') return denialAdvice(message);
+  if (code === 'USER_NOT_FOUND') return 'fleetmq user list';
   if (message.startsWith('cannot reach'))
     return 'fleetmq dev to start a local cluster, or --url to use another gateway';
   if (code === 'TIMEOUT') return 'check whether the request took effect, then retry with a longer --timeout';
@@ -85,6 +105,21 @@ function adviceOf({ code, message }: DomainError): string | undefined {
   if (code === 'GROUP_NOT_FOUND') return 'fleetmq group list';
   if (code === 'UNKNOWN_PRODUCER') return 'fleetmq txn list';
   return errorCatalogue[code].advice;
+}
+
+/** Spells out the grant that the cluster's message says is missing. */
+function denialAdvice(message: string): string {
+  if (message.includes("outside the token's scope"))
+    return 'create a token that includes it, with fleetmq token create';
+  const [, principal, operation = '', type, name] =
+    /(User:.+?) may not ([A-Z]+) (?:the cluster|(\w+) "([^"\\*]+)")/.exec(message) ?? [];
+  if (principal === undefined) return 'fleetmq whoami, then ask an administrator for the missing permission';
+  let resource = '--cluster';
+  if (name !== undefined) {
+    const hasOption = (type === 'topic' || type === 'group') && !name.includes(',');
+    resource = hasOption ? `--${type} ${shellWord(name)}` : `--resource ${shellWord(`${type}:${name}`)}`;
+  }
+  return `ask an administrator to run fleetmq acl grant ${shellWord(principal)} --operation ${operation.toLowerCase()} ${resource}`;
 }
 
 /** Returns text for people, or one line of JSON. */

@@ -64,8 +64,21 @@ test('a usage error exits with code 2 and names the value', async () => {
     ['partition move t --to 1,1', /names a broker twice/],
     ['cluster alter', /give --config or --remove/],
     ['cluster upgrade --yes --feature a=x', /invalid number "x"/],
+    ['login --password secret', /unknown option '--password'/],
+    ['user create a', /no terminal to ask for the new password.*\n.*--new-password-file/],
+    ['acl grant a --topic t', /give --producer, --consumer or --operation/],
+    ['acl grant a --operation read', /give --topic, --group/],
+    ['acl grant a --consumer --group g', /--consumer needs --topic/],
+    ['acl grant a --operation produce --topic t', /invalid operation "produce"/],
+    ['acl grant a --producer --topic a*b', /invalid name "a\*b"/],
+    ['acl grant a --producer --topic file1 file2', /too many arguments/],
+    ['acl grant group:a --producer --topic t', /invalid principal "group:a"/],
+    ['acl grant a --producer --topic t --host db.example', /invalid host "db.example"/],
+    ['quota set a --produce 0', /at least 1/],
+    ['quota set a', /give --produce/],
     ['dev --brokers 0', /at least 1/],
     ...['topic delete t', 'group delete g', 'txn abort x', 'broker remove 3', 'partition cancel r', 'cluster upgrade']
+      .concat('user delete a', 'acl revoke a', 'acl deny a --operation all --cluster', 'quota delete a')
       .concat('controller remove 3', 'controller replace 3 h:1')
       .map((line) => [line, /no terminal to ask on: give --yes/]),
   ];
@@ -101,6 +114,15 @@ test('an option that would be ignored is refused by name', async () => {
     'broker drain 1 --throttle 1M': '--throttle',
     'broker drain 1 --move-replicas --cancel': '--cancel',
     'partition move t --to 1 -r 2': '--replication-factor',
+    'produce t --user a --password-file -': 'stdin cannot hold both',
+    'acl grant a --producer --topic t --group g': '--producer does not apply to group g',
+    'acl grant a --producer --topic t --operation read': '--operation',
+    'acl check a --operation read --topic t*': 'cannot check topic t*',
+    'quota set a --default --produce 1MiB': '--default',
+    'user create a --generate-password --new-password-file f': '--generate-password',
+    'topic list --password-file f': '--user',
+    'topic list --tls-cert f': '--tls-key',
+    'logout --token-file f': 'takes no credentials',
     'dev --port 99999 --free-ports': '--free-ports',
   };
   for (const [line, name] of Object.entries(cases)) {

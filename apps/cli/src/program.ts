@@ -6,19 +6,25 @@
  */
 import { Command, CommanderError } from 'commander';
 import { describeFailure, exitCode, formatFailure, UsageError } from './failure.ts';
+import { addAcl } from './grammar/acl.ts';
 import { addBroker } from './grammar/broker.ts';
 import { addCerts } from './grammar/certs.ts';
 import { addCluster } from './grammar/cluster.ts';
 import { addCompletion } from './grammar/completion.ts';
 import { addConsume } from './grammar/consume.ts';
+import { addContext } from './grammar/context.ts';
 import { addController } from './grammar/controller.ts';
 import { addDev } from './grammar/dev.ts';
 import { addGroup } from './grammar/group.ts';
+import { addLogin } from './grammar/login.ts';
 import { refuseRepeatedOptions } from './grammar/options.ts';
 import { addPartition } from './grammar/partition.ts';
 import { addProduce } from './grammar/produce.ts';
+import { addQuota } from './grammar/quota.ts';
+import { addToken } from './grammar/token.ts';
 import { addTopic } from './grammar/topic.ts';
 import { addTransactions } from './grammar/txn.ts';
+import { addUser } from './grammar/user.ts';
 import { escapeText } from './output/escape.ts';
 import { isPipeError, type Terminal, write } from './terminal.ts';
 
@@ -33,6 +39,12 @@ const groups = [
   addPartition,
   addController,
   addCerts,
+  addLogin,
+  addContext,
+  addUser,
+  addAcl,
+  addQuota,
+  addToken,
   addDev,
   addCompletion,
 ];

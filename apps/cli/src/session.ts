@@ -3,42 +3,74 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@fleetmq/client';
 import { isDomainError } from '@fleetmq/shared';
 import { listItems } from './arguments/parse.ts';
+import { type Credentials, loadCredentials } from './connection/credentials.ts';
+import { explainRefusal } from './connection/refusal.ts';
+import { resolveTarget, type Target, type TargetOptions } from './connection/target.ts';
 import { type QuietOption, say, sayWhenIdle } from './output/notices.ts';
 import { type OutputFormat, printOne } from './output/print.ts';
 import type { Terminal } from './terminal.ts';
 
-export interface ConnectionOptions extends QuietOption {
-  /** One gateway, or several separated by commas. */
-  readonly url?: string | undefined;
-  readonly brokers?: string | undefined;
+export interface ConnectionOptions extends QuietOption, TargetOptions {
   readonly timeout: number;
   /** Waits the whole timeout for a gateway that is still starting, instead of failing after 5 s. */
   readonly waitsForGateway?: boolean;
 }
 
-export interface CommonOptions extends ConnectionOptions {
+export interface OutputOptions extends QuietOption {
   readonly output: OutputFormat;
 }
 
+export interface CommonOptions extends ConnectionOptions, OutputOptions {}
+
 const pingTimeoutMs = 5000;
-const defaultUrl = 'http://127.0.0.1:7600';
 
 /** Runs `use` with a client that is closed afterwards. */
 export async function withClient<Result>(
   terminal: Terminal,
   options: ConnectionOptions,
+  use: (client: Client, target: Target) => Promise<Result>,
+): Promise<Result> {
+  const target = await resolveTarget(terminal.env, options);
+  const credentials = await loadCredentials(terminal, target);
+  return await withConnection(terminal, options, { target, credentials }, (client) => use(client, target));
+}
+
+export interface Connection {
+  readonly target: Target;
+  readonly credentials: Credentials;
+  /** The first call, which finds out whether the cluster is reachable. Default: `ping`, which needs valid credentials. */
+  readonly probe?: 'ping' | 'loginMethods';
+}
+
+/** Like `withClient`, for a command that chooses its credentials itself. */
+export async function withConnection<Result>(
+  terminal: Terminal,
+  options: ConnectionOptions,
+  { target, credentials, probe = 'ping' }: Connection,
   use: (client: Client) => Promise<Result>,
 ): Promise<Result> {
   const { connect } = await import('@fleetmq/client/node');
-  const { brokers, timeout, url = terminal.env['FLEETMQ_URL'] || defaultUrl } = options;
+  const { url, brokers } = target.settings;
+  const { timeout } = options;
   const signal = terminal.interrupted;
-  const target = brokers === undefined ? { url: listItems(url) } : { brokers };
-  await using client = await connect({ ...target, clientId: 'fleetmq-cli', timeoutMs: timeout, signal, ping: false });
-  {
-    using _ = sayWhenIdle(terminal, options, () => `waiting for a response from ${brokers ?? url}`);
-    await client.ping({ timeoutMs: options.waitsForGateway ? timeout : Math.min(timeout, pingTimeoutMs), signal });
+  try {
+    await using client = await connect({
+      ...(url === undefined ? { brokers } : { url: listItems(url) }),
+      tls: credentials.tls,
+      auth: credentials.auth,
+      clientId: 'fleetmq-cli',
+      timeoutMs: timeout,
+      signal,
+      ping: false,
+    });
+    {
+      using _ = sayWhenIdle(terminal, options, () => `waiting for a response from ${brokers ?? url}`);
+      await client[probe]({ timeoutMs: options.waitsForGateway ? timeout : Math.min(timeout, pingTimeoutMs), signal });
+    }
+    return await use(client);
+  } catch (error) {
+    throw explainRefusal(error, target, credentials);
   }
-  return await use(client);
 }
 
 /** Looks up something that a command can do without. Returns undefined if the cluster does not provide it within 5 s. */
@@ -55,7 +87,7 @@ export async function ifAvailable<Result>(
 }
 
 /** Reports a change that has no result to show: `text` on stderr for people, or `plain` on stdout for programs. */
-export async function sayDone(terminal: Terminal, options: CommonOptions, text: string, plain: unknown): Promise<void> {
+export async function sayDone(terminal: Terminal, options: OutputOptions, text: string, plain: unknown): Promise<void> {
   if (options.output === 'table') await say(terminal, options, text);
   else await printOne(terminal, options.output, plain);
 }

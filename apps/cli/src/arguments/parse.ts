@@ -73,6 +73,16 @@ export function parseThrottle(text: string): number {
   throw new UsageError(`invalid throttle "${text}": expected a rate such as 10MiB/s, or none`);
 }
 
+/** A quota in bytes per second, or 0 for `none`. */
+export function parseQuotaRate(text: string): number {
+  return text === 'none' ? 0 : atLeastOne(text, units.parseByteRate(text));
+}
+
+/** A quota in milliseconds per second, or 0 for `none`. */
+export function parseQuotaTime(text: string): number {
+  return text === 'none' ? 0 : parseDelay(text.replace(/\/s$/, ''));
+}
+
 export type Pair = readonly [name: string, value: string];
 
 /** Adds `NAME=VALUE` to the pairs given before it. */

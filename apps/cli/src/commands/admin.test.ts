@@ -152,7 +152,7 @@ test('completion offers commands, options, choices, topics and groups', async ()
   await createMonths('orders');
   await readAll('orders', '-g', 'workers');
   const cases = {
-    'fleetmq t': 'topic txn',
+    'fleetmq t': 'topic txn token',
     'fleetmq topic del': 'delete-records delete',
     'fleetmq consume orders --un': '--until',
     'fleetmq produce orders -z ': 'none lz4 zstd snappy',

@@ -2,7 +2,10 @@
  * Shell completion. The scripts pass the line up to the cursor to `fleetmq __complete`, which looks it up in the command tree, so
  * new commands and options are completed without any change here.
  */
+import { Readable } from 'node:stream';
 import type { Command, Option } from 'commander';
+import { ContextStore } from '../connection/context-store.ts';
+import { settingsFrom, spellingOf } from '../connection/settings.ts';
 import { type ConnectionOptions, withClient } from '../session.ts';
 import { type Terminal, write } from '../terminal.ts';
 
@@ -23,7 +26,7 @@ _fleetmq() {
 if [[ $funcstack[1] == _fleetmq ]]; then _fleetmq; else compdef _fleetmq fleetmq; fi
 `,
   fish: `complete -c fleetmq -f -a '(fleetmq __complete (commandline -cp | string collect) 2>/dev/null)'
-complete -c fleetmq -n 'contains -- (commandline -opc)[-1] -f --file --data' -F
+complete -c fleetmq -n 'contains -- (commandline -opc)[-1] -f --file --data; or string match -qr -- "^--(tls-.*|.*-file)\\$" (commandline -opc)[-1]' -F
 `,
 };
 
@@ -73,21 +76,25 @@ async function candidatesAt(terminal: Terminal, cursor: Cursor, prefix: string):
     return help.visibleOptions(command).flatMap(({ long }) => long ?? []);
   if (command.commands.length > 0) return help.visibleCommands(command).map((each) => each.name());
   const slot = option ?? command.registeredArguments[argumentCount];
-  const connection = { url: values.get('url'), brokers: values.get('brokers'), timeout: lookupTimeoutMs, quiet: true };
+  const settings = settingsFrom((name) => values.get(spellingOf(name)));
+  const connection = { ...settings, context: values.get('context'), timeout: lookupTimeoutMs, quiet: true };
   return slot?.argChoices ?? (await namesOf(terminal, connection, slot?.name(), prefix));
 }
 
-/** An argument or option called `topic` or `group` is completed from the cluster. */
+/** An argument or option is completed by its name: a topic, group or user from the cluster, and a context from the store. */
 async function namesOf(
   terminal: Terminal,
   connection: ConnectionOptions,
   kind: string | undefined,
   prefix: string,
 ): Promise<readonly string[]> {
-  if (kind !== 'topic' && kind !== 'group') return [];
-  return await withClient(terminal, connection, async ({ admin }) =>
-    kind === 'topic'
-      ? (await admin.listTopics({ prefix })).map(({ name }) => name)
-      : (await admin.groups.list({ prefix })).map(({ groupId }) => groupId),
-  );
+  if (kind === 'context') return await new ContextStore(terminal.env).names();
+  if (kind !== 'topic' && kind !== 'group' && kind !== 'user' && kind !== 'principal') return [];
+  // Completion must never wait for a password, at a prompt or on stdin.
+  const withoutInput = { ...terminal, stdin: Readable.from([]), isInteractive: false };
+  return await withClient(withoutInput, connection, async ({ admin }) => {
+    if (kind === 'topic') return (await admin.listTopics({ prefix })).map(({ name }) => name);
+    if (kind === 'group') return (await admin.groups.list({ prefix })).map(({ groupId }) => groupId);
+    return (await admin.users.list()).map(({ name }) => name);
+  });
 }

@@ -20,6 +20,7 @@ import type { Terminal } from '../terminal.ts';
 interface ProduceOptions extends ConnectionOptions, ReadOptions {
   readonly output: OutputFormat | 'none';
   readonly file?: string;
+  readonly create?: boolean;
   readonly compression?: CompressionName;
   readonly acks?: Acks;
 }
@@ -32,9 +33,13 @@ const columns: Column<Extent>[] = [
 ];
 
 export async function produce(terminal: Terminal, topic: string, options: ProduceOptions): Promise<void> {
+  if ((options.file ?? '-') === '-' && [options.passwordFile, options.tokenFile].includes('-')) {
+    throw new UsageError('stdin cannot hold both the records and the credentials', 'give the records with --file');
+  }
   const reader = new RecordReader(topic, options);
   using source = await openSource(options.file, terminal.stdin);
   await withClient(terminal, options, async (client) => {
+    if (options.create === true) await createIfMissing(terminal, options, client, topic);
     const startedAtMs = performance.now();
     const upload = new Upload(client, {
       acks: options.acks ?? 'all',
@@ -60,6 +65,22 @@ export async function produce(terminal: Terminal, topic: string, options: Produc
       throw new Cancelled('interrupted before the end of the file', `rerun with --skip ${resumeAt} to resume`);
     }
   });
+}
+
+/** It looks first, so that a caller without the CREATE permission can still write to a topic that exists. */
+async function createIfMissing(
+  terminal: Terminal,
+  options: ProduceOptions,
+  { admin }: Client,
+  topic: string,
+): Promise<void> {
+  if ((await admin.listTopics({ prefix: topic })).some(({ name }) => name === topic)) return;
+  try {
+    await admin.createTopic(topic);
+    await say(terminal, options, `created topic ${topic}`);
+  } catch (error) {
+    if (describeFailure(error).code !== 'TOPIC_ALREADY_EXISTS') throw error;
+  }
 }
 
 /** Returns the error that stopped the reading, or undefined at the end of the input. */

@@ -2,6 +2,7 @@
 import { isDomainError, parseDuration } from '@fleetmq/shared';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { collectNames, collectPartitions, collectSetting, parseDelay, parseThrottle } from '../arguments/parse.ts';
+import { connectionSettings } from '../connection/settings.ts';
 import { UsageError } from '../failure.ts';
 import type { Terminal } from '../terminal.ts';
 
@@ -74,25 +75,34 @@ export function clusterCommand(
   parent: Command,
   usage: string,
   description: string,
-  {
-    outputs = ['table', 'json', 'ndjson'],
-    timeout = durationOption('--timeout', 'the deadline for each request', '30s'),
-  }: CommonSettings = {},
+  { outputs, timeout = durationOption('--timeout', 'the deadline for each request', '30s') }: CommonSettings = {},
 ): Command {
-  const brokers = new Option(
-    '--brokers <list>',
-    'connect directly to these brokers (HOST:PORT,...) instead of a gateway',
-  );
-  return parent
+  const command = parent
     .command(usage)
     .description(description)
-    .optionsGroup('Common options:')
-    .option('--url <list>', 'one gateway, or several separated by commas (default: $FLEETMQ_URL or localhost:7600)')
-    .addOption(brokers.conflicts('url'))
-    .addOption(timeout)
+    .optionsGroup('Connection options:')
+    .option('--context <name>', 'use this context instead of the current one ($FLEETMQ_CONTEXT)');
+  for (const option of connectionOptions({ showVariables: true })) command.addOption(option);
+  return commonOptions(command.optionsGroup('Common options:').addOption(timeout), outputs);
+}
+
+/** Adds a subcommand that needs no cluster. Its action receives `OutputOptions`. */
+export function localCommand(parent: Command, usage: string, description: string): Command {
+  return commonOptions(parent.command(usage).description(description).optionsGroup('Common options:'));
+}
+
+function commonOptions(command: Command, outputs: readonly string[] = ['table', 'json', 'ndjson']): Command {
+  return command
     .addOption(new Option('-o, --output <format>', 'the output format').choices(outputs).default(outputs[0]))
     .option('-q, --quiet', 'print only errors to stderr')
     .optionsGroup('Options:');
+}
+
+export function connectionOptions({ showVariables }: { readonly showVariables: boolean }): Option[] {
+  return Object.entries(connectionSettings).map(([name, { flag, variable, help }]) => {
+    const option = new Option(flag, showVariables && variable !== undefined ? `${help} ($${variable})` : help);
+    return name === 'brokers' ? option.conflicts('url') : option;
+  });
 }
 
 /** Adds the options of `DestructiveOptions`. */

@@ -20,6 +20,7 @@ export function addProduce(program: Command, terminal: Terminal): void {
     )
     .option('-H, --header <name=value>', 'add a header to every record (repeatable)', repeatable(collectPair))
     .option('-p, --partition <number>', 'write every record to this partition', checked(parseId))
+    .option('--create', 'create the topic, with default settings, if it does not exist')
     .option('--tombstones', 'write empty values as tombstones')
     .option('-a, --acks <level>', 'all, majority, leader, none or a replica count (default: all)', checked(parseAcks))
     .addOption(new Option('-z, --compression <codec>', 'compress batches').choices(['none', 'lz4', 'zstd', 'snappy']))

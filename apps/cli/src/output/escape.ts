@@ -25,6 +25,11 @@ export function escapeJson(json: string): string {
   return json.replace(unsafe, (character) => (character === '\n' ? character : `\\u${hexOf(character, 4)}`));
 }
 
+/** Quotes a word of a suggested command, so that it is safe to paste into a shell. */
+export function shellWord(text: string): string {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}
+
 function escapeOf(character: string): string {
   return character <= '\xff' ? `\\x${hexOf(character, 2)}` : `\\u${hexOf(character, 4)}`;
 }

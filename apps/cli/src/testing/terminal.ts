@@ -14,6 +14,8 @@ export interface TestTerminalOptions {
   readonly stdin?: string | Buffer | Readable | undefined;
   /** Sets FLEETMQ_URL. The default is invalid, so that a test can never reach a cluster on the default port. */
   readonly url?: string;
+  /** Further variables. Without XDG_CONFIG_HOME there are no contexts, and an empty FLEETMQ_URL lets one apply. */
+  readonly env?: Record<string, string>;
   /** Makes all three streams count as terminals. */
   readonly isTty?: boolean;
   readonly stdout?: Writable;
@@ -34,7 +36,7 @@ export function testTerminal(options: TestTerminalOptions = {}): TestTerminal {
     stdin: stdin instanceof Readable ? stdin : Readable.from([Buffer.from(stdin)]),
     stdout: (options.stdout ?? sink('out')).on('error', () => undefined),
     stderr: sink('err'),
-    env: { FLEETMQ_URL: url },
+    env: { FLEETMQ_URL: url, ...options.env },
     isInteractive: isTty,
     isOutputTerminal: isTty,
     isErrorTerminal: isTty,

@@ -1,0 +1,69 @@
+/** Reads passwords and tokens from files and from a hidden prompt. No argument takes one, because other users can read arguments. */
+import { isUtf8 } from 'node:buffer';
+import { createInterface } from 'node:readline';
+import { Writable } from 'node:stream';
+import { Cancelled, UsageError } from '../failure.ts';
+import { openSource } from '../input/source.ts';
+import { escapeText } from '../output/escape.ts';
+import { type Terminal, write } from '../terminal.ts';
+
+const secretBytesMax = 16 * 1024;
+
+/** Returns the only line of the file, without its line ending or a byte order mark. The path `-` means stdin. */
+export async function readSecret(terminal: Terminal, kind: 'password' | 'token', path: string): Promise<string> {
+  const invalid = (reason: string): UsageError =>
+    new UsageError(
+      `cannot read a ${kind} from ${path === '-' ? 'stdin' : path}: ${reason}`,
+      `give a file whose only line is the ${kind}`,
+    );
+  const chunks: Buffer[] = [];
+  try {
+    using source = await openSource(path, terminal.stdin);
+    for await (const chunk of source.read(terminal.interrupted)) {
+      chunks.push(chunk);
+      if (source.bytesRead() > secretBytesMax) throw new Error('it is larger than 16 KiB');
+    }
+  } catch (error) {
+    if (terminal.interrupted.aborted) throw new Cancelled(`interrupted while reading the ${kind}`);
+    throw invalid(reasonOf(error));
+  }
+  const bytes = Buffer.concat(chunks);
+  if (!isUtf8(bytes) || bytes.includes(0)) throw invalid('it is not UTF-8 text');
+  const secret = bytes.toString().replace(/^\ufeff|[\r\n]+$/g, '');
+  if (secret === '') throw invalid('it is empty');
+  if (/[\r\n]/.test(secret)) throw invalid('it has more than one line');
+  return secret;
+}
+
+/** The message of a file system error, without its code and path. */
+export function reasonOf(error: unknown): string {
+  return (error as Error).message.replace(/^E[A-Z]+: ([^,]+),.*/s, '$1');
+}
+
+/** Asks each question in turn on stderr, without echoing the answers. */
+export async function promptHidden(terminal: Terminal, ...questions: readonly string[]): Promise<string[]> {
+  // readline turns off the terminal's echo and does its own, which is discarded here.
+  const output = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const prompt = createInterface({
+    input: terminal.stdin,
+    output,
+    terminal: true,
+    historySize: 0,
+    signal: terminal.interrupted,
+  });
+  const lines = prompt[Symbol.asyncIterator]();
+  try {
+    const answers: string[] = [];
+    for (const question of questions) {
+      await write(terminal.stderr, `${escapeText(question)}: `);
+      const { done, value } = await lines.next();
+      await write(terminal.stderr, '\n');
+      if (done) throw new Cancelled('no password was entered');
+      if (value === '') throw new UsageError('the password is empty', 'run the command again');
+      answers.push(value);
+    }
+    return answers;
+  } finally {
+    prompt.close();
+  }
+}

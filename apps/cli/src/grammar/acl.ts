@@ -1,0 +1,64 @@
+/** The options and help of `fleetmq acl`. */
+import type { Command } from 'commander';
+import { collectNames } from '../arguments/parse.ts';
+import { parsePrincipal } from '../arguments/permissions.ts';
+import type { Terminal } from '../terminal.ts';
+import { checked, clusterCommand, destructive, examples, lazyActions, repeatable } from './options.ts';
+import { permissionOptions } from './permissions.ts';
+
+export function addAcl(program: Command, terminal: Terminal): void {
+  const action = lazyActions(terminal, () => import('../commands/acl.ts'));
+  const acl = program.command('acl').description('grant, deny, revoke and check permissions');
+  // A single principal, so that an unquoted * that the shell expands is an error instead of a grant to file names.
+  const command = (name: string, description: string, principal = '<principal>'): Command =>
+    permissionOptions(clusterCommand(acl, name, description)).argument(
+      principal,
+      "a user's name, CN=NAME for a certificate, Group:NAME, or '*' for every user",
+      checked(parsePrincipal),
+    );
+  const hostOption = ['--host <list>', 'only for these client IP addresses', repeatable(collectNames)] as const;
+
+  command('grant', 'allow operations on resources')
+    .option(...hostOption)
+    .option('--dry-run', 'show the rules without creating them')
+    .addHelpText(
+      'after',
+      examples(
+        'fleetmq acl grant shop --producer --topic orders',
+        "fleetmq acl grant billing --consumer --topic 'orders*' --group billing",
+        'fleetmq acl grant Group:operators --operation describe,alter --cluster',
+      ),
+    )
+    .action(action((m) => m.grant));
+  destructive(command('deny', 'forbid operations, whatever other rules allow'))
+    .option(...hostOption)
+    .addHelpText('after', examples("fleetmq acl deny Group:interns --operation all --topic 'payroll*'"))
+    .action(action((m) => m.deny));
+  destructive(command('revoke', "delete a principal's allow rules that match every given option"))
+    .option(...hostOption)
+    .option('--deny', 'delete deny rules instead')
+    .addHelpText(
+      'after',
+      examples('fleetmq acl revoke shop --producer --topic orders', 'fleetmq acl revoke shop --dry-run'),
+    )
+    .action(action((m) => m.revoke));
+  command('list', 'list the rules that match every given option', '[principal]')
+    .option(...hostOption)
+    .addHelpText('after', examples('fleetmq acl list', 'fleetmq acl list shop --topic orders'))
+    .action(action((m) => m.list));
+  command('check', 'show whether a principal is allowed, and which rule decides; exits with 1 if it is not')
+    .option('--host <address>', "the client's IP address (default: one that no rule names)")
+    .option('--member-of <group>', "one of the principal's OIDC groups (repeatable)", repeatable(collectGroup))
+    .addHelpText(
+      'after',
+      examples(
+        'fleetmq acl check shop --operation write --topic orders',
+        'fleetmq acl check billing --consumer --topic orders --group billing',
+      ),
+    )
+    .action(action((m) => m.check));
+}
+
+function collectGroup(text: string, groups: readonly string[] = []): string[] {
+  return [...groups, text.startsWith('Group:') ? text : `Group:${text}`];
+}

@@ -1,0 +1,32 @@
+/** The options and help of `fleetmq user`. */
+import { type Command, Option } from 'commander';
+import type { Terminal } from '../terminal.ts';
+import { clusterCommand, destructive, examples, lazyActions } from './options.ts';
+
+export function addUser(program: Command, terminal: Terminal): void {
+  const action = lazyActions(terminal, () => import('../commands/user.ts'));
+  const user = program.command('user').description('manage the users who log in with a password');
+  withNewPassword(clusterCommand(user, 'create <name>', 'create a user, who has no permissions at first'))
+    .addHelpText('after', examples('fleetmq user create alice', 'fleetmq user create shop --generate-password'))
+    .action(action((m) => m.createUser));
+  withNewPassword(clusterCommand(user, 'set-password <user>', "change a user's password, which ends their sessions"))
+    .alias('update')
+    .addHelpText('after', examples('fleetmq user set-password shop --new-password-file shop.password'))
+    .action(action((m) => m.setPassword));
+  clusterCommand(user, 'list', 'list users')
+    .addHelpText('after', examples('fleetmq user list'))
+    .action(action((m) => m.listUsers));
+  destructive(clusterCommand(user, 'delete <user>', 'delete a user and end their sessions'))
+    .addHelpText('after', examples('fleetmq user delete alice'))
+    .action(action((m) => m.deleteUser));
+}
+
+function withNewPassword(command: Command): Command {
+  const generate = new Option('--generate-password', 'choose a random password and print it');
+  return command
+    .option(
+      '--new-password-file <file>',
+      'read the new password from this file (default: $FLEETMQ_NEW_PASSWORD, or a prompt)',
+    )
+    .addOption(generate.conflicts('newPasswordFile'));
+}
