@@ -2,12 +2,12 @@
 // @generated from file streaming/stream.proto (package rustmq.streaming, syntax proto3)
 /* eslint-disable */
 
-// For pages and dashboards: queries over topics, single decoded events, bulk loads. Browsers cannot stream requests, so
-// each call that does has a twin that a page can use.
+// Queries over topics, a feed of decoded records and cluster events, and bulk loads. Browsers cannot stream requests,
+// so each call that does has an equivalent that they can use.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
-import type { StartPosition } from "../client/consumer_pb.ts";
+import type { IsolationLevel, StartPosition } from "../client/consumer_pb.ts";
 import { file_client_consumer } from "../client/consumer_pb.ts";
 import type { ErrorCode, ErrorResponse } from "../common/errors_pb.ts";
 import { file_common_errors } from "../common/errors_pb.ts";
@@ -21,62 +21,147 @@ import type { JsonObject, Message } from "@bufbuild/protobuf";
  * Describes the file streaming/stream.proto.
  */
 export const file_streaming_stream: GenFile = /*@__PURE__*/
-  fileDesc("ChZzdHJlYW1pbmcvc3RyZWFtLnByb3RvEhBydXN0bXEuc3RyZWFtaW5nItkBCglRdWVyeVNwZWMSDgoGdG9waWNzGAEgAygJEg4KBmZpbHRlchgCIAEoCRIrCgVzdGFydBgDIAEoCzIcLnJ1c3RtcS5jbGllbnQuU3RhcnRQb3NpdGlvbhIrCgV1bnRpbBgEIAEoCzIcLnJ1c3RtcS5jbGllbnQuU3RhcnRQb3NpdGlvbhINCgVsaW1pdBgFIAEoDRIWCg5zY2FuX2J5dGVzX21heBgGIAEoBBIrCgh0aW1lX21heBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiKmAQoMUXVlcnlSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEiwKBXN0YXJ0GAMgASgLMhsucnVzdG1xLnN0cmVhbWluZy5RdWVyeVNwZWNIABIOCgRtb3JlGAQgASgNSAASDwoFcGF1c2UYBSABKAhIAEIICgZhY3Rpb24i5AEKDVF1ZXJ5UmVzcG9uc2USKAoFbWF0Y2gYASABKAsyFy5ydXN0bXEuc3RyZWFtaW5nLkV2ZW50SAASMwoIcHJvZ3Jlc3MYAiABKAsyHy5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5UHJvZ3Jlc3NIABItCgVlcnJvchgDIAEoCzIcLnJ1c3RtcS5jb21tb24uRXJyb3JSZXNwb25zZUgAEisKBGRvbmUYBCABKAsyGy5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5RG9uZUgAEhAKCHF1ZXJ5X2lkGAUgASgJQgYKBHBhcnQiagoNUXVlcnlQcm9ncmVzcxIXCg9zY2FubmVkX3JlY29yZHMYASABKAQSFQoNc2Nhbm5lZF9ieXRlcxgCIAEoBBIXCg9tYXRjaGVkX3JlY29yZHMYAyABKAQSEAoIZnJhY3Rpb24YBCABKAEiYgoJUXVlcnlEb25lEg4KBnJlYXNvbhgBIAEoCRIxCghwcm9ncmVzcxgCIAEoCzIfLnJ1c3RtcS5zdHJlYW1pbmcuUXVlcnlQcm9ncmVzcxISCgpwYWdlX3Rva2VuGAMgASgMIn0KEE9wZW5RdWVyeVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSKgoFcXVlcnkYAyABKAsyGy5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5U3BlYyJCChFPcGVuUXVlcnlSZXNwb25zZRItCgRwYXJ0GAEgASgLMh8ucnVzdG1xLnN0cmVhbWluZy5RdWVyeVJlc3BvbnNlIoIBChJVcGRhdGVRdWVyeVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIcXVlcnlfaWQYAyABKAkSDAoEbW9yZRgEIAEoDRINCgVwYXVzZRgFIAEoCCJaChNVcGRhdGVRdWVyeVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJImQKEUNsb3NlUXVlcnlSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhAKCHF1ZXJ5X2lkGAMgASgJIlkKEkNsb3NlUXVlcnlSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSLpAQoTU3Vic2NyaXB0aW9uUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIOCgZ0b3BpY3MYAyADKAkSDgoGZmlsdGVyGAQgASgJEisKBXN0YXJ0GAUgASgLMhwucnVzdG1xLmNsaWVudC5TdGFydFBvc2l0aW9uEhYKDmNsdXN0ZXJfZXZlbnRzGAYgAygJEh4KFnJlY29yZHNfcGVyX3NlY29uZF9tYXgYByABKA0SDgoGY3Vyc29yGAggASgMIsUBCgVFdmVudBIvCgZyZWNvcmQYASABKAsyHS5ydXN0bXEuc3RyZWFtaW5nLlJlY29yZEV2ZW50SAASMQoHY2x1c3RlchgCIAEoCzIeLnJ1c3RtcS5zdHJlYW1pbmcuQ2x1c3RlckV2ZW50SAASLwoJaGVhcnRiZWF0GAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcEgAEg4KBmN1cnNvchgEIAEoDBIPCgdza2lwcGVkGAUgASgEQgYKBGtpbmQifAoLUmVjb3JkRXZlbnQSNgoPdG9waWNfcGFydGl0aW9uGAEgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhIOCgZvZmZzZXQYAiABKAQSJQoGcmVjb3JkGAMgASgLMhUucnVzdG1xLmNvbW1vbi5SZWNvcmQibwoMQ2x1c3RlckV2ZW50EgwKBGtpbmQYASABKAkSJwoGZGV0YWlsGAIgASgLMhcuZ29vZ2xlLnByb3RvYnVmLlN0cnVjdBIoCgR0aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCK+AQoPQnVsa0xvYWRSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEjIKBmhlYWRlchgDIAEoCzIgLnJ1c3RtcS5zdHJlYW1pbmcuQnVsa0xvYWRIZWFkZXJIABIwCgVjaHVuaxgEIAEoCzIfLnJ1c3RtcS5zdHJlYW1pbmcuQnVsa0xvYWRDaHVua0gAQgYKBHBhcnQicgoOQnVsa0xvYWRIZWFkZXISDQoFdG9waWMYASABKAkSDgoGZm9ybWF0GAIgASgJEg8KB2xvYWRfaWQYAyABKAkSMAoEYWNrcxgEIAEoDjIiLnJ1c3RtcS5jb21tb24uQWNrbm93bGVkZ21lbnRMZXZlbCI+Cg1CdWxrTG9hZENodW5rEhAKCHBvc2l0aW9uGAEgASgEEgwKBGRhdGEYAiABKAwSDQoFY3JjMzIYAyABKAciegoQQnVsa0xvYWRSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIQCghwb3NpdGlvbhgDIAEoBBIPCgdyZWNvcmRzGAQgASgEIsEBChBMb2FkQ2h1bmtSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEjAKBmhlYWRlchgDIAEoCzIgLnJ1c3RtcS5zdHJlYW1pbmcuQnVsa0xvYWRIZWFkZXISLgoFY2h1bmsYBCABKAsyHy5ydXN0bXEuc3RyZWFtaW5nLkJ1bGtMb2FkQ2h1bmsSDAoEbGFzdBgFIAEoCCJ7ChFMb2FkQ2h1bmtSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIQCghwb3NpdGlvbhgDIAEoBBIPCgdyZWNvcmRzGAQgASgEMvIEChBTdHJlYW1pbmdTZXJ2aWNlElcKEEludGVyYWN0aXZlUXVlcnkSHi5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5UmVxdWVzdBofLnJ1c3RtcS5zdHJlYW1pbmcuUXVlcnlSZXNwb25zZSgBMAESTQoJU3Vic2NyaWJlEiUucnVzdG1xLnN0cmVhbWluZy5TdWJzY3JpcHRpb25SZXF1ZXN0GhcucnVzdG1xLnN0cmVhbWluZy5FdmVudDABElMKCEJ1bGtMb2FkEiEucnVzdG1xLnN0cmVhbWluZy5CdWxrTG9hZFJlcXVlc3QaIi5ydXN0bXEuc3RyZWFtaW5nLkJ1bGtMb2FkUmVzcG9uc2UoARJWCglPcGVuUXVlcnkSIi5ydXN0bXEuc3RyZWFtaW5nLk9wZW5RdWVyeVJlcXVlc3QaIy5ydXN0bXEuc3RyZWFtaW5nLk9wZW5RdWVyeVJlc3BvbnNlMAESWgoLVXBkYXRlUXVlcnkSJC5ydXN0bXEuc3RyZWFtaW5nLlVwZGF0ZVF1ZXJ5UmVxdWVzdBolLnJ1c3RtcS5zdHJlYW1pbmcuVXBkYXRlUXVlcnlSZXNwb25zZRJXCgpDbG9zZVF1ZXJ5EiMucnVzdG1xLnN0cmVhbWluZy5DbG9zZVF1ZXJ5UmVxdWVzdBokLnJ1c3RtcS5zdHJlYW1pbmcuQ2xvc2VRdWVyeVJlc3BvbnNlElQKCUxvYWRDaHVuaxIiLnJ1c3RtcS5zdHJlYW1pbmcuTG9hZENodW5rUmVxdWVzdBojLnJ1c3RtcS5zdHJlYW1pbmcuTG9hZENodW5rUmVzcG9uc2ViBnByb3RvMw", [file_client_consumer, file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_struct, file_google_protobuf_timestamp]);
+  fileDesc("ChZzdHJlYW1pbmcvc3RyZWFtLnByb3RvEhBydXN0bXEuc3RyZWFtaW5nItwDCglRdWVyeVNwZWMSDgoGdG9waWNzGAEgAygJEg4KBmZpbHRlchgCIAEoCRIrCgVzdGFydBgDIAEoCzIcLnJ1c3RtcS5jbGllbnQuU3RhcnRQb3NpdGlvbhIrCgV1bnRpbBgEIAEoCzIcLnJ1c3RtcS5jbGllbnQuU3RhcnRQb3NpdGlvbhINCgVsaW1pdBgFIAEoDRIWCg5zY2FuX2J5dGVzX21heBgGIAEoBBIrCgh0aW1lX21heBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhISCgpwYWdlX3Rva2VuGAggASgMEg4KBnNlbGVjdBgJIAMoCRIQCghncm91cF9ieRgKIAMoCRIpCgZ3aW5kb3cYCyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDgoGZm9sbG93GAwgASgIEjsKD2lzb2xhdGlvbl9sZXZlbBgNIAEoDjIdLnJ1c3RtcS5jbGllbnQuSXNvbGF0aW9uTGV2ZWxIAIgBARISCgpwYXJ0aXRpb25zGA4gAygNEhQKDG5ld2VzdF9maXJzdBgPIAEoCBIVCg12YWxpZGF0ZV9vbmx5GBAgASgIQhIKEF9pc29sYXRpb25fbGV2ZWwipgEKDFF1ZXJ5UmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIsCgVzdGFydBgDIAEoCzIbLnJ1c3RtcS5zdHJlYW1pbmcuUXVlcnlTcGVjSAASDgoEbW9yZRgEIAEoDUgAEg8KBXBhdXNlGAUgASgISABCCAoGYWN0aW9uIv8CCg1RdWVyeVJlc3BvbnNlEigKBW1hdGNoGAEgASgLMhcucnVzdG1xLnN0cmVhbWluZy5FdmVudEgAEjMKCHByb2dyZXNzGAIgASgLMh8ucnVzdG1xLnN0cmVhbWluZy5RdWVyeVByb2dyZXNzSAASLQoFZXJyb3IYAyABKAsyHC5ydXN0bXEuY29tbW9uLkVycm9yUmVzcG9uc2VIABIrCgRkb25lGAQgASgLMhsucnVzdG1xLnN0cmVhbWluZy5RdWVyeURvbmVIABIxCgdzdGFydGVkGAYgASgLMh4ucnVzdG1xLnN0cmVhbWluZy5RdWVyeVN0YXJ0ZWRIABIpCgNyb3cYByABKAsyGi5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5Um93SAASEAoIcXVlcnlfaWQYBSABKAkSOwoQZXhwcmVzc2lvbl9lcnJvchgIIAEoCzIhLnJ1c3RtcS5zdHJlYW1pbmcuRXhwcmVzc2lvbkVycm9yQgYKBHBhcnQiUQoMUXVlcnlTdGFydGVkEi4KB2NvbHVtbnMYASADKAsyHS5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5Q29sdW1uEhEKCWFnZ3JlZ2F0ZRgCIAEoCCIrCgtRdWVyeUNvbHVtbhIMCgRuYW1lGAEgASgJEg4KBmlzX2tleRgCIAEoCCJ+CghRdWVyeVJvdxINCgVjZWxscxgBIAMoCRILCgNrZXkYAiABKAkSDgoGY2xvc2VkGAMgASgIEjYKD3RvcGljX3BhcnRpdGlvbhgEIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SDgoGb2Zmc2V0GAUgASgEIlsKD0V4cHJlc3Npb25FcnJvchINCgVmaWVsZBgBIAEoCRINCgVpbmRleBgCIAEoDRINCgVzdGFydBgDIAEoDRILCgNlbmQYBCABKA0SDgoGcmVhc29uGAUgASgJIuoBCg1RdWVyeVByb2dyZXNzEhcKD3NjYW5uZWRfcmVjb3JkcxgBIAEoBBIVCg1zY2FubmVkX2J5dGVzGAIgASgEEhcKD21hdGNoZWRfcmVjb3JkcxgDIAEoBBIQCghmcmFjdGlvbhgEIAEoARIWCg5mYWlsZWRfcmVjb3JkcxgFIAEoBBIVCg1maXJzdF9mYWlsdXJlGAYgASgJEhQKDGxhdGVfcmVjb3JkcxgHIAEoBBIXCg9kZWxldGVkX29mZnNldHMYCCABKAQSDAoEbGl2ZRgJIAEoCBISCgpwYWdlX3Rva2VuGAogASgMImIKCVF1ZXJ5RG9uZRIOCgZyZWFzb24YASABKAkSMQoIcHJvZ3Jlc3MYAiABKAsyHy5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5UHJvZ3Jlc3MSEgoKcGFnZV90b2tlbhgDIAEoDCKQAQoQT3BlblF1ZXJ5UmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIqCgVxdWVyeRgDIAEoCzIbLnJ1c3RtcS5zdHJlYW1pbmcuUXVlcnlTcGVjEhEKCWtlZXBfb3BlbhgEIAEoCCJCChFPcGVuUXVlcnlSZXNwb25zZRItCgRwYXJ0GAEgASgLMh8ucnVzdG1xLnN0cmVhbWluZy5RdWVyeVJlc3BvbnNlIoIBChJVcGRhdGVRdWVyeVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIcXVlcnlfaWQYAyABKAkSDAoEbW9yZRgEIAEoDRINCgVwYXVzZRgFIAEoCCJaChNVcGRhdGVRdWVyeVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJImQKEUNsb3NlUXVlcnlSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhAKCHF1ZXJ5X2lkGAMgASgJIlkKEkNsb3NlUXVlcnlSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSK6AgoTU3Vic2NyaXB0aW9uUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIOCgZ0b3BpY3MYAyADKAkSDgoGZmlsdGVyGAQgASgJEisKBXN0YXJ0GAUgASgLMhwucnVzdG1xLmNsaWVudC5TdGFydFBvc2l0aW9uEhYKDmNsdXN0ZXJfZXZlbnRzGAYgAygJEh4KFnJlY29yZHNfcGVyX3NlY29uZF9tYXgYByABKA0SDgoGY3Vyc29yGAggASgMEjsKD2lzb2xhdGlvbl9sZXZlbBgJIAEoDjIdLnJ1c3RtcS5jbGllbnQuSXNvbGF0aW9uTGV2ZWxIAIgBAUISChBfaXNvbGF0aW9uX2xldmVsIvQBCgVFdmVudBIvCgZyZWNvcmQYASABKAsyHS5ydXN0bXEuc3RyZWFtaW5nLlJlY29yZEV2ZW50SAASMQoHY2x1c3RlchgCIAEoCzIeLnJ1c3RtcS5zdHJlYW1pbmcuQ2x1c3RlckV2ZW50SAASLwoJaGVhcnRiZWF0GAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcEgAEg4KBmN1cnNvchgEIAEoDBIPCgdza2lwcGVkGAUgASgEEhYKDmZhaWxlZF9yZWNvcmRzGAYgASgEEhUKDWZpcnN0X2ZhaWx1cmUYByABKAlCBgoEa2luZCJ8CgtSZWNvcmRFdmVudBI2Cg90b3BpY19wYXJ0aXRpb24YASABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEg4KBm9mZnNldBgCIAEoBBIlCgZyZWNvcmQYAyABKAsyFS5ydXN0bXEuY29tbW9uLlJlY29yZCJvCgxDbHVzdGVyRXZlbnQSDAoEa2luZBgBIAEoCRInCgZkZXRhaWwYAiABKAsyFy5nb29nbGUucHJvdG9idWYuU3RydWN0EigKBHRpbWUYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIr4BCg9CdWxrTG9hZFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSMgoGaGVhZGVyGAMgASgLMiAucnVzdG1xLnN0cmVhbWluZy5CdWxrTG9hZEhlYWRlckgAEjAKBWNodW5rGAQgASgLMh8ucnVzdG1xLnN0cmVhbWluZy5CdWxrTG9hZENodW5rSABCBgoEcGFydCJyCg5CdWxrTG9hZEhlYWRlchINCgV0b3BpYxgBIAEoCRIOCgZmb3JtYXQYAiABKAkSDwoHbG9hZF9pZBgDIAEoCRIwCgRhY2tzGAQgASgOMiIucnVzdG1xLmNvbW1vbi5BY2tub3dsZWRnbWVudExldmVsIj4KDUJ1bGtMb2FkQ2h1bmsSEAoIcG9zaXRpb24YASABKAQSDAoEZGF0YRgCIAEoDBINCgVjcmMzMhgDIAEoByJ6ChBCdWxrTG9hZFJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhAKCHBvc2l0aW9uGAMgASgEEg8KB3JlY29yZHMYBCABKAQiwQEKEExvYWRDaHVua1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSMAoGaGVhZGVyGAMgASgLMiAucnVzdG1xLnN0cmVhbWluZy5CdWxrTG9hZEhlYWRlchIuCgVjaHVuaxgEIAEoCzIfLnJ1c3RtcS5zdHJlYW1pbmcuQnVsa0xvYWRDaHVuaxIMCgRsYXN0GAUgASgIInsKEUxvYWRDaHVua1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhAKCHBvc2l0aW9uGAMgASgEEg8KB3JlY29yZHMYBCABKAQy8gQKEFN0cmVhbWluZ1NlcnZpY2USVwoQSW50ZXJhY3RpdmVRdWVyeRIeLnJ1c3RtcS5zdHJlYW1pbmcuUXVlcnlSZXF1ZXN0Gh8ucnVzdG1xLnN0cmVhbWluZy5RdWVyeVJlc3BvbnNlKAEwARJNCglTdWJzY3JpYmUSJS5ydXN0bXEuc3RyZWFtaW5nLlN1YnNjcmlwdGlvblJlcXVlc3QaFy5ydXN0bXEuc3RyZWFtaW5nLkV2ZW50MAESUwoIQnVsa0xvYWQSIS5ydXN0bXEuc3RyZWFtaW5nLkJ1bGtMb2FkUmVxdWVzdBoiLnJ1c3RtcS5zdHJlYW1pbmcuQnVsa0xvYWRSZXNwb25zZSgBElYKCU9wZW5RdWVyeRIiLnJ1c3RtcS5zdHJlYW1pbmcuT3BlblF1ZXJ5UmVxdWVzdBojLnJ1c3RtcS5zdHJlYW1pbmcuT3BlblF1ZXJ5UmVzcG9uc2UwARJaCgtVcGRhdGVRdWVyeRIkLnJ1c3RtcS5zdHJlYW1pbmcuVXBkYXRlUXVlcnlSZXF1ZXN0GiUucnVzdG1xLnN0cmVhbWluZy5VcGRhdGVRdWVyeVJlc3BvbnNlElcKCkNsb3NlUXVlcnkSIy5ydXN0bXEuc3RyZWFtaW5nLkNsb3NlUXVlcnlSZXF1ZXN0GiQucnVzdG1xLnN0cmVhbWluZy5DbG9zZVF1ZXJ5UmVzcG9uc2USVAoJTG9hZENodW5rEiIucnVzdG1xLnN0cmVhbWluZy5Mb2FkQ2h1bmtSZXF1ZXN0GiMucnVzdG1xLnN0cmVhbWluZy5Mb2FkQ2h1bmtSZXNwb25zZWIGcHJvdG8z", [file_client_consumer, file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_struct, file_google_protobuf_timestamp]);
 
 /**
- * A query over the records of topics.
+ * A query over the records of one or more topics. It returns whole records, or one row per record if it has select. It
+ * is an aggregate query, with one row per group, if it has group_by, a window or an aggregate function in select.
+ *
+ * The results of one partition are in offset order. Partitions are merged by record timestamp, so the results are
+ * sorted by time if each partition is. Records that arrive during follow are returned in order of arrival.
+ * docs/reference/query-language.md describes the expressions.
  *
  * @generated from message rustmq.streaming.QuerySpec
  */
 export type QuerySpec = Message<"rustmq.streaming.QuerySpec"> & {
   /**
-   * 1 to 100 names.
+   * 1 to 100 topic names, with at most 1,000 selected partitions in total.
    *
    * @generated from field: repeated string topics = 1;
    */
   topics: string[];
 
   /**
-   * CEL expression over key, value, headers, timestamp, offset, partition. Empty: all. At most 4 KiB.
+   * A CEL expression of at most 4,096 characters over value, text, bytes, key, headers, timestamp, offset, partition
+   * and topic. Empty matches every record. A record for which it fails does not match, and is counted in
+   * QueryProgress.failed_records.
    *
    * @generated from field: string filter = 2;
    */
   filter: string;
 
   /**
-   * Where to begin. Absent: earliest.
+   * The oldest position to read in each partition, also with newest_first. Default: earliest. An offset outside the log
+   * is clamped to it.
    *
    * @generated from field: rustmq.client.StartPosition start = 3;
    */
   start?: StartPosition | undefined;
 
   /**
-   * Where to end. Absent: the end as it was when the query began.
+   * The position in each partition before which the query stops. Default: the end of the log when the query starts.
+   * Not allowed with follow.
    *
    * @generated from field: rustmq.client.StartPosition until = 4;
    */
   until?: StartPosition | undefined;
 
   /**
-   * Ends after so many matches. Default 1,000, at most 1,000,000.
+   * Stops after this many results. Default: 1,000, or no limit with follow. Maximum: 1,000,000. Not allowed in an
+   * aggregate query.
    *
    * @generated from field: uint32 limit = 5;
    */
   limit: number;
 
   /**
-   * Ends after so many bytes were read. Default 256 MiB.
+   * Stops after reading about this many bytes, as stored, but not before each partition has been read once. Default:
+   * 256 MiB. Maximum: the gateway's query.scan-bytes, 64 GiB by default. With follow, it defaults to the maximum and
+   * applies only to the history.
    *
    * @generated from field: uint64 scan_bytes_max = 6;
    */
   scanBytesMax: bigint;
 
   /**
-   * Ends after this time. Default 60 s, bound 10 min.
+   * Stops after running for this long, not counting pauses. Default: 60 s, or no limit with follow. Maximum: 10 min,
+   * except with follow.
    *
    * @generated from field: google.protobuf.Duration time_max = 7;
    */
   timeMax?: Duration | undefined;
+
+  /**
+   * Continues an earlier query, at any gateway, from QueryDone.page_token or QueryProgress.page_token. The token
+   * replaces start and until. The topics, partitions, newest_first and follow must be the same as before. Not allowed
+   * in an aggregate query.
+   *
+   * @generated from field: bytes page_token = 8;
+   */
+  pageToken: Uint8Array;
+
+  /**
+   * Up to 64 columns. Each is a CEL expression with an optional " as NAME", or one of the aggregate functions count(),
+   * count(x), sum(x), min(x), max(x) and avg(x). In an aggregate query, any other entry must repeat the expression or
+   * name of a group_by entry, and the default is count(). An expression that fails for a record yields null, which
+   * aggregate functions ignore.
+   *
+   * @generated from field: repeated string select = 9;
+   */
+  select: string[];
+
+  /**
+   * Up to 16 CEL expressions to group by, each with an optional " as NAME". A query with more than 10,000 groups fails
+   * with LIMIT_EXCEEDED.
+   *
+   * @generated from field: repeated string group_by = 10;
+   */
+  groupBy: string[];
+
+  /**
+   * Also groups by tumbling windows of this length, by record timestamp and aligned to 1970-01-01 UTC. It must be a
+   * whole number of milliseconds.
+   *
+   * @generated from field: google.protobuf.Duration window = 11;
+   */
+  window?: Duration | undefined;
+
+  /**
+   * Continues with new records after the history, without a gap or a duplicate. An aggregate query then sends the rows
+   * that have changed about once a second.
+   *
+   * @generated from field: bool follow = 12;
+   */
+  follow: boolean;
+
+  /**
+   * Whether to read records of open and aborted transactions. Default: READ_COMMITTED.
+   *
+   * @generated from field: optional rustmq.client.IsolationLevel isolation_level = 13;
+   */
+  isolationLevel?: IsolationLevel | undefined;
+
+  /**
+   * Reads only these partitions of each topic. Default: all, including those that are added during follow.
+   *
+   * @generated from field: repeated uint32 partitions = 14;
+   */
+  partitions: number[];
+
+  /**
+   * Reads backward from until to start. Not allowed with follow or in an aggregate query.
+   *
+   * @generated from field: bool newest_first = 15;
+   */
+  newestFirst: boolean;
+
+  /**
+   * Only checks the query, without reading records. The response is an error, or started followed by done with the
+   * reason "validated". topics may then be empty.
+   *
+   * @generated from field: bool validate_only = 16;
+   */
+  validateOnly: boolean;
 };
 
 /**
@@ -87,31 +172,33 @@ export const QuerySpecSchema: GenMessage<QuerySpec> = /*@__PURE__*/
   messageDesc(file_streaming_stream, 0);
 
 /**
- * One message of an interactive query.
+ * One request on an InteractiveQuery stream.
  *
  * @generated from message rustmq.streaming.QueryRequest
  */
 export type QueryRequest = Message<"rustmq.streaming.QueryRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
+   * What to do.
+   *
    * @generated from oneof rustmq.streaming.QueryRequest.action
    */
   action: {
     /**
-     * Starts the query, or starts it over.
+     * Starts a query, replacing the current one. The first request must be a start.
      *
      * @generated from field: rustmq.streaming.QuerySpec start = 3;
      */
@@ -119,7 +206,8 @@ export type QueryRequest = Message<"rustmq.streaming.QueryRequest"> & {
     case: "start";
   } | {
     /**
-     * Allows so many further matches.
+     * Raises the limit by this many results, renews scan_bytes_max and time_max, and continues a query that had stopped
+     * at one of the three.
      *
      * @generated from field: uint32 more = 4;
      */
@@ -127,7 +215,7 @@ export type QueryRequest = Message<"rustmq.streaming.QueryRequest"> & {
     case: "more";
   } | {
     /**
-     * Pauses (true) or goes on (false).
+     * Pauses (true) or resumes (false) the query. A query that is paused or stopped for 5 minutes is closed.
      *
      * @generated from field: bool pause = 5;
      */
@@ -144,17 +232,21 @@ export const QueryRequestSchema: GenMessage<QueryRequest> = /*@__PURE__*/
   messageDesc(file_streaming_stream, 1);
 
 /**
- * Part of a query's answer.
+ * One message of a query's results. A query sends started, then results and progress, then done. It may send an error
+ * at any point instead. Failures of the call itself, such as missing permissions, expired credentials or a gateway
+ * shutdown, are reported as the status of the stream.
  *
  * @generated from message rustmq.streaming.QueryResponse
  */
 export type QueryResponse = Message<"rustmq.streaming.QueryResponse"> & {
   /**
+   * The content of the message.
+   *
    * @generated from oneof rustmq.streaming.QueryResponse.part
    */
   part: {
     /**
-     * A record that matches.
+     * A matching record, in a query without columns. Only Event.record is set.
      *
      * @generated from field: rustmq.streaming.Event match = 1;
      */
@@ -162,7 +254,8 @@ export type QueryResponse = Message<"rustmq.streaming.QueryResponse"> & {
     case: "match";
   } | {
     /**
-     * How far the query has come.
+     * Sent about four times a second while the history is read. During follow, it is sent after each burst of results
+     * and at least every 5 s.
      *
      * @generated from field: rustmq.streaming.QueryProgress progress = 2;
      */
@@ -170,7 +263,7 @@ export type QueryResponse = Message<"rustmq.streaming.QueryResponse"> & {
     case: "progress";
   } | {
     /**
-     * The query ends with this error.
+     * The query has failed.
      *
      * @generated from field: rustmq.common.ErrorResponse error = 3;
      */
@@ -178,20 +271,44 @@ export type QueryResponse = Message<"rustmq.streaming.QueryResponse"> & {
     case: "error";
   } | {
     /**
-     * The query ends.
+     * The query has stopped.
      *
      * @generated from field: rustmq.streaming.QueryDone done = 4;
      */
     value: QueryDone;
     case: "done";
+  } | {
+    /**
+     * The query is valid and has resolved its start positions.
+     *
+     * @generated from field: rustmq.streaming.QueryStarted started = 6;
+     */
+    value: QueryStarted;
+    case: "started";
+  } | {
+    /**
+     * A row, in a query with columns.
+     *
+     * @generated from field: rustmq.streaming.QueryRow row = 7;
+     */
+    value: QueryRow;
+    case: "row";
   } | { case: undefined; value?: undefined };
 
   /**
-   * For UpdateQuery and CloseQuery.
+   * Identifies the query in UpdateQuery and CloseQuery. Only the gateway that runs the query knows this ID, and only
+   * the principal that started the query can use it. Each start on an InteractiveQuery stream gets a new ID.
    *
    * @generated from field: string query_id = 5;
    */
   queryId: string;
+
+  /**
+   * With error: the position of the mistake, if an expression is invalid. The error's message also marks it.
+   *
+   * @generated from field: rustmq.streaming.ExpressionError expression_error = 8;
+   */
+  expressionError?: ExpressionError | undefined;
 };
 
 /**
@@ -202,38 +319,236 @@ export const QueryResponseSchema: GenMessage<QueryResponse> = /*@__PURE__*/
   messageDesc(file_streaming_stream, 2);
 
 /**
- * How far a query has come.
+ * The first message of a valid query.
+ *
+ * @generated from message rustmq.streaming.QueryStarted
+ */
+export type QueryStarted = Message<"rustmq.streaming.QueryStarted"> & {
+  /**
+   * The columns of each row, or none if the query returns whole records. An aggregate query has "window" (the window's
+   * start time) if it has one, then the group_by entries that select does not repeat, then the select entries.
+   *
+   * @generated from field: repeated rustmq.streaming.QueryColumn columns = 1;
+   */
+  columns: QueryColumn[];
+
+  /**
+   * Whether this is an aggregate query.
+   *
+   * @generated from field: bool aggregate = 2;
+   */
+  aggregate: boolean;
+};
+
+/**
+ * Describes the message rustmq.streaming.QueryStarted.
+ * Use `create(QueryStartedSchema)` to create a new message.
+ */
+export const QueryStartedSchema: GenMessage<QueryStarted> = /*@__PURE__*/
+  messageDesc(file_streaming_stream, 3);
+
+/**
+ * A column of a query's rows.
+ *
+ * @generated from message rustmq.streaming.QueryColumn
+ */
+export type QueryColumn = Message<"rustmq.streaming.QueryColumn"> & {
+  /**
+   * The name after "as", or else the text of the expression. Names are unique within a query.
+   *
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * Whether the column identifies the group: the window or a group_by entry.
+   *
+   * @generated from field: bool is_key = 2;
+   */
+  isKey: boolean;
+};
+
+/**
+ * Describes the message rustmq.streaming.QueryColumn.
+ * Use `create(QueryColumnSchema)` to create a new message.
+ */
+export const QueryColumnSchema: GenMessage<QueryColumn> = /*@__PURE__*/
+  messageDesc(file_streaming_stream, 4);
+
+/**
+ * A row of results. Without follow, an aggregate query sends its rows just before done, sorted by window and group.
+ *
+ * @generated from message rustmq.streaming.QueryRow
+ */
+export type QueryRow = Message<"rustmq.streaming.QueryRow"> & {
+  /**
+   * One JSON text per column. Integers keep all their digits, so they may not fit in a double. Timestamps are RFC 3339
+   * strings, and bytes are base64 strings. At most 1 MiB in total.
+   *
+   * @generated from field: repeated string cells = 1;
+   */
+  cells: string[];
+
+  /**
+   * In an aggregate query: identifies the group and is never empty. A row replaces any earlier row with the same key.
+   *
+   * @generated from field: string key = 2;
+   */
+  key: string;
+
+  /**
+   * With follow and a window: the gateway has dropped this window to make room for newer ones, so the row is final.
+   *
+   * @generated from field: bool closed = 3;
+   */
+  closed: boolean;
+
+  /**
+   * In a query that is not an aggregate: the partition of the row's record.
+   *
+   * @generated from field: rustmq.common.TopicPartition topic_partition = 4;
+   */
+  topicPartition?: TopicPartition | undefined;
+
+  /**
+   * In a query that is not an aggregate: the offset of the row's record.
+   *
+   * @generated from field: uint64 offset = 5;
+   */
+  offset: bigint;
+};
+
+/**
+ * Describes the message rustmq.streaming.QueryRow.
+ * Use `create(QueryRowSchema)` to create a new message.
+ */
+export const QueryRowSchema: GenMessage<QueryRow> = /*@__PURE__*/
+  messageDesc(file_streaming_stream, 5);
+
+/**
+ * The position of a mistake in an expression.
+ *
+ * @generated from message rustmq.streaming.ExpressionError
+ */
+export type ExpressionError = Message<"rustmq.streaming.ExpressionError"> & {
+  /**
+   * The field of the request: "filter", "select" or "group_by".
+   *
+   * @generated from field: string field = 1;
+   */
+  field: string;
+
+  /**
+   * The index of the entry in select or group_by, starting at 0.
+   *
+   * @generated from field: uint32 index = 2;
+   */
+  index: number;
+
+  /**
+   * The index in the entry's text at which the mistake starts, in UTF-16 code units and starting at 0.
+   *
+   * @generated from field: uint32 start = 3;
+   */
+  start: number;
+
+  /**
+   * The index after the end of the mistake.
+   *
+   * @generated from field: uint32 end = 4;
+   */
+  end: number;
+
+  /**
+   * What is wrong, without the expression or a marker.
+   *
+   * @generated from field: string reason = 5;
+   */
+  reason: string;
+};
+
+/**
+ * Describes the message rustmq.streaming.ExpressionError.
+ * Use `create(ExpressionErrorSchema)` to create a new message.
+ */
+export const ExpressionErrorSchema: GenMessage<ExpressionError> = /*@__PURE__*/
+  messageDesc(file_streaming_stream, 6);
+
+/**
+ * The totals of a query so far.
  *
  * @generated from message rustmq.streaming.QueryProgress
  */
 export type QueryProgress = Message<"rustmq.streaming.QueryProgress"> & {
   /**
-   * Records looked at.
+   * The number of records that were evaluated.
    *
    * @generated from field: uint64 scanned_records = 1;
    */
   scannedRecords: bigint;
 
   /**
-   * Bytes read.
+   * The number of bytes that were read from brokers.
    *
    * @generated from field: uint64 scanned_bytes = 2;
    */
   scannedBytes: bigint;
 
   /**
-   * Records that matched.
+   * The number of results that were sent or, in an aggregate query, of records that matched the filter.
    *
    * @generated from field: uint64 matched_records = 3;
    */
   matchedRecords: bigint;
 
   /**
-   * 0 to 1.
+   * The share of the history's offsets that has been read, from 0 to 1.
    *
    * @generated from field: double fraction = 4;
    */
   fraction: number;
+
+  /**
+   * The number of records for which an expression failed, for example because a field is missing.
+   *
+   * @generated from field: uint64 failed_records = 5;
+   */
+  failedRecords: bigint;
+
+  /**
+   * The first such failure, with its record's partition and offset.
+   *
+   * @generated from field: string first_failure = 6;
+   */
+  firstFailure: string;
+
+  /**
+   * The number of records that were left out because their window was already closed. See QueryRow.closed.
+   *
+   * @generated from field: uint64 late_records = 7;
+   */
+  lateRecords: bigint;
+
+  /**
+   * The number of offsets that retention or DeleteRecords removed before the query could read them.
+   *
+   * @generated from field: uint64 deleted_offsets = 8;
+   */
+  deletedOffsets: bigint;
+
+  /**
+   * With follow: the history has been read, and all its results have been sent.
+   *
+   * @generated from field: bool live = 9;
+   */
+  live: boolean;
+
+  /**
+   * Continues the query after the results that precede this message. Empty in an aggregate query and inside QueryDone.
+   *
+   * @generated from field: bytes page_token = 10;
+   */
+  pageToken: Uint8Array;
 };
 
 /**
@@ -241,30 +556,31 @@ export type QueryProgress = Message<"rustmq.streaming.QueryProgress"> & {
  * Use `create(QueryProgressSchema)` to create a new message.
  */
 export const QueryProgressSchema: GenMessage<QueryProgress> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 3);
+  messageDesc(file_streaming_stream, 7);
 
 /**
- * Why a query ended.
+ * The last message of a query, unless more continues it.
  *
  * @generated from message rustmq.streaming.QueryDone
  */
 export type QueryDone = Message<"rustmq.streaming.QueryDone"> & {
   /**
-   * "end", "limit", "scan_bytes_max", "time_max" or "closed".
+   * "end", "limit", "scan_bytes_max", "time_max", "closed" or "validated". Unless it is "end", the rows of an aggregate
+   * query cover only the records that were read.
    *
    * @generated from field: string reason = 1;
    */
   reason: string;
 
   /**
-   * The final figures.
+   * The final totals.
    *
    * @generated from field: rustmq.streaming.QueryProgress progress = 2;
    */
   progress?: QueryProgress | undefined;
 
   /**
-   * To go on from here with a new query.
+   * Continues the query when sent as QuerySpec.page_token. Empty at the end and in an aggregate query.
    *
    * @generated from field: bytes page_token = 3;
    */
@@ -276,34 +592,42 @@ export type QueryDone = Message<"rustmq.streaming.QueryDone"> & {
  * Use `create(QueryDoneSchema)` to create a new message.
  */
 export const QueryDoneSchema: GenMessage<QueryDone> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 4);
+  messageDesc(file_streaming_stream, 8);
 
 /**
- * Opens a query from a page.
+ * The request of OpenQuery.
  *
  * @generated from message rustmq.streaming.OpenQueryRequest
  */
 export type OpenQueryRequest = Message<"rustmq.streaming.OpenQueryRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * What to look for.
+   * The query to run.
    *
    * @generated from field: rustmq.streaming.QuerySpec query = 3;
    */
   query?: QuerySpec | undefined;
+
+  /**
+   * Keeps the stream open when the query stops at limit, scan_bytes_max or time_max, so that UpdateQuery can continue
+   * it. By default, the stream ends after the first done.
+   *
+   * @generated from field: bool keep_open = 4;
+   */
+  keepOpen: boolean;
 };
 
 /**
@@ -311,16 +635,16 @@ export type OpenQueryRequest = Message<"rustmq.streaming.OpenQueryRequest"> & {
  * Use `create(OpenQueryRequestSchema)` to create a new message.
  */
 export const OpenQueryRequestSchema: GenMessage<OpenQueryRequest> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 5);
+  messageDesc(file_streaming_stream, 9);
 
 /**
- * Part of the answer of a query that a page opened.
+ * One message of an OpenQuery stream.
  *
  * @generated from message rustmq.streaming.OpenQueryResponse
  */
 export type OpenQueryResponse = Message<"rustmq.streaming.OpenQueryResponse"> & {
   /**
-   * The same parts as InteractiveQuery streams.
+   * The same message that InteractiveQuery would send.
    *
    * @generated from field: rustmq.streaming.QueryResponse part = 1;
    */
@@ -332,44 +656,44 @@ export type OpenQueryResponse = Message<"rustmq.streaming.OpenQueryResponse"> & 
  * Use `create(OpenQueryResponseSchema)` to create a new message.
  */
 export const OpenQueryResponseSchema: GenMessage<OpenQueryResponse> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 6);
+  messageDesc(file_streaming_stream, 10);
 
 /**
- * Changes a query.
+ * The request of UpdateQuery. It fails with INVALID_REQUEST if the caller has no such query open at this gateway.
  *
  * @generated from message rustmq.streaming.UpdateQueryRequest
  */
 export type UpdateQueryRequest = Message<"rustmq.streaming.UpdateQueryRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * From QueryResponse.
+   * See QueryResponse.query_id.
    *
    * @generated from field: string query_id = 3;
    */
   queryId: string;
 
   /**
-   * Allows so many further matches.
+   * See QueryRequest.more. 0 changes nothing.
    *
    * @generated from field: uint32 more = 4;
    */
   more: number;
 
   /**
-   * Pauses or goes on.
+   * Whether the query is paused from now on.
    *
    * @generated from field: bool pause = 5;
    */
@@ -381,23 +705,23 @@ export type UpdateQueryRequest = Message<"rustmq.streaming.UpdateQueryRequest"> 
  * Use `create(UpdateQueryRequestSchema)` to create a new message.
  */
 export const UpdateQueryRequestSchema: GenMessage<UpdateQueryRequest> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 7);
+  messageDesc(file_streaming_stream, 11);
 
 /**
- * Result of a change.
+ * The response of UpdateQuery.
  *
  * @generated from message rustmq.streaming.UpdateQueryResponse
  */
 export type UpdateQueryResponse = Message<"rustmq.streaming.UpdateQueryResponse"> & {
   /**
-   * OK, or why not.
+   * Always OK. A failure is reported as the status of the call.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Always empty.
    *
    * @generated from field: string error_message = 2;
    */
@@ -409,30 +733,30 @@ export type UpdateQueryResponse = Message<"rustmq.streaming.UpdateQueryResponse"
  * Use `create(UpdateQueryResponseSchema)` to create a new message.
  */
 export const UpdateQueryResponseSchema: GenMessage<UpdateQueryResponse> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 8);
+  messageDesc(file_streaming_stream, 12);
 
 /**
- * Ends a query.
+ * The request of CloseQuery. It fails with INVALID_REQUEST if the caller has no such query open at this gateway.
  *
  * @generated from message rustmq.streaming.CloseQueryRequest
  */
 export type CloseQueryRequest = Message<"rustmq.streaming.CloseQueryRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * From QueryResponse.
+   * See QueryResponse.query_id.
    *
    * @generated from field: string query_id = 3;
    */
@@ -444,23 +768,23 @@ export type CloseQueryRequest = Message<"rustmq.streaming.CloseQueryRequest"> & 
  * Use `create(CloseQueryRequestSchema)` to create a new message.
  */
 export const CloseQueryRequestSchema: GenMessage<CloseQueryRequest> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 9);
+  messageDesc(file_streaming_stream, 13);
 
 /**
- * Result of the end.
+ * The response of CloseQuery.
  *
  * @generated from message rustmq.streaming.CloseQueryResponse
  */
 export type CloseQueryResponse = Message<"rustmq.streaming.CloseQueryResponse"> & {
   /**
-   * OK, or why not.
+   * Always OK. A failure is reported as the status of the call.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Always empty.
    *
    * @generated from field: string error_message = 2;
    */
@@ -472,69 +796,79 @@ export type CloseQueryResponse = Message<"rustmq.streaming.CloseQueryResponse"> 
  * Use `create(CloseQueryResponseSchema)` to create a new message.
  */
 export const CloseQueryResponseSchema: GenMessage<CloseQueryResponse> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 10);
+  messageDesc(file_streaming_stream, 14);
 
 /**
- * What a page wants to hear of.
+ * The request of Subscribe. It needs topics, cluster_events or both.
  *
  * @generated from message rustmq.streaming.SubscriptionRequest
  */
 export type SubscriptionRequest = Message<"rustmq.streaming.SubscriptionRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * Records of these topics; none: no records.
+   * Up to 100 topics whose records to send, with at most 1,000 partitions in total. Partitions that are added later are
+   * included.
    *
    * @generated from field: repeated string topics = 3;
    */
   topics: string[];
 
   /**
-   * As in QuerySpec.
+   * See QuerySpec.filter. It applies only to records.
    *
    * @generated from field: string filter = 4;
    */
   filter: string;
 
   /**
-   * Where to begin. Absent: latest.
+   * Where to start in each partition if there is no cursor. Default: latest.
    *
    * @generated from field: rustmq.client.StartPosition start = 5;
    */
   start?: StartPosition | undefined;
 
   /**
-   * "topic", "leader", "broker", "group": kinds of cluster events.
+   * The categories of cluster events to send: "topic", "leader", "broker" and "group". Events about topics and groups
+   * that the caller may not describe are left out.
    *
    * @generated from field: repeated string cluster_events = 6;
    */
   clusterEvents: string[];
 
   /**
-   * Above it records are left out and counted in Event.skipped. Default 1,000.
+   * Matching records above this rate are left out and counted in Event.skipped. Default: 1,000.
    *
    * @generated from field: uint32 records_per_second_max = 7;
    */
   recordsPerSecondMax: number;
 
   /**
-   * From an earlier event: resumes behind it.
+   * Resumes after the event that had this cursor, at any gateway. The topics must be the same as before. Cluster events
+   * are not replayed.
    *
    * @generated from field: bytes cursor = 8;
    */
   cursor: Uint8Array;
+
+  /**
+   * See QuerySpec.isolation_level.
+   *
+   * @generated from field: optional rustmq.client.IsolationLevel isolation_level = 9;
+   */
+  isolationLevel?: IsolationLevel | undefined;
 };
 
 /**
@@ -542,20 +876,22 @@ export type SubscriptionRequest = Message<"rustmq.streaming.SubscriptionRequest"
  * Use `create(SubscriptionRequestSchema)` to create a new message.
  */
 export const SubscriptionRequestSchema: GenMessage<SubscriptionRequest> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 11);
+  messageDesc(file_streaming_stream, 15);
 
 /**
- * One event.
+ * One message of a Subscribe stream.
  *
  * @generated from message rustmq.streaming.Event
  */
 export type Event = Message<"rustmq.streaming.Event"> & {
   /**
+   * What happened.
+   *
    * @generated from oneof rustmq.streaming.Event.kind
    */
   kind: {
     /**
-     * A record.
+     * A matching record.
      *
      * @generated from field: rustmq.streaming.RecordEvent record = 1;
      */
@@ -563,7 +899,7 @@ export type Event = Message<"rustmq.streaming.Event"> & {
     case: "record";
   } | {
     /**
-     * A change of the cluster.
+     * A change in the cluster.
      *
      * @generated from field: rustmq.streaming.ClusterEvent cluster = 2;
      */
@@ -571,7 +907,7 @@ export type Event = Message<"rustmq.streaming.Event"> & {
     case: "cluster";
   } | {
     /**
-     * Nothing happened.
+     * The gateway's time. Sent first, and whenever the stream has had no cursor for 5 s.
      *
      * @generated from field: google.protobuf.Timestamp heartbeat = 3;
      */
@@ -580,18 +916,34 @@ export type Event = Message<"rustmq.streaming.Event"> & {
   } | { case: undefined; value?: undefined };
 
   /**
-   * To resume behind this event.
+   * Resumes after this event when sent as SubscriptionRequest.cursor. Set in heartbeats and in the last record of each
+   * burst, so a caller that resumes in the middle of a burst receives its first records again.
    *
    * @generated from field: bytes cursor = 4;
    */
   cursor: Uint8Array;
 
   /**
-   * Records left out since the event before.
+   * With cursor: the number of records left out since the previous cursor, because of the rate limit or because they
+   * were deleted before they could be read.
    *
    * @generated from field: uint64 skipped = 5;
    */
   skipped: bigint;
+
+  /**
+   * With cursor: the number of records for which the filter failed since the previous cursor.
+   *
+   * @generated from field: uint64 failed_records = 6;
+   */
+  failedRecords: bigint;
+
+  /**
+   * With failed_records: the first of these failures.
+   *
+   * @generated from field: string first_failure = 7;
+   */
+  firstFailure: string;
 };
 
 /**
@@ -599,30 +951,30 @@ export type Event = Message<"rustmq.streaming.Event"> & {
  * Use `create(EventSchema)` to create a new message.
  */
 export const EventSchema: GenMessage<Event> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 12);
+  messageDesc(file_streaming_stream, 16);
 
 /**
- * A decoded record.
+ * A record and its position.
  *
  * @generated from message rustmq.streaming.RecordEvent
  */
 export type RecordEvent = Message<"rustmq.streaming.RecordEvent"> & {
   /**
-   * Where it lies.
+   * The record's partition.
    *
    * @generated from field: rustmq.common.TopicPartition topic_partition = 1;
    */
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * Its offset.
+   * The record's offset.
    *
    * @generated from field: uint64 offset = 2;
    */
   offset: bigint;
 
   /**
-   * The record.
+   * The record. Its timestamp is always set.
    *
    * @generated from field: rustmq.common.Record record = 3;
    */
@@ -634,30 +986,35 @@ export type RecordEvent = Message<"rustmq.streaming.RecordEvent"> & {
  * Use `create(RecordEventSchema)` to create a new message.
  */
 export const RecordEventSchema: GenMessage<RecordEvent> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 13);
+  messageDesc(file_streaming_stream, 17);
 
 /**
- * A change of the cluster.
+ * A change in the cluster.
  *
  * @generated from message rustmq.streaming.ClusterEvent
  */
 export type ClusterEvent = Message<"rustmq.streaming.ClusterEvent"> & {
   /**
-   * E.g. "topic_created", "leader_moved", "member_joined".
+   * By category:
+   *
+   * - "topic": "topic_created", "topic_changed" and "topic_deleted".
+   * - "leader": "leader_moved".
+   * - "broker": "broker_registered", "broker_state_changed" and "broker_removed".
+   * - "group": "member_joined", "member_left" and "assignment_changed".
    *
    * @generated from field: string kind = 1;
    */
   kind: string;
 
   /**
-   * Fields of the event.
+   * The fields of the event, which docs/reference/query-language.md lists.
    *
    * @generated from field: google.protobuf.Struct detail = 2;
    */
   detail?: JsonObject | undefined;
 
   /**
-   * When the controllers decided it.
+   * When the gateway learned of the change.
    *
    * @generated from field: google.protobuf.Timestamp time = 3;
    */
@@ -669,34 +1026,36 @@ export type ClusterEvent = Message<"rustmq.streaming.ClusterEvent"> & {
  * Use `create(ClusterEventSchema)` to create a new message.
  */
 export const ClusterEventSchema: GenMessage<ClusterEvent> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 14);
+  messageDesc(file_streaming_stream, 18);
 
 /**
- * One message of a bulk load.
+ * One request on a BulkLoad stream.
  *
  * @generated from message rustmq.streaming.BulkLoadRequest
  */
 export type BulkLoadRequest = Message<"rustmq.streaming.BulkLoadRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
+   * The content of the request.
+   *
    * @generated from oneof rustmq.streaming.BulkLoadRequest.part
    */
   part: {
     /**
-     * First message.
+     * The first request.
      *
      * @generated from field: rustmq.streaming.BulkLoadHeader header = 3;
      */
@@ -704,7 +1063,7 @@ export type BulkLoadRequest = Message<"rustmq.streaming.BulkLoadRequest"> & {
     case: "header";
   } | {
     /**
-     * All others.
+     * Every later request.
      *
      * @generated from field: rustmq.streaming.BulkLoadChunk chunk = 4;
      */
@@ -718,16 +1077,16 @@ export type BulkLoadRequest = Message<"rustmq.streaming.BulkLoadRequest"> & {
  * Use `create(BulkLoadRequestSchema)` to create a new message.
  */
 export const BulkLoadRequestSchema: GenMessage<BulkLoadRequest> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 15);
+  messageDesc(file_streaming_stream, 19);
 
 /**
- * What is loaded, and how.
+ * Describes a load.
  *
  * @generated from message rustmq.streaming.BulkLoadHeader
  */
 export type BulkLoadHeader = Message<"rustmq.streaming.BulkLoadHeader"> & {
   /**
-   * Where to.
+   * The topic to write to.
    *
    * @generated from field: string topic = 1;
    */
@@ -741,14 +1100,14 @@ export type BulkLoadHeader = Message<"rustmq.streaming.BulkLoadHeader"> & {
   format: string;
 
   /**
-   * Chosen by the caller; the same id resumes. 1 to 128 characters.
+   * An ID of 1 to 128 characters that the caller chooses. Using the same ID again resumes the load.
    *
    * @generated from field: string load_id = 3;
    */
   loadId: string;
 
   /**
-   * When a chunk counts.
+   * When a chunk counts as stored.
    *
    * @generated from field: rustmq.common.AcknowledgmentLevel acks = 4;
    */
@@ -760,16 +1119,16 @@ export type BulkLoadHeader = Message<"rustmq.streaming.BulkLoadHeader"> & {
  * Use `create(BulkLoadHeaderSchema)` to create a new message.
  */
 export const BulkLoadHeaderSchema: GenMessage<BulkLoadHeader> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 16);
+  messageDesc(file_streaming_stream, 20);
 
 /**
- * A piece of the input.
+ * A part of the input.
  *
  * @generated from message rustmq.streaming.BulkLoadChunk
  */
 export type BulkLoadChunk = Message<"rustmq.streaming.BulkLoadChunk"> & {
   /**
-   * Where it begins in the input, in bytes.
+   * The position of the chunk's first byte in the input.
    *
    * @generated from field: uint64 position = 1;
    */
@@ -783,7 +1142,7 @@ export type BulkLoadChunk = Message<"rustmq.streaming.BulkLoadChunk"> & {
   data: Uint8Array;
 
   /**
-   * CRC-32 of data.
+   * The CRC-32 of data.
    *
    * @generated from field: fixed32 crc32 = 3;
    */
@@ -795,37 +1154,37 @@ export type BulkLoadChunk = Message<"rustmq.streaming.BulkLoadChunk"> & {
  * Use `create(BulkLoadChunkSchema)` to create a new message.
  */
 export const BulkLoadChunkSchema: GenMessage<BulkLoadChunk> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 17);
+  messageDesc(file_streaming_stream, 21);
 
 /**
- * How far the load has come.
+ * The response of BulkLoad.
  *
  * @generated from message rustmq.streaming.BulkLoadResponse
  */
 export type BulkLoadResponse = Message<"rustmq.streaming.BulkLoadResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Input up to here is written.
+   * The number of input bytes that have been stored.
    *
    * @generated from field: uint64 position = 3;
    */
   position: bigint;
 
   /**
-   * Records written.
+   * The number of records that have been stored.
    *
    * @generated from field: uint64 records = 4;
    */
@@ -837,44 +1196,44 @@ export type BulkLoadResponse = Message<"rustmq.streaming.BulkLoadResponse"> & {
  * Use `create(BulkLoadResponseSchema)` to create a new message.
  */
 export const BulkLoadResponseSchema: GenMessage<BulkLoadResponse> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 18);
+  messageDesc(file_streaming_stream, 22);
 
 /**
- * One chunk of a load from a page.
+ * The request of LoadChunk.
  *
  * @generated from message rustmq.streaming.LoadChunkRequest
  */
 export type LoadChunkRequest = Message<"rustmq.streaming.LoadChunkRequest"> & {
   /**
-   * Version of the contract; absent means 1.0.0.
+   * The API version that the caller uses. Default: 1.0.0.
    *
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
 
   /**
-   * Names the caller in logs, metrics and quotas.
+   * Identifies the calling application.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * The same in each call of a load.
+   * The same in every call of a load.
    *
    * @generated from field: rustmq.streaming.BulkLoadHeader header = 3;
    */
   header?: BulkLoadHeader | undefined;
 
   /**
-   * The next piece.
+   * The next chunk.
    *
    * @generated from field: rustmq.streaming.BulkLoadChunk chunk = 4;
    */
   chunk?: BulkLoadChunk | undefined;
 
   /**
-   * Ends the load.
+   * Whether this chunk ends the input.
    *
    * @generated from field: bool last = 5;
    */
@@ -886,37 +1245,37 @@ export type LoadChunkRequest = Message<"rustmq.streaming.LoadChunkRequest"> & {
  * Use `create(LoadChunkRequestSchema)` to create a new message.
  */
 export const LoadChunkRequestSchema: GenMessage<LoadChunkRequest> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 19);
+  messageDesc(file_streaming_stream, 23);
 
 /**
- * How far the load has come.
+ * The response of LoadChunk.
  *
  * @generated from message rustmq.streaming.LoadChunkResponse
  */
 export type LoadChunkResponse = Message<"rustmq.streaming.LoadChunkResponse"> & {
   /**
-   * OK, or why not.
+   * OK, or the cause of the failure.
    *
    * @generated from field: rustmq.common.ErrorCode error_code = 1;
    */
   errorCode: ErrorCode;
 
   /**
-   * What was wrong and what to do next.
+   * Describes the failure. Empty if and only if error_code is OK.
    *
    * @generated from field: string error_message = 2;
    */
   errorMessage: string;
 
   /**
-   * Input up to here is written.
+   * The number of input bytes that have been stored.
    *
    * @generated from field: uint64 position = 3;
    */
   position: bigint;
 
   /**
-   * Records written.
+   * The number of records that have been stored.
    *
    * @generated from field: uint64 records = 4;
    */
@@ -928,16 +1287,18 @@ export type LoadChunkResponse = Message<"rustmq.streaming.LoadChunkResponse"> & 
  * Use `create(LoadChunkResponseSchema)` to create a new message.
  */
 export const LoadChunkResponseSchema: GenMessage<LoadChunkResponse> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 20);
+  messageDesc(file_streaming_stream, 24);
 
 /**
- * Served by gateways and brokers.
+ * Only gateways serve these calls, because brokers never decode records. A broker fails them with UNIMPLEMENTED and a
+ * message that points to the gateway.
  *
  * @generated from service rustmq.streaming.StreamingService
  */
 export const StreamingService: GenService<{
   /**
-   * A query whose text, budget and position can be changed while it runs.
+   * Runs one query at a time, which the caller can pause, extend or replace. After a query's done or error part, the
+   * stream waits for the next request. It ends once the caller has closed its side and the query is not running.
    *
    * @generated from rpc rustmq.streaming.StreamingService.InteractiveQuery
    */
@@ -947,7 +1308,8 @@ export const StreamingService: GenService<{
     output: typeof QueryResponseSchema;
   },
   /**
-   * Single decoded events that match a filter, and events of the cluster.
+   * Streams the records that match a filter, one per message, and changes in the cluster. The first event is a
+   * heartbeat with a cursor. The stream runs until the caller cancels it, and every failure is reported as its status.
    *
    * @generated from rpc rustmq.streaming.StreamingService.Subscribe
    */
@@ -957,7 +1319,7 @@ export const StreamingService: GenService<{
     output: typeof EventSchema;
   },
   /**
-   * Loads many records in chunks; resumable.
+   * Loads a file in chunks. An interrupted load can be resumed.
    *
    * @generated from rpc rustmq.streaming.StreamingService.BulkLoad
    */
@@ -967,7 +1329,7 @@ export const StreamingService: GenService<{
     output: typeof BulkLoadResponseSchema;
   },
   /**
-   * Twin of InteractiveQuery for pages: opens a query and streams its answers.
+   * Runs one query and streams its results. With UpdateQuery and CloseQuery, it replaces InteractiveQuery in browsers.
    *
    * @generated from rpc rustmq.streaming.StreamingService.OpenQuery
    */
@@ -977,7 +1339,7 @@ export const StreamingService: GenService<{
     output: typeof OpenQueryResponseSchema;
   },
   /**
-   * Changes a query that OpenQuery opened.
+   * Pauses, resumes or extends an open query.
    *
    * @generated from rpc rustmq.streaming.StreamingService.UpdateQuery
    */
@@ -987,7 +1349,7 @@ export const StreamingService: GenService<{
     output: typeof UpdateQueryResponseSchema;
   },
   /**
-   * Ends a query that OpenQuery opened.
+   * Ends an open query with the reason "closed". Canceling the query's stream also ends it.
    *
    * @generated from rpc rustmq.streaming.StreamingService.CloseQuery
    */
@@ -997,7 +1359,7 @@ export const StreamingService: GenService<{
     output: typeof CloseQueryResponseSchema;
   },
   /**
-   * Twin of BulkLoad for pages: one chunk of a resumable load.
+   * Loads one chunk of a file. It replaces BulkLoad in browsers.
    *
    * @generated from rpc rustmq.streaming.StreamingService.LoadChunk
    */
