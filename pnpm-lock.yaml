@@ -540,6 +540,9 @@ importers:
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../../packages/record
+      '@fleetmq/security':
+        specifier: workspace:*
+        version: link:../../packages/security
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../../packages/shared
@@ -605,6 +608,9 @@ importers:
       '@fleetmq/metadata':
         specifier: workspace:*
         version: link:../../packages/metadata
+      '@fleetmq/security':
+        specifier: workspace:*
+        version: link:../../packages/security
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../../packages/shared
@@ -642,6 +648,9 @@ importers:
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../gen
+      '@fleetmq/security':
+        specifier: workspace:*
+        version: link:../packages/security
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../packages/shared

@@ -13,6 +13,7 @@ import {
   clusterMetadataAnswer,
   listTopicsAnswer,
   partitionLeaderAnswer,
+  type TopicAccess,
   topicMetadataAnswer,
 } from '@fleetmq/metadata/wire';
 import { DomainError, errorName, isGone, type Timers, toSafeInteger } from '@fleetmq/shared';
@@ -27,12 +28,14 @@ export interface MetadataRoutesOptions {
   readonly listener: ListenerName;
   readonly securityMode: string;
   readonly serverVersion: string;
+  /** Default: every caller sees every topic. */
+  readonly accessOf?: (context: HandlerContext) => TopicAccess;
   /** Longest wait for min_metadata_version, and for the first metadata of all. Default 5 s. */
   readonly waitMaxMs?: number;
 }
 
 export function metadataRoutes(options: MetadataRoutesOptions): ServiceImpl<typeof MetadataService> {
-  const { watch, latest, listener } = options;
+  const { watch, latest, listener, accessOf } = options;
   const { image } = watch;
   const enter = async (request: Parameters<typeof checkVersion>[0], context: HandlerContext) => {
     checkVersion(request);
@@ -51,13 +54,13 @@ export function metadataRoutes(options: MetadataRoutesOptions): ServiceImpl<type
       const isOurs = request.clusterId === '' || request.clusterId === image.cluster.clusterId;
       if (isOurs) await reachVersion(options, minVersion, context.signal);
       return ofNewest(
-        () => topicMetadataAnswer(image, request, listener),
+        () => topicMetadataAnswer(image, request, listener, accessOf?.(context)),
         ({ topics }) => topics.some(isMissing),
       );
     },
     async listTopics(request, context) {
       await enter(request.version, context);
-      return listTopicsAnswer(image, request);
+      return listTopicsAnswer(image, request, accessOf?.(context));
     },
     async getBrokerList(request, context) {
       await enter(request.version, context);
@@ -65,7 +68,7 @@ export function metadataRoutes(options: MetadataRoutesOptions): ServiceImpl<type
     },
     async getPartitionLeader(request, context) {
       await enter(request.version, context);
-      return ofNewest(() => partitionLeaderAnswer(image, request, listener), isMissing);
+      return ofNewest(() => partitionLeaderAnswer(image, request, listener, accessOf?.(context)), isMissing);
     },
     async getClusterMetadata(request, context) {
       await enter(request.version, context);

@@ -26,7 +26,7 @@ import {
 import type { ErrorCode } from '@fleetmq/gen/common/errors';
 import type { BrokerMetadata } from '@fleetmq/gen/common/metadata';
 import { apiVersion, endpointOf, type ListenerName, type MetadataImage, type TopicImage } from '@fleetmq/metadata';
-import { DomainError, type ErrorName, errorNumber, isTopicName } from '@fleetmq/shared';
+import { DomainError, type ErrorName, isTopicName, toResultError } from '@fleetmq/shared';
 import { brokerToProto, durationToProto, topicToProto } from './common.ts';
 import { partitionToProto } from './values.ts';
 
@@ -36,38 +36,55 @@ export const namesMax = 1_000;
 export const topicsMax = 10_000;
 const pageSizeDefault = 1_000;
 
+/** Which topics the caller may know about. */
+export interface TopicAccess {
+  /** For listings. */
+  isVisible(topic: string): boolean;
+  /** For a topic that the caller has named, whether or not it exists. */
+  denial(topic: string): DomainError | undefined;
+}
+
+const allTopics: TopicAccess = { isVisible: () => true, denial: () => undefined };
+
 export function topicMetadataAnswer(
   image: MetadataImage,
   request: GetTopicMetadataRequest,
   listener: ListenerName,
+  access = allTopics,
 ): GetTopicMetadataResponse {
   const { topics: names } = request;
   if (names.length > namesMax) {
     throw new DomainError('INVALID_REQUEST', `${names.length} topics are asked for, ${namesMax} can be`);
   }
   // Each once: a short request must not make a long answer of one large topic.
-  const visible = names.length > 0 ? new Set(names) : firstNames(image);
+  const visible = names.length > 0 ? new Set(names) : firstNames(image, access);
   return create(GetTopicMetadataResponseSchema, {
-    topics: [...visible].map((name) => topicResult(image, name)),
+    topics: [...visible].map((name) => topicResult(image, name, access)),
     brokers: brokersOf(image, listener),
     metadataVersion: BigInt(image.version),
     clusterId: image.cluster.clusterId,
   });
 }
 
-function firstNames(image: MetadataImage): readonly string[] {
-  const visible = image.topics().filter((topic) => !topic.internal);
+function firstNames(image: MetadataImage, access: TopicAccess): readonly string[] {
+  const visible = image.topics().filter((topic) => !topic.internal && access.isVisible(topic.name));
   return visible.slice(0, topicsMax).map((topic) => topic.name);
 }
 
-function topicResult(image: MetadataImage, name: string): TopicMetadataResult {
+function topicResult(image: MetadataImage, name: string, access: TopicAccess): TopicMetadataResult {
+  const denial = access.denial(name);
+  if (denial !== undefined) return create(TopicMetadataResultSchema, { name, ...inBand(denial.code, denial.message) });
   const topic = image.topicByName(name);
   if (topic !== undefined) return create(TopicMetadataResultSchema, { name, topic: topicToProto(image, topic) });
   return create(TopicMetadataResultSchema, { name, ...missingTopic(name) });
 }
 
 /** A page of topics in the order of their names. A page size above the bound is cut to it. */
-export function listTopicsAnswer(image: MetadataImage, request: ListTopicsRequest): ListTopicsResponse {
+export function listTopicsAnswer(
+  image: MetadataImage,
+  request: ListTopicsRequest,
+  access = allTopics,
+): ListTopicsResponse {
   const pageSize = Math.min(topicsMax, request.pageSize === 0 ? pageSizeDefault : request.pageSize);
   const after = nameOfToken(request.pageToken);
   const topics = image.topics();
@@ -76,7 +93,7 @@ export function listTopicsAnswer(image: MetadataImage, request: ListTopicsReques
   for (let index = firstIndex(topics, after, request.prefix); index < topics.length; index++) {
     const topic = topics[index] as TopicImage;
     if (!topic.name.startsWith(request.prefix)) break;
-    if (topic.internal && !request.includeInternal) continue;
+    if ((topic.internal && !request.includeInternal) || !access.isVisible(topic.name)) continue;
     hasMore = page.length === pageSize;
     if (hasMore) break;
     page.push(topic);
@@ -132,6 +149,7 @@ export function partitionLeaderAnswer(
   image: MetadataImage,
   request: GetPartitionLeaderRequest,
   listener: ListenerName,
+  access = allTopics,
 ): GetPartitionLeaderResponse {
   const { topicPartition } = request;
   const metadataVersion = BigInt(image.version);
@@ -139,6 +157,10 @@ export function partitionLeaderAnswer(
     // In band: the request of the first contract has no fields, and its clients must be able to make the call.
     const missing = inBand('INVALID_REQUEST', 'topic_partition is missing: name a topic and a partition');
     return create(GetPartitionLeaderResponseSchema, { ...missing, metadataVersion });
+  }
+  const denial = access.denial(topicPartition.topic);
+  if (denial !== undefined) {
+    return create(GetPartitionLeaderResponseSchema, { ...inBand(denial.code, denial.message), metadataVersion });
   }
   const topic = image.topicByName(topicPartition.topic);
   if (topic === undefined) {
@@ -198,8 +220,8 @@ interface InBandError {
 }
 
 /** The two fields of an error in a body. */
-export function inBand(code: ErrorName, errorMessage: string): InBandError {
-  return { errorCode: errorNumber(code) as ErrorCode, errorMessage };
+export function inBand(code: ErrorName, message: string): InBandError {
+  return toResultError({ code, message }) as InBandError;
 }
 
 /** Why there is no topic of this name: TOPIC_NOT_FOUND, or INVALID_REQUEST for what cannot be a name. */

@@ -24,9 +24,9 @@ export {
   type RawBidiCall,
   type RawCallOptions,
 } from './lane/client.ts';
-export type { PeerConnection } from './lane/connection.ts';
+export { connectionKey, type PeerConnection } from './lane/connection.ts';
 export { messageLength, type OwnedMessage, type RawMessage } from './lane/frames.ts';
-export type { CallObservation, Gate, GateCall, LaneLimits } from './lane/limits.ts';
+export type { CallObservation, LaneLimits } from './lane/limits.ts';
 export type { NodeIdentity } from './lane/node-identity.ts';
 export * from './lane/raw.ts';
 export { createLane, defaultLaneLimits, type Lane, type LaneOptions } from './lane/server.ts';

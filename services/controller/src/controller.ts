@@ -102,6 +102,7 @@ export async function createController(
   opened.use(addProcessMetrics(metrics, { service: 'controller', version }));
   addRaftMetrics(metrics, node);
   addClusterMetrics(metrics, node);
+  node.gate.addMetrics(metrics);
   const readiness = new Readiness([joined, serving]);
   const health = createHealthState();
   const stopping = new AbortController();

@@ -3,7 +3,6 @@ import http from 'node:http';
 import http2 from 'node:http2';
 import { describe, test } from 'node:test';
 import { createClient } from '@connectrpc/connect';
-import { AuthService } from '@fleetmq/gen/client/auth';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { Health } from '@fleetmq/gen/grpc/health/v1/health';
@@ -57,11 +56,9 @@ describe('a gateway for everyone', () => {
   test('says of everything that is not built that it is not', async () => {
     await using bench = await startBench();
     const streaming = createClient(StreamingService, bench.transport);
-    const auth = createClient(AuthService, bench.transport);
     const calls: readonly (() => Promise<unknown>)[] = [
       () => streaming.updateQuery({}),
       () => streaming.subscribe({})[Symbol.asyncIterator]().next(),
-      () => auth.authenticate({}),
     ];
     for (const call of calls) await assert.rejects(call, { code: 'UNIMPLEMENTED', message: /not built yet/ });
   });

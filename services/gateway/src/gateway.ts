@@ -102,6 +102,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     }),
   );
   addMetadataMetrics(metrics, node.watch);
+  node.gate.addMetrics(metrics);
   node.start();
 
   const ops = stack.use(await startOps({ ...config.listen.ops, readiness, metrics }));

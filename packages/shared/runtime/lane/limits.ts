@@ -4,7 +4,8 @@
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import type { ErrorName } from '@fleetmq/shared';
-import type { RawContext } from './raw.ts';
+
+export type { Gate } from './raw.ts';
 
 export interface LaneLimits {
   /** Largest request message, in bytes. Default 4 MiB. */
@@ -24,11 +25,6 @@ export interface LaneLimits {
   /** After the status is decided, the last bytes must leave by then. Default 30 s. */
   readonly flushMs: number;
 }
-
-/** What a gate may know of a call: it runs after the headers and before the request is handed to the handler. */
-export type GateCall = Pick<RawContext, 'method' | 'header' | 'connection' | 'values'>;
-/** Throws a DomainError to refuse the call; may set `values` for the handler. */
-export type Gate = (call: GateCall) => void | Promise<void>;
 
 export interface CallObservation {
   readonly method: DescMethod;

@@ -76,11 +76,18 @@ export function methodPath(method: DescMethod): string {
   return `/${method.parent.typeName}/${method.name}`;
 }
 
+/** What a gate knows about a call. It runs after the headers have arrived, before the handler receives the request. */
+export type GateCall = Pick<RawContext, 'method' | 'header' | 'connection' | 'values'>;
+/** Throws a DomainError to refuse the call. It may set `values` for the handler. */
+export type Gate = (call: GateCall) => void | Promise<void>;
+
 /** A service as the server mounts it: every method is either typed or raw. */
 export interface ServiceRoutes {
   readonly service: DescService;
   readonly typed: Partial<ServiceImpl<DescService>>;
   readonly raw: readonly RawRoute[];
+  /** The gate of the listener that mounts this service. It also sees the calls to health and reflection. */
+  readonly gate?: Gate;
 }
 
 interface RawHandlers {

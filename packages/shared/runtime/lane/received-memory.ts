@@ -11,6 +11,7 @@
  * to parse later. It never rereads what it has delivered.
  * Source: Http2Session::OnStreamRead, ConsumeHTTP2Data and OnDataChunkReceived in Node's src/node_http2.cc; RFC 9113, 4.1.
  */
+// Jest's jsdom environment removes the global.
 import { setImmediate } from 'node:timers';
 
 /** What has been let go of a slab. */

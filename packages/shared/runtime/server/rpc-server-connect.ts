@@ -86,7 +86,7 @@ export function connectParts(options: ConnectPartsOptions): ConnectParts {
       deadlineInterceptor({ defaultTimeoutMs: limits.defaultTimeoutMs }),
       ...options.interceptors,
     ],
-    ...(gate === undefined ? {} : { requestGate: (context: HandlerContext) => runGate(gate, context, logger) }),
+    ...(gate === undefined ? {} : { requestGate: (context: HandlerContext) => runGate(gate, context, options) }),
   };
   return {
     routerOptions,
@@ -115,7 +115,9 @@ function typedMethod({ typed }: ServiceRoutes, name: string): MethodImpl<DescMet
   return typeof implementation === 'function' ? (implementation.bind(typed) as MethodImpl<DescMethod>) : undefined;
 }
 
-async function runGate(gate: Gate, context: HandlerContext, logger: Logger): Promise<void> {
+/** A refused call never reaches the interceptors, so it is counted here. */
+async function runGate(gate: Gate, context: HandlerContext, { logger, onCall }: ConnectPartsOptions): Promise<void> {
+  const startedAt = performance.now();
   try {
     await gate({
       method: context.method,
@@ -123,8 +125,10 @@ async function runGate(gate: Gate, context: HandlerContext, logger: Logger): Pro
       connection: context.values.get(connectionKey),
       values: context.values,
     });
-  } catch (error) {
-    throw error instanceof ConnectError ? error : toConnectError(toDomainError(error, logger));
+  } catch (thrown) {
+    const error = toDomainError(thrown, logger);
+    onCall?.({ method: context.method, code: error.code, durationMs: performance.now() - startedAt });
+    throw thrown instanceof ConnectError ? thrown : toConnectError(error);
   }
 }
 

@@ -95,7 +95,8 @@ export function createRpcParts(options: RpcPartsOptions): RpcParts {
       .filter(({ methodKind }) => methodKind === 'client_streaming' || methodKind === 'bidi_streaming')
       .map(methodPath),
   );
-  const shared = { limits, logger, draining: draining.signal, gate: options.gate, onCall: options.onCall };
+  const gate = options.gate ?? services.find((routes) => routes.gate !== undefined)?.gate;
+  const shared = { limits, logger, draining: draining.signal, gate, onCall: options.onCall };
   const lane = createLane({ ...shared, buffers: options.buffers, routes: services.flatMap(({ raw }) => raw) });
   const parts = connectParts({
     ...shared,

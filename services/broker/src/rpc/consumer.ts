@@ -1,9 +1,12 @@
 /**
  * ConsumerService. The fetch calls work on raw bytes and the others on decoded messages. Group calls are in groups.ts.
  */
+
 import { create } from '@bufbuild/protobuf';
+import type { ServiceImpl } from '@connectrpc/connect';
 import { ConsumerService, DeleteRecordsResponseSchema, ListOffsetsResponseSchema } from '@fleetmq/gen/client/consumer';
 import { durationFromProto } from '@fleetmq/metadata/wire';
+import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { readsCommitted } from '../domain/committed.ts';
@@ -35,7 +38,7 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
         const { acceptedCodecs, isolationLevel } = request;
         const signals = [call.signal, call.draining];
         const isCommittedOnly = readsCommitted(isolationLevel);
-        const context = { listener, acceptedCodecs, isCommittedOnly, holder: holderOf(call) };
+        const context = { listener, acceptedCodecs, isCommittedOnly, holder: holderOf(call), rights: rightsOf(call) };
         const pass = await fetcher.fetch(request.partitions, want, context, signals);
         holdUntilLeft(pass.held, call);
         onSent(pass.bytes);
@@ -67,44 +70,54 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
         }
       },
     },
-    {
-      async listOffsets(request) {
-        assertCount(request.partitions.length);
-        const readContext = { listener, isCommittedOnly: readsCommitted(request.isolationLevel) };
-        const partitions = await Promise.all(
-          request.partitions.map(async ({ topicPartition, position }) => {
-            const target = targetOf(topicPartition);
-            return asAnswer(
-              async () => {
-                const located = await fetcher.locate(target, positionOf(position), readContext);
-                const log = context.partitions.byName(target.topic, target.partition)?.log;
-                return locatedToProto(target, located, log?.sizeBytes);
-              },
-              (error) => failedOffset(target, error),
-            );
-          }),
-        );
-        return create(ListOffsetsResponseSchema, { partitions });
-      },
-      async deleteRecords(request, { signal }) {
-        const askedMs = durationFromProto(request.timeout, 'timeout') ?? deleteTimeoutMs;
-        const timeoutMs = Math.min(Math.max(1, askedMs), deleteTimeoutMs);
-        assertCount(request.partitions.length);
-        const partitions = await Promise.all(
-          request.partitions.map(async ({ topicPartition, beforeOffset }) => {
-            const target = targetOf(topicPartition);
-            return asAnswer(
-              async () =>
-                deletedToProto(target, await deleteRecords(context, { target, beforeOffset, timeoutMs, signal })),
-              (error) => failedDeletion(target, error),
-            );
-          }),
-        );
-        return create(DeleteRecordsResponseSchema, { partitions });
-      },
-      ...groupCalls(context),
-    },
+    { ...offsetCalls(context, assertCount), ...groupCalls(context) },
   );
+}
+
+type OffsetCalls = Pick<ServiceImpl<typeof ConsumerService>, 'listOffsets' | 'deleteRecords'>;
+
+function offsetCalls(context: RpcContext, assertCount: (count: number) => void): OffsetCalls {
+  const { fetcher, listener } = context;
+  return {
+    async listOffsets(request, call) {
+      assertCount(request.partitions.length);
+      const readContext = { listener, isCommittedOnly: readsCommitted(request.isolationLevel) };
+      const partitions = await Promise.all(
+        request.partitions.map(async ({ topicPartition, position }) => {
+          const target = targetOf(topicPartition);
+          return asAnswer(
+            async () => {
+              rightsOf(call).require('DESCRIBE', 'topic', target.topic);
+              const located = await fetcher.locate(target, positionOf(position), readContext);
+              const log = context.partitions.byName(target.topic, target.partition)?.log;
+              return locatedToProto(target, located, log?.sizeBytes);
+            },
+            (error) => failedOffset(target, error),
+          );
+        }),
+      );
+      return create(ListOffsetsResponseSchema, { partitions });
+    },
+    async deleteRecords(request, call) {
+      const { signal } = call;
+      const askedMs = durationFromProto(request.timeout, 'timeout') ?? deleteTimeoutMs;
+      const timeoutMs = Math.min(Math.max(1, askedMs), deleteTimeoutMs);
+      assertCount(request.partitions.length);
+      const partitions = await Promise.all(
+        request.partitions.map(async ({ topicPartition, beforeOffset }) => {
+          const target = targetOf(topicPartition);
+          return asAnswer(
+            async () => {
+              rightsOf(call).require('DELETE', 'topic', target.topic);
+              return deletedToProto(target, await deleteRecords(context, { target, beforeOffset, timeoutMs, signal }));
+            },
+            (error) => failedDeletion(target, error),
+          );
+        }),
+      );
+      return create(DeleteRecordsResponseSchema, { partitions });
+    },
+  };
 }
 
 /** What a group gives its member lies on many brokers. */

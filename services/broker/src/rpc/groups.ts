@@ -1,4 +1,5 @@
 /** The consumer group calls of ConsumerService, each of which is handled by the group's coordinator. */
+
 import { create } from '@bufbuild/protobuf';
 import type { ServiceImpl } from '@connectrpc/connect';
 import {
@@ -14,10 +15,19 @@ import {
   ResetOffsetsResponseSchema,
 } from '@fleetmq/gen/client/consumer';
 import { durationToProto } from '@fleetmq/metadata/wire';
+import { rightsOf } from '@fleetmq/security/gate';
+import {
+  assertReadable,
+  perAllowedTopic,
+  visibleGroup,
+  visibleGroups,
+  visibleOffsets,
+} from '../shell/coordinators/group-access.ts';
 import { measureLag } from '../shell/coordinators/group-lag.ts';
 import type { GroupHost } from '../shell/coordinators/groups.ts';
 import { latest } from '../shell/coordinators/peer-questions.ts';
 import { resetOffsets } from '../shell/coordinators/reset-offsets.ts';
+import { patternFor } from '../shell/coordinators/topic-matcher.ts';
 import {
   commitFromProto,
   descriptionToProto,
@@ -53,9 +63,10 @@ export function groupCalls(context: RpcContext): GroupCalls {
     return host;
   };
   return {
-    async joinGroup(request) {
-      const join = joinFromProto(request, newMemberId());
-      await matcher.prepare(join.topicPattern);
+    async joinGroup(request, call) {
+      await matcher.prepare(request.topicPattern);
+      const topicPattern = patternFor(rightsOf(call), request.topicPattern);
+      const join = { ...joinFromProto(request, newMemberId()), topicPattern };
       const host = await assigningHostOf(request.groupId);
       const answer = await host.call((coordinator, moment) => coordinator.join(join, moment));
       const { memberId, memberEpoch, heartbeatMs } = answer;
@@ -66,10 +77,14 @@ export function groupCalls(context: RpcContext): GroupCalls {
         assignment: [...answer.assignment],
       });
     },
-    async groupHeartbeat(request) {
+    async groupHeartbeat(request, call) {
       const heartbeat = heartbeatFromProto(request);
       const host = await assigningHostOf(request.groupId);
-      const answer = await host.call((coordinator, moment) => coordinator.heartbeat(heartbeat, moment));
+      const answer = await host.call((coordinator, moment) => {
+        const decision = coordinator.heartbeat(heartbeat, moment);
+        assertReadable(rightsOf(call), decision.answer.assignment ?? heartbeat.owned);
+        return decision;
+      });
       const { memberEpoch, heartbeatMs, assignment } = answer;
       return create(GroupHeartbeatResponseSchema, {
         memberEpoch,
@@ -82,21 +97,25 @@ export function groupCalls(context: RpcContext): GroupCalls {
       await host.call((coordinator, moment) => coordinator.leave(request, moment));
       return create(LeaveGroupResponseSchema);
     },
-    async commitOffsets(request) {
+    async commitOffsets(request, call) {
       const commit = commitFromProto(request);
       const host = await groups.hostOf(request.groupId, listener);
       const { transaction } = commit;
-      const answers =
+      const answers = await perAllowedTopic(rightsOf(call), 'READ', commit.offsets, (offsets) =>
         transaction === undefined
-          ? await host.call((coordinator, moment) => coordinator.commit(commit, moment))
-          : await groupTransactions.commit(host, request.transactionalId, { ...commit, transaction });
+          ? host.call((coordinator, moment) => coordinator.commit({ ...commit, offsets }, moment))
+          : groupTransactions.commit(host, request.transactionalId, { ...commit, offsets, transaction }),
+      );
       return create(CommitOffsetsResponseSchema, { offsets: answers.map(offsetToProto) });
     },
-    async fetchOffsets(request) {
+    async fetchOffsets(request, call) {
+      const rights = rightsOf(call);
       const partitions = partitionsFromProto(request.partitions);
       const moment = { topics: (name: string) => watch.image.topicByName(name), isStable: request.requireStable };
       const host = await groups.hostOf(request.groupId, listener);
-      const answers = await host.read((coordinator) => coordinator.offsets(request.groupId, partitions, moment));
+      const answers = await perAllowedTopic(rights, 'DESCRIBE', partitions, (allowed) =>
+        host.read((coordinator) => visibleOffsets(rights, coordinator.offsets(request.groupId, allowed, moment))),
+      );
       return create(FetchOffsetsResponseSchema, { offsets: answers.map(offsetToProto) });
     },
     async deleteGroup(request) {
@@ -116,14 +135,17 @@ function overviewCalls({
   clock,
 }: RpcContext): Pick<GroupCalls, 'listGroups' | 'describeGroup' | 'resetOffsets'> {
   return {
-    async listGroups(request, { signal }) {
+    async listGroups(request, call) {
+      const { signal } = call;
+      const rights = rightsOf(call);
       const page = pageFromProto(request);
       const { coordinatorPartition, includeLag } = request;
       const list = async (partition: number) => {
         const host = await groups.hostAt(partition, listener);
         const listed = await host.call((coordinator, moment) => {
-          const answer = coordinator.list(page).map((summary) => {
-            return { ...summary, offsets: includeLag ? coordinator.offsets(summary.groupId, [], moment) : [] };
+          const answer = visibleGroups(rights, coordinator, page).map((summary) => {
+            const offsets = includeLag ? coordinator.offsets(summary.groupId, [], moment) : [];
+            return { ...summary, offsets: visibleOffsets(rights, offsets) };
           });
           return { answer, records: [] };
         });
@@ -131,24 +153,24 @@ function overviewCalls({
         return listed.map((summary, index) => summaryToProto(summary, lags[index]?.total));
       };
       const found = await (coordinatorPartition === undefined
-        ? peers.groups(page, includeLag, signal)
+        ? peers.groups(page, includeLag, rights, signal)
         : list(coordinatorPartition));
       const nextPageToken = found.length < page.size ? '' : found.at(-1)?.groupId;
       return create(ListGroupsResponseSchema, { groups: found, ...(nextPageToken && { nextPageToken }) });
     },
-    async describeGroup({ groupId }, { signal }) {
+    async describeGroup({ groupId }, call) {
       const host = await groups.hostOf(groupId, listener);
       const group = await host.call((coordinator, { topics }) => {
-        return { answer: coordinator.describe(groupId, topics), records: [] };
+        return { answer: visibleGroup(rightsOf(call), coordinator.describe(groupId, topics)), records: [] };
       });
       const targets = group.offsets.map(({ target }) => target);
-      const ends = await peers.offsetsAt(targets, latest, signal);
+      const ends = await peers.offsetsAt(targets, latest, call.signal);
       return create(DescribeGroupResponseSchema, descriptionToProto(group, ends));
     },
-    async resetOffsets(request, { signal }) {
+    async resetOffsets(request, call) {
       const reset = resetFromProto(request, clock.wallMs());
       const host = await groups.hostOf(request.groupId, listener);
-      const answers = await resetOffsets(reset, host, peers, signal);
+      const answers = await resetOffsets(reset, host, peers, rightsOf(call), call.signal);
       return create(ResetOffsetsResponseSchema, { offsets: answers.map(offsetToProto) });
     },
   };

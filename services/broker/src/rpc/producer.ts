@@ -1,5 +1,7 @@
 /** Serves ProducerService. The three produce calls use raw bytes, and the others use generated types. */
+
 import { ProducerService } from '@fleetmq/gen/client/producer';
+import { rightsOf } from '@fleetmq/security/gate';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { assertEntryCount } from '../domain/produce.ts';
 import { runProduceStream } from '../shell/produce/produce-stream.ts';
@@ -21,7 +23,7 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
       produce(request: Uint8Array, call: RawContext) {
         const ask = decodeProduce(request);
         return new Promise<Uint8Array>((resolve) => {
-          producer.appendRecords(ask, { callMs: call.deadlineMs, listener }, (outcome) => {
+          producer.appendRecords(ask, { callMs: call.deadlineMs, listener, rights: rightsOf(call) }, (outcome) => {
             resolve(encodeProduceAnswer(outcome, ask.correlationId));
           });
           // Its records were copied into a batch.
@@ -32,7 +34,7 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
         const ask = decodeProduceBatch(request, assertEntryCount);
         const { entries } = ask;
         const outcomes = new Array<ProduceOutcome>(entries.length);
-        const rest = { ...ask, callMs: call.deadlineMs, listener };
+        const rest = { ...ask, callMs: call.deadlineMs, listener, rights: rightsOf(call) };
         const lease = buffers.leaseOf(request);
         let missing = entries.length;
         return new Promise<Uint8Array>((resolve) => {
@@ -49,7 +51,8 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
       },
       produceStream(requests: AsyncIterable<Uint8Array>, call: RawContext) {
         const { signal, draining } = call;
-        return runProduceStream(requests, { producer, listener, buffers, ...streams, signal, draining });
+        const rights = rightsOf(call);
+        return runProduceStream(requests, { producer, listener, rights, buffers, ...streams, signal, draining });
       },
     },
     transactionCalls(context),

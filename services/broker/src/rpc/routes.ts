@@ -2,10 +2,11 @@
  * The services that each listener mounts. The internal listener also serves the producer, consumer and metadata
  * services to gateways and other brokers, with internal addresses in leader hints and metadata.
  */
-import { AuthService } from '@fleetmq/gen/client/auth';
+
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { metadataRoutes } from '@fleetmq/metadata/link';
+import { protectClientRoutes, protectInternalRoutes, topicAccessOf } from '@fleetmq/security/gate';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { clientFetchBounds, internalFetchBounds } from '../domain/fetch.ts';
 import type { BrokerNode } from '../shell/node.ts';
@@ -38,16 +39,17 @@ export function brokerRoutes(node: BrokerNode, listener: 'client' | 'internal'):
     securityMode: config.security.mode,
     serverVersion,
   };
-  return listener === 'client' ? clientRoutes(context) : internalRoutes(context);
+  return listener === 'client'
+    ? protectClientRoutes(node.gate, node.logins, [...clientRoutes(context), node.logins.routes])
+    : protectInternalRoutes(node.gate, internalRoutes(context));
 }
 
 function clientRoutes(context: RpcContext): readonly ServiceRoutes[] {
   return [
     producerRoutes(context),
     consumerRoutes(context),
-    typedRoutes(MetadataService, metadataRoutes(context)),
+    typedRoutes(MetadataService, metadataRoutes({ ...context, accessOf: topicAccessOf })),
     streamingRoutes(),
-    authRoutes(),
   ];
 }
 
@@ -55,7 +57,7 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
   return [
     producerRoutes(context),
     consumerRoutes(context),
-    typedRoutes(MetadataService, metadataRoutes(context)),
+    typedRoutes(MetadataService, metadataRoutes({ ...context, accessOf: topicAccessOf })),
     replicationRoutes(context),
     partitionRoutes(context),
     transactionRoutes(context),
@@ -72,15 +74,5 @@ function streamingRoutes(): ServiceRoutes {
     updateQuery: () => unimplemented('UpdateQuery'),
     closeQuery: () => unimplemented('CloseQuery'),
     loadChunk: () => unimplemented('LoadChunk'),
-  });
-}
-
-function authRoutes(): ServiceRoutes {
-  return typedRoutes(AuthService, {
-    authenticate: () => unimplemented('Authenticate'),
-    createToken: () => unimplemented('CreateToken'),
-    whoAmI: () => unimplemented('WhoAmI'),
-    listLoginMethods: () => unimplemented('ListLoginMethods'),
-    logout: () => unimplemented('Logout'),
   });
 }

@@ -1,4 +1,5 @@
 /** The transaction calls of ProducerService, and the TransactionService that brokers use among themselves. */
+
 import { create } from '@bufbuild/protobuf';
 import type { ServiceImpl } from '@connectrpc/connect';
 import {
@@ -16,6 +17,7 @@ import {
   type ProducerService,
 } from '@fleetmq/gen/client/producer';
 import type { ErrorCode } from '@fleetmq/gen/common/errors';
+import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError, errorNumber, formatTopicPartition, type TopicId } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { pageOf } from '../domain/transaction-page.ts';
@@ -58,18 +60,26 @@ export function transactionCalls({ transactions, producerIds, listener, assertSe
       const next = await transactions.end(endFromProto(request, false), { listener, signal });
       return create(AbortTransactionResponseSchema, next);
     },
-    async listTransactions(request) {
+    async listTransactions(request, call) {
       assertServing();
-      const { page, nextPageToken } = pageOf(await transactions.list(), request);
+      const rights = rightsOf(call);
+      const all = await transactions.list();
+      const visible = all.filter(({ producer }) =>
+        rights.allows('DESCRIBE', 'transactional_id', producer.transactionalId),
+      );
+      const { page, nextPageToken } = pageOf(visible, request);
       return create(ListTransactionsResponseSchema, { transactions: page.map(summaryToProto), nextPageToken });
     },
-    async describeTransaction(request) {
+    async describeTransaction(request, call) {
+      const rights = rightsOf(call);
       const view = await transactions.describe(request.transactionalId, listener);
       const { partitions, groups } = view.producer;
       return create(DescribeTransactionResponseSchema, {
         transaction: summaryToProto(view),
-        partitions: [...partitions.values()].map(({ topic, partition }) => ({ topic, partition })),
-        groups: [...groups],
+        partitions: [...partitions.values()]
+          .filter(({ topic }) => rights.allows('DESCRIBE', 'topic', topic))
+          .map(({ topic, partition }) => ({ topic, partition })),
+        groups: [...groups].filter((groupId) => rights.allows('DESCRIBE', 'group', groupId)),
       });
     },
     async forceAbortTransaction(request, { signal }) {

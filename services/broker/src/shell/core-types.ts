@@ -1,5 +1,7 @@
 /** The options and parts of the broker core that core.ts builds. */
+
 import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
+import type { AccessGate } from '@fleetmq/security/gate';
 import type { AnswerMemory, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
 import type { LaneTransport } from '@fleetmq/shared/runtime';
 import type { BrokerConfig } from '../config.ts';
@@ -40,6 +42,7 @@ export interface CoreOptions {
   readonly buffers: BufferPool;
   readonly inflater: BatchInflater;
   readonly watch: MetadataWatch;
+  readonly gate: AccessGate;
   readonly calls: ControllerCalls;
   readonly latest: LatestMetadata;
   readonly transportAt: (url: string) => LaneTransport;

@@ -108,7 +108,8 @@ function createCoordinators(
   { producer, enlister, brokers, peers }: CoordinatorDependencies,
 ): Coordinators {
   const { config, clock, timers, random, logger, checksum, calls, watch } = options;
-  const matcher = new TopicMatcher({ image: watch.image, timers });
+  const authorizer = config.security.mode === 'open' ? undefined : options.gate.authorizer;
+  const matcher = new TopicMatcher({ image: watch.image, timers, authorizer });
   const coordinating = {
     matcher,
     partitions,

@@ -6,6 +6,7 @@
  * No partition is opened until the metadata has caught up with the registration, because older metadata describes an
  * earlier incarnation of this broker (P14). Dropping a node at any point is equivalent to killing it.
  */
+
 import type { EndpointImage } from '@fleetmq/metadata';
 import {
   authorityOf,
@@ -15,6 +16,7 @@ import {
   MetadataWatch,
   parseControllers,
 } from '@fleetmq/metadata/link';
+import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
 import {
   type BrokerEpoch,
   BufferPool,
@@ -47,7 +49,7 @@ export interface NodeListener {
   onLinkState(state: LinkState): void;
 }
 
-export interface BrokerNodePorts {
+export interface BrokerNodePorts extends Pick<ClientAccessDeps, 'deriveCredential'> {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -68,7 +70,7 @@ export interface BrokerNodePorts {
 }
 
 /** Everything that the calls of a broker need; what is changed through it is changed by them alone. */
-export interface BrokerNode extends Omit<Core, 'follow' | 'beginStop'>, AsyncDisposable {
+export interface BrokerNode extends Omit<Core, 'follow' | 'beginStop'>, ClientAccess, AsyncDisposable {
   readonly config: BrokerConfig;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -171,7 +173,7 @@ export async function createBrokerNode(
   };
 }
 
-type Links = Pick<BrokerNode, 'watch' | 'calls' | 'latest'>;
+type Links = Pick<BrokerNode, 'watch' | 'calls' | 'latest' | keyof ClientAccess>;
 
 /** Ways to the controllers; nothing is sent yet. */
 function linkControllers(config: BrokerConfig, ports: BrokerNodePorts, opened: AsyncDisposableStack): Links {
@@ -182,7 +184,10 @@ function linkControllers(config: BrokerConfig, ports: BrokerNodePorts, opened: A
   const watch = opened.use(new MetadataWatch({ ...shared, watcher: `broker-${config.node.id}` }));
   const known = () => watch.controllers;
   const calls = new ControllerCalls({ ...shared, known, leaderId: () => watch.leaderId });
-  return { watch, calls, latest: new LatestMetadata({ watch, calls, clock, timers, logger }) };
+  const latest = new LatestMetadata({ watch, calls, clock, timers, logger });
+  const { gate, logins } = createClientAccess({ ...ports, settings: config.security, watch, calls, latest });
+  opened.use(gate).addMetrics(ports.metrics);
+  return { watch, calls, latest, gate, logins };
 }
 
 function createBuffers({ limits }: BrokerConfig, { allocate, poisonBuffers }: BrokerNodePorts): BufferPool {

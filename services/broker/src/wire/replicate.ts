@@ -1,9 +1,7 @@
 /** ReplicateDataRequest and ReplicateDataResponse (broker/replication.proto), written and read around the stored bytes. */
 import { readVersion } from '@fleetmq/metadata';
 import {
-  boundText,
   type ErrorName,
-  errorNumber,
   type FieldTable,
   property,
   readBool,
@@ -14,6 +12,7 @@ import {
   readUint32,
   readUint53,
   text,
+  toResultError,
   WireReader,
   WireWriter,
   writeBool,
@@ -137,8 +136,9 @@ export interface ReplicateAnswer {
 export function encodeReplicateAnswer(answer: ReplicateAnswer): Uint8Array {
   const writer = new WireWriter(96);
   if (answer.errorCode !== undefined) {
-    writer.varintField(1, errorNumber(answer.errorCode));
-    writeText(writer, 2, boundText(answer.errorMessage));
+    const { errorCode, errorMessage } = toResultError({ code: answer.errorCode, message: answer.errorMessage });
+    writer.varintField(1, errorCode);
+    writeText(writer, 2, errorMessage);
   }
   writer.varintField(3, answer.correlationId);
   writeText(writer, 4, answer.topicId);

@@ -1,4 +1,5 @@
 /** The routes on a controller's internal listener. */
+import { protectInternalRoutes } from '@fleetmq/security/gate';
 import type { ServiceRoutes } from '@fleetmq/shared/runtime';
 import type { ControllerConfig } from '../config.ts';
 import type { ControllerNode } from '../shell/node.ts';
@@ -27,5 +28,5 @@ export function controllerRoutes(
     adminRoutes({ ...node, image }),
     replicationRoutes({ ...node, image }),
   ];
-  return routes.map(onLane);
+  return protectInternalRoutes(node.gate, routes.map(onLane));
 }

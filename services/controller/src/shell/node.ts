@@ -3,7 +3,9 @@
  * from one part to another pass through here: applied entries, leadership changes, messages and failures. The code is
  * in startup order, and shutdown runs in reverse.
  */
+
 import { memberIds } from '@fleetmq/raft';
+import { AccessGate } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
 import type { DataFolder } from '@fleetmq/shared/runtime';
 import type { ControllerConfig } from '../config.ts';
@@ -22,6 +24,7 @@ export interface ControllerNode extends AsyncDisposable, RaftParts, ServiceParts
   /** For reading only: the driver alone writes. */
   readonly storage: DiskRaftStorage;
   readonly stateMachine: StateMachine;
+  readonly gate: AccessGate;
   /** Begins to take part. Once, when the listeners are open. */
   start(): void;
 }
@@ -66,11 +69,13 @@ export async function createNode(
   });
   clusterName.check();
   raft.memberStatus.check();
+  const gate = opened.use(new AccessGate({ ...ports, mode: config.security.mode, metadata: () => stateMachine.image }));
   const parts = opened.move();
   return {
     controllerId: config.node.id,
     storage,
     stateMachine,
+    gate,
     ...raft,
     ...services,
     start: () => raft.driver.start(),

@@ -34,6 +34,11 @@ export function locate(
   return leader === undefined ? { kind: 'none' } : { kind: 'leader', leader };
 }
 
+/** To a caller who is denied, a partition is missing whether or not it exists. */
+export function deniedLocation(error: DomainError | undefined): Location | undefined {
+  return error && { kind: 'missing', error };
+}
+
 export function isKnown(image: MetadataImage, { topic, partition }: TopicPartitionName): boolean {
   const topicId = image.topicByName(topic)?.topicId;
   return topicId !== undefined && image.partition(topicId, partition) !== undefined;

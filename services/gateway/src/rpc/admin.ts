@@ -70,8 +70,8 @@ export function adminRoutes(deps: AdminDeps): ServiceRoutes {
 function forward<I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>, deps: AdminDeps) {
   const idempotent = methodKinds[method.localName as AdminMethod] === 'read';
   return async (request: MessageShape<I>, context: HandlerContext): Promise<MessageShape<O>> => {
-    const { signal } = context;
-    const headers = forwardedHeaders({ header: (name) => context.requestHeader.get(name) ?? undefined });
+    const { signal, values } = context;
+    const headers = forwardedHeaders({ values, header: (name) => context.requestHeader.get(name) ?? undefined });
     const timeoutMs = budgetMs(context.timeoutMs(), timeoutDefaultMs);
     // A message of this shape is a valid initial value of itself.
     const answer = await deps.calls.unary(method, request as never, { signal, timeoutMs, idempotent, headers });

@@ -1,8 +1,9 @@
 /** The services that a gateway's client listener mounts, apart from health and reflection. */
-import { AuthService } from '@fleetmq/gen/client/auth';
+
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { metadataRoutes } from '@fleetmq/metadata/link';
+import { protectClientRoutes, topicAccessOf } from '@fleetmq/security/gate';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import type { GatewayNode } from '../shell/node.ts';
 import { fetchBounds } from '../wire/fetch.ts';
@@ -26,13 +27,14 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     listener: 'client',
     securityMode: config.security.mode,
     serverVersion,
+    accessOf: topicAccessOf,
   } as const;
-  return [
+  return protectClientRoutes(node.gate, node.logins, [
     producerRoutes({ ...ports, ...node, partitionsMax, window }),
     consumerRoutes({ ...ports, ...node, bounds, http1MemberMs: limits['http1-member-ms'] }),
     typedRoutes(MetadataService, metadataRoutes(metadata)),
     adminRoutes(node),
     unimplementedService(StreamingService, 'streaming queries and events are'),
-    unimplementedService(AuthService, 'logins are'),
-  ];
+    node.logins.routes,
+  ]);
 }

@@ -14,7 +14,7 @@ const deadlineDefaultMs = 30_000;
 /** Encodes a successful response with no fields set. */
 const emptyResponse = new Uint8Array(0);
 
-export type CallContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header'>;
+export type CallContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'>;
 
 export interface BrokerCall {
   readonly method: DescMethod;

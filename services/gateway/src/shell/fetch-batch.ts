@@ -3,10 +3,12 @@
  * partition, so the gateway keeps no state between calls. A partition that is not in the cursor starts at the position
  * given in the request.
  */
+
 import { create, toBinary } from '@bufbuild/protobuf';
 import { type FetchBatchRequest, FetchBatchRequestSchema, FetchRequestSchema } from '@fleetmq/gen/client/consumer';
 import { type CursorEntry, decodeCursor, encodeCursor, type TopicImage } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
+import { rightsOf } from '@fleetmq/security/gate';
 import { type Checksum, DomainError, type TopicPartitionName } from '@fleetmq/shared';
 import type { RawMessage } from '@fleetmq/shared/runtime';
 import { decodeRequest } from '../wire/decode-request.ts';
@@ -38,9 +40,16 @@ export async function fetchBatch(
   checksum: Checksum,
 ): Promise<RawMessage> {
   const request = readRequest(bytes);
-  await upstreams.lookFor(request.topics.map((topic) => ({ topic, partition: 0 })));
-  const { places, missing } = placesOf(upstreams, request, bounds, checksum);
-  const refused = [...missing, ...(await findStarts(upstreams, places, request, context))];
+  const topics: string[] = [];
+  const denied: Uint8Array[] = [];
+  for (const topic of new Set(request.topics)) {
+    const denial = rightsOf(context).denial('READ', 'topic', topic);
+    if (denial === undefined) topics.push(topic);
+    else denied.push(errorResult({ topic, partition: 0 }, denial, fetchLayout));
+  }
+  await upstreams.lookFor(topics.map((topic) => ({ topic, partition: 0 })));
+  const { places, missing } = placesOf(upstreams, { ...request, topics }, bounds, checksum);
+  const refused = [...denied, ...missing, ...(await findStarts(upstreams, places, request, context))];
   const ready = places.filter((place) => place.nextOffset !== undefined);
   // Bad news is told at once.
   const ask = refused.length === 0 ? request : { ...request, maxWait: undefined };
@@ -66,7 +75,7 @@ function placesOf(upstreams: Upstreams, request: FetchBatchRequest, bounds: Fetc
   }
   const places: ReadPosition[] = [];
   const missing: Uint8Array[] = [];
-  for (const name of new Set(request.topics)) {
+  for (const name of request.topics) {
     const location = upstreams.locate({ topic: name, partition: 0 });
     const topic = upstreams.image.topicByName(name);
     if (topic === undefined || location.kind === 'missing') {
@@ -94,13 +103,13 @@ async function findStarts(
   context: FetchContext,
 ): Promise<Uint8Array[]> {
   const unknown = places.filter((place) => place.nextOffset === undefined);
-  const { signal, deadlineMs } = context;
+  const { signal, deadlineMs, values } = context;
   const found = await findOffsets(
     upstreams,
     unknown.map((place) => ({ ...place, start })),
     isolationLevel,
     // One partition without a leader must not keep the others from the reader.
-    { signal, deadlineMs, patienceMs, header: (name) => context.header(name) },
+    { signal, deadlineMs, values, patienceMs, header: (name) => context.header(name) },
   );
   const refused: Uint8Array[] = [];
   for (const [index, place] of unknown.entries()) {

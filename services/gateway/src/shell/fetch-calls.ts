@@ -7,7 +7,9 @@
  * Failed partitions are retried while there is time left and nothing else to return. A leader change never reaches the
  * caller as NOT_LEADER.
  */
+
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError, isDomainError, type Lease, whenAborted } from '@fleetmq/shared';
 import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
 import type { Leader } from '../domain/locate.ts';
@@ -36,7 +38,7 @@ import { budgetMs } from './leader-calls.ts';
 import { outcomesOf } from './produce-calls.ts';
 import { forwardedHeaders, type Upstreams } from './upstreams.ts';
 
-export type FetchContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'draining'>;
+export type FetchContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values' | 'draining'>;
 
 /** A partition of a fetch: what is known of it so far. */
 interface Slot {
@@ -126,7 +128,14 @@ class PartitionsFetch {
 
   async run(): Promise<readonly Fetched[]> {
     const { signal, draining } = this.#context;
-    await this.#upstreams.lookFor(this.#ask.entries);
+    const rights = rightsOf(this.#context);
+    const allowed: Entry[] = [];
+    for (const slot of this.#slots) {
+      const denial = rights.denial('READ', 'topic', slot.entry.topic);
+      if (denial === undefined) allowed.push(slot.entry);
+      else slot.fetched = failedResult(slot, denial);
+    }
+    await this.#upstreams.lookFor(allowed);
     for (let attempt = 1; ; attempt++) {
       // A poll that ends because the gateway closes has no answer: then there is one look more, which does not wait.
       const isLast = draining.aborted;

@@ -34,6 +34,8 @@ export interface AttemptOptions {
 
 export interface LeaderCall<Part extends TopicPartitionName> {
   readonly parts: readonly Part[];
+  /** Returns the error for a topic that the caller may not use. Its parts are not even looked up. */
+  readonly denial: (topic: string) => DomainError | undefined;
   /** Whether the call changes something, so that an unknown outcome matters. */
   readonly isWrite: boolean;
   /** A request that a leader refuses as a whole fails as a whole, and not part by part: for reads, of which nothing can be done by halves. */
@@ -73,12 +75,16 @@ export async function callLeaders<Part extends TopicPartitionName>(
   upstreams: Upstreams,
   call: LeaderCall<Part>,
 ): Promise<Uint8Array[]> {
-  await upstreams.lookFor(call.parts);
+  const denials = call.parts.map(({ topic }) => call.denial(topic));
+  await upstreams.lookFor(call.parts.filter((_, index) => denials[index] === undefined));
   const run = new CallRun(upstreams, call);
-  await run.settle(
-    call.parts.map((part, index) => ({ part, index, failure: notAsked, isOpen: false })),
-    1,
-  );
+  const pending: Pending<Part>[] = [];
+  call.parts.forEach((part, index) => {
+    const denial = denials[index];
+    if (denial === undefined) pending.push({ part, index, failure: notAsked, isOpen: false });
+    else run.results[index] = call.refuse(part, denial);
+  });
+  await run.settle(pending, 1);
   return run.results;
 }
 

@@ -3,6 +3,7 @@
  * member's heartbeats and applies each new assignment to the subscription. It never commits offsets, because only the
  * caller knows which records it has processed.
  */
+
 import {
   create,
   type DescMessage,
@@ -19,6 +20,7 @@ import {
   type SubscribeRequest,
 } from '@fleetmq/gen/client/consumer';
 import { durationFromProto } from '@fleetmq/metadata/wire';
+import { rightsOf } from '@fleetmq/security/gate';
 import {
   chunksOf,
   DomainError,
@@ -31,17 +33,18 @@ import type { RawContext } from '@fleetmq/shared/runtime';
 import { MemberPartitions } from '../domain/member-partitions.ts';
 import { stepAfter } from '../domain/retry.ts';
 import { type Reader, readerAt } from '../domain/subscription.ts';
+import type { CallContext } from './broker-calls.ts';
 import { callCoordinator } from './coordinator-calls.ts';
 import { findOffsets } from './offset-calls.ts';
 import type { Subscription } from './subscription.ts';
-import { forwardedHeaders, type Upstreams } from './upstreams.ts';
+import type { Upstreams } from './upstreams.ts';
 
 export interface MembershipOptions {
   readonly upstreams: Upstreams;
   readonly subscription: Subscription;
   /** With a group and its member. */
   readonly request: SubscribeRequest;
-  readonly context: Pick<RawContext, 'header'>;
+  readonly context: Pick<RawContext, 'draining' | 'header' | 'values'>;
   readonly random: Random;
 }
 
@@ -56,7 +59,6 @@ const { method } = ConsumerService;
 export class Membership {
   readonly #options: MembershipOptions;
   readonly #partitions: MemberPartitions;
-  readonly #headers: Readonly<Record<string, string>>;
   readonly #ending = new AbortController();
   #memberEpoch: number;
   #isAnnounced = false;
@@ -64,11 +66,10 @@ export class Membership {
   #running: Promise<void> = Promise.resolve();
 
   constructor(options: MembershipOptions) {
-    const { request, context } = options;
+    const { request } = options;
     const wantedMs = durationFromProto(request.releaseDelay, 'release_delay') ?? releaseDelay.defaultMs;
     this.#options = options;
     this.#partitions = new MemberPartitions(Math.min(wantedMs, releaseDelay.maxMs));
-    this.#headers = forwardedHeaders(context);
     this.#memberEpoch = request.memberEpoch;
   }
 
@@ -96,9 +97,9 @@ export class Membership {
   }
 
   async #run(): Promise<void> {
-    const { upstreams, subscription } = this.#options;
+    const { upstreams, subscription, context } = this.#options;
     const { signal } = this.#ending;
-    while (!signal.aborted && upstreams.clock.monotonicMs() < subscription.endAtMs) {
+    while (!signal.aborted && !context.draining.aborted && upstreams.clock.monotonicMs() < subscription.endAtMs) {
       let nextMs = retryMs;
       try {
         nextMs = await this.#beat(signal);
@@ -152,7 +153,8 @@ export class Membership {
   /** Those whose place can be found now: where the group has committed, or else where the caller wants to begin. */
   async #open(targets: readonly TopicPartitionName[], signal: AbortSignal): Promise<Reader[]> {
     if (targets.length === 0) return [];
-    const { upstreams, request } = this.#options;
+    const { upstreams, request, context } = this.#options;
+    for (const { topic } of targets) rightsOf(context).require('READ', 'topic', topic);
     const starts = await this.#committed(targets, signal);
     const questions = targets.map(({ topic, partition }) => {
       return { topic, partition, start: starts.get(formatTopicPartition(topic, partition)) ?? request.start };
@@ -196,7 +198,8 @@ export class Membership {
     return fromBinary(call.output, await callCoordinator(upstreams, call, bytes, this.#callContext(signal), random));
   }
 
-  #callContext(signal: AbortSignal): Pick<RawContext, 'signal' | 'deadlineMs' | 'header'> {
-    return { signal, deadlineMs: callMs, header: (name) => this.#headers[name] };
+  #callContext(signal: AbortSignal): CallContext {
+    const { header, values } = this.#options.context;
+    return { signal, deadlineMs: callMs, header, values };
   }
 }

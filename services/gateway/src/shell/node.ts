@@ -2,6 +2,7 @@
  * A gateway without its listener: its copy of the metadata, its connections to brokers and controllers, and its
  * response memory, built on ports. It stores nothing on disk, so dropping one at any point is equivalent to killing it.
  */
+
 import {
   authorityOf,
   type ControllerAddress,
@@ -11,6 +12,7 @@ import {
   type MetadataWatchOptions,
   parseControllers,
 } from '@fleetmq/metadata/link';
+import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
 import {
   AnswerMemory,
   type BufferPool,
@@ -24,7 +26,7 @@ import type { LaneTransport } from '@fleetmq/shared/runtime';
 import type { GatewayConfig } from '../config.ts';
 import { Upstreams } from './upstreams.ts';
 
-export interface GatewayNodePorts {
+export interface GatewayNodePorts extends Pick<ClientAccessDeps, 'deriveCredential'> {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -41,7 +43,7 @@ export interface GatewayNodePorts {
 }
 
 /** Everything that the calls of a gateway need. */
-export interface GatewayNode extends AsyncDisposable {
+export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly config: GatewayConfig;
   readonly ports: GatewayNodePorts;
   readonly watch: MetadataWatch;
@@ -68,6 +70,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     leaderId: () => watch.leaderId,
   });
   const latest = new LatestMetadata({ watch, calls, clock, timers, logger });
+  const { gate, logins } = createClientAccess({ ...ports, settings: config.security, watch, calls, latest });
   const answers = new AnswerMemory({
     bytesMax: config.limits['answer-bytes'],
     patienceMs: config.limits['answer-patience-ms'],
@@ -79,10 +82,15 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     watch,
     calls,
     latest,
+    gate,
+    logins,
     answers,
     upstreams: new Upstreams({ ...ports, watch, latest }),
     start: () => watch.start(),
     whenReady: (signal) => watch.waitForVersion(1, signal),
-    [Symbol.asyncDispose]: () => watch.stop(),
+    [Symbol.asyncDispose]() {
+      gate[Symbol.dispose]();
+      return watch.stop();
+    },
   };
 }

@@ -1,4 +1,5 @@
 /** ListOffsets and DeleteRecords: sends each entry to its partition's leader. Both calls are safe to retry. */
+
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import {
   ConsumerService,
@@ -7,6 +8,7 @@ import {
   ListOffsetsRequestSchema,
   type StartPosition,
 } from '@fleetmq/gen/client/consumer';
+import { rightsOf } from '@fleetmq/security/gate';
 import { chunksOf, DomainError, errorName, type TopicPartitionName, toOffset } from '@fleetmq/shared';
 import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
 import {
@@ -38,7 +40,7 @@ export async function callOffsets(
   return joinAnswer(await askOffsets(upstreams, name, split, context), offsetsLayout);
 }
 
-interface OffsetsContext extends Pick<RawContext, 'signal' | 'deadlineMs' | 'header'> {
+interface OffsetsContext extends Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'> {
   /** What no leader is found for is given up after this. Default: the deadline. */
   readonly patienceMs?: number;
 }
@@ -55,6 +57,7 @@ function askOffsets(
   const deadlineMs = budgetMs(context.deadlineMs, deadlineDefaultMs);
   return callLeaders(upstreams, {
     parts: entries,
+    denial: (topic) => rightsOf(context).denial(name === 'listOffsets' ? 'DESCRIBE' : 'DELETE', 'topic', topic),
     isWrite: false,
     failsWhole: name === 'listOffsets',
     isSafe: () => true,

@@ -1,5 +1,7 @@
 /** Forwards Produce and ProduceBatch to the leaders. Record bytes pass through unchanged. */
+
 import { ProducerService } from '@fleetmq/gen/client/producer';
+import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
 import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
 import type { Leader } from '../domain/locate.ts';
@@ -22,7 +24,7 @@ const deadlineDefaultMs = 60_000;
 /** A broker answers TIMEOUT itself when its wait is over; it is given this much longer than it was asked to wait. */
 const graceMs = 1_000;
 
-type CallContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header'>;
+type CallContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'>;
 
 /** One ProduceRequest; always a ProduceResponse. */
 export async function produceOne(upstreams: Upstreams, head: ProduceHead, context: CallContext): Promise<Uint8Array> {
@@ -32,6 +34,7 @@ export async function produceOne(upstreams: Upstreams, head: ProduceHead, contex
   const deadlineMs = budgetMs(context.deadlineMs, deadlineDefaultMs);
   const [answer] = await callLeaders(upstreams, {
     parts: [head],
+    denial: (topic) => rightsOf(context).denial('WRITE', 'topic', topic),
     isWrite: true,
     isSafe: () => head.isSafe,
     async send(leader: Leader, _, options) {
@@ -59,6 +62,7 @@ export async function produceBatch(
   const deadlineMs = budgetMs(context.deadlineMs, deadlineDefaultMs);
   const results = await callLeaders(upstreams, {
     parts: ask.entries,
+    denial: (topic) => rightsOf(context).denial('WRITE', 'topic', topic),
     isWrite: true,
     isSafe: isSafeEntry,
     async send(leader, entries, options) {

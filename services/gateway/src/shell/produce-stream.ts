@@ -7,6 +7,7 @@
  * request's error, and a gateway shutdown ends it with SHUTTING_DOWN. In both cases, the responses to all accepted
  * requests are sent first.
  */
+import { rightsOf } from '@fleetmq/security/gate';
 import {
   type BackoffOptions,
   backoffMs,
@@ -18,7 +19,7 @@ import {
   whenAborted,
 } from '@fleetmq/shared';
 import type { RawContext } from '@fleetmq/shared/runtime';
-import type { Leader } from '../domain/locate.ts';
+import { deniedLocation, type Leader } from '../domain/locate.ts';
 import type { ProduceHead } from '../domain/produce-pipeline.ts';
 import { type PipelinedRequest, ProducePipeline } from '../domain/produce-pipeline.ts';
 import { type Failure, failureInBody, stepAfter } from '../domain/retry.ts';
@@ -92,7 +93,7 @@ class ProduceStream {
         if (next === undefined || next.done === true) break;
         await this.#room(next.value.length);
         const head = readProduce(next.value);
-        await this.#upstreams.lookFor([head]);
+        await this.#upstreams.lookFor(rightsOf(this.#context).allows('WRITE', 'topic', head.topic) ? [head] : []);
         if (!this.#isEnding()) this.#take(head);
       }
       if (draining.aborted)
@@ -170,7 +171,8 @@ class ProduceStream {
   }
 
   #send(pipeline: ProducePipeline, nowMs: number): void {
-    const location = this.#upstreams.locate(pipeline);
+    const denial = rightsOf(this.#context).denial('WRITE', 'topic', pipeline.topic);
+    const location = deniedLocation(denial) ?? this.#upstreams.locate(pipeline);
     if (location.kind === 'missing') {
       pipeline.refuseWaiting(location.error);
     } else if (location.kind === 'leader') {

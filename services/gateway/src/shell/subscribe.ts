@@ -3,10 +3,13 @@
  * stream ends with status OK when max_age expires, the gateway starts to shut down or every partition has ended. A
  * reader resumes with its last cursor, and a group member by rejoining.
  */
+
 import { type StartPosition, type SubscribeRequest, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
 import type { TopicImage } from '@fleetmq/metadata';
+import { rightsOf } from '@fleetmq/security/gate';
 import { type Checksum, DomainError, toSafeInteger } from '@fleetmq/shared';
 import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
+import { deniedLocation } from '../domain/locate.ts';
 import { isPassing, readerAt } from '../domain/subscription.ts';
 import { decodeRequest } from '../wire/decode-request.ts';
 import { errorResult, fetchLayout } from '../wire/entries.ts';
@@ -86,7 +89,9 @@ async function openReaders(
   checksum: Checksum,
 ): Promise<{ readonly readers: readonly ReaderWithStart[]; readonly refused: readonly Uint8Array[] }> {
   const known = new StartPositions(request.cursor, checksum);
-  await upstreams.lookFor(request.partitions.flatMap(({ topicPartition }) => topicPartition ?? []));
+  const rights = rightsOf(context);
+  const targets = request.partitions.flatMap(({ topicPartition }) => topicPartition ?? []);
+  await upstreams.lookFor(targets.filter(({ topic }) => rights.allows('READ', 'topic', topic)));
   const readers: ReaderWithStart[] = [];
   const refused: Uint8Array[] = [];
   const keys = new Set<string>();
@@ -96,7 +101,8 @@ async function openReaders(
       throw new DomainError('INVALID_REQUEST', `partition ${partition} of ${topic} is listed twice`);
     }
     keys.add(`${topic}:${partition}`);
-    const location = upstreams.locate({ topic, partition }, knownId);
+    const location =
+      deniedLocation(rights.denial('READ', 'topic', topic)) ?? upstreams.locate({ topic, partition }, knownId);
     if (location.kind === 'missing') {
       // A gateway that has just started knows none.
       if (isPassing(location.error)) throw location.error;
@@ -143,5 +149,5 @@ async function findMovingStarts(
 
 /** The parts of a context that are fields of their own; a getter would not survive a spread. */
 function pick(context: RawContext) {
-  return { signal: context.signal, header: (name: string) => context.header(name) };
+  return { signal: context.signal, values: context.values, header: (name: string) => context.header(name) };
 }

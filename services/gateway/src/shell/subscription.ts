@@ -81,6 +81,7 @@ export class Subscription {
   #failure: DomainError | undefined;
   #heartbeatAtMs: number;
   #hasMoved = true;
+  #hasAnswered = false;
   #wake: (() => void) | undefined;
 
   constructor(
@@ -121,6 +122,8 @@ export class Subscription {
       // Also at the end: whoever subscribes again has to show the last epoch.
       const assignment = this.#takeAssignment();
       if (assignment !== undefined) return this.#answer(assignment);
+      // Without a cursor, a reader that started at the end would miss whatever is written until it resumes.
+      if (draining.aborted && !this.#hasAnswered && !this.#isMember) return this.#answer([]);
       if (draining.aborted || this.#nowMs() >= this.endAtMs) return undefined;
       this.#followLeaders();
       this.#tellOfUnread();
@@ -342,6 +345,7 @@ export class Subscription {
   }
 
   #answer(fields: readonly Uint8Array[], lease?: Lease): RawMessage {
+    this.#hasAnswered = true;
     this.#heartbeatAtMs = this.#nowMs() + this.#heartbeatMs;
     const pieces = this.#isMember ? fields : [...fields, ...this.#cursorFields()];
     return lease === undefined ? pieces : { pieces, release: () => lease.release() };

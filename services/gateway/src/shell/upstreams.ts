@@ -6,6 +6,7 @@
 
 import type { MetadataImage } from '@fleetmq/metadata';
 import type { LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
+import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
 import {
   type BackoffOptions,
   type BufferPool,
@@ -134,11 +135,11 @@ export class Upstreams {
 const traceHeaderLengthMax = 4_096;
 
 /**
- * Returns the headers to forward: W3C trace context, and nothing that could let a client impersonate another. Tracing must
- * never fail a call, so tabs, which gRPC metadata forbids, become spaces, and any other unusable value is not forwarded.
+ * Returns the headers to forward: the authenticated caller and W3C trace context, and nothing else that the client sent.
+ * Tracing must never fail a call, so tabs, which gRPC metadata forbids, become spaces, and any other unusable value is not forwarded.
  */
-export function forwardedHeaders(context: Pick<RawContext, 'header'>): Record<string, string> {
-  const headers: Record<string, string> = {};
+export function forwardedHeaders(context: Pick<RawContext, 'header' | 'values'>): Record<string, string> {
+  const headers = callerHeaders(rightsOf(context));
   for (const name of ['traceparent', 'tracestate']) {
     const value = context.header(name)?.replaceAll('\t', ' ').trim();
     if (value !== undefined && value.length <= traceHeaderLengthMax && /^[ -~]+$/.test(value)) headers[name] = value;

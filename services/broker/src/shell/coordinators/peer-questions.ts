@@ -2,6 +2,7 @@
  * Queries other brokers for what a group call needs: partition offsets, and the groups of other coordinators. Requests go
  * to the internal listeners, including this broker's own, and are batched by leader. Retries are left to the caller.
  */
+
 import { create } from '@bufbuild/protobuf';
 import type { GroupPage } from '@fleetmq/coordinator';
 import {
@@ -13,6 +14,8 @@ import {
 } from '@fleetmq/gen/client/consumer';
 import { apiVersion, endpointOf, groupsTopic, type PartitionImage } from '@fleetmq/metadata';
 import { authorityOf, type MetadataWatch } from '@fleetmq/metadata/link';
+import type { Rights } from '@fleetmq/security';
+import { callerHeaders } from '@fleetmq/security/gate';
 import { chunksOf, DomainError, errorName, isDomainError, type TopicPartitionName, toOffset } from '@fleetmq/shared';
 import type { LaneTransport } from '@fleetmq/shared/runtime';
 import { locatePartition } from '../../domain/topics.ts';
@@ -74,8 +77,13 @@ export class PeerQuestions {
     return (partitions) => this.offsetsAt(partitions, latest, signal, lagTimeoutMs);
   }
 
-  /** Returns a page of the cluster's groups, ordered by ID. Throws NOT_AVAILABLE if a coordinator is unreachable. */
-  async groups({ prefix, after, size }: GroupPage, includeLag: boolean, signal: AbortSignal): Promise<GroupSummary[]> {
+  /** Returns a page of the groups that the caller may see, ordered by ID. Throws NOT_AVAILABLE if a coordinator is unreachable. */
+  async groups(
+    { prefix, after, size }: GroupPage,
+    includeLag: boolean,
+    rights: Rights,
+    signal: AbortSignal,
+  ): Promise<GroupSummary[]> {
     const { partitionCount } = this.#options.watch.image.topicByName(groupsTopic) ?? { partitionCount: 0 };
     const request = { version: apiVersion, prefix, pageToken: after, pageSize: size, includeLag };
     const ask = async (partition: number): Promise<GroupSummary[]> => {
@@ -83,7 +91,7 @@ export class PeerQuestions {
       const asked = { ...request, coordinatorPartition: partition };
       try {
         const { listGroups } = ConsumerService.method;
-        const { message } = await coordinator.unary(listGroups, signal, peerTimeoutMs, undefined, asked);
+        const { message } = await coordinator.unary(listGroups, signal, peerTimeoutMs, callerHeaders(rights), asked);
         assertOk(message);
         return message.groups;
       } catch (error) {

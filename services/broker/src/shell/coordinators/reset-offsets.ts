@@ -1,26 +1,42 @@
 /**
  * ResetOffsets: resolves the position at each partition's leader, then has the group's coordinator store the offsets.
  */
+
 import type { OffsetAnswer, OffsetToCommit } from '@fleetmq/coordinator';
+import type { Rights } from '@fleetmq/security';
 import { DomainError } from '@fleetmq/shared';
 import type { OffsetReset } from '../../wire/groups.ts';
+import { perAllowedTopic, visibleOffsets } from './group-access.ts';
 import type { GroupHost } from './groups.ts';
 import type { PeerQuestions } from './peer-questions.ts';
 
 /** One answer per partition. GROUP_NOT_EMPTY; GROUP_NOT_FOUND if no partitions are named. */
 export async function resetOffsets(
-  { groupId, partitions, position, isDryRun }: OffsetReset,
+  reset: OffsetReset,
   host: GroupHost,
   peers: PeerQuestions,
+  rights: Rights,
   signal: AbortSignal,
 ): Promise<OffsetAnswer[]> {
+  const { groupId, partitions } = reset;
   const targets =
     partitions.length > 0
       ? partitions
       : await host.call((coordinator, { topics }) => {
           const { offsets } = coordinator.describe(groupId, topics);
-          return { answer: offsets.map(({ target }) => target), records: [] };
+          return { answer: visibleOffsets(rights, offsets).map(({ target }) => target), records: [] };
         });
+  return perAllowedTopic(rights, 'READ', targets, (allowed) =>
+    store({ ...reset, partitions: allowed }, host, peers, signal),
+  );
+}
+
+async function store(
+  { groupId, partitions: targets, position, isDryRun }: OffsetReset,
+  host: GroupHost,
+  peers: PeerQuestions,
+  signal: AbortSignal,
+): Promise<OffsetAnswer[]> {
   const places = await peers.offsetsAt(targets, position, signal);
   const found = targets.flatMap((target, index): OffsetToCommit[] => {
     const offset = places[index];

@@ -1,14 +1,44 @@
 /**
  * Matches group members' topic patterns against the current topics. A pattern that is new to this broker is evaluated
  * in slices before it is needed, so that an expensive one does not block other calls.
+ *
+ * In secured mode, a member's pattern is stored together with its identity, and matches only the topics that this
+ * identity may read. The coordinator treats the text as opaque, so its successor applies the same rights.
  */
+
 import { type Group, TopicPatterns } from '@fleetmq/coordinator';
 import type { MetadataImage, TopicImage } from '@fleetmq/metadata';
+import { type Authorizer, decodeSubject, encodeSubject, type Rights } from '@fleetmq/security';
 import type { Timers } from '@fleetmq/shared';
 
 export interface TopicMatcherOptions {
   readonly image: Pick<MetadataImage, 'topics'>;
   readonly timers: Timers;
+  /** Undefined in open mode. */
+  readonly authorizer: Authorizer | undefined;
+}
+
+/** No valid pattern starts with this, so a client cannot forge an identity. */
+const identityMark = ')';
+const readableListsMax = 1_000;
+
+/** Returns the text to store for a member's pattern, which `prepare` has accepted. */
+export function patternFor({ restriction }: Rights, topicPattern: string): string {
+  if (restriction === undefined || topicPattern === '') return topicPattern;
+  return `${identityMark}${encodeSubject(restriction.subject)}\n${topicPattern}`;
+}
+
+function splitPattern(stored: string): { readonly identity?: string; readonly pattern: string } {
+  if (!stored.startsWith(identityMark)) return { pattern: stored };
+  const end = stored.indexOf('\n');
+  return { identity: stored.slice(identityMark.length, end), pattern: stored.slice(end + 1) };
+}
+
+/** The topics that one identity may read among those that match. */
+interface Readable {
+  readonly matches: readonly string[];
+  readonly aclVersion: number;
+  readonly topics: readonly string[];
 }
 
 export class TopicMatcher {
@@ -16,6 +46,7 @@ export class TopicMatcher {
   readonly #patterns = new TopicPatterns();
   /** For which names the patterns of a group were prepared last. */
   readonly #preparedFor = new WeakMap<Group, readonly string[]>();
+  readonly #readable = new Map<string, Readable>();
   #topics: readonly TopicImage[] = [];
   #names: readonly string[] = [];
 
@@ -24,8 +55,22 @@ export class TopicMatcher {
   }
 
   /** By name; never the cluster's own. INVALID_REQUEST for what is no pattern. */
-  matching(topicPattern: string): readonly string[] {
-    return this.#patterns.matching(topicPattern, this.#currentNames());
+  matching(stored: string): readonly string[] {
+    const { identity, pattern } = splitPattern(stored);
+    const matches = this.#patterns.matching(pattern, this.#currentNames());
+    const { authorizer } = this.#options;
+    if (identity === undefined || authorizer === undefined) return matches;
+
+    const { aclVersion } = authorizer;
+    const known = this.#readable.get(stored);
+    if (known?.matches === matches && known.aclVersion === aclVersion) return known.topics;
+    const subject = decodeSubject(identity);
+    const topics = matches.filter((resourceName) => {
+      return authorizer.allows(subject, { operation: 'READ', resourceType: 'topic', resourceName });
+    });
+    if (this.#readable.size === readableListsMax) this.#readable.clear();
+    this.#readable.set(stored, { matches, aclVersion, topics });
+    return topics;
   }
 
   /** To be awaited before a new member joins with this pattern. INVALID_REQUEST. */
@@ -40,7 +85,9 @@ export class TopicMatcher {
   async prepareGroup(group: Group | undefined): Promise<void> {
     const names = this.#currentNames();
     if (group === undefined || this.#preparedFor.get(group) === names) return;
-    for (const pattern of new Set([...group.members.values()].map((member) => member.topicPattern))) {
+    for (const pattern of new Set(
+      [...group.members.values()].map((member) => splitPattern(member.topicPattern).pattern),
+    )) {
       await this.prepare(pattern);
     }
     this.#preparedFor.set(group, names);

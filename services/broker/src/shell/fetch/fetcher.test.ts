@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Rights } from '@fleetmq/security';
 import { AnswerMemory, type TopicId } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime';
 import { HandClock } from '@fleetmq/shared/testing';
@@ -37,6 +38,7 @@ test('a batch for which there is no room when it was read is refused, and its me
     isCommittedOnly: false,
     acceptedCodecs: new Set([1, 2, 3]),
     holder: {},
+    rights: Rights.unrestricted,
   } as const;
   await assert.rejects(fetcher.readAll([ask], mebibyte, context), { code: 'LIMIT_EXCEEDED' });
   assert.equal(releases, 1);

@@ -6,8 +6,10 @@
  * Responses count against one memory budget for the whole broker until they are sent, so stalled readers cannot exhaust
  * its memory. A read that does not fit is refused before it starts.
  */
+
 import type { EndedTransaction, PartitionLog, ReadAnswer } from '@fleetmq/log';
 import type { ListenerName } from '@fleetmq/metadata';
+import type { Rights } from '@fleetmq/security';
 import {
   type AnswerMemory,
   assertSameTopic,
@@ -62,6 +64,8 @@ export interface ReadContext {
   readonly isCommittedOnly: boolean;
   /** The reader's connection: who does not take its answers leaves room to the others (see AnswerMemory). */
   readonly holder: object;
+  /** Checked on every pass, so that a read that is waiting gets nothing after its ACL is removed. */
+  readonly rights: Rights;
 }
 
 /** What was read. Its bytes are held until the reader of this releases them. */
@@ -182,6 +186,7 @@ export class Fetcher {
     mustFit: boolean,
   ): Promise<PartitionAnswer> {
     try {
+      context.rights.require('READ', 'topic', ask.target.topic);
       this.#options.assertServing();
       const replica = this.#options.partitions.leading(ask.target.topic, ask.target.partition, context.listener);
       assertSameTopic(ask.target.topic, ask.topicId, replica.topicId);

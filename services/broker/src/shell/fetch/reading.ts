@@ -2,7 +2,10 @@
  * Implements FetchBatch and Subscribe on top of the fetcher, and resolves where each partition of a call starts, from
  * its cursor or its start position.
  */
+
 import { type CursorEntry, decodeCursor, encodeCursor, type ListenerName, type MetadataImage } from '@fleetmq/metadata';
+import type { Rights } from '@fleetmq/security';
+import { rightsOf } from '@fleetmq/security/gate';
 import {
   assertSameTopic,
   type Checksum,
@@ -56,13 +59,14 @@ export interface ChargedAnswer {
 }
 
 interface StartOptions {
+  readonly rights: Rights;
   readonly isCommittedOnly: boolean;
   /** An offset outside of the log becomes that of its nearer end. */
   readonly movesIntoLog: boolean;
 }
 
 /** What reading needs to know of a call. */
-export type ReadingCall = Pick<RawContext, 'connection' | 'deadlineMs' | 'draining' | 'giveUp' | 'signal'>;
+export type ReadingCall = Pick<RawContext, 'connection' | 'deadlineMs' | 'draining' | 'giveUp' | 'signal' | 'values'>;
 
 export class Reading {
   readonly #options: ReadingOptions;
@@ -75,7 +79,8 @@ export class Reading {
   async fetchTopics(request: FetchBatchRequest, call: ReadingCall): Promise<ChargedAnswer> {
     const { fetcher, listener, checksum, bounds, holderOf } = this.#options;
     const failed: PartitionAnswer[] = [];
-    const targets = [...new Set(request.topics)].flatMap((topic) => this.#partitionsOf(topic, failed));
+    const rights = rightsOf(call);
+    const targets = [...new Set(request.topics)].flatMap((topic) => this.#partitionsOf(topic, rights, failed));
     if (targets.length > 0) assertPartitionCount(targets.length, bounds.partitionsMax);
     const known = this.#knownPlaces(request.cursor);
     const isCommittedOnly = readsCommitted(request.isolationLevel);
@@ -83,14 +88,15 @@ export class Reading {
       targets.map((target) => ({ target, start: request.start, topicId: '' })),
       known,
       // One place for many partitions, some of which may not reach so far.
-      { isCommittedOnly, movesIntoLog: true },
+      { rights, isCommittedOnly, movesIntoLog: true },
       failed,
     );
     const asks = starts.map(askOf);
     const want = boundFetch(request, call.deadlineMs, bounds);
     // Bad news is told at once.
     const waiting = failed.length > 0 ? { ...want, maxWaitMs: 0 } : want;
-    const context = { listener, isCommittedOnly, acceptedCodecs: request.acceptedCodecs, holder: holderOf(call) };
+    const { acceptedCodecs } = request;
+    const context = { listener, rights, isCommittedOnly, acceptedCodecs, holder: holderOf(call) };
     const pass = await fetcher.fetch(asks, waiting, context, [call.signal, call.draining]);
     const news = pass.answers.filter(({ error, batches }) => error !== undefined || batches.length > 0);
     for (const [index, { nextOffset, error }] of pass.answers.entries()) {
@@ -112,23 +118,27 @@ export class Reading {
     const failed: PartitionAnswer[] = [];
     const isCommittedOnly = readsCommitted(request.isolationLevel);
     const known = this.#knownPlaces(request.cursor);
-    const how = { isCommittedOnly, movesIntoLog: false };
+    const rights = rightsOf(call);
+    const how = { rights, isCommittedOnly, movesIntoLog: false };
     const starts = await this.#startsOf(request.partitions, known, how, failed);
     if (failed.length > 0) yield encodeFetchAnswer(failed, encodeCursor(starts.map(cursorEntry), checksum));
     const { maxBytes } = boundFetch({ maxBytes: request.maxBytes, minBytes: 1, maxWaitMs: 0 }, undefined, bounds);
     const { defaultMs, minMs, maxMs } = heartbeatBounds;
     const heartbeatMs = Math.min(maxMs, Math.max(minMs, request.heartbeatMs || defaultMs));
     const maxAgeMs = Math.min(maxAgeMaxMs, request.maxAgeMs || maxAgeMaxMs);
-    const context = { listener, isCommittedOnly, acceptedCodecs: request.acceptedCodecs, holder: holderOf(call) };
+    const { acceptedCodecs } = request;
+    const context = { listener, rights, isCommittedOnly, acceptedCodecs, holder: holderOf(call) };
     const signals = [call.signal, call.draining];
     const giveUp = (): void => call.giveUp?.(notTaken());
     const rest = { fetcher, readerAdmission, checksum, clock, signals, onSent, context, giveUp };
     yield* runSubscription({ ...rest, starts, maxBytes, heartbeatMs, maxAgeMs });
   }
 
-  #partitionsOf(topic: string, failed: PartitionAnswer[]): TopicPartitionName[] {
+  #partitionsOf(topic: string, rights: Rights, failed: PartitionAnswer[]): TopicPartitionName[] {
     try {
-      return this.#options.image.partitions(this.#topicIdOf(topic)).map(({ partition }) => ({ topic, partition }));
+      return this.#options.image
+        .partitions(this.#topicIdOf(topic, rights))
+        .map(({ partition }) => ({ topic, partition }));
     } catch (error) {
       if (!isDomainError(error)) throw error;
       failed.push(failedAnswer({ target: { topic, partition: 0 }, fetchOffset: 0 }, error));
@@ -136,7 +146,8 @@ export class Reading {
     }
   }
 
-  #topicIdOf(topic: string): TopicId {
+  #topicIdOf(topic: string, rights: Rights): TopicId {
+    rights.require('READ', 'topic', topic);
     this.#options.assertServing();
     return locateTopic(this.#options.image, topic).topicId;
   }
@@ -161,7 +172,7 @@ export class Reading {
       if (seen.has(key)) throw new DomainError('INVALID_REQUEST', `${target.topic}-${target.partition} is named twice`);
       seen.add(key);
       try {
-        const topicId = this.#topicIdOf(target.topic);
+        const topicId = this.#topicIdOf(target.topic, how.rights);
         assertSameTopic(target.topic, knownId, topicId);
         const place = known.get(placeOf({ topicId, partition: target.partition }));
         const nextOffset = place?.nextOffset ?? (await this.#offsetOf(target, start, how, check));

@@ -6,6 +6,7 @@
  * A response that is ready early waits in its partition's queue. A request that cannot be decoded ends the stream with
  * an error, whereas a refused request gets an ordinary response.
  */
+import type { Rights } from '@fleetmq/security';
 import { type BufferPool, DomainError, Ring } from '@fleetmq/shared';
 import { decodeProduce, encodeProduceAnswer } from '../../wire/produce.ts';
 import { Wakeup } from '../wakeup.ts';
@@ -18,6 +19,7 @@ export interface ProduceStreamOptions {
   readonly requestsMax: number;
   readonly bytesMax: number;
   readonly listener: AppendCommand['listener'];
+  readonly rights: Rights;
   /** Aborts when the caller is gone or the server stops to wait for it. */
   readonly signal: AbortSignal;
   /** Aborts when the server begins to close: what was taken is answered, then the stream ends with SHUTTING_DOWN. */
@@ -111,8 +113,8 @@ class ProduceWindow {
     lane.push(slot);
     this.#requests++;
     this.#bytes += slot.bytes;
-    const { producer, listener, buffers } = this.#options;
-    producer.appendRecords(ask, { callMs: undefined, listener }, (outcome) => {
+    const { producer, listener, rights, buffers } = this.#options;
+    producer.appendRecords(ask, { callMs: undefined, listener, rights }, (outcome) => {
       slot.answer = encodeProduceAnswer(outcome, ask.correlationId);
       this.#release(key, lane);
     });

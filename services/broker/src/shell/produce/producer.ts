@@ -10,6 +10,7 @@
 import type { AppendOutcome } from '@fleetmq/log';
 import type { ListenerName } from '@fleetmq/metadata';
 import { type BatchLimits, type EndOfTransaction, type ValidatedBatch, validateProduced } from '@fleetmq/record';
+import type { Rights } from '@fleetmq/security';
 import {
   type Checksum,
   type Clock,
@@ -65,6 +66,8 @@ export interface AppendCommand {
   readonly callMs: number | undefined;
   /** Which kind of addresses hints have. */
   readonly listener: ListenerName;
+  /** The caller's. Absent for the broker's own writes. */
+  readonly rights?: Rights;
   /** It comes from this broker itself, which may write to the cluster's own topics. Default false. */
   readonly isOwn?: boolean;
   /** Of a transactional producer; empty or absent: none. */
@@ -86,7 +89,11 @@ export class Producer {
   }
 
   /** Makes a batch of loose records and appends it. */
-  appendRecords(ask: ProduceParams, context: Pick<AppendCommand, 'callMs' | 'listener'>, tell: TellOutcome): void {
+  appendRecords(
+    ask: ProduceParams,
+    context: Pick<AppendCommand, 'callMs' | 'listener' | 'rights'>,
+    tell: TellOutcome,
+  ): void {
     const batchOf = (replica: Replica): Uint8Array => {
       const { maxMessageBytes } = replica.config;
       if (ask.records.bytes > maxMessageBytes) throw tooLarge(ask.records.bytes, maxMessageBytes);
@@ -117,6 +124,8 @@ export class Producer {
   #submit(ask: AppendCommand, batchOf: (replica: Replica) => Uint8Array, tell: TellOutcome, lease?: Lease): void {
     const { clock, verification } = this.#options;
     try {
+      ask.rights?.require('WRITE', 'topic', ask.target.topic);
+      if (ask.transactionalId) ask.rights?.require('WRITE', 'transactional_id', ask.transactionalId);
       const replica = this.#replicaOf(ask);
       const rule = this.#ruleOf(replica, leaderOf(replica), ask);
       const batch = this.#validate(replica, ask, batchOf(replica));

@@ -1,0 +1,213 @@
+/**
+ * Makes a node's access decisions: who is calling, and whether the rule of the method lets them. `protect.ts` applies
+ * them to a listener's routes. Identities come from the connection and from the `Credentials` port, and time from the
+ * clock and timer ports, so the gate also runs without TLS on virtual time.
+ *
+ * Client listeners never read the forwarding headers, and internal listeners never accept a token.
+ */
+import {
+  type Access,
+  AuditLog,
+  type AuditSource,
+  Authorizer,
+  type Caller,
+  canonicalHost,
+  decodeSubject,
+  Quotas,
+  Rights,
+  type SecurityMetadata,
+  type Subject,
+} from '@fleetmq/security';
+import { type Clock, DomainError, isDomainError, type Logger, type Timers } from '@fleetmq/shared';
+import type { GateCall, MetricsRegistry, PeerConnection } from '@fleetmq/shared/runtime';
+import { type Admission, aclVersionHeader, admissionKey, callerHeader, userOf } from './admission.ts';
+import type { Rule } from './rule.ts';
+import { ruleOf } from './rule-table.ts';
+
+export interface AccessGateOptions {
+  readonly mode: 'open' | 'secured';
+  readonly metadata: () => SecurityMetadata;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+/** Authenticates the callers on a client listener. */
+export interface Credentials {
+  /** Throws UNAUTHENTICATED. */
+  authenticate(call: Pick<GateCall, 'header' | 'connection'>): Caller | Promise<Caller>;
+  /** False once the caller's credentials have expired or been revoked. */
+  isValid(caller: Caller): boolean;
+}
+
+const forwardedSubjectsMax = 2_000;
+/** Longer than any valid name. */
+const shownNameLengthMax = 260;
+
+export class AccessGate implements Disposable {
+  readonly options: AccessGateOptions;
+  readonly authorizer: Authorizer;
+  readonly quotas: Quotas;
+  readonly audit: AuditLog;
+  readonly counts = { authenticationFailures: 0, denials: 0, throttledMs: 0 };
+  readonly #forwardedSubjects = new Map<string, Subject>();
+  readonly #listeners = new Set<() => void>();
+  #revision = 0;
+
+  constructor(options: AccessGateOptions) {
+    this.options = options;
+    this.authorizer = new Authorizer(options.metadata);
+    this.quotas = new Quotas(() => options.metadata().security, options.clock);
+    this.audit = new AuditLog(options.logger, options.timers);
+  }
+
+  /** Admits a call on a client listener by its headers. Throws UNAUTHENTICATED or UNAUTHORIZED. */
+  admitClient(call: GateCall, credentials: Credentials): void | Promise<void> {
+    const rule = ruleOf(call.method);
+    if (rule.clients === 'anyone') return;
+    if (this.options.metadata().version === 0) throw notCurrent('this node has just started and has no metadata yet');
+    const admit = (caller: Caller): void => {
+      const source = sourceOf(call, caller);
+      if (rule.clients === undefined) throw this.#refuse(source, `may not call ${source.rpc} on this listener`);
+      this.#admit(call, rule, { caller, source, rights: this.rightsFor(caller, source) });
+    };
+    const fail = (error: unknown): never => {
+      if (isDomainError(error) && error.code === 'UNAUTHENTICATED') this.counts.authenticationFailures++;
+      throw error;
+    };
+    let caller: Caller | Promise<Caller>;
+    try {
+      caller = credentials.authenticate(call);
+    } catch (error) {
+      return fail(error);
+    }
+    return caller instanceof Promise ? caller.then(admit, fail) : admit(caller);
+  }
+
+  /** Admits a call on an internal listener: from a node itself, or from a client behind a gateway. Throws UNAUTHORIZED. */
+  admitNode(call: GateCall): void {
+    const rule = ruleOf(call.method);
+    if (rule.clients === 'anyone') return;
+    const forwarded = this.mayForward(call.connection, rule) ? call.header(callerHeader) : undefined;
+    if (forwarded !== undefined) {
+      const subject = this.#forwardedSubject(forwarded);
+      const source = { ...sourceOf(call, subject), via: call.connection.address };
+      const aclVersion = Number(call.header(aclVersionHeader) ?? 0);
+      this.#admit(call, rule, { source, rights: this.rightsFor(subject, source, aclVersion) });
+      return;
+    }
+    const source = { principal: peerName(call.connection), host: hostOf(call.connection), rpc: call.method.name };
+    if (!this.mayCall(call.connection, rule)) throw this.#refuse(source, `may not call ${source.rpc} on this listener`);
+    this.#admit(call, rule, { source, rights: Rights.unrestricted });
+  }
+
+  mayCall({ node }: PeerConnection, rule: Rule): boolean {
+    return node !== undefined && rule.nodes?.includes(node.role) === true;
+  }
+
+  mayForward({ node }: PeerConnection, rule: Rule): boolean {
+    if (rule.clients === undefined) return false;
+    return node?.role === 'gateway' || (node?.role === 'broker' && rule.isForwardedByBrokers === true);
+  }
+
+  /** Checks the resources and the sender that a decoded request names. Throws UNAUTHORIZED. */
+  checkRequest({ method, connection }: GateCall, { rights, source }: Admission, request: unknown): void {
+    const rule = ruleOf(method);
+    for (const [operation, resourceType, names] of rule.needs ?? []) {
+      for (const name of [names?.(request, userOf(source)) ?? []].flat()) rights.require(operation, resourceType, name);
+    }
+    const claimedId = rule.sender?.(request);
+    const certifiedId = connection.node?.id;
+    if (claimedId !== undefined && certifiedId !== undefined && claimedId !== certifiedId) {
+      throw this.#refuse(source, `may not call ${method.name} as node ${claimedId}`);
+    }
+  }
+
+  /** `aclVersion` is that of the node that forwarded the subject. */
+  rightsFor(subject: Subject, source: AuditSource, aclVersion = 0): Rights {
+    const { authorizer } = this;
+    const deny = (access: Access): DomainError => {
+      // The ACLs that have not arrived here yet may allow it, so the gateway should retry.
+      if (this.options.metadata().version < aclVersion)
+        return notCurrent('this node does not have the latest ACLs yet');
+      const { operation, resourceType } = access;
+      const resourceName = access.resourceName.slice(0, shownNameLengthMax);
+      const resource = resourceType === 'cluster' ? 'the cluster' : `${resourceType} ${JSON.stringify(resourceName)}`;
+      const hint = authorizer.isInScope(subject, access) ? '' : ": it is outside the token's scope";
+      return this.#refuse(source, `may not ${operation} ${resource}${hint}`, { operation, resourceType, resourceName });
+    };
+    return new Rights({ subject, authorizer, deny });
+  }
+
+  /** Calls `listener` whenever rights may have changed: after any change of an ACL, a user or a session. Returns its removal. */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** The node calls this after each change of its metadata. */
+  metadataChanged(): void {
+    const { revision } = this.options.metadata().security;
+    if (revision === this.#revision) return;
+    this.#revision = revision;
+    for (const listener of this.#listeners) listener();
+  }
+
+  addMetrics(registry: MetricsRegistry): void {
+    const add = (name: string, help: string, read: () => number): void =>
+      registry.observedCounter({ name, help }, read);
+    const { counts } = this;
+    add(
+      'fleetmq_authentication_failures',
+      'Failed logins and calls without valid credentials.',
+      () => counts.authenticationFailures,
+    );
+    add('fleetmq_authorization_denials', 'Accesses denied to clients and nodes.', () => counts.denials);
+    add('fleetmq_throttled_seconds', 'Total delay imposed by quotas.', () => counts.throttledMs / 1_000);
+  }
+
+  [Symbol.dispose](): void {
+    this.audit[Symbol.dispose]();
+  }
+
+  #admit(call: GateCall, rule: Rule, admission: Admission): void {
+    for (const [operation, resourceType, names] of rule.needs ?? []) {
+      if (names === undefined) admission.rights.require(operation, resourceType, '*');
+    }
+    call.values.set(admissionKey, admission);
+  }
+
+  #refuse(source: AuditSource, what: string, access?: Access): DomainError {
+    const reason = `${source.principal} ${what}`;
+    this.counts.denials++;
+    this.audit.refusal({ ...source, ...access, reason }, 'access denied');
+    return new DomainError('UNAUTHORIZED', reason);
+  }
+
+  #forwardedSubject(text: string): Subject {
+    const known = this.#forwardedSubjects.get(text);
+    if (known !== undefined) return known;
+    if (this.#forwardedSubjects.size === forwardedSubjectsMax) this.#forwardedSubjects.clear();
+    const subject = decodeSubject(text);
+    this.#forwardedSubjects.set(text, subject);
+    return subject;
+  }
+}
+
+function sourceOf({ method }: GateCall, { principal, host }: Subject): AuditSource {
+  return { principal, host, rpc: method.name };
+}
+
+/** Such as `Node:broker/2`. No ACL can name a node. */
+function peerName({ node, commonName }: PeerConnection): string {
+  if (node === undefined) return commonName === undefined ? 'User:ANONYMOUS' : `User:CN=${commonName}`;
+  return node.id === undefined ? `Node:${node.role}` : `Node:${node.role}/${node.id}`;
+}
+
+function hostOf({ address }: PeerConnection): string {
+  return canonicalHost(address.replace(/:\d+$/, '')) ?? address;
+}
+
+function notCurrent(reason: string): DomainError {
+  return new DomainError('NOT_AVAILABLE', `${reason}: try again`, { retryAfterMs: 20 });
+}

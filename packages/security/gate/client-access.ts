@@ -1,0 +1,38 @@
+/** Joins the gate and the logins of a gateway or broker, which need each other. */
+import type { MetadataWatch } from '@fleetmq/metadata/link';
+import { createLogins, type LoginDeps, type Logins } from '@fleetmq/security/login';
+import { connectionKey } from '@fleetmq/shared/runtime';
+import { AccessGate } from './access-gate.ts';
+import { callerOf } from './admission.ts';
+
+export interface ClientAccessDeps extends Omit<LoginDeps, 'connectionOf' | 'callerOf' | 'authorize' | 'onFailedLogin'> {
+  readonly watch: LoginDeps['watch'] & Pick<MetadataWatch, 'onChange'>;
+}
+
+export interface ClientAccess {
+  /** To be disposed of with the node. */
+  readonly gate: AccessGate;
+  readonly logins: Logins;
+}
+
+/** Throws INVALID_CONFIG for invalid OIDC settings. */
+export function createClientAccess(deps: ClientAccessDeps): ClientAccess {
+  const { settings, watch, clock, timers, logger } = deps;
+  const gate = new AccessGate({ mode: settings.mode, metadata: () => watch.image, clock, timers, logger });
+  watch.onChange(() => gate.metadataChanged());
+  const logins = createLogins({
+    ...deps,
+    logger: gate.audit.limit(logger),
+    connectionOf: ({ values }) => values.get(connectionKey),
+    callerOf,
+    authorize(caller, { operation, resourceType, resourceName }) {
+      const source = { principal: caller.principal, host: caller.host, rpc: 'CreateToken' };
+      gate.rightsFor(caller, source).require(operation, resourceType, resourceName);
+    },
+    onFailedLogin(method) {
+      // The gate counts the other methods, whose credentials come with each call.
+      if (method === 'PLAIN' || method === 'SCRAM-SHA-256') gate.counts.authenticationFailures++;
+    },
+  });
+  return { gate, logins };
+}

@@ -1,0 +1,159 @@
+/**
+ * Puts a listener's routes behind the gate. The listener admits each call by its headers, before it reads the request.
+ * The wrapped handlers check what the request names, and admit the call themselves if no listener has.
+ * In open mode, only quotas apply.
+ */
+import { type DescMethod, type JsonObject, type Message, ScalarType, toJson } from '@bufbuild/protobuf';
+import { isDomainError } from '@fleetmq/shared';
+import type { Gate, GateCall, ServiceRoutes } from '@fleetmq/shared/runtime';
+import type { AccessGate, Credentials } from './access-gate.ts';
+import { type Admission, admissionKey } from './admission.ts';
+import {
+  type Context,
+  decoded,
+  gateCallOf,
+  type Handler,
+  streamsRequests,
+  streamsResponses,
+  wrapHandlers,
+} from './handlers.ts';
+import { ruleOf } from './rule-table.ts';
+import { StreamGuard } from './stream-guard.ts';
+import { throttled } from './throttle.ts';
+
+interface Listener {
+  readonly gate: AccessGate;
+  readonly admit: Gate;
+  /** Undefined on an internal listener. */
+  readonly credentials: Credentials | undefined;
+}
+
+export function protectClientRoutes(
+  gate: AccessGate,
+  credentials: Credentials,
+  routes: readonly ServiceRoutes[],
+): readonly ServiceRoutes[] {
+  const metered = routes.map((each) => wrapHandlers(each, (method, handler) => throttled(gate, method, handler)));
+  return protect({ gate, credentials, admit: (call) => gate.admitClient(call, credentials) }, metered);
+}
+
+export function protectInternalRoutes(gate: AccessGate, routes: readonly ServiceRoutes[]): readonly ServiceRoutes[] {
+  return protect({ gate, credentials: undefined, admit: (call) => gate.admitNode(call) }, routes);
+}
+
+function protect(listener: Listener, routes: readonly ServiceRoutes[]): readonly ServiceRoutes[] {
+  if (listener.gate.options.mode === 'open') return routes;
+  return routes.map((each) => ({
+    ...wrapHandlers(each, (method, handler) => guarded(listener, method, handler)),
+    gate: listener.admit,
+  }));
+}
+
+function guarded(listener: Listener, method: DescMethod, handler: Handler): Handler {
+  if (ruleOf(method).clients === 'anyone') return handler;
+  if (streamsResponses(method)) {
+    return async function* (input, context) {
+      using call = new GuardedCall(listener, await admitted(listener, method, context), context);
+      try {
+        yield* call.start(handler, input) as AsyncIterable<unknown>;
+      } catch (error) {
+        call.fail(error);
+      }
+      call.succeed();
+    };
+  }
+  return async (input, context) => {
+    using call = new GuardedCall(listener, await admitted(listener, method, context), context);
+    try {
+      const response = await call.start(handler, input);
+      call.succeed();
+      return response;
+    } catch (error) {
+      return call.fail(error);
+    }
+  };
+}
+
+async function admitted({ admit }: Listener, method: DescMethod, context: Context): Promise<GateCall> {
+  const call = gateCallOf(method, context);
+  if (call.values.get(admissionKey) === undefined) await admit(call);
+  return call;
+}
+
+/** After these errors, a change may have been made all the same. */
+const inconclusiveCodes: ReadonlySet<string> = new Set(['TIMEOUT', 'CANCELLED', 'SHUTTING_DOWN']);
+
+class GuardedCall implements Disposable {
+  readonly #gate: AccessGate;
+  readonly #call: GateCall;
+  readonly #context: Context;
+  readonly #admission: Admission;
+  readonly #isAudited: boolean;
+  readonly #guard: StreamGuard | undefined;
+  /** The request of an audited call, until it is known to have changed nothing. */
+  #change: Message | undefined;
+  #outcome: 'done' | 'unknown' = 'unknown';
+
+  constructor({ gate, credentials }: Listener, call: GateCall, context: Context) {
+    this.#gate = gate;
+    this.#call = call;
+    this.#context = context;
+    this.#admission = call.values.get(admissionKey) as Admission;
+    // A gateway only forwards a change, and the controller that makes it writes the line.
+    this.#isAudited = ruleOf(call.method).isAudited === true && credentials === undefined;
+    if (call.method.methodKind !== 'unary' && this.#admission.rights.restriction !== undefined) {
+      this.#guard = new StreamGuard(gate, this.#admission, credentials, context);
+    }
+  }
+
+  start(handler: Handler, input: unknown): unknown {
+    const context = this.#guard?.context ?? this.#context;
+    if (!streamsRequests(this.#call.method)) return handler(this.#checked(input), context);
+    this.#guard?.throwIfEnded();
+    return handler(this.#eachChecked(input as AsyncIterable<unknown>), context);
+  }
+
+  succeed(): void {
+    if (streamsResponses(this.#call.method)) this.#guard?.throwIfEnded();
+    this.#outcome = 'done';
+  }
+
+  fail(error: unknown): never {
+    if (isDomainError(error) && !error.outcomeUnknown && !inconclusiveCodes.has(error.code)) this.#change = undefined;
+    this.#guard?.throwIfEnded();
+    throw error;
+  }
+
+  [Symbol.dispose](): void {
+    this.#guard?.[Symbol.dispose]();
+    if (this.#change === undefined) return;
+    const request = withoutSecrets(this.#call.method, this.#change);
+    if (request['validate_only'] !== true)
+      this.#gate.audit.change({ ...this.#admission.source, request, outcome: this.#outcome });
+  }
+
+  /** Produce and fetch requests are not decoded here: their handlers check each topic. */
+  #checked(input: unknown): unknown {
+    this.#guard?.throwIfEnded();
+    const { method } = this.#call;
+    const { needs, sender } = ruleOf(method);
+    if (needs === undefined && sender === undefined && !this.#isAudited) return input;
+    const request = decoded(method, input);
+    this.#gate.checkRequest(this.#call, this.#admission, request);
+    if (this.#isAudited) this.#change = request as Message;
+    return input;
+  }
+
+  async *#eachChecked(requests: AsyncIterable<unknown>): AsyncGenerator<unknown> {
+    for await (const request of requests) yield this.#checked(request);
+  }
+}
+
+/** Salts and keys are the only bytes in audited requests. */
+function withoutSecrets({ input }: DescMethod, request: Message): JsonObject {
+  const json = toJson(input, request, { useProtoFieldName: true }) as JsonObject;
+  for (const { name, scalar } of input.fields) {
+    if (scalar === ScalarType.BYTES || name === 'version') delete json[name];
+  }
+  return json;
+}

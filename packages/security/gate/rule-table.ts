@@ -1,0 +1,256 @@
+/**
+ * The rule of every RPC. Operations follow Kafka's table of operations and resources wherever Kafka has an equivalent
+ * call. A test keeps docs/reference/permissions.md equal to this table.
+ */
+import type { DescMethod } from '@bufbuild/protobuf';
+import { HealthService } from '@fleetmq/gen/broker/health';
+import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
+import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
+import { TransactionService } from '@fleetmq/gen/broker/transaction';
+import { AuthService } from '@fleetmq/gen/client/auth';
+import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { MetadataService } from '@fleetmq/gen/client/metadata';
+import { ProducerService } from '@fleetmq/gen/client/producer';
+import { AdminService } from '@fleetmq/gen/controller/admin';
+import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
+import { ControllerRaftService, type RaftEnvelope } from '@fleetmq/gen/controller/raft';
+import { Health } from '@fleetmq/gen/grpc/health/v1/health';
+import { ServerReflection } from '@fleetmq/gen/grpc/reflection/v1/reflection';
+import { ServerReflection as AlphaReflection } from '@fleetmq/gen/grpc/reflection/v1alpha/reflection';
+import { StreamingService } from '@fleetmq/gen/streaming/stream';
+import type { AclOperation } from '@fleetmq/metadata';
+import { type Need, type Permission, type Rule, rulesOf } from './rule.ts';
+
+const allNodes = ['controller', 'broker', 'gateway'] as const;
+const describeTopics: readonly Permission[] = [['DESCRIBE', 'topic']];
+const readTopics: readonly Permission[] = [['READ', 'topic']];
+
+const anyone: Rule = { clients: 'anyone' };
+const authenticated: Rule = { clients: 'authenticated' };
+const needs = <Request>(...all: Need<Request>[]): Rule<Request> => ({ ...authenticated, needs: all });
+
+/** An empty name means that the request does not use such a resource. */
+const ifSet = (name: string): string[] => (name === '' ? [] : [name]);
+const onGroup = (operation: AclOperation) => needs<{ groupId: string }>([operation, 'group', (r) => r.groupId]);
+const onTransaction = (operation: AclOperation) =>
+  needs<{ transactionalId: string }>([operation, 'transactional_id', (r) => r.transactionalId]);
+
+const produce: Rule = {
+  ...authenticated,
+  each: [
+    ['WRITE', 'topic'],
+    ['WRITE', 'transactional_id'],
+  ],
+  traffic: 'produce',
+};
+/** A gateway may also read on its own behalf, because it checks its callers' access to topics itself. */
+const fetch: Rule = { ...authenticated, each: readTopics, nodes: ['gateway'], traffic: 'consume' };
+const metadata: Rule = { ...authenticated, nodes: allNodes };
+
+const clientRules = [
+  ...rulesOf(AuthService, {
+    authenticate: anyone,
+    listLoginMethods: anyone,
+    logout: authenticated,
+    whoAmI: authenticated,
+    createToken: needs(['CREATE', 'token', (_, user) => user]),
+  }),
+  ...rulesOf(ProducerService, {
+    produce,
+    produceBatch: produce,
+    produceStream: produce,
+    initTransaction: needs(['WRITE', 'transactional_id', (r) => ifSet(r.transactionalId)]),
+    commitTransaction: onTransaction('WRITE'),
+    abortTransaction: onTransaction('WRITE'),
+    forceAbortTransaction: onTransaction('WRITE'),
+    describeTransaction: { ...onTransaction('DESCRIBE'), filters: [...describeTopics, ['DESCRIBE', 'group']] },
+    listTransactions: { ...authenticated, filters: [['DESCRIBE', 'transactional_id']] },
+  }),
+  ...rulesOf(ConsumerService, {
+    fetch,
+    fetchBatch: fetch,
+    subscribe: { ...fetch, needs: [['READ', 'group', (r) => ifSet(r.groupId)]] },
+    listOffsets: { ...authenticated, each: describeTopics, nodes: ['broker', 'gateway'] },
+    deleteRecords: { ...authenticated, each: [['DELETE', 'topic']] },
+    joinGroup: {
+      ...authenticated,
+      needs: [
+        ['READ', 'group', (r) => r.groupId],
+        ['READ', 'topic', (r) => r.topics],
+      ],
+      filters: readTopics,
+    },
+    groupHeartbeat: needs(['READ', 'group', (r) => r.groupId], ['READ', 'topic', (r) => r.topics]),
+    leaveGroup: onGroup('READ'),
+    commitOffsets: {
+      ...authenticated,
+      needs: [
+        ['READ', 'group', (r) => r.groupId],
+        ['WRITE', 'transactional_id', (r) => ifSet(r.transactionalId)],
+      ],
+      each: readTopics,
+    },
+    resetOffsets: { ...onGroup('READ'), each: readTopics, filters: describeTopics },
+    fetchOffsets: { ...onGroup('DESCRIBE'), each: describeTopics, filters: describeTopics },
+    describeGroup: { ...onGroup('DESCRIBE'), filters: describeTopics },
+    deleteGroup: onGroup('DELETE'),
+    listGroups: {
+      ...authenticated,
+      filters: [['DESCRIBE', 'group'], ...describeTopics],
+      nodes: ['broker'],
+      isForwardedByBrokers: true,
+    },
+  }),
+  ...rulesOf(MetadataService, {
+    getTopicMetadata: { ...metadata, each: describeTopics, filters: describeTopics },
+    getPartitionLeader: { ...metadata, each: describeTopics },
+    listTopics: { ...metadata, filters: describeTopics },
+    getBrokerList: metadata,
+    getClusterMetadata: metadata,
+  }),
+  ...rulesOf(StreamingService, {
+    interactiveQuery: {
+      ...authenticated,
+      needs: [['READ', 'topic', ({ action }) => (action.case === 'start' ? action.value.topics : [])]],
+      traffic: 'consume',
+    },
+    openQuery: { ...authenticated, needs: [['READ', 'topic', (r) => r.query?.topics ?? []]], traffic: 'consume' },
+    // These name only a query, so their handlers must check that the same principal opened it.
+    updateQuery: authenticated,
+    closeQuery: authenticated,
+    subscribe: {
+      ...authenticated,
+      needs: [
+        ['READ', 'topic', (r) => r.topics],
+        ['DESCRIBE', 'cluster', (r) => (r.clusterEvents.length > 0 ? '*' : [])],
+      ],
+      traffic: 'consume',
+    },
+    bulkLoad: {
+      ...authenticated,
+      needs: [['WRITE', 'topic', ({ part }) => (part.case === 'header' ? part.value.topic : [])]],
+      traffic: 'produce',
+    },
+    loadChunk: { ...authenticated, needs: [['WRITE', 'topic', (r) => r.header?.topic ?? '']], traffic: 'produce' },
+  }),
+];
+
+/** A controller's certificate allows every admin call, which is the way back in for a locked-out operator. */
+function admin<Request>(need: Need<Request>): Rule<Request> {
+  return { ...needs(need), nodes: ['controller'], isAudited: need[0] !== 'DESCRIBE' };
+}
+const onTopic = (operation: AclOperation) => admin<{ name: string }>([operation, 'topic', (r) => r.name]);
+const onUser = (operation: AclOperation) => admin<{ name: string }>([operation, 'user', (r) => r.name]);
+const describeCluster = admin(['DESCRIBE', 'cluster']);
+const alterCluster = admin(['ALTER', 'cluster']);
+
+const adminRules = rulesOf(AdminService, {
+  // Brokers create the internal topics, and start reassignments for MigratePartition.
+  createTopic: { ...onTopic('CREATE'), nodes: ['controller', 'broker'] },
+  startReassignment: { ...alterCluster, nodes: ['controller', 'broker'] },
+  deleteTopic: onTopic('DELETE'),
+  describeTopic: onTopic('DESCRIBE'),
+  alterTopicConfig: onTopic('ALTER'),
+  addPartitions: onTopic('ALTER'),
+  upsertScramUser: onUser('ALTER'),
+  deleteScramUser: onUser('DELETE'),
+  describeCluster,
+  describeClusterConfig: describeCluster,
+  listReassignments: describeCluster,
+  listScramUsers: describeCluster,
+  listAcls: describeCluster,
+  evaluateAcl: describeCluster,
+  listQuotas: describeCluster,
+  listControllers: describeCluster,
+  listFeatures: describeCluster,
+  alterClusterConfig: alterCluster,
+  drainBroker: alterCluster,
+  unregisterBroker: alterCluster,
+  createAcls: alterCluster,
+  deleteAcls: alterCluster,
+  setQuotas: alterCluster,
+  addController: alterCluster,
+  removeController: alterCluster,
+  transferController: alterCluster,
+  replaceController: alterCluster,
+  cancelReassignment: alterCluster,
+  updateFeatures: alterCluster,
+  electLeaders: alterCluster,
+});
+
+const anyNode: Rule = { nodes: allNodes };
+const brokers: Rule = { nodes: ['broker'] };
+const controllers: Rule = { nodes: ['controller'] };
+const controllersAndBrokers: Rule = { nodes: ['controller', 'broker'] };
+const controllerChange: Rule = { ...controllers, isAudited: true };
+const fromBroker: Rule<{ brokerId: number }> = { ...brokers, sender: (r) => r.brokerId };
+const fromLeader: Rule<{ leaderId: number }> = { ...brokers, sender: (r) => r.leaderId };
+const raft: Rule<{ envelope?: RaftEnvelope | undefined }> = { ...controllers, sender: (r) => r.envelope?.senderId };
+
+const nodeRules = [
+  ...rulesOf(ControllerRaftService, {
+    requestVote: raft,
+    preVote: raft,
+    appendEntries: raft,
+    timeoutNow: raft,
+    readIndex: raft,
+    installSnapshot: {
+      ...controllers,
+      sender: ({ part }) => (part.case === 'header' ? part.value.envelope?.senderId : undefined),
+    },
+    getConfiguration: controllers,
+    addPeer: controllerChange,
+    removePeer: controllerChange,
+    transferControllerLeadership: controllerChange,
+  }),
+  ...rulesOf(ControllerBrokerService, {
+    registerBroker: fromBroker,
+    unregisterBroker: fromBroker,
+    heartbeatBroker: fromBroker,
+    allocateProducerIds: fromBroker,
+    // The metadata includes credentials and token keys, which no client may ever receive.
+    watchMetadata: anyNode,
+    getClusterConfig: anyNode,
+    revokeSession: { nodes: ['broker', 'gateway'] },
+    createPartitions: controllerChange,
+    deletePartitions: controllerChange,
+    reassignPartitions: controllerChange,
+    updateClusterConfig: controllerChange,
+  }),
+  ...rulesOf(BrokerReplicationService, {
+    replicateData: fromLeader,
+    replicateStream: fromLeader,
+    sendHeartbeat: fromBroker,
+    updateISR: fromBroker,
+    getLeaderEpoch: brokers,
+    getISR: controllersAndBrokers,
+    transferLeadership: controllersAndBrokers,
+  }),
+  ...rulesOf(PartitionManagementService, {
+    assignPartition: controllers,
+    removePartition: controllers,
+    updatePartitionConfig: controllers,
+    migratePartition: controllers,
+    getPartitionState: controllersAndBrokers,
+  }),
+  ...rulesOf(TransactionService, { enlistInTransaction: brokers, endTransaction: brokers }),
+  ...rulesOf(HealthService, { getHealth: anyNode, getMetrics: anyNode }),
+];
+
+const standardRules = [
+  ...rulesOf(Health, { check: anyone, watch: anyone, list: anyone }),
+  ...rulesOf(ServerReflection, { serverReflectionInfo: metadata }),
+  ...rulesOf(AlphaReflection, { serverReflectionInfo: metadata }),
+];
+
+export const rules: ReadonlyMap<DescMethod, Rule> = new Map([
+  ...clientRules,
+  ...adminRules,
+  ...nodeRules,
+  ...standardRules,
+]);
+
+/** Nobody may call a method of a service that is missing from the table. */
+export function ruleOf(method: DescMethod): Rule {
+  return rules.get(method) ?? {};
+}

@@ -1,0 +1,41 @@
+/** The form of a rule, which says who may call one RPC and with which permissions. The rules are in rule-table.ts. */
+import type { DescMethod, DescService, MessageShape } from '@bufbuild/protobuf';
+import type { AclOperation, ResourceType } from '@fleetmq/metadata';
+import type { NodeIdentity } from '@fleetmq/shared/runtime';
+
+export type Permission = readonly [AclOperation, ResourceType];
+
+/** A permission, and the names of the resources that a request needs it for. The cluster has no name. */
+export type Need<Request> = readonly [
+  ...Permission,
+  names?: (request: Request, user: string) => string | readonly string[],
+];
+
+export interface Rule<Request = unknown> {
+  /** Which clients may call, directly or through a gateway. Absent: none. */
+  readonly clients?: 'anyone' | 'authenticated';
+  /** The gate checks these before the handler runs. A denial fails the whole call. */
+  readonly needs?: readonly Need<Request>[];
+  /** The handler checks these for each topic or partition in the request. A denial fails only that entry. */
+  readonly each?: readonly Permission[];
+  /** The handler leaves out resources that the request does not name, unless the caller has these. */
+  readonly filters?: readonly Permission[];
+  /** The nodes that may call an internal listener on their own behalf. ACLs do not apply to them. */
+  readonly nodes?: readonly NodeIdentity['role'][];
+  /** The node ID that a request claims as its sender's, which must match the certificate. */
+  readonly sender?: (request: Request) => number | undefined;
+  /** Brokers may forward a caller as gateways do. Only for calls that they may also make on their own behalf. */
+  readonly isForwardedByBrokers?: boolean;
+  /** The byte quota that the call counts against. */
+  readonly traffic?: 'produce' | 'consume';
+  /** The controller writes the request to the audit log. */
+  readonly isAudited?: boolean;
+}
+
+/** Pairs each method of a service with its rule. This does not compile if a method has none. */
+export function rulesOf<Service extends DescService>(
+  service: Service,
+  rules: { readonly [Name in keyof Service['method']]: Rule<MessageShape<Service['method'][Name]['input']>> },
+): [DescMethod, Rule][] {
+  return service.methods.map((method) => [method, rules[method.localName] as Rule]);
+}

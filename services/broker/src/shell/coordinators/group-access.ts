@@ -1,0 +1,57 @@
+/** Applies a caller's rights on topics and groups to the calls of the group coordinator, which knows nothing of ACLs. */
+import type { GroupCoordinator, GroupDescription, GroupPage, GroupSummary, OffsetAnswer } from '@fleetmq/coordinator';
+import type { AclOperation } from '@fleetmq/metadata';
+import type { Rights } from '@fleetmq/security';
+import { DomainError, type TopicPartitionName } from '@fleetmq/shared';
+
+/**
+ * Runs `serve` for the entries whose topics allow the operation, and merges its results with the denials in request
+ * order. It is not run if every entry is denied, because an empty list would mean all partitions.
+ */
+export function perAllowedTopic<Entry extends TopicPartitionName>(
+  rights: Rights,
+  operation: AclOperation,
+  entries: readonly Entry[],
+  serve: (allowed: readonly Entry[]) => Promise<OffsetAnswer[]>,
+): Promise<OffsetAnswer[]> {
+  const denials = entries.map(({ topic }) => rights.denial(operation, 'topic', topic));
+  const allowed = entries.filter((_, index) => denials[index] === undefined);
+  if (allowed.length === entries.length) return serve(entries);
+  return (allowed.length === 0 ? Promise.resolve([]) : serve(allowed)).then((served) => {
+    const results = served.values();
+    return entries.map(({ topic, partition }, index) => {
+      const error = denials[index];
+      return error === undefined ? (results.next().value as OffsetAnswer) : { target: { topic, partition }, error };
+    });
+  });
+}
+
+/**
+ * Makes a member join again if it holds a topic that it may no longer read. Joining either fails with the denial, or
+ * matches the member's pattern against its new rights.
+ */
+export function assertReadable(rights: Rights, assignment: readonly TopicPartitionName[]): void {
+  if (assignment.every(({ topic }) => rights.allows('READ', 'topic', topic))) return;
+  throw new DomainError('STALE_EPOCH', "the member's permissions have changed: join again", { retriable: false });
+}
+
+export function visibleOffsets(rights: Rights, offsets: readonly OffsetAnswer[]): OffsetAnswer[] {
+  return offsets.filter(({ target }) => rights.allows('DESCRIBE', 'topic', target.topic));
+}
+
+export function visibleGroup(rights: Rights, group: GroupDescription): GroupDescription {
+  const members = group.members.map((member) => {
+    return {
+      ...member,
+      assignment: member.assignment.filter(({ topic }) => rights.allows('DESCRIBE', 'topic', topic)),
+    };
+  });
+  return { ...group, members, offsets: visibleOffsets(rights, group.offsets) };
+}
+
+/** Filters before paging, so that a page is short only at the end of the list. */
+export function visibleGroups(rights: Rights, coordinator: GroupCoordinator, page: GroupPage): GroupSummary[] {
+  if (rights.restriction === undefined) return coordinator.list(page);
+  const all = coordinator.list({ ...page, size: Number.POSITIVE_INFINITY });
+  return all.filter(({ groupId }) => rights.allows('DESCRIBE', 'group', groupId)).slice(0, page.size);
+}
