@@ -85,3 +85,21 @@ export function goClient(): Program {
   });
   return { command: join(folder, 'foreign'), args: ['exercise'], env: {} };
 }
+
+/** A SCRAM login with scramp, in its own virtual environment. */
+export function pythonScramClient(): Program {
+  const folder = prepared('scramp-1.5.0', (target) => {
+    run('python3', ['-m', 'venv', 'venv'], target);
+    run('venv/bin/pip', ['-q', 'install', 'scramp==1.5.0'], target);
+  });
+  return { command: join(folder, 'venv/bin/python'), args: [join(here, 'scram_login.py')], env: {} };
+}
+
+/** A SCRAM login with xdg-go/scram. */
+export function goScramClient(): Program {
+  const folder = prepared('go-scram-1.2.0', (target) => {
+    cpSync(join(here, 'go-scram'), target, { recursive: true });
+    run('go', ['build', '-o', 'login', '.'], target, { GOFLAGS: '-buildvcs=false' });
+  });
+  return { command: join(folder, 'login'), args: [], env: {} };
+}

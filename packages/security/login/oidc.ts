@@ -4,7 +4,7 @@
  */
 
 import { checkPrincipal } from '@fleetmq/security';
-import { DomainError, isDomainError } from '@fleetmq/shared';
+import { assert, isDomainError } from '@fleetmq/shared';
 import type { JWTPayload } from 'jose';
 import { decodeJwt } from 'jose/jwt/decode';
 import { jwtVerify } from 'jose/jwt/verify';
@@ -38,9 +38,7 @@ export class OidcVerifier {
 
   constructor(issuer: string, deps: LoginDeps) {
     const { audience } = deps.settings.oidc;
-    if (audience === undefined) {
-      throw new DomainError('INVALID_CONFIG', 'security.oidc.audience is required with security.oidc.issuer');
-    }
+    assert(audience !== undefined, 'the OIDC settings have an issuer but no audience');
     this.#issuer = issuer;
     this.#audience = audience;
     this.#deps = deps;

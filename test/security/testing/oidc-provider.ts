@@ -1,0 +1,77 @@
+/** A real OpenID Connect provider (oidc-provider) on loopback, behind HTTPS with its own CA. */
+import { generateKeyPairSync, randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { createServer, request } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { createAuthority, issueCertificate } from '@fleetmq/certificates';
+import Provider from 'oidc-provider';
+
+const client = { client_id: 'reports', client_secret: randomUUID() };
+
+export async function startOidcProvider() {
+  const stack = new AsyncDisposableStack();
+  const authority = await createAuthority({ name: 'provider CA' });
+  const caFile = join(stack.use(mkdtempDisposableSync(join(tmpdir(), 'fleetmq-oidc-'))).path, 'ca.pem');
+  writeFileSync(caFile, authority.cert);
+  const certificate = await issueCertificate(authority, { node: { role: 'gateway' }, hosts: ['127.0.0.1'] });
+  const server = stack.use(createServer(certificate).listen(0, '127.0.0.1'));
+  stack.defer(() => server.closeAllConnections());
+  await once(server, 'listening');
+  const issuer = `https://127.0.0.1:${server.address().port}`;
+
+  const keys = [newKey()];
+  let handle = createHandler(issuer, keys);
+  const provider = {
+    issuer,
+    caFile,
+    keyFetches: 0,
+    isDown: false,
+    /** Signs with a new key, and keeps publishing the old ones. */
+    rotateKeys() {
+      keys.unshift(newKey());
+      handle = createHandler(issuer, keys);
+    },
+    /** An access token for the client "reports", which is in the group "analysts". */
+    async token(resource) {
+      const headers = { 'content-type': 'application/x-www-form-urlencoded' };
+      const body = new URLSearchParams({ grant_type: 'client_credentials', resource, ...client });
+      const call = request(`${issuer}/token`, { method: 'POST', ca: authority.cert, headers }).end(String(body));
+      const response = await json((await once(call, 'response'))[0]);
+      if (response.error !== undefined) throw new Error(`${response.error}: ${response.error_description}`);
+      return response.access_token;
+    },
+    [Symbol.asyncDispose]: () => stack.disposeAsync(),
+  };
+  server.on('request', (incoming, response) => {
+    if (incoming.url === '/jwks') provider.keyFetches++;
+    if (provider.isDown) incoming.socket.destroy();
+    else handle(incoming, response);
+  });
+  return provider;
+}
+
+function newKey() {
+  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 });
+  return { ...privateKey.export({ format: 'jwk' }), kid: randomUUID() };
+}
+
+function createHandler(issuer, keys) {
+  const grants = { grant_types: ['client_credentials'], redirect_uris: [], response_types: [] };
+  return new Provider(issuer, {
+    jwks: { keys },
+    clients: [{ ...client, ...grants, token_endpoint_auth_method: 'client_secret_post' }],
+    ttl: { ClientCredentials: 600 },
+    extraTokenClaims: () => ({ groups: ['analysts'] }),
+    features: {
+      devInteractions: { enabled: false },
+      clientCredentials: { enabled: true },
+      resourceIndicators: {
+        enabled: true,
+        getResourceServerInfo: (_context, audience) => ({ audience, scope: '', accessTokenFormat: 'jwt' }),
+      },
+    },
+  }).callback();
+}
