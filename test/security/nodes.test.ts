@@ -1,4 +1,5 @@
 /** Who may call the internal listeners of a secured cluster. */
+
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
@@ -10,8 +11,9 @@ import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { Health } from '@fleetmq/gen/grpc/health/v1/health';
 import { encodeSubject } from '@fleetmq/security';
 import { rules } from '@fleetmq/security/gate';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { methods } from '../contract/testing/contract.ts';
-import { outcomeOf, recordFor, startAccessCluster } from './testing/access-cluster.ts';
+import { outcomeOf, partitionOf, recordFor, startAccessCluster } from './testing/access-cluster.ts';
 
 const cluster = await startAccessCluster();
 await cluster.createTopics('orders');
@@ -144,4 +146,30 @@ test('the metadata watch, which carries the secrets, is not served to clients', 
   for (const listener of ['gateway', 'broker']) {
     assert.match(await outcomeOf(cluster.dial(listener, { token }).transport, watchMetadata), /^UNIMPLEMENTED/);
   }
+});
+
+test('nodes are denied nothing in normal operation, and tokens and ACLs outlast the quorum', async () => {
+  await using large = await startAccessCluster({ nodes: 3 });
+  const { admin, producer, consumer } = large.root;
+  const alice = await large.user('alice', 'WRITE topic orders', 'READ group mine');
+  await admin.createTopic({ name: 'orders', assignments: [{ replicas: [1, 2] }] });
+  await producer.produce(recordFor('orders'));
+  await admin.startReassignment({ partitions: [{ topicPartition: partitionOf('orders'), replicas: [2, 3] }] });
+  await waitFor('the move has ended', async () => (await admin.listReassignments({})).reassignments.length === 0);
+  const ledger = large.fleet.client.transactionalProducer({ transactionalId: 'ledger' });
+  await ledger.transaction((open) => open.send('orders', 'x'));
+  for (const groupId of ['mine', 'theirs']) {
+    await consumer.commitOffsets({ groupId, offsets: [{ topicPartition: partitionOf('orders') }] });
+  }
+  const { groups } = await alice.gateway.consumer.listGroups({ includeLag: true });
+  assert.deepEqual(
+    groups.map(({ groupId }) => groupId),
+    ['mine'],
+  );
+  await admin.transferController({});
+  assert.deepEqual(large.audit({ message: 'access denied' }), []);
+
+  await Promise.all([1, 2, 3].map((id) => large.fleet.controller(id).kill()));
+  assert.equal((await alice.gateway.producer.produce(recordFor('orders'))).errorMessage, '');
+  assert.match((await alice.gateway.producer.produce(recordFor('other'))).errorMessage, /may not WRITE/);
 });

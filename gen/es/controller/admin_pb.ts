@@ -2179,41 +2179,42 @@ export const EvaluateAclResponseSchema: GenMessage<EvaluateAclResponse> = /*@__P
   messageDesc(file_controller_admin, 46);
 
 /**
- * A quota.
+ * The limits of a user or a client ID, which each gateway and broker enforces on its own clients. A limit that is not
+ * set here comes from the next less specific quota.
  *
  * @generated from message rustmq.controller.Quota
  */
 export type Quota = Message<"rustmq.controller.Quota"> & {
   /**
-   * Empty: default of all users.
+   * The user name without "User:". Empty for the default, which gives every user these limits.
    *
    * @generated from field: string user = 1;
    */
   user: string;
 
   /**
-   * Empty: all clients of the user.
+   * Empty for all clients of the user together.
    *
    * @generated from field: string client_id = 2;
    */
   clientId: string;
 
   /**
-   * 0: none.
+   * The limit on the size of produce requests. 0 if not set.
    *
    * @generated from field: uint64 produce_bytes_per_second = 3;
    */
   produceBytesPerSecond: bigint;
 
   /**
-   * 0: none.
+   * The limit on the size of fetch and subscription responses. 0 if not set.
    *
    * @generated from field: uint64 consume_bytes_per_second = 4;
    */
   consumeBytesPerSecond: bigint;
 
   /**
-   * Absent: none.
+   * The limit on the time that the server spends on unary calls. Absent if not set.
    *
    * @generated from field: google.protobuf.Duration request_time_per_second = 5;
    */

@@ -36,13 +36,13 @@ export type AccessCluster = Awaited<ReturnType<typeof startAccessCluster>>;
 
 export type User = Awaited<ReturnType<AccessCluster['user']>>;
 
-export async function startAccessCluster() {
+export async function startAccessCluster({ nodes = 1 } = {}) {
   await using stack = new AsyncDisposableStack();
   const output: string[] = [];
   const secrets: string[] = [];
   const logger = createLogger({ level: 'debug', destination: { write: (line) => void output.push(line) } });
   const settings = { broker: { 'groups.partitions': 2, 'transactions.partitions': 1 } };
-  const fleet = stack.use(await startFleet({ secure: true, controllers: 1, brokers: 1, logger, settings }));
+  const fleet = stack.use(await startFleet({ secure: true, controllers: nodes, brokers: nodes, logger, settings }));
   const transports = stack.use(new AsyncDisposableStack());
   const { ca } = fleet.security;
   const urls: Record<string, string> = {
@@ -73,7 +73,7 @@ export async function startAccessCluster() {
   const { internal } = output.map((line) => JSON.parse(line)).find((line) => line.broker === 1 && line.internal);
   urls['broker-internal'] = `https://127.0.0.1:${internal.port}`;
 
-  /** Waits until the broker also has a change that the gateway has made. */
+  /** Waits until the first broker also has a change that the gateway has made. */
   const spread = ({ metadataVersion }) =>
     waitFor('the broker has the change', async () => {
       return (await rootAtBroker.metadata.getBrokerList({})).metadataVersion >= metadataVersion;

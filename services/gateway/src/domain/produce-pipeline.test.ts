@@ -163,6 +163,20 @@ describe('a pipeline of a produce stream', () => {
     ]);
   });
 
+  test('a denial does not hide that an earlier attempt may have been written', () => {
+    const pipeline = newPipeline();
+    pipeline.add(headOf(0, true), 0);
+    sendAll(pipeline, upstream);
+    pipeline.lose({ code: 'NOT_AVAILABLE', message: 'connection lost', outcomeUnknown: true });
+    pipeline.recover();
+    pipeline.add(headOf(1, true), 0);
+    pipeline.refuseWaiting(new DomainError('UNAUTHORIZED', 'the ACL was removed'));
+    assert.deepEqual(outcomes(pipeline), [
+      [0, 'TIMEOUT'],
+      [1, 'UNAUTHORIZED'],
+    ]);
+  });
+
   test('a partition that does not exist', () => {
     const pipeline = newPipeline();
     for (let i = 0; i < 2; i++) pipeline.add(headOf(i, false), 0);

@@ -153,7 +153,8 @@ export class ProducePipeline implements TopicPartitionName {
   /** The partition does not exist: everything that waits gets this error. */
   refuseWaiting(error: DomainError): void {
     for (let request = this.#nextWaiting(); request !== undefined; request = this.#nextWaiting()) {
-      this.#finish(request, this.#options.refuse(request.head, error));
+      if (request.isOpen && !isFinal(error.code)) this.#giveUp(request, 0);
+      else this.#finish(request, this.#options.refuse(request.head, error));
     }
   }
 

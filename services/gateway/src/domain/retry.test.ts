@@ -52,9 +52,14 @@ describe('what follows a failed attempt', () => {
   });
 
   test('behind an unknown outcome, only what is final is believed', () => {
-    for (const code of ['NOT_ENOUGH_REPLICAS', 'DISK_FULL', 'OUT_OF_ORDER_SEQUENCE', 'UNKNOWN_PRODUCER'] as const)
+    for (const code of [
+      'NOT_ENOUGH_REPLICAS',
+      'DISK_FULL',
+      'OUT_OF_ORDER_SEQUENCE',
+      'UNKNOWN_PRODUCER',
+      'UNAUTHORIZED',
+    ] as const)
       assert.equal(isFinal(code), false);
-    for (const code of ['PRODUCER_FENCED', 'RECORD_TOO_LARGE', 'UNAUTHORIZED'] as const)
-      assert.equal(isFinal(code), true);
+    for (const code of ['PRODUCER_FENCED', 'RECORD_TOO_LARGE'] as const) assert.equal(isFinal(code), true);
   });
 });

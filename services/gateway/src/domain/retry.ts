@@ -66,6 +66,8 @@ const sequenceCodes: ReadonlySet<ErrorName> = new Set(['OUT_OF_ORDER_SEQUENCE', 
 
 /** Whether the answer to a later attempt still tells the truth behind one with unknown outcome: only what is final does. */
 export function isFinal(code: ErrorName): boolean {
+  // The earlier attempt may have been written before its ACL was removed.
+  if (code === 'UNAUTHORIZED') return false;
   return !errorCatalogue[code].retriable && !sequenceCodes.has(code);
 }
 
