@@ -38,7 +38,7 @@ ENV NODE_ENV=production
 ENV NODE_OPTIONS=--max-semi-space-size=16 UV_THREADPOOL_SIZE=16
 WORKDIR /app
 COPY --from=build /app /app
-COPY deploy/healthcheck.mjs /app/deploy/healthcheck.mjs
+COPY deploy /app/deploy
 # The `node` user of the image has uid 1000; named volumes inherit the owner of the directory that they are mounted on.
 RUN mkdir /data && chown 1000:1000 /data && chmod 700 /data
 USER 1000:1000

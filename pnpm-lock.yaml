@@ -126,6 +126,9 @@ importers:
       '@connectrpc/connect':
         specifier: 'catalog:'
         version: 2.2.0(@bufbuild/protobuf@2.17.0)
+      '@fleetmq/certificates':
+        specifier: workspace:*
+        version: link:../packages/certificates
       '@fleetmq/client':
         specifier: workspace:*
         version: link:../packages/client

@@ -6,14 +6,15 @@ import { once } from 'node:events';
 import http2 from 'node:http2';
 import { varintSize, writeVarint } from '@fleetmq/shared';
 import { valuesOf } from '../workload.ts';
-import type { Driver, Job, Publisher, See } from './driver.ts';
+import type { Driver, DriverSpec, Job, Publisher, See } from './driver.ts';
 
 const groupBytes = 256 << 10;
 const groupsInFlightMax = 8;
 const answerBytes = 7;
 
-export async function openBareLoop({ port }: { readonly port: number }): Promise<Driver> {
-  const session = http2.connect(`http://127.0.0.1:${port}`, {
+export async function openBareLoop({ port, ca }: Extract<DriverSpec, { kind: 'bare-loop' }>): Promise<Driver> {
+  const session = http2.connect(`${ca === undefined ? 'http' : 'https'}://127.0.0.1:${port}`, {
+    ca,
     settings: { initialWindowSize: 16 << 20, maxFrameSize: 1 << 20 },
   });
   await once(session, 'connect');

@@ -6,15 +6,22 @@
 import type { ClosedLoopOptions, ClosedLoopResult } from '../closed-loop.ts';
 import type { Workload } from '../workload.ts';
 
+/** The options of `connect` for a cluster with TLS or logins. */
+export interface Credentials {
+  readonly tls?: { readonly ca: string };
+  readonly auth?: { readonly username: string; readonly password: string };
+}
+
 /** How a client finds its servers: plain JSON, since it crosses to another process. */
 export type DriverSpec =
-  | { readonly kind: 'bare-loop'; readonly port: number }
+  | { readonly kind: 'bare-loop'; readonly port: number; readonly ca?: string | undefined }
   | {
       readonly kind: 'fleetmq';
       readonly gateway: string;
       /** Empty: through the gateway. */
       readonly brokers: readonly string[];
       readonly topicConfig: Readonly<Record<string, string>>;
+      readonly credentials?: Credentials;
     }
   | { readonly kind: 'grpc-js' | 'grpc-go' | 'lane'; readonly gateway: string; readonly address: string }
   | PeerSpec;

@@ -5,8 +5,9 @@ import type { Driver, DriverSpec, Job, Publisher, See } from './driver.ts';
 
 export async function openFleetmq(spec: Extract<DriverSpec, { kind: 'fleetmq' }>): Promise<Driver> {
   await using stack = new AsyncDisposableStack();
-  const viaGateway = stack.use(await connect({ url: spec.gateway }));
-  const mq = spec.brokers.length === 0 ? viaGateway : stack.use(await connect({ brokers: spec.brokers }));
+  const viaGateway = stack.use(await connect({ url: spec.gateway, ...spec.credentials }));
+  const mq =
+    spec.brokers.length === 0 ? viaGateway : stack.use(await connect({ brokers: spec.brokers, ...spec.credentials }));
   const owned = stack.move();
   return {
     async createTopic(topic, workload) {

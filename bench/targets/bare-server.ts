@@ -2,7 +2,7 @@
  * The ceiling: what node:http2 and one file can do with nothing in between. No broker, no contract, no metadata. Groups of
  * records arrive as length-prefixed messages on one stream and are answered after fdatasync; reads stream the file back, tails
  * get each group when it is durable. Paths: /produce/TOPIC, /consume/TOPIC, /tail/TOPIC, /delete/TOPIC.
- * Started as a process of its own, as brokers are: `bare-server.ts FOLDER`. Prints its port.
+ * Started as a process of its own, as brokers are: `bare-server.ts FOLDER [CERT KEY]`. Prints its port.
  */
 import fs from 'node:fs';
 import http2 from 'node:http2';
@@ -11,7 +11,7 @@ import { join } from 'node:path';
 
 const chunkBytes = 1 << 20;
 const answer = Buffer.from([0, 0, 0, 0, 2, 8, 1]);
-const folder = process.argv[2] ?? '.';
+const [folder = '.', certFile, keyFile] = process.argv.slice(2);
 
 interface Group {
   readonly pieces: readonly Buffer[];
@@ -136,7 +136,13 @@ function serve(stream: http2.ServerHttp2Stream, path: string): void {
   }
 }
 
-const server = http2.createServer({ settings: { initialWindowSize: 16 << 20, maxFrameSize: 1 << 20 } });
+const settings = { initialWindowSize: 16 << 20, maxFrameSize: 1 << 20 };
+// The cipher suite is the one that FleetMQ's listeners prefer.
+const tls = certFile &&
+  keyFile && { cert: fs.readFileSync(certFile), key: fs.readFileSync(keyFile), ciphers: 'TLS_AES_128_GCM_SHA256' };
+const server: http2.Http2Server = tls
+  ? http2.createSecureServer({ settings, ...tls })
+  : http2.createServer({ settings });
 server.on('session', (session) => session.setLocalWindowSize(64 << 20));
 server.on('stream', (stream, headers) => {
   stream.on('error', () => stream.close());

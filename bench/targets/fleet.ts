@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { startTestFleet } from '@fleetmq/testkit';
 import type { DriverSpec } from '../client/driver.ts';
 import { forgetChild, rememberChild } from '../processes.ts';
+import { credentialsFor, type SecurityLevel } from './fleet-security.ts';
 import type { StartTarget } from './target.ts';
 
 const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
@@ -15,15 +16,17 @@ function hasGo(): boolean {
   return spawnSync('go', ['version'], { stdio: 'ignore' }).status === 0;
 }
 
-export function fleetOf(brokers: number): StartTarget {
+export function fleetOf(brokers: number, level: SecurityLevel = 'open'): StartTarget {
   return async (folder) => {
-    const fleet = await startTestFleet({ controllers: 1, brokers, dataFolder: folder });
+    const secure = level === 'tls' ? level : level === 'secured';
+    const fleet = await startTestFleet({ controllers: 1, brokers, dataFolder: folder, secure });
     const processes = fleet.processes.members.map(({ role, id, pid }) => {
       return { name: `${role} ${id}`, pid, isBroker: role === 'broker' };
     });
     for (const each of processes) rememberChild(each);
     const gateway = fleet.url;
-    const fleetmq = { kind: 'fleetmq', gateway, brokers: fleet.brokers, topicConfig: {} } as const;
+    const credentials = await credentialsFor(fleet, level);
+    const fleetmq = { kind: 'fleetmq', gateway, brokers: fleet.brokers, topicConfig: {}, credentials } as const;
     const on = brokers === 1 ? 'fdatasync before each ack' : `fdatasync on ${brokers} brokers before each ack`;
     const entrance = (driver: DriverSpec, durability = on) => ({ durability, drivers: [driver] });
     const [leader = ''] = fleet.brokers;

@@ -1,9 +1,14 @@
-/** Every release's data opens intact in this code, and every name that it exported is still exported. */
+/**
+ * Every release's data opens intact in this code, both as it is and after a switch to secured mode, and every name that it
+ * exported is still exported.
+ */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { prepareLocalSecurity } from '@fleetmq/certificates';
+import { connect } from '@fleetmq/client/node';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { codecs, committedOffset, firstSurvivor, records, settings, updates } from './testing/contents.ts';
 import { exportedNames, releases, unpack } from './testing/release.ts';
@@ -12,8 +17,38 @@ const text = (bytes) => (bytes === null ? null : new TextDecoder().decode(bytes)
 
 test('release 0.1.0 is frozen', () => assert.ok(releases().some(({ version }) => version === '0.1.0')));
 
+const size = { controllers: 1, brokers: 1 };
+
+/** Follows "Switching to secured mode" in docs/operating/upgrades.md, for the administrator that the test kit logs in as. */
+async function prepareSwitch(folder) {
+  const { user, password } = await prepareLocalSecurity(folder, size);
+  await using open = await startFleet({ ...size, storage: { folder }, settings });
+  const { features, users, acls } = open.client.admin;
+  await features.update();
+  await users.set(user, password);
+  const everything = { principal: `User:${user}`, operation: 'ALL', resourceName: '*' };
+  const types = ['cluster', 'topic', 'group', 'transactional_id'];
+  await acls.create(types.map((resourceType) => ({ ...everything, resourceType })));
+}
+
 for (const release of releases()) {
-  describe(`release ${release.version}`, () => {
+  test(`every name that release ${release.version} exported is still exported`, async () => {
+    const current = await exportedNames(join(import.meta.dirname, '../..'));
+    for (const [entry, names] of Object.entries(release.exports)) {
+      assert.ok(entry in current, `${entry} is gone`);
+      assert.deepEqual(
+        names.filter((name) => !current[entry].includes(name)),
+        [],
+        entry,
+      );
+    }
+  });
+
+  for (const secure of [false, true]) describeData(release, secure);
+}
+
+function describeData(release, secure) {
+  describe(`release ${release.version} in ${secure ? 'secured' : 'open'} mode`, () => {
     const folder = mkdtempSync(join(tmpdir(), 'fleetmq-release-'));
     let fleet: Fleet;
     const read = (topic, options) =>
@@ -21,7 +56,8 @@ for (const release of releases()) {
 
     before(async () => {
       unpack(release, folder);
-      fleet = await startFleet({ controllers: 1, brokers: 1, storage: { folder }, settings });
+      if (secure) await prepareSwitch(folder);
+      fleet = await startFleet({ ...size, storage: { folder }, settings, secure });
     });
 
     after(async () => {
@@ -29,17 +65,11 @@ for (const release of releases()) {
       rmSync(folder, { recursive: true });
     });
 
-    test('every exported name is still exported', async () => {
-      const current = await exportedNames(join(import.meta.dirname, '../..'));
-      for (const [entry, names] of Object.entries(release.exports)) {
-        assert.ok(entry in current, `${entry} is gone`);
-        assert.deepEqual(
-          names.filter((name) => !current[entry].includes(name)),
-          [],
-          entry,
-        );
-      }
-    });
+    if (secure) {
+      test('a client that does not log in is refused', async () => {
+        await assert.rejects(connect({ url: fleet.url, tls: { ca: fleet.security.ca } }), { code: 'UNAUTHENTICATED' });
+      });
+    }
 
     for (const codec of codecs) {
       test(`records with codec ${codec} are intact`, async () => {

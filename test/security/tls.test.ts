@@ -215,7 +215,7 @@ describe('startup', () => {
     for (const [values, message] of [
       [{ mode: 'secured', tls: { ca: 'x' } }, /secured requires security.tls.cert, security.tls.key/],
       [{ mode: 'secured', tls: { ca: 'x', cert: join(root, 'none'), key: 'x' } }, /cannot read \S+none: ENOENT/],
-      [{ mode: 'open', tls: { cert: 'x' } }, /remove security.tls.cert, or set the mode/],
+      [{ mode: 'open', tls: { cert: 'x' } }, /TLS also requires security.tls.ca, security.tls.key/],
       [{ mode: 'open', oidc: { issuer } }, /requires security.oidc.audience/],
       [{ mode: 'open', oidc: { audience: 'a' } }, /audience requires security.oidc.issuer/],
       [

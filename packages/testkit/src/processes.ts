@@ -29,9 +29,9 @@ export interface TestFleetOptions extends Pick<FleetProcessesOptions, 'flags' | 
   readonly gateway?: boolean;
   /**
    * Runs the cluster in secured mode, with its own CA and an administrator; see `security`. `client` is logged in as the
-   * administrator. Default: false.
+   * administrator. With `'tls'`, the cluster uses TLS but stays in open mode, so nobody logs in. Default: false.
    */
-  readonly secure?: boolean;
+  readonly secure?: boolean | 'tls';
   /**
    * The directory for the nodes' data and logs, which is kept afterward. Default: a temporary directory that is removed
    * with the cluster, unless the FLEETMQ_KEEP_DATA environment variable is set.
@@ -89,6 +89,7 @@ export async function startTestFleet(options: TestFleetOptions = {}): Promise<Te
   const { controllers = 3, brokers = 3, gateway = true, startTimeoutMs = 60_000 } = options;
   const dataFolder = options.dataFolder ?? temporaryFolder(stack, options.inMemory ? memoryFolder() : os.tmpdir());
   const files = options.secure ? await prepareLocalSecurity(dataFolder, fleetSize(options)) : undefined;
+  const mode = options.secure === 'tls' ? 'open' : 'secured';
   const security = files && fleetSecurityOf(files);
   const processes = stack.use(
     await startFleetProcesses({
@@ -96,7 +97,7 @@ export async function startTestFleet(options: TestFleetOptions = {}): Promise<Te
       brokers,
       gateway,
       dataFolder,
-      security: files,
+      security: files && { ...files, mode },
       entryPoint: mainOf,
       startTimeoutMs,
       ...(options.flags !== undefined && { flags: options.flags }),
@@ -105,7 +106,7 @@ export async function startTestFleet(options: TestFleetOptions = {}): Promise<Te
   );
   const entrance = gateway ? { url: processes.url } : { brokers: processes.brokerAddresses };
   const client = stack.use(
-    await connectAdministrator({ ...entrance, timeoutMs: startTimeoutMs, clientId: 'testkit' }, security),
+    await connectAdministrator({ ...entrance, timeoutMs: startTimeoutMs, clientId: 'testkit' }, security, mode),
   );
   await waitForActiveBrokers(client, brokers, startTimeoutMs);
   const owned = stack.move();

@@ -46,9 +46,9 @@ export function fleetSecurityOf({ authority, ca, caFile, user, password, passwor
 export function connectAdministrator(
   options: NodeConnectOptions,
   security: FleetSecurity | undefined,
+  mode: 'open' | 'secured' = 'secured',
 ): Promise<Client> {
   if (security === undefined) return connect(options);
   const { ca, user: username, password } = security;
-  const login = { tls: { ca }, auth: { username, password } };
-  return connect({ ...options, ...login, ping: false }).catch(() => connect({ ...options, ping: false }));
+  return connect({ ...options, tls: { ca }, auth: mode === 'secured' ? { username, password } : undefined });
 }

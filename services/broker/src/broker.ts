@@ -260,6 +260,6 @@ function advertisedEndpoints(config: BrokerConfig, listeners: Listeners): Endpoi
     listener,
     host: advertisedHost(config, listener),
     port: config.advertise[listener].port ?? listeners[listener].port,
-    tls: config.security.mode === 'secured',
+    tls: config.security.tls.cert !== undefined,
   }));
 }

@@ -17,7 +17,7 @@ import {
   type ServiceProcess,
   startFleetProcesses,
 } from '@fleetmq/shared/runtime/fleet';
-import { CommandError, describeFailure } from '../failure.ts';
+import { CommandError, describeFailure, exitCode } from '../failure.ts';
 import { type QuietOption, say, sayWhenIdle } from '../output/notices.ts';
 import { printOne } from '../output/print.ts';
 import { pause } from '../session.ts';
@@ -70,10 +70,15 @@ export async function dev(terminal: Terminal, options: DevOptions): Promise<void
         void say(terminal, {}, `${member.name} exited with ${how}; see ${member.logFile}`);
       },
     });
-    await waitUntilUsable(terminal, fleet, security, options);
+    await waitUntilUsable(terminal, fleet, security, options).catch(async (error: unknown) => {
+      // The administrator can change their password or rights, which must not keep the cluster from starting.
+      const failure = describeFailure(error);
+      if (security === undefined || failure.exitCode !== exitCode.denied) throw error;
+      await say(terminal, {}, `warning: cannot use the password in ${security.passwordFile}: ${failure.message}`);
+    });
     starting[Symbol.dispose]();
     await printOne(terminal, 'ndjson', describe(fleet, security));
-    await say(terminal, options, `ready at ${fleet.url}; try: fleetmq topic create TOPIC --url ${fleet.url}`);
+    await say(terminal, options, `ready at ${fleet.url}; try: fleetmq ${firstCommand(security)} --url ${fleet.url}`);
     await interruption(terminal);
     await say(terminal, options, 'stopping');
   } catch (error) {
@@ -135,6 +140,12 @@ function describe(fleet: FleetProcesses, security: LocalSecurity | undefined): o
     data: path.resolve(fleet.dataFolder),
     security: security && { caFile: security.caFile, user: security.user, passwordFile: security.passwordFile },
   };
+}
+
+function firstCommand(security: LocalSecurity | undefined): string {
+  if (security === undefined) return 'topic create TOPIC';
+  const quote = (file: string): string => (/^[\w./-]+$/.test(file) ? file : `'${file.replaceAll("'", "'\\''")}'`);
+  return `login --tls-ca ${quote(security.caFile)} --user ${security.user} --password-file ${quote(security.passwordFile)}`;
 }
 
 function mainOf(role: FleetRole): string {

@@ -61,22 +61,17 @@ export type ControllerSecuritySettings = z.output<typeof controllerSecuritySetti
 export type CommonSecuritySettings = Pick<SecuritySettings, 'mode' | 'tls'>;
 
 /**
- * The node's certificate files, or undefined in open mode.
- * @throws DomainError INVALID_CONFIG if secured mode lacks one, or open mode has one and would silently ignore it.
+ * The node's certificate files, or undefined if it does not use TLS.
+ * @throws DomainError INVALID_CONFIG if only some are set, or none in secured mode.
  */
 export function nodeTlsFiles({ mode, tls }: CommonSecuritySettings): TlsFiles | undefined {
   const { ca: caFile, cert: certFile, key: keyFile } = tls;
-  const wrong = (['ca', 'cert', 'key'] as const)
-    .filter((name) => (tls[name] === undefined) === (mode === 'secured'))
-    .map((name) => `security.tls.${name}`)
-    .join(', ');
-  if (wrong === '') return certFile && keyFile ? { caFile, certFile, keyFile } : undefined;
-  throw new DomainError(
-    'INVALID_CONFIG',
-    mode === 'secured'
-      ? `security.mode = secured requires ${wrong}: create the files with "fleetmq certs"`
-      : `security.mode = open does not use TLS between nodes: remove ${wrong}, or set the mode to secured`,
-  );
+  if (caFile !== undefined && certFile !== undefined && keyFile !== undefined) return { caFile, certFile, keyFile };
+  const missing = (['ca', 'cert', 'key'] as const).filter((name) => tls[name] === undefined);
+  if (mode === 'open' && missing.length === 3) return undefined;
+  const subject = mode === 'secured' ? 'security.mode = secured requires' : 'TLS also requires';
+  const names = missing.map((name) => `security.tls.${name}`).join(', ');
+  throw new DomainError('INVALID_CONFIG', `${subject} ${names}: create the files with "fleetmq certs"`);
 }
 
 /** @throws DomainError INVALID_CONFIG for incomplete OIDC settings, or a provider whose keys could be forged in transit. */

@@ -49,7 +49,7 @@ function splitList(value: unknown): unknown {
 
 const listType = { type: ['array', 'string'], items: { type: 'string' } };
 
-/** `http://host:port/` means `host:port`. Only `security.mode` decides whether nodes use TLS with each other. */
+/** `http://host:port/` means `host:port`. Only `security.tls` decides whether nodes use TLS with each other. */
 function joinAddresses(value: unknown): unknown {
   const items = splitList(value);
   if (!Array.isArray(items) || items.some((item) => typeof item !== 'string')) return value;

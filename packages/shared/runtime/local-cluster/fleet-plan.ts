@@ -6,6 +6,8 @@ import type { FleetRole } from './service-process.ts';
 
 /** The files of a secured cluster. */
 export interface FleetSecurityFiles {
+  /** In open mode, the cluster uses TLS without logins. Default: secured. */
+  readonly mode?: 'open' | 'secured';
   readonly caFile: string;
   /** The first administrator. */
   readonly user: string;
@@ -94,15 +96,15 @@ export class FleetPlan {
   #securityFlags(role: FleetRole, id: number): readonly string[] {
     const { security } = this.#options;
     if (security === undefined) return ['--security.mode=open'];
-    const { caFile, user, passwordFile } = security;
+    const { mode = 'secured', caFile, user, passwordFile } = security;
     const { certFile, keyFile } = security.filesOf(role === 'gateway' ? { role } : { role, id });
     const bootstrap = [`--security.bootstrap.user=${user}`, `--security.bootstrap.password-file=${passwordFile}`];
     return [
-      '--security.mode=secured',
+      `--security.mode=${mode}`,
       `--security.tls.ca=${caFile}`,
       `--security.tls.cert=${certFile}`,
       `--security.tls.key=${keyFile}`,
-      ...(role === 'controller' ? bootstrap : []),
+      ...(role === 'controller' && mode === 'secured' ? bootstrap : []),
     ];
   }
 
