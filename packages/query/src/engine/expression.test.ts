@@ -1,0 +1,138 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { chunkOf, queryText, scanJob } from '../testing/jobs.ts';
+import { runJob } from './run-job.ts';
+
+const clock = { monotonicMs: () => 0 };
+
+/** The JSON text of an expression's result for one record, or the failure. */
+function evaluate(expression, record) {
+  const { chunks, firstFailure } = runJob('scan', scanJob({ select: [expression] }, [chunkOf([record])]), clock);
+  return firstFailure === '' ? chunks[0].matches[0].content[0] : firstFailure.replace('offset 0 of orders-2: ', '! ');
+}
+
+const order = {
+  key: 'k-1',
+  value: '{"n":7,"price":2.5,"name":"Zoë 😀 x","tags":["a","b"],"none":null}',
+  headers: [
+    ['trace', 'first'],
+    ['constructor', 'c'],
+    ['trace', 'last'],
+  ],
+  timestampMs: Date.parse('2030-01-31T23:30:00.250Z'),
+};
+const large = '{"id":9007199254740993,"low":-9007199254740993,"max":18446744073709551615,"n":2,"f":0.1234567890123456}';
+
+const results = [
+  ['[topic, partition, offset, key]', order, '["orders",2,0,"k-1"]'],
+  ['timestamp', order, '"2030-01-31T23:30:00.250Z"'],
+  ['timestamp.getHours("Europe/Berlin")', order, '0'],
+  ['timestamp - timestamp("2030-01-31T23:30:01Z")', order, '"-0.75s"'],
+  ['headers', order, '{"trace":"last","constructor":"c"}'],
+  ['has(headers.missing)', order, 'false'],
+  ['value', order, order.value],
+  ['{"a": value.n, "t": type(value.n)}', order, '{"a":7,"t":"double"}'],
+  ['[value.n + 1, 1 - value.n, value.n / 2, value.n % 2, value.price * 2, 7 / 2]', order, '[8,-6,3.5,1,5,3]'],
+  ['value.n / 0', order, '"Infinity"'],
+  ['[value.n == 7, value.n in [1, 7], value.none == null, value.name != null]', order, '[true,true,true,true]'],
+  ['[has(value.toString), "toString" in value]', order, '[false,false]'],
+  ['[value.name.upperAscii(), value.name.indexOf("x"), value.name.substring(4, 5)]', order, '["ZOë 😀 X",6,"😀"]'],
+  ['value.name.matches("(?i)^ZOË")', order, 'true'],
+  ['value.tags.map(t, t + "!").filter(t, t != "a!")', order, '["b!"]'],
+  ['value.nmae', order, '! no such key: nmae'],
+  ['int(value.name)', order, '! "Zoë 😀 x" is not an int'],
+  ['value', large, large],
+  ['[value.id == 9007199254740993, value.id == 9007199254740992]', large, '[true,false]'],
+  ['[value.id > 9007199254740992, value.id in [9007199254740992]]', large, '[true,false]'],
+  ['[value.id + 2, value.id + value.n, value.low * value.n]', large, '[9007199254740995,9007199254740995,-18014398509481986]'],
+  ['[value.max == 18446744073709551615u, value.max == 18446744073709551615]', large, '[true,true]'],
+  ['value', '9007199254740993', '9007199254740993'],
+  ['[value.constructor, value.a.b]', '{"constructor":"x","a":{"\\u0063onstructor":1,"b":2}}', '["x",2]'],
+  ['value["__proto__"].a', '{"__proto__":{"a":1}}', '1'],
+  ['[value, text, key]', 'plain', '[null,"plain",null]'],
+  ['value.n', 'plain', '! no such key: n (the value is not JSON)'],
+  ['[value, text, bytes]', { key: 'deleted' }, '[null,null,null]'],
+  ['[bytes, bytes.at(0), size(bytes), bytes == b"\\xff\\x00"]', { value: Uint8Array.of(255, 0) }, '["/wA=",255,2,true]'],
+  ['text.matches("^(a+)+$")', `${'a'.repeat(10_000)}!`, 'false'],
+];
+for (const [expression, record, expected] of results) {
+  test(`${expression} is ${expected}`, () => assert.equal(evaluate(expression, record), expected));
+}
+
+/** Each mistake is between « and ». */
+const mistakes = [
+  ['filter', '«valeu».n > 1', /unknown variable "valeu": the variables are value, text/],
+  ['filter', 'value.city == «Berlin»', /text needs quotes/],
+  ['filter', 'value.n «=» 1', /use == to compare/],
+  ['filter', 'value.n > «»', /unexpected/],
+  ['filter', '«offset + 1»', /must be true or false/],
+  ['filter', '«topic > 1»', /no such overload: string > int/],
+  ['filter', 'key == «42»', /key is a string/],
+  ['filter', 'text.«startswith»("a")', /unknown method "startswith"/],
+  ['filter', '«bytes»(text) == bytes', /unknown function "bytes"/],
+  ['filter', 'cel.«bind»(a, text + text, a + a) == ""', /unknown method "bind"/],
+  ['filter', 'value.a.all(x, value.a.«all»(y, x == y))', /cannot be nested/],
+  ['filter', 'value.a.all(«key», key > 1)', /already a variable/],
+  ['filter', 'value.a.all(x, x > 1) && «x» > 1', /unknown variable "x"/],
+  ['filter', 'text.matches(«key»)', /must be a string literal/],
+  ['filter', 'text.matches(«"(a"»)', /missing closing \)/],
+  ['filter', `text.matches(«"${'[a-z]{1000}'.repeat(11)}"»)`, /too complex/],
+  ['filter', '«topic.matches(\"a\", 1)»', /'string\.matches\(string, int\)'/],
+  ['filter', 'timestamp > «timestamp("2030-01-01")»', /such as "2030/],
+  ['filter', '«sum»(value.n) > 1', /whole entry of select/],
+  ['select', 'sum((1 + «vlaue».n) * 2) as total', /unknown variable "vlaue"/],
+  ['select', '«sum(1, 2)»', /takes one argument/],
+  ['select', '«sum»(value.n) / 2', /whole entry of select/],
+  ['select', '{«1»: 2}', /must be a string literal/],
+  ['group_by', '«count»()', /whole entry of select/],
+];
+for (const [field, marked, reason] of mistakes) {
+  test(`${field} ${marked.slice(0, 60)} is refused`, () => {
+    const text = marked.replace(/[«»]/g, '');
+    const query = { filter: { filter: text }, select: { select: [text] }, group_by: { groupBy: [text] } }[field];
+    assert.throws(
+      () => runJob('plan', queryText(query), clock),
+      ({ code, position }) => {
+        assert.match(position.reason, reason);
+        const { start, end } = position;
+        assert.equal(`${text.slice(0, start)}«${text.slice(start, end)}»${text.slice(end)}`, marked);
+        assert.deepEqual([code, position.field], ['INVALID_REQUEST', field]);
+        return true;
+      },
+    );
+  });
+}
+
+test('the message has a marker under the mistake, and no control characters', () => {
+  const filter = `${'true && '.repeat(50)}"\u001b[2J" != key &&\n  vlaue.n > 1`;
+  assert.throws(
+    () => runJob('plan', queryText({ filter }), clock),
+    ({ message }) => {
+      const [, line, marker, ...rest] = message.split('\n');
+      assert.deepEqual([marker.trim(), marker.indexOf('^'), rest], ['^^^^^', line.indexOf('vlaue'), []]);
+      return !message.includes('\u001b');
+    },
+  );
+});
+
+test('oversized expressions and lists are refused', () => {
+  const plan = (query) => () => runJob('plan', queryText(query), clock);
+  assert.throws(plan({ filter: `"${'x'.repeat(5_000)}" == key` }), /5009 characters, but the limit is 4096/);
+  assert.throws(plan({ filter: `${'('.repeat(500)}true${')'.repeat(500)}` }), /maxDepth/);
+  assert.throws(plan({ filter: `${'1+'.repeat(1_000)}1 > 0` }), /maxAstNodes/);
+  assert.throws(plan({ select: Array(65).fill('key') }), /select has 65 entries, but the limit is 64/);
+});
+
+test('an aggregate query has the window, the other keys and then the selected columns', () => {
+  const names = (query) => runJob('plan', queryText(query), clock).columns.map((c) => c.name + (c.isKey ? '*' : ''));
+  assert.deepEqual(names({ select: ['key', 'value.n + 1 AS next', 'text as "raw text"'] }), ['key', 'next', 'raw text']);
+  assert.deepEqual(names({ groupBy: ['key'], windowMs: 1 }), ['window*', 'key*', 'count()']);
+  assert.deepEqual(names({ select: ['count(*)', 'a', 'key'], groupBy: ['topic', 'value.a as a', 'key as k'] }), [
+    'topic*',
+    'count(*)',
+    'a*',
+    'k*',
+  ]);
+  assert.throws(() => names({ select: ['key', 'count()'] }), /must be an aggregate function or appear in group_by/);
+  assert.throws(() => names({ select: ['key', 'text as key'] }), /two columns are named "key"/);
+});

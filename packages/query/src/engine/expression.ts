@@ -1,0 +1,196 @@
+/**
+ * Compiles one expression: parses it, checks its syntax tree against the subset in `environment.ts`, and checks its
+ * types. Every mistake that can be found without a record is an ExpressionError with a position.
+ */
+import type { ASTNode } from '@marcbachmann/cel-js';
+import { aggregateFunctions } from '../aggregates.ts';
+import { ExpressionError, type Source, type Span, shortened } from '../expression-error.ts';
+import { queryLimits } from '../limits.ts';
+import {
+  environment,
+  functions,
+  internalName,
+  macros,
+  methods,
+  patternOf,
+  typeNames,
+  variableTypes,
+  withPublicNames,
+} from './environment.ts';
+
+/** Takes the variables by their internal names. Throws if the evaluation fails. */
+export type Expression = (variables: object) => unknown;
+
+type NodeOf<Op extends ASTNode['op']> = Extract<ASTNode, { op: Op }>;
+
+const recordVariables = Object.keys(variableTypes);
+/** A key is computed before its record has a position. */
+const keyVariables = ['value', 'text'];
+/** cel-js silently drops these from a map literal. */
+const reservedKeys = ['__proto__', 'constructor', 'prototype'];
+
+/** Compiles the part of the source's text within `span`. */
+export function compileExpression(source: Source, span: Span = { start: 0, end: source.text.length }): Expression {
+  const expression = parse(source, span);
+  new SubsetCheck(source).visit(expression.ast, undefined);
+  const { valid, type, error } = expression.check();
+  if (!valid) throw errorOf(source, error);
+  if (source.field === 'filter' && type !== 'bool' && type !== 'dyn') {
+    throw new ExpressionError(source, span, `a filter must be true or false, but this has the type ${type}`);
+  }
+  return expression as Expression;
+}
+
+/** Parses the part of the source's text within `span`. Positions in the tree refer to the whole text. */
+export function parse(source: Source, { start, end }: Span): ReturnType<typeof environment.parse> {
+  const { length } = source.text;
+  if (length > queryLimits.expressionLength) {
+    const reason = `it has ${length} characters, but the limit is ${queryLimits.expressionLength}`;
+    throw new ExpressionError(source, { start: queryLimits.expressionLength, end: length }, reason);
+  }
+  try {
+    return environment.parse(' '.repeat(start) + source.text.slice(start, end));
+  } catch (error) {
+    throw errorOf(source, error);
+  }
+}
+
+/** Describes what an expression threw, on one line. */
+export function reasonOf(error: unknown): string {
+  const { summary, message } = error as { summary?: string; message: string };
+  const reason = shortened(withPublicNames(summary ?? message));
+  return reason.charAt(0).toLowerCase() + reason.slice(1);
+}
+
+function errorOf(source: Source, error: unknown): ExpressionError {
+  const span = (error as { range?: Span }).range ?? { start: 0, end: source.text.length };
+  const hint = /^=[^=]/.test(source.text.slice(span.start)) ? '; use == to compare' : '';
+  return new ExpressionError(source, span, reasonOf(error) + hint);
+}
+
+/** Refuses whatever is outside the subset, and gives redefined variables and functions their internal names. */
+class SubsetCheck {
+  readonly #source: Source;
+  readonly #variables: readonly string[];
+
+  constructor(source: Source) {
+    this.#source = source;
+    this.#variables = source.field === 'key' ? keyVariables : recordVariables;
+  }
+
+  /** `loopVariable` is set inside the body of a macro. */
+  visit(node: ASTNode, loopVariable: string | undefined): void {
+    for (const child of this.#checkedChildren(node, loopVariable)) this.visit(child, loopVariable);
+  }
+
+  #checkedChildren(node: ASTNode, loopVariable: string | undefined): readonly ASTNode[] {
+    switch (node.op) {
+      case 'value':
+        return [];
+      case 'id':
+        if (node.args !== loopVariable && !typeNames.has(node.args)) this.#checkVariable(node);
+        return [];
+      case '.':
+      case '.?':
+        return [node.args[0]];
+      case '!_':
+      case '-_':
+        return [node.args];
+      case 'call':
+        return this.#checkFunction(node);
+      case 'rcall':
+        return macros.has(node.args[0]) ? this.#checkMacro(node, loopVariable) : this.#checkMethod(node);
+      case 'map':
+        for (const [key] of node.args) this.#checkMapKey(key);
+        return node.args.map(([, value]) => value);
+      case '==':
+      case '!=':
+        this.#checkTextComparison(node.args[0], node.args[1]);
+        this.#checkTextComparison(node.args[1], node.args[0]);
+        return node.args;
+      default:
+        return node.args;
+    }
+  }
+
+  #checkVariable(node: NodeOf<'id'>): void {
+    if (!this.#variables.includes(node.args)) {
+      const hint = `the variables are ${this.#variables.join(', ')}; a JSON field is value.NAME, and text needs quotes`;
+      this.#refuse(node, `unknown variable "${node.args}": ${hint}`);
+    }
+    Object.assign(node, { args: internalName(node.args) });
+  }
+
+  #checkFunction(node: NodeOf<'call'>): readonly ASTNode[] {
+    const [name, operands] = node.args;
+    const nameSpan = { start: node.start, end: node.start + name.length };
+    if ((aggregateFunctions as readonly string[]).includes(name)) {
+      this.#refuse(nameSpan, `${name}() is an aggregate function, so it must be a whole entry of select`);
+    }
+    if (!functions.has(name)) this.#refuse(nameSpan, `unknown function "${name}"`);
+    // A mistake in a constant, such as a date without a time, would otherwise fail for every record.
+    if (operands.length === 1 && operands[0]?.op === 'value') {
+      try {
+        environment.evaluate(internalName(name) + node.input.slice(nameSpan.end, node.end));
+      } catch (error) {
+        const hint = name === 'timestamp' ? ', such as "2030-01-31T12:00:00Z"' : '';
+        this.#refuse(node, reasonOf(error) + hint);
+      }
+    }
+    node.args[0] = internalName(name);
+    return operands;
+  }
+
+  #checkMethod(node: NodeOf<'rcall'>): readonly ASTNode[] {
+    const [name, receiver, operands] = node.args;
+    if (!methods.has(name)) this.#refuse(methodSpan(node), `unknown method "${name}"`);
+    if (name === 'matches' && operands[0] !== undefined) this.#checkPattern(operands[0]);
+    node.args[0] = internalName(name);
+    return [receiver, ...operands];
+  }
+
+  #checkPattern(node: ASTNode): void {
+    if (node.op !== 'value' || typeof node.args !== 'string') this.#refuse(node, 'a pattern must be a string literal');
+    let size: number;
+    try {
+      size = patternOf(node.args).programSize();
+    } catch (error) {
+      this.#refuse(node, reasonOf(error));
+    }
+    if (size > queryLimits.patternSize) this.#refuse(node, 'the pattern is too complex: use smaller repeat counts');
+  }
+
+  /** Without nesting, the number of iterations is linear in the size of the record. */
+  #checkMacro(node: NodeOf<'rcall'>, loopVariable: string | undefined): readonly ASTNode[] {
+    const [name, receiver, [variable, ...body]] = node.args;
+    if (loopVariable !== undefined) this.#refuse(methodSpan(node), `${name}() cannot be nested in another loop`);
+    if (variable?.op !== 'id' || body.length === 0) {
+      this.#refuse(methodSpan(node), `${name}() takes a variable and an expression, as in list.${name}(x, x > 0)`);
+    }
+    if (recordVariables.includes(variable.args)) this.#refuse(variable, `"${variable.args}" is already a variable`);
+    for (const part of body) this.visit(part, variable.args);
+    return [receiver];
+  }
+
+  #checkMapKey(key: ASTNode): void {
+    if (key.op !== 'value' || typeof key.args !== 'string') this.#refuse(key, 'a map key must be a string literal');
+    if (reservedKeys.includes(key.args)) this.#refuse(key, `"${key.args}" cannot be a key of a map literal`);
+  }
+
+  /** `key == 42` passes the type check, because `key` is dynamic, but it could never match. */
+  #checkTextComparison(variable: ASTNode, other: ASTNode): void {
+    if (variable.op !== 'id' || (variable.args !== 'key' && variable.args !== 'text') || other.op !== 'value') return;
+    if (other.args !== null && typeof other.args !== 'string') {
+      this.#refuse(other, `${variable.args} is a string: put the value in quotes`);
+    }
+  }
+
+  #refuse(span: Span, reason: string): never {
+    throw new ExpressionError(this.#source, span, reason);
+  }
+}
+
+function methodSpan({ input, args: [name, receiver] }: NodeOf<'rcall'>): Span {
+  const start = input.indexOf(name, receiver.end);
+  return { start, end: start + name.length };
+}

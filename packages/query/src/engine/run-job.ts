@@ -1,0 +1,46 @@
+/** Runs one job synchronously. Compiled queries are cached, which changes no result. */
+import type { Clock } from '@fleetmq/shared';
+import type { Jobs, KeysJob, KeysResult, QueryText } from '../jobs.ts';
+import { cached } from './cached.ts';
+import { compileExpression, reasonOf } from './expression.ts';
+import { parseJson, toJson } from './json.ts';
+import { compileQuery } from './query.ts';
+import { scan } from './scan.ts';
+
+/** A job returns what it has after this time, so that slow queries take turns with the others. */
+const timeSliceMs = 200;
+
+const queryOfJson = cached(256, (json) => compileQuery(JSON.parse(json) as QueryText));
+const queryOf = (text: QueryText) => queryOfJson(JSON.stringify(text));
+const keyExpressionOf = cached(64, (text) => compileExpression({ field: 'key', index: 0, text }));
+
+const handlers: { [Name in keyof Jobs]: (input: Jobs[Name]['input'], isOver: () => boolean) => Jobs[Name]['result'] } =
+  {
+    plan: (text) => queryOf(text).plan,
+    scan: (job, isOver) => scan(queryOf(job.query), job, isOver),
+    keys: computeKeys,
+  };
+
+export function runJob<Name extends keyof Jobs>(
+  name: Name,
+  input: Jobs[Name]['input'],
+  clock: Pick<Clock, 'monotonicMs'>,
+): Jobs[Name]['result'] {
+  const endMs = clock.monotonicMs() + timeSliceMs;
+  return handlers[name](input, () => clock.monotonicMs() >= endMs);
+}
+
+function computeKeys({ expression, values }: KeysJob, isOver: () => boolean): KeysResult {
+  const evaluate = keyExpressionOf(expression);
+  const keys: (string | null)[] = [];
+  try {
+    for (const text of values) {
+      const key = evaluate({ text, value: parseJson(text) ?? null });
+      keys.push(key === null || typeof key === 'string' ? key : toJson(key));
+      if (isOver()) break;
+    }
+    return { keys, failure: undefined };
+  } catch (error) {
+    return { keys, failure: reasonOf(error) };
+  }
+}

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { silentLogger } from '@fleetmq/shared';
+import { nodeTimers } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { ExpressionError } from './expression-error.ts';
+import { ProcessEvaluator } from './process-evaluator.ts';
+import { chunkOf, queryText, scanJob } from './testing/jobs.ts';
+
+const start = (options) =>
+  new ProcessEvaluator({ deadlineMs: 60_000, heapBytes: 64 << 20, timers: nodeTimers, logger: silentLogger, ...options });
+
+const longList = chunkOf([JSON.stringify(Array(400_000).fill(1))]);
+
+async function count(evaluator) {
+  const { groups } = await evaluator.run('scan', scanJob({ select: ['count()'] }, [chunkOf(['1', '2'])]));
+  return groups[0].records;
+}
+
+function isRunning(pid) {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}
+
+test('an expression that allocates without limit fails alone', async () => {
+  using evaluator = start();
+  const greedy = scanJob({ filter: 'size(value.map(x, value + value)) > 0' }, [longList]);
+  const [failure, records] = await Promise.all([evaluator.run('scan', greedy).catch((error) => error), count(evaluator)]);
+  assert.match(failure.message, /needed more than 67108864 bytes of memory/);
+  assert.deepEqual([failure.code, failure.retriable, records, evaluator.abortedJobs], ['LIMIT_EXCEEDED', false, 2, 1]);
+});
+
+test('an expression that overruns its deadline fails alone, and its process is killed', async () => {
+  using evaluator = start({ deadlineMs: 1_500 });
+  await count(evaluator);
+  const { pid } = evaluator;
+  const quadratic = scanJob({ filter: 'value.exists(x, 2.0 in value)' }, [longList]);
+  const [failure, records] = await Promise.all([
+    evaluator.run('scan', quadratic).catch((error) => error),
+    count(evaluator),
+  ]);
+  assert.match(failure.message, /ran for more than 1500 ms on one record/);
+  assert.equal(records, 2);
+  await waitFor('the child to exit', () => !isRunning(pid));
+});
+
+test('the child starts with the first job, is replaced if it dies, and stops when idle or disposed', async () => {
+  let expire;
+  const after = (delayMs, callback) => {
+    expire = callback;
+    return nodeTimers.after(delayMs, callback);
+  };
+  using evaluator = start({ timers: { after } });
+  assert.equal(evaluator.pid, undefined);
+  const error = await evaluator.run('plan', queryText({ select: ['key', 'vaule'] })).catch((thrown) => thrown);
+  assert.ok(error instanceof ExpressionError);
+  assert.deepEqual([error.position.field, error.position.index, error.position.end], ['select', 1, 5]);
+
+  process.kill(evaluator.pid, 'SIGKILL');
+  assert.equal(await count(evaluator), 2);
+  const { pid } = evaluator;
+  expire();
+  await waitFor('the child to exit', () => !isRunning(pid));
+
+  const jobs = [count(evaluator), count(evaluator)];
+  await waitFor('a new child', () => evaluator.pid !== undefined);
+  evaluator[Symbol.dispose]();
+  await Promise.all(jobs.map((job) => assert.rejects(job, { code: 'SHUTTING_DOWN' })));
+  assert.equal(evaluator.pid, undefined);
+});
