@@ -639,6 +639,9 @@ importers:
       '@fleetmq/metadata':
         specifier: workspace:*
         version: link:../../packages/metadata
+      '@fleetmq/query':
+        specifier: workspace:*
+        version: link:../../packages/query
       '@fleetmq/security':
         specifier: workspace:*
         version: link:../../packages/security

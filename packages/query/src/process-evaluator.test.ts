@@ -8,7 +8,13 @@ import { ProcessEvaluator } from './process-evaluator.ts';
 import { chunkOf, queryText, scanJob } from './testing/jobs.ts';
 
 const start = (options) =>
-  new ProcessEvaluator({ deadlineMs: 60_000, heapBytes: 64 << 20, timers: nodeTimers, logger: silentLogger, ...options });
+  new ProcessEvaluator({
+    deadlineMs: 60_000,
+    heapBytes: 64 << 20,
+    timers: nodeTimers,
+    logger: silentLogger,
+    ...options,
+  });
 
 const longList = chunkOf([JSON.stringify(Array(400_000).fill(1))]);
 
@@ -28,7 +34,10 @@ function isRunning(pid) {
 test('an expression that allocates without limit fails alone', async () => {
   using evaluator = start();
   const greedy = scanJob({ filter: 'size(value.map(x, value + value)) > 0' }, [longList]);
-  const [failure, records] = await Promise.all([evaluator.run('scan', greedy).catch((error) => error), count(evaluator)]);
+  const [failure, records] = await Promise.all([
+    evaluator.run('scan', greedy).catch((error) => error),
+    count(evaluator),
+  ]);
   assert.match(failure.message, /needed more than 67108864 bytes of memory/);
   assert.deepEqual([failure.code, failure.retriable, records, evaluator.abortedJobs], ['LIMIT_EXCEEDED', false, 2, 1]);
 });
@@ -48,7 +57,7 @@ test('an expression that overruns its deadline fails alone, and its process is k
 });
 
 test('the child starts with the first job, is replaced if it dies, and stops when idle or disposed', async () => {
-  let expire;
+  let expire: () => void;
   const after = (delayMs, callback) => {
     expire = callback;
     return nodeTimers.after(delayMs, callback);

@@ -69,6 +69,14 @@ export const gatewaySchema = z.strictObject({
     /** How long shutdown waits for open calls. */
     'drain-ms': duration({ default: '10s', min: 0, max: '10min' }),
   }),
+  query: z
+    .strictObject({
+      /** How long an expression may run on one record. Other queries wait meanwhile. */
+      'evaluation-ms': duration({ default: '3s', min: '500ms', max: '1min' }),
+      /** The heap of the process that evaluates expressions. */
+      'heap-bytes': size({ default: '256 MiB', min: '64 MiB', max: '4 GiB' }),
+    })
+    .prefault({}),
   log: z.strictObject({ level: z.enum(logLevels).default('info') }),
 });
 

@@ -4,6 +4,7 @@
  * listener and the client listener. It is ready once the first metadata arrives, and shuts down in reverse order.
  */
 import { addMetadataMetrics } from '@fleetmq/metadata/link';
+import { ProcessEvaluator } from '@fleetmq/query/process';
 import {
   BufferPool,
   type Checksum,
@@ -93,9 +94,12 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     allocate: (length) => Buffer.allocUnsafeSlow(length),
   });
   const { pool, subscriptionPool } = openPools(config, security, buffers, stack);
+  const { 'evaluation-ms': deadlineMs, 'heap-bytes': heapBytes } = config.query;
+  const evaluator = stack.use(new ProcessEvaluator({ ...ports, deadlineMs, heapBytes }));
   const node = stack.use(
     createGatewayNode(config, {
       ...ports,
+      evaluator,
       transportAt: (url) => pool.get(url),
       subscriptionTransportAt: (url) => subscriptionPool.get(url),
       buffers,

@@ -44,7 +44,11 @@ const results = [
   ['value', large, large],
   ['[value.id == 9007199254740993, value.id == 9007199254740992]', large, '[true,false]'],
   ['[value.id > 9007199254740992, value.id in [9007199254740992]]', large, '[true,false]'],
-  ['[value.id + 2, value.id + value.n, value.low * value.n]', large, '[9007199254740995,9007199254740995,-18014398509481986]'],
+  [
+    '[value.id + 2, value.id + value.n, value.low * value.n]',
+    large,
+    '[9007199254740995,9007199254740995,-18014398509481986]',
+  ],
   ['[value.max == 18446744073709551615u, value.max == 18446744073709551615]', large, '[true,true]'],
   ['value', '9007199254740993', '9007199254740993'],
   ['[value.constructor, value.a.b]', '{"constructor":"x","a":{"\\u0063onstructor":1,"b":2}}', '["x",2]'],
@@ -52,7 +56,11 @@ const results = [
   ['[value, text, key]', 'plain', '[null,"plain",null]'],
   ['value.n', 'plain', '! no such key: n (the value is not JSON)'],
   ['[value, text, bytes]', { key: 'deleted' }, '[null,null,null]'],
-  ['[bytes, bytes.at(0), size(bytes), bytes == b"\\xff\\x00"]', { value: Uint8Array.of(255, 0) }, '["/wA=",255,2,true]'],
+  [
+    '[bytes, bytes.at(0), size(bytes), bytes == b"\\xff\\x00"]',
+    { value: Uint8Array.of(255, 0) },
+    '["/wA=",255,2,true]',
+  ],
   ['text.matches("^(a+)+$")', `${'a'.repeat(10_000)}!`, 'false'],
 ];
 for (const [expression, record, expected] of results) {
@@ -77,7 +85,7 @@ const mistakes = [
   ['filter', 'text.matches(«key»)', /must be a string literal/],
   ['filter', 'text.matches(«"(a"»)', /missing closing \)/],
   ['filter', `text.matches(«"${'[a-z]{1000}'.repeat(11)}"»)`, /too complex/],
-  ['filter', '«topic.matches(\"a\", 1)»', /'string\.matches\(string, int\)'/],
+  ['filter', '«topic.matches("a", 1)»', /'string\.matches\(string, int\)'/],
   ['filter', 'timestamp > «timestamp("2030-01-01")»', /such as "2030/],
   ['filter', '«sum»(value.n) > 1', /whole entry of select/],
   ['select', 'sum((1 + «vlaue».n) * 2) as total', /unknown variable "vlaue"/],
@@ -125,7 +133,11 @@ test('oversized expressions and lists are refused', () => {
 
 test('an aggregate query has the window, the other keys and then the selected columns', () => {
   const names = (query) => runJob('plan', queryText(query), clock).columns.map((c) => c.name + (c.isKey ? '*' : ''));
-  assert.deepEqual(names({ select: ['key', 'value.n + 1 AS next', 'text as "raw text"'] }), ['key', 'next', 'raw text']);
+  assert.deepEqual(names({ select: ['key', 'value.n + 1 AS next', 'text as "raw text"'] }), [
+    'key',
+    'next',
+    'raw text',
+  ]);
   assert.deepEqual(names({ groupBy: ['key'], windowMs: 1 }), ['window*', 'key*', 'count()']);
   assert.deepEqual(names({ select: ['count(*)', 'a', 'key'], groupBy: ['topic', 'value.a as a', 'key as k'] }), [
     'topic*',

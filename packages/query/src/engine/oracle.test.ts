@@ -60,7 +60,10 @@ const grammar = {
     leaves: ['timestamp', 'timestamp("2030-01-31T12:00:00Z")'],
     rules: ['($time + duration("36h"))', '($time - duration("1.5s"))'],
   },
-  numbers: { leaves: ['value.ns', 'dyn([1.0, 2.5])'], rules: ['dyn([$double])', '$numbers.filter(x, $loop)', 'dyn($numbers.map(x, x * 2.0))'] },
+  numbers: {
+    leaves: ['value.ns', 'dyn([1.0, 2.5])'],
+    rules: ['dyn([$double])', '$numbers.filter(x, $loop)', 'dyn($numbers.map(x, x * 2.0))'],
+  },
   strings: { leaves: ['value.ss', '["a", "12"]'], rules: ['[$string, $string]', '$string.split(",")'] },
   any: { leaves: ['value.any', 'value.n', 'value.s', 'value.missing', 'value.o', 'value.ns'], rules: [] },
   loop: { leaves: ['x > 0', 'x == value.any', 'x < value.n', 'x in [1, 2]'], rules: ['!($loop)', '($loop || $loop)'] },
@@ -120,7 +123,9 @@ test('the subset agrees with @bufbuild/cel on results and on failures', () => {
     };
     const expected = run(expression, variables, { funcs: strings });
     const chunk = chunkOf([{ key, value: json, headers: [['h', header]], timestampMs }]);
-    const { chunks, firstFailure } = runJob('scan', scanJob({ select: [expression] }, [chunk]), { monotonicMs: () => 0 });
+    const { chunks, firstFailure } = runJob('scan', scanJob({ select: [expression] }, [chunk]), {
+      monotonicMs: () => 0,
+    });
     assert.equal(firstFailure !== '', isCelError(expected), `${firstFailure} / ${expected}`);
     outcomes[firstFailure === '' ? 'results' : 'failures']++;
     const [cell] = chunks[0].matches[0].content;

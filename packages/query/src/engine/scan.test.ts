@@ -77,7 +77,10 @@ test('a record whose filter fails does not match, and a column that fails is nul
 
 test('deeply nested JSON fails only its own record', () => {
   const result = scan({ select: ['value'] }, [chunkOf(['['.repeat(50_000) + ']'.repeat(50_000), '[]'])]);
-  assert.deepEqual([result.chunks[0].matches.map(({ content }) => content[0]), result.failedRecords], [['null', '[]'], 1]);
+  assert.deepEqual(
+    [result.chunks[0].matches.map(({ content }) => content[0]), result.failedRecords],
+    [['null', '[]'], 1],
+  );
 });
 
 test('rows and groups that are too large are refused', () => {
@@ -114,7 +117,10 @@ test('sums, extremes and groups of integers are exact however the records are di
       const jobs = [first.map(String), second.map(String)];
       const totals = aggregate({ select: ['sum(value)', 'min(value)', 'max(value)'] }, ...jobs);
       assert.deepEqual(rowsOf(totals), [`${all.reduce((sum, n) => sum + n)} ${all[0]} ${all.at(-1)}`]);
-      assert.deepEqual(rowsOf(aggregate({ select: ['value'], groupBy: ['value'] }, ...jobs)), [...new Set(all)].map(String));
+      assert.deepEqual(
+        rowsOf(aggregate({ select: ['value'], groupBy: ['value'] }, ...jobs)),
+        [...new Set(all)].map(String),
+      );
     }),
   );
 });

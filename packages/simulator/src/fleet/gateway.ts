@@ -1,5 +1,11 @@
 /** A run's gateway. It is stateless, so a new one starts whenever it is killed. */
-import { createGatewayNode, type GatewayNode, gatewayRoutes, gatewaySchema } from '@fleetmq/gateway/sim';
+import {
+  createGatewayNode,
+  type GatewayNode,
+  gatewayRoutes,
+  gatewaySchema,
+  inlineEvaluator,
+} from '@fleetmq/gateway/sim';
 import { silentLogger } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime';
 import type { Reference } from '../controllers/reference.ts';
@@ -46,6 +52,7 @@ export class SimGateway {
       timers,
       transportAt,
       subscriptionTransportAt: transportAt,
+      evaluator: inlineEvaluator(clock),
       random: random(`gateway ${scheduler.time.nowMs}`),
       checksum: nodeChecksum,
       logger: silentLogger,

@@ -9,7 +9,7 @@ import {
 import type { Client } from '@fleetmq/client';
 import { createSimClient } from '@fleetmq/client/sim';
 import { controllerRoutes, controllerSchema, createNode } from '@fleetmq/controller/sim';
-import { createGatewayNode, gatewayRoutes, gatewaySchema } from '@fleetmq/gateway/sim';
+import { createGatewayNode, gatewayRoutes, gatewaySchema, inlineEvaluator } from '@fleetmq/gateway/sim';
 import { type Random, seededRandom, silentLogger, type Timers } from '@fleetmq/shared';
 import { MetricsRegistry, nodeChecksum } from '@fleetmq/shared/runtime';
 import { diskAfterCrash, emptyDisk, healthyDisk, SimDisk } from '../disk.ts';
@@ -155,6 +155,7 @@ export class SmallFleet {
       ...this.#ports(process),
       transportAt,
       subscriptionTransportAt: transportAt,
+      evaluator: inlineEvaluator(process.clock),
     });
     this.#network.listen('http://gateway:1', process, gatewayRoutes(node));
     node.start();

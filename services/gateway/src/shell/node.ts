@@ -12,6 +12,7 @@ import {
   type MetadataWatchOptions,
   parseControllers,
 } from '@fleetmq/metadata/link';
+import type { Evaluator } from '@fleetmq/query';
 import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
 import {
   AnswerMemory,
@@ -32,6 +33,8 @@ export interface GatewayNodePorts extends Pick<ClientAccessDeps, 'deriveCredenti
   readonly random: Random;
   readonly checksum: Checksum;
   readonly logger: Logger;
+  /** Evaluates the expressions of queries and loads. */
+  readonly evaluator: Evaluator;
   /** How whoever listens at `http://host:port` is reached, for calls: brokers and controllers. Asked again for each piece of work. */
   readonly transportAt: (url: string) => LaneTransport;
   /** The same for subscriptions, whose answers wait in small buffers. */

@@ -2,6 +2,7 @@
  * What the simulator takes of the gateway: a node below its listener, the calls that it serves, and the classes that
  * planted bugs patch from the outside. For `@fleetmq/simulator` alone.
  */
+export { inlineEvaluator } from '@fleetmq/query/inline';
 export { type GatewayConfig, gatewaySchema } from '../config.ts';
 export { ProducePipeline, ProducePipeline as ProduceLane } from '../domain/produce-pipeline.ts';
 export { SubscriptionState } from '../domain/subscription.ts';
