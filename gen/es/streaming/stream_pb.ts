@@ -29,7 +29,6 @@ export const file_streaming_stream: GenFile = /*@__PURE__*/
  *
  * The results of one partition are in offset order. Partitions are merged by record timestamp, so the results are
  * sorted by time if each partition is. Records that arrive during follow are returned in order of arrival.
- * docs/reference/query-language.md describes the expressions.
  *
  * @generated from message rustmq.streaming.QuerySpec
  */
@@ -1007,7 +1006,7 @@ export type ClusterEvent = Message<"rustmq.streaming.ClusterEvent"> & {
   kind: string;
 
   /**
-   * The fields of the event, which docs/reference/query-language.md lists.
+   * The fields of the event.
    *
    * @generated from field: google.protobuf.Struct detail = 2;
    */

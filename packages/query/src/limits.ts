@@ -1,4 +1,4 @@
-/** The fixed limits of a query. docs/reference/query-language.md lists them for users. */
+/** The fixed limits of a query. */
 export const queryLimits = {
   expressionLength: 4_096,
   /** Nodes in the syntax tree of one expression. */

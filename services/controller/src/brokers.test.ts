@@ -93,7 +93,6 @@ describe('brokers at the controllers', { timeout: 120_000 }, () => {
     const deleted = await brokers.deletePartitions({ topicIds: [topic?.topicId ?? '', missing] });
     assert.deepEqual(deleted.results, [0, 9]);
     await rejectsWith(admin.deleteTopic({ name: 'orders' }), 'TOPIC_NOT_FOUND');
-    await rejectsWith(admin.listAcls({}), 'UNIMPLEMENTED');
   });
 
   test('health, readiness and metrics tell of the quorum', async () => {

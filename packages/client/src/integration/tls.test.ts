@@ -44,7 +44,7 @@ test('a TLS failure names its cause, and is not retried', async (t) => {
   const cases = [
     [{ url: `https://${secured}` }, /not signed by a CA that this client trusts/],
     [{ url: secured, tls: { ca: otherCa.cert }, auth: { username: 'a', password: 'b' } }, /not signed by a CA/],
-    [{ url: secured, tls: { ca: ca.cert, servername: 'other' } }, /DNS:localhost.*is for another host/],
+    [{ url: secured, tls: { ca: ca.cert, servername: 'other' } }, /it is for localhost, 127.0.0.1.*is for another host/],
     [{ url: secured }, /the server uses TLS, so its address begins with https/],
     [{ url: plain, tls: { ca: ca.cert } }, /the server does not use TLS/],
     [{ url: mutual, tls: { ca: ca.cert } }, /requires a client certificate/],
