@@ -1,4 +1,4 @@
-/** Runs every program in examples/ as its README describes, against one cluster. */
+/** Runs every program in examples/ as its README describes, against one open cluster and one secured one. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -34,8 +34,12 @@ async function run(directory, command, ...args) {
   return stdout;
 }
 
-function start(t, file) {
-  const child = spawn(process.execPath, [file], { cwd: examples, env, stdio: ['ignore', 'pipe', 'inherit'] });
+function start(t, file, more = {}) {
+  const child = spawn(process.execPath, [file], {
+    cwd: examples,
+    env: { ...env, ...more },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   const program = { child, output: '', closed: once(child, 'close') };
   child.stdout.on('data', (chunk) => {
     program.output += chunk;
@@ -90,6 +94,49 @@ test('a chat message reaches another tab as text, over gRPC-Web', needsChromium,
   const [request] = await Promise.all([writer.waitForRequest(/Produce/), writer.getByText('Send').click()]);
   assert.match(request.headers()['content-type'], /grpc-web/);
   assert.match(await reader.getByRole('listitem').textContent(), /^Ada .* offset 0<i>hello<\/i>$/);
+});
+
+test('a page produces and subscribes with scoped tokens, across renewals and denials', needsChromium, async (t) => {
+  await using secured = await startFleet({ controllers: 1, brokers: 1, secure: true });
+  const settings = {
+    FLEETMQ_URL: secured.url,
+    FLEETMQ_TLS_CA: secured.security.caFile,
+    ADMIN_PASSWORD_FILE: secured.security.passwordFile,
+    BACKEND_PASSWORD: 'a password for the test',
+    TOKEN_MS: '2000',
+  };
+  assert.deepEqual(await start(t, 'browser-tokens/setup.ts', settings).closed, [0, null]);
+  const backend = start(t, 'browser-tokens/backend.ts', settings);
+  const [url] = await waitFor('the page is served', () => /http:\S+(?=\n)/.exec(backend.output), { timeoutMs: 60_000 });
+  await using browser = await launchChromium();
+  // Chromium does not know the cluster's CA.
+  const page = await browser.newPage({ ignoreHTTPSErrors: true });
+  const subscribeTokens = new Set();
+  page.on(
+    'request',
+    (request) => request.url().endsWith('/Subscribe') && subscribeTokens.add(request.headers().authorization),
+  );
+  await page.goto(url);
+  const send = async (room, message) => {
+    await page.getByLabel('Room').selectOption(room);
+    await page.getByLabel('Message', { exact: true }).fill(message);
+    await page.getByText('Send').click();
+  };
+  await page.getByText('Welcome!').waitFor();
+  await send('Lobby', 'first');
+  await page.getByText('first').waitFor();
+  await send('News', 'read-only');
+  await page.getByText(/may not WRITE topic "room.news"/).waitFor();
+  await send('Staff', 'outside the scope');
+  await page.getByText(/may not DESCRIBE topic "room.staff"/).waitFor();
+  const tokensBefore = subscribeTokens.size;
+  await waitFor('the subscription has outlived two tokens', () => subscribeTokens.size >= tokensBefore + 2, {
+    timeoutMs: 60_000,
+  });
+  await send('Lobby', 'second');
+  await page.getByText('second').waitFor();
+  assert.deepEqual((await page.locator('li p').allTextContents()).slice(1), ['first', 'second']);
+  assert.equal(await page.getByRole('status').textContent(), 'Live');
 });
 
 async function assertGreets(language, runExample) {

@@ -172,7 +172,8 @@ export class Client implements AsyncDisposable {
    * Creates a short-lived token, typically in a backend for a browser. The token acts as this client's principal, and allows
    * only what both its scope and that principal's ACLs allow.
    *
-   * @throws UNAUTHORIZED if this client may not create tokens.
+   * @throws UNAUTHORIZED without CREATE on the `token` resource that has the user's name, or if this client itself uses
+   * a scoped token.
    * @throws INVALID_REQUEST for an invalid scope or lifetime.
    * @example
    * const { token } = await client.createToken({

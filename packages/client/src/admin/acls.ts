@@ -80,7 +80,7 @@ export class Acls {
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.createAcls, request, call), 'create ACLs'),
     );
-    await this.#calls.awaitVersion(metadataVersion, bounds);
+    this.#calls.noteVersion(metadataVersion);
   }
 
   /**
@@ -94,7 +94,7 @@ export class Acls {
     const { deletedCount, metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.deleteAcls, request, call), 'delete ACLs'),
     );
-    await this.#calls.awaitVersion(metadataVersion, bounds);
+    this.#calls.noteVersion(metadataVersion);
     return deletedCount;
   }
 

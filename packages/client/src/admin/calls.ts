@@ -4,7 +4,6 @@
  * Reads and idempotent changes are retried freely. A deletion or addition is retried too. If an earlier attempt had an
  * unknown outcome, a response that the change has already been made then counts as success.
  */
-import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { DomainError, type ErrorName } from '@fleetmq/shared';
 import type { CallBounds, Metadata } from '../metadata.ts';
 import type { ClientPorts } from '../ports.ts';
@@ -41,19 +40,6 @@ export class AdminCalls {
   /** The servers that this client asks must know this version from now on. */
   noteVersion(version: bigint): void {
     this.#metadata.noteVersion(version);
-  }
-
-  /**
-   * Waits until the gateway has applied a committed change, so that the caller can rely on it at once. A failure is
-   * ignored, because the change has been made, and may itself have revoked this client's access.
-   */
-  async awaitVersion(version: bigint, options: CallBounds): Promise<void> {
-    this.noteVersion(version);
-    const request = { clientId: this.clientId };
-    await this.idempotent(options, async (channel, call) => {
-      const { metadataVersion } = await channel.unary(MetadataService.method.getClusterMetadata, request, call);
-      if (metadataVersion < version) throw new DomainError('NOT_AVAILABLE', 'the gateway has not applied the change');
-    }).catch(() => undefined);
   }
 
   /** Retries freely: the call only reads, or a second attempt changes nothing more. */

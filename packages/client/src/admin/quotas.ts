@@ -81,7 +81,7 @@ export class Quotas {
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.setQuotas, request, call), `${verb} quotas`),
     );
-    await this.#calls.awaitVersion(metadataVersion, bounds);
+    this.#calls.noteVersion(metadataVersion);
   }
 }
 

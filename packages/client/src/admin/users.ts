@@ -49,7 +49,7 @@ export class Users {
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.upsertScramUser, request, call), `set user ${name}`),
     );
-    await this.#calls.awaitVersion(metadataVersion, bounds);
+    this.#calls.noteVersion(metadataVersion);
   }
 
   /**
@@ -65,7 +65,7 @@ export class Users {
     const response = await this.#calls.change('USER_NOT_FOUND', bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.deleteScramUser, request, call), `delete user ${name}`),
     );
-    if (response !== undefined) await this.#calls.awaitVersion(response.metadataVersion, bounds);
+    if (response !== undefined) this.#calls.noteVersion(response.metadataVersion);
   }
 
   /** Returns the users, ordered by name. The read is linearizable. Kafka: `describeUserScramCredentials`. */

@@ -11,7 +11,7 @@
 import { DomainError } from '@fleetmq/shared';
 import type { CallBounds, Metadata } from '../metadata.ts';
 import type { ClientPorts } from '../ports.ts';
-import { toClientError } from '../rpc/errors.ts';
+import { asRetriable, toClientError } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import type { Auth, PasswordAuth } from './options.ts';
 import { type IssuedToken, PasswordSource, ProviderSource, type TokenSource } from './token-sources.ts';
@@ -30,6 +30,7 @@ export interface SessionDeps {
   readonly call: Metadata['call'];
 }
 
+/** Counted from the start of the renewal, so that even a token of one second cannot expire on trial. */
 const trialMs = 1000;
 /** The pause after a renewal fails with a retriable error. */
 const retryPauseMs = 250;
@@ -94,8 +95,7 @@ export class Session {
       this.#token = undefined;
       this.#wasRefused = true;
     }
-    const { code, message, outcomeUnknown } = error;
-    return new DomainError(code, message, { retriable: true, outcomeUnknown, cause: error });
+    return asRetriable(error);
   }
 
   /** Logs in, and uses the password from then on. A failure changes nothing. */
@@ -126,10 +126,12 @@ export class Session {
   }
 
   async #runRenewal(source: TokenSource): Promise<Token> {
+    const startedAtMs = this.nowMs;
     const result = await this.#obtain(source, { signal: this.#closing.signal }).catch(toClientError);
     if (source !== this.#source) throw new DomainError('UNAUTHENTICATED', 'the client has logged out');
     this.#renewal = undefined;
-    if (!(result instanceof DomainError)) return this.#adopt(result);
+    if (!(result instanceof DomainError))
+      return this.#adopt(result, this.#wasRefused ? startedAtMs + trialMs : undefined);
     this.#failure = { error: result, untilMs: this.nowMs + (result.retriable ? retryPauseMs : source.refusalPauseMs) };
     throw result;
   }
@@ -150,7 +152,7 @@ export class Session {
     });
   }
 
-  #adopt(issued: IssuedToken): Token {
+  #adopt(issued: IssuedToken, onTrialUntilMs = Number.NEGATIVE_INFINITY): Token {
     const nowMs = this.nowMs;
     const lifetimeMs = issued.expiresAtMs - nowMs;
     this.#token = {
@@ -158,7 +160,7 @@ export class Session {
       // The jitter keeps clients that started together from renewing together.
       freshUntilMs: nowMs + lifetimeMs * (0.6 + 0.1 * this.#deps.ports.random.next()),
       usableUntilMs: issued.expiresAtMs - Math.min(marginMaxMs, lifetimeMs / 10),
-      onTrialUntilMs: this.#wasRefused ? nowMs + trialMs : 0,
+      onTrialUntilMs,
     };
     this.#wasRefused = false;
     return this.#token;

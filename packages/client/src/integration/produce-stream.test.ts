@@ -58,3 +58,16 @@ test('what a broken stream leaves open is sent again on the next one, once', asy
   assert.deepEqual(await valuesOf(cluster.url, 't'), sent);
   assert.equal(cluster.streams, 3);
 });
+
+test('a stream that loses a permission does not fail its requests, unless it was refused from the start', async () => {
+  await using cluster = await FakeCluster.start();
+  let broken = 0;
+  cluster.onProduce = (_topic, _partition, sequence) =>
+    sequence === 1 && broken++ === 0 ? { breakCall: 'UNAUTHORIZED' } : undefined;
+  await using client = await connect({ url: cluster.url });
+  await using producer = client.producer({ lingerMs: 0 });
+  for (const value of ['a', 'b']) await producer.send('t', value);
+  assert.deepEqual([await valuesOf(cluster.url, 't'), cluster.streams], [['a', 'b'], 2]);
+  cluster.onProduce = () => ({ breakCall: 'UNAUTHORIZED' });
+  await assert.rejects(client.producer().send('t', 'c'), { code: 'UNAUTHORIZED', retriable: false });
+});

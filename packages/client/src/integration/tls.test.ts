@@ -42,10 +42,10 @@ test('a TLS failure names its cause, and is not retried', async (t) => {
   const mutual = await listen(t, { cert: server.cert, key: server.key, ca: ca.cert, clientCertificate: 'required' });
   const plain = await listen(t, undefined);
   const cases = [
-    [{ url: `https://${secured}` }, /not signed by a CA that this client trusts/],
-    [{ url: secured, tls: { ca: otherCa.cert }, auth: { username: 'a', password: 'b' } }, /not signed by a CA/],
-    [{ url: secured, tls: { ca: ca.cert, servername: 'other' } }, /it is for localhost, 127.0.0.1.*is for another host/],
-    [{ url: secured }, /the server uses TLS, so its address begins with https/],
+    [{ url: `https://${secured}` }, /not signed by a trusted CA/],
+    [{ url: secured, tls: { ca: otherCa.cert }, auth: { username: 'a', password: 'b' } }, /not signed by a trusted CA/],
+    [{ url: secured, tls: { ca: ca.cert, servername: 'other' } }, /not valid for other: it is for localhost/],
+    [{ url: secured }, /the server requires TLS; use an https/],
     [{ url: plain, tls: { ca: ca.cert } }, /the server does not use TLS/],
     [{ url: mutual, tls: { ca: ca.cert } }, /requires a client certificate/],
   ];

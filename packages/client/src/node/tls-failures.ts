@@ -1,7 +1,7 @@
 /**
- * Explains why a client's first connection fails, if the cause is TLS. Once every given address has failed that way, the
- * error stops being retriable, because waiting does not correct a wrong CA or scheme. After one call has succeeded,
- * such failures are retried like any other: a single node may have a bad certificate, or a rotation may be in progress.
+ * Ends the retries of a new client once TLS has failed at every given address, because waiting does not correct a wrong CA
+ * or scheme. After one call has succeeded, such failures are retried like any other: a single node may have a bad
+ * certificate, or a rotation may be in progress.
  */
 
 import * as http2 from 'node:http2';
@@ -11,23 +11,8 @@ import { DomainError } from '@fleetmq/shared';
 import type { Channel } from '../rpc/channel.ts';
 import { toClientError } from '../rpc/errors.ts';
 
-const needsHttp = 'the server does not use TLS, so its address begins with http://';
-const needsHttps = 'the server uses TLS, so its address begins with https://';
-
-/** By the error codes of Node and OpenSSL. */
-const causes: readonly (readonly [code: RegExp, explanation: string])[] = [
-  [
-    /SELF_SIGNED|^UNABLE_TO_(VERIFY_LEAF|GET_ISSUER)|^CERT_SIGNATURE_FAILURE/,
-    "the server's certificate is not signed by a CA that this client trusts, so give it the cluster's CA certificate",
-  ],
-  [/^CERT_(HAS_EXPIRED|NOT_YET_VALID)/, "the server's certificate is not valid now, or this machine's clock is wrong"],
-  [/ALTNAME_INVALID/, "the server's certificate is for another host, so connect to one of the names in it"],
-  [/ALERT_CERTIFICATE_REQUIRED/, 'the server requires a client certificate'],
-  [/ALERT_(\w+_CERTIFICATE|CERTIFICATE_\w+|UNKNOWN_CA)$/, "the server refused this client's certificate"],
-  [/ALERT_PROTOCOL_VERSION|UNSUPPORTED_PROTOCOL/, 'the server does not support TLS 1.2 or later'],
-  [/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/, needsHttp],
-];
-
+/** Node's and OpenSSL's codes for a certificate or protocol that one side refuses. The transport explains them. */
+const refusalCodes = /CERT|^UNABLE_TO_VERIFY_LEAF|^ERR_SSL_.*(UNKNOWN_CA|PROTOCOL|VERSION|PACKET_LENGTH)/;
 /** How a listener ends a connection that uses the wrong scheme. Undefined stands for a close without an error. */
 const hangUpCodes = [undefined, 'ECONNRESET', 'EPIPE', 'ERR_HTTP2_ERROR'];
 const probeTimeoutMs = 1000;
@@ -51,37 +36,37 @@ export class TlsFailures {
           this.#hasConnected = true;
           return response;
         } catch (thrown) {
-          throw this.#hasConnected ? thrown : await this.#explain(channel.address, toClientError(thrown));
+          throw this.#hasConnected ? thrown : await this.#classify(channel.address, toClientError(thrown));
         }
       },
     };
   }
 
-  async #explain(address: string, error: DomainError): Promise<DomainError> {
+  async #classify(address: string, error: DomainError): Promise<DomainError> {
     if (error.code !== 'NOT_AVAILABLE' || !error.message.startsWith('cannot reach')) return error;
     const code = (error.cause as NodeJS.ErrnoException | undefined)?.code;
-    const explanation = hangUpCodes.includes(code) ? await probeOtherScheme(new URL(address)) : explanationOf(code);
-    if (explanation === undefined) return error;
+    const url = new URL(address);
+    const wrongScheme = hangUpCodes.includes(code) ? await probeOtherScheme(url) : undefined;
+    if (wrongScheme === undefined && !refusalCodes.test(code ?? '')) return error;
     this.#remaining.delete(address);
-    const options = { retriable: this.#remaining.size > 0, cause: error.cause };
-    return new DomainError('NOT_AVAILABLE', `${error.message}; ${explanation}`, options);
+    const text = wrongScheme === undefined ? error.message : `cannot reach ${url.host}: ${wrongScheme}`;
+    return new DomainError('NOT_AVAILABLE', text, { retriable: this.#remaining.size > 0, cause: error.cause });
   }
 }
 
-function explanationOf(code: string | undefined): string | undefined {
-  return causes.find(([pattern]) => pattern.test(code ?? ''))?.[1];
-}
-
-/** A hang-up has many causes, so the other scheme is tried before it is suggested. A probe sends no request. */
-async function probeOtherScheme(url: URL): Promise<string | undefined> {
-  const host = url.hostname.replace(/^\[|\]$/g, '');
-  if (url.protocol === 'https:')
-    return (await speaksPlaintext(url.hostname, url.port || '443')) ? needsHttp : undefined;
-  return (await speaksTls(host, url.port || '80')) ? needsHttps : undefined;
+/** A hang-up has many causes, so the client gives up only if the other scheme works. A probe sends no request. */
+async function probeOtherScheme({ protocol, hostname, port }: URL): Promise<string | undefined> {
+  if (protocol === 'https:') {
+    return (await speaksPlaintext(hostname, port || '443'))
+      ? 'the server does not use TLS; use an http:// address'
+      : undefined;
+  }
+  return (await speaksTls(hostname, port || '80')) ? 'the server requires TLS; use an https:// address' : undefined;
 }
 
 /** A certificate that fails verification also shows that the server uses TLS. */
-function speaksTls(host: string, port: string): Promise<boolean> {
+function speaksTls(hostname: string, port: string): Promise<boolean> {
+  const host = hostname.replace(/^\[|\]$/g, '');
   const socket = tls.connect({ host, port: Number(port), ...(isIP(host) === 0 && { servername: host }) });
   return new Promise<boolean>((resolve) => {
     socket.setTimeout(probeTimeoutMs, () => resolve(false));

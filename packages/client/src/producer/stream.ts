@@ -6,15 +6,16 @@
  * A request is settled once: by its response, by the end of the stream, or at its deadline. The last two leave its
  * outcome unknown. The sender limits the number and size of requests.
  *
- * A server ends the stream when its token expires. To leave no outcome unknown, the stream stops taking requests well
- * before that, and is replaced once the last of them has its response. Meanwhile requests go as separate calls.
+ * A server ends the stream when its token expires or it loses a permission. Requests without a response were then not
+ * written. To avoid those retries, the stream stops taking requests well before its token expires, and is replaced once the
+ * last of them has its response. Meanwhile requests go as separate calls.
  */
 import { fromBinary } from '@bufbuild/protobuf';
 import { type ProduceResponse, ProduceResponseSchema, ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, type Timer } from '@fleetmq/shared';
 import type { ClientPorts } from '../ports.ts';
 import type { BidiCall, RawMessage, StreamingChannel } from '../rpc/channel.ts';
-import { toClientError } from '../rpc/errors.ts';
+import { asRetriable, toClientError } from '../rpc/errors.ts';
 
 /** How often it looks for requests that are too late, and whether it is idle. */
 const lookEveryMs = 1000;
@@ -88,16 +89,17 @@ export class ProduceStream {
   async #read(call: BidiCall): Promise<void> {
     const ended = `${this.#channel.address} has ended the stream`;
     let reason = new DomainError('NOT_AVAILABLE', ended, { outcomeUnknown: true });
+    let wasAdmitted = false;
     try {
-      for await (const answer of call.responses) this.#take(fromBinary(ProduceResponseSchema, answer));
+      for await (const answer of call.responses) {
+        wasAdmitted = true;
+        this.#take(fromBinary(ProduceResponseSchema, answer));
+      }
     } catch (thrown) {
       reason = toClientError(thrown);
-      // The server may have written the requests in flight before the token expired or was revoked.
-      if (reason.code === 'UNAUTHENTICATED') {
-        const { code, message, retriable } = reason;
-        reason = new DomainError(code, message, { retriable, outcomeUnknown: true, cause: reason });
-      }
     }
+    // A stream that loses one topic also carried others. Each request that is retried gets a verdict of its own.
+    if (reason.code === 'UNAUTHORIZED' && wasAdmitted) reason = asRetriable(reason);
     if (this.#call !== call) return;
     this.#call = undefined;
     const waiters = [...this.#waiters.values()];

@@ -51,6 +51,12 @@ export function cancelled(reason: unknown): DomainError {
     : new DomainError('CANCELLED', 'the call was cancelled by its signal', { cause: reason });
 }
 
+/** The same error, for a caller that knows why another attempt may succeed. */
+export function asRetriable(error: DomainError): DomainError {
+  const { code, message, outcomeUnknown } = error;
+  return new DomainError(code, message, { retriable: true, outcomeUnknown, cause: error });
+}
+
 /** The error fields that responses and their partition results have in common. */
 export interface WireResult {
   readonly errorCode: number;
