@@ -39,3 +39,13 @@ test('advice names commands, not client options', () => {
   assert.match(adviceOf('TIMEOUT', 'no response'), /--timeout/);
   assert.match(adviceOf('UNKNOWN_PRODUCER', 'there is no transactional id "x"'), /fleetmq txn list/);
 });
+
+test('the grant that a denial suggests is safe to paste into a shell', () => {
+  const adviceOf = (text) => describeFailure(new DomainError('UNAUTHORIZED', text)).advice;
+  assert.match(
+    adviceOf(`join: User:CN=a b may not READ group "x,'$(y)"`),
+    / acl grant 'User:CN=a b' --resource 'group:x,'\\''\$\(y\)' --operation read$/,
+  );
+  // A grant for this name would be a prefix.
+  assert.match(adviceOf('User:a may not READ group "x*"'), /^fleetmq whoami/);
+});

@@ -77,15 +77,21 @@ function exitCodeOf(code: keyof typeof errorCatalogue): number {
 
 /** The client explains a TLS failure in its message. These are the remedies at the command line. */
 const tlsAdvice: readonly (readonly [message: RegExp, advice: string])[] = [
-  [/not signed by a CA/, "give the cluster's CA certificate with --tls-ca or FLEETMQ_TLS_CA"],
-  [/certificate is not valid now/, "check this machine's clock, and the server's certificate with fleetmq certs show"],
+  [/not signed by a (trusted )?CA/, "give the cluster's CA certificate with --tls-ca or FLEETMQ_TLS_CA"],
   [
-    /certificate is for another host/,
+    /certificate is not valid (now|yet)|or its CA has expired/,
+    "check this machine's clock, and the server's certificate with fleetmq certs show",
+  ],
+  [
+    /certificate is (for another host|not valid for)/,
     'use one of those names in --url, or issue the certificate again with this --host',
   ],
   [/requires a client certificate/, "use a gateway's address; internal listeners accept only nodes"],
-  [/refused this client's certificate/, 'check the issuer and expiry of --tls-cert with fleetmq certs show'],
-  [/the server uses TLS|without TLS/, 'use an https:// address, with --tls-ca if the cluster has its own CA'],
+  [
+    /refused this client's certificate|after receiving our certificate/,
+    'check the issuer and expiry of --tls-cert with fleetmq certs show',
+  ],
+  [/(uses|requires|without) TLS/, 'use an https:// address, with --tls-ca if the cluster has its own CA'],
   [/does not use TLS/, 'use an http:// address, without --tls-ca'],
   [/tls option needs https/, 'use an https:// address, or drop --tls-ca and --tls-cert and their variables'],
 ];
@@ -119,7 +125,13 @@ function denialAdvice(message: string): string {
     const hasOption = (type === 'topic' || type === 'group') && !name.includes(',');
     resource = hasOption ? `--${type} ${shellWord(name)}` : `--resource ${shellWord(`${type}:${name}`)}`;
   }
-  return `ask an administrator to run fleetmq acl grant ${shellWord(principal)} --operation ${operation.toLowerCase()} ${resource}`;
+  const grant = `fleetmq acl grant ${shellWord(principal)} ${resource}`;
+  // Producers and consumers look up a topic first, so DESCRIBE is only the first permission that they lack.
+  const how =
+    operation === 'DESCRIBE' && type === 'topic'
+      ? 'with --producer, --consumer or --operation describe'
+      : `--operation ${operation.toLowerCase()}`;
+  return `ask an administrator to run ${grant} ${how}`;
 }
 
 /** Returns text for people, or one line of JSON. */

@@ -38,15 +38,14 @@ export async function withClient<Result>(
 export interface Connection {
   readonly target: Target;
   readonly credentials: Credentials;
-  /** The first call, which finds out whether the cluster is reachable. Default: `ping`, which needs valid credentials. */
-  readonly probe?: 'ping' | 'loginMethods';
+  readonly logsInLater?: boolean;
 }
 
 /** Like `withClient`, for a command that chooses its credentials itself. */
 export async function withConnection<Result>(
   terminal: Terminal,
   options: ConnectionOptions,
-  { target, credentials, probe = 'ping' }: Connection,
+  { target, credentials, logsInLater = false }: Connection,
   use: (client: Client) => Promise<Result>,
 ): Promise<Result> {
   const { connect } = await import('@fleetmq/client/node');
@@ -65,8 +64,12 @@ export async function withConnection<Result>(
     });
     {
       using _ = sayWhenIdle(terminal, options, () => `waiting for a response from ${brokers ?? url}`);
+      // Deriving a key from a password can take seconds, so a login must not count towards this short timeout.
+      const probe = credentials.auth === undefined && !logsInLater ? 'ping' : 'loginMethods';
       await client[probe]({ timeoutMs: options.waitsForGateway ? timeout : Math.min(timeout, pingTimeoutMs), signal });
     }
+    // Refused credentials should fail a command before it waits for input.
+    if (credentials.auth !== undefined) await client.ping({ signal });
     return await use(client);
   } catch (error) {
     throw explainRefusal(error, target, credentials);

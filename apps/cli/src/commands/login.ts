@@ -67,7 +67,7 @@ async function authenticate(
   const given = await givenAuth(terminal, target);
   const token = given !== undefined && 'token' in given ? String(given.token) : undefined;
   const credentials = { tls, auth: token === undefined ? undefined : { token } };
-  return await withConnection(terminal, options, { target, credentials, probe: 'loginMethods' }, async (client) => {
+  return await withConnection(terminal, options, { target, credentials, logsInLater: true }, async (client) => {
     const { user, tlsCert } = target.settings;
     if ((await client.loginMethods()).securityMode === 'open') return { identity: await client.whoAmI() };
     if (user === undefined) {
@@ -79,7 +79,8 @@ async function authenticate(
     const session = await client.login(auth, { signal: terminal.interrupted }).catch((error: unknown) => {
       throw explainRefusal(error, target, { auth });
     });
-    return { identity: await client.whoAmI(), token: session.token };
+    // This expiry is by the local clock, which is the one that it is later compared with.
+    return { identity: { ...(await client.whoAmI()), expiresAt: session.expiresAt }, token: session.token };
   });
 }
 
@@ -133,11 +134,11 @@ async function revoke(
   const tls = await loadTls(target.settings);
   if (!isIssuedBy(session, target, tls)) throw new UsageError('the address or CA has changed since the login');
   const credentials = { tls, auth: { token: session.token } };
-  await withConnection(terminal, options, { target, credentials, probe: 'loginMethods' }, (client) =>
-    client.logout().catch((error: unknown) => {
+  await withConnection(terminal, options, { target, credentials }, (client) => client.logout()).catch(
+    (error: unknown) => {
       // The session has already ended.
       if (describeFailure(error).code !== 'UNAUTHENTICATED') throw error;
-    }),
+    },
   );
 }
 
