@@ -98,7 +98,7 @@ const tlsAdvice: readonly (readonly [message: RegExp, advice: string])[] = [
 
 /** The catalogue's advice is written for programs. Some errors need different advice at the command line. */
 function adviceOf({ code, message }: DomainError): string | undefined {
-  const isSetup = code === 'NOT_AVAILABLE' || code === 'INVALID_CONFIG';
+  const isSetup = code === 'NOT_AVAILABLE' || code === 'TIMEOUT' || code === 'INVALID_CONFIG';
   const forTls = isSetup ? tlsAdvice.find(([pattern]) => pattern.test(message)) : undefined;
   if (forTls !== undefined) return forTls[1];
   if (code === 'UNAUTHORIZED') return denialAdvice(message);
