@@ -160,8 +160,19 @@ export const logMutants: readonly FleetMutant[] = [
     name: 'rotten-replica-stays',
     about: 'a replica that finds corruption in its log stays in sync and is not rebuilt (J6, P20)',
     caughtBy: 'everything can be read within a bounded time',
-    seed: 1547,
-    fixed: { fleetFaults: ['bit-rot'], faultEveryMs: 2_000, logSegmentBytes: 4_096 },
+    seed: 3,
+    // A leader serves its newest records from memory, so it reads the corrupt ones only after a restart.
+    fixed: {
+      fleetFaults: ['bit-rot', 'bit-rot', 'kill'],
+      faultEveryMs: 2_000,
+      faultsMs: 40_000,
+      logSegmentBytes: 4_096,
+      cleanup: 'none',
+      changes: [],
+      partitions: 3,
+      sendEveryMs: 500,
+      burstMax: 16,
+    },
     apply: () => patch(Replica.prototype, 'onReadFailure', () => () => undefined),
   },
 ];
