@@ -18,8 +18,8 @@ export interface NodePorts {
   readonly failpoint?: Failpoints | undefined;
   /** How the other controllers are reached. Default: connections to their addresses. */
   readonly transportTo?: ((controllerId: number) => Transport) | undefined;
-  /** How whoever runs at an address is reached, member or not. Default: connections to it. */
-  readonly transportAt?: ((address: Pick<PeerAddress, 'host' | 'port'>) => Transport) | undefined;
+  /** Reaches the controller at an address, whether or not it is a member. */
+  readonly transportAt: (address: Pick<PeerAddress, 'host' | 'port'>) => Transport;
   /** Replaces options of the Raft core, for tests. */
   readonly raftOptions?: Partial<Pick<RaftOptions, RaftRule>> | undefined;
 }

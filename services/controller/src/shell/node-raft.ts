@@ -2,17 +2,15 @@
  * Wires together a node's consensus layer: the storage, the Raft driver and the parts that talk to them. These refer to
  * each other, so none is called until all have been constructed.
  */
-import type { Transport } from '@connectrpc/connect';
 import { MetadataImage } from '@fleetmq/metadata';
 import { emptyConfState, noIndex, noTerm, type RaftLogger } from '@fleetmq/raft';
 import { DomainError, type Logger, type LogIndex, type Term } from '@fleetmq/shared';
-import { createRpcPool } from '@fleetmq/shared/runtime';
 import type { Membership } from '../domain/membership.ts';
 import type { PeerAddress } from '../domain/peers.ts';
 import { decodeMembership } from '../wire/membership.ts';
 import { encodeImage } from '../wire/snapshot.ts';
 import type { StateMachine } from './metadata/state-machine.ts';
-import { type Address, authorityOf, createAsk, createMembership } from './node-members.ts';
+import { createAsk, createMembership } from './node-members.ts';
 import type { NodePorts, Start } from './node-ports.ts';
 import { AddressBook } from './quorum/address-book.ts';
 import { ClusterName } from './quorum/cluster-name.ts';
@@ -60,7 +58,7 @@ export type RaftParts = Awaited<ReturnType<typeof createRaft>>;
 
 export async function createRaft(start: Start, storage: DiskRaftStorage, stateMachine: StateMachine) {
   const { config, endpoints, ports, opened } = start;
-  const { clock, timers, checksum } = ports;
+  const { clock, timers, checksum, transportAt } = ports;
   const controllerId = config.node.id;
   const electionTimeoutMs = config.raft['election-timeout-ms'];
   const appliedIndex = () => stateMachine.appliedIndex;
@@ -95,7 +93,6 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
     hasFirstVoters,
     clusterId: () => clusterName.known,
   });
-  const transportAt = ports.transportAt ?? connections(start);
   const peers = createPeers(start, {
     identity,
     driver,
@@ -204,14 +201,6 @@ function createClusterName(
   });
   opened.defer(() => clusterName.settled());
   return clusterName;
-}
-
-function connections({ config, opened }: Start): (address: Address) => Transport {
-  const electionTimeoutMs = config.raft['election-timeout-ms'];
-  // After a cut a new connection is there sooner than the old one comes back to life, and an election may wait for it.
-  const keepalive = { intervalMs: Math.max(100, electionTimeoutMs / 2), timeoutMs: Math.max(500, electionTimeoutMs) };
-  const pool = opened.use(createRpcPool({ connectTimeoutMs: electionTimeoutMs, keepalive }));
-  return (address) => pool.get(`http://${authorityOf(address)}`);
 }
 
 function driverOptions({ config, ports }: Start) {
