@@ -35,6 +35,9 @@ interface DevOptions extends QuietOption {
   readonly secure?: boolean;
 }
 
+/** At their default intervals, heartbeats take most of an idle cluster's CPU time, and this one shares a laptop. */
+const slowHeartbeats = ['--raft.heartbeat-ms=500', '--raft.election-timeout-ms=1500', '--broker.heartbeat-ms=1000'];
+
 export async function dev(terminal: Terminal, options: DevOptions): Promise<void> {
   checkDataFolder(options.data, options);
   checkBrokerCount(options.data, options);
@@ -60,7 +63,7 @@ export async function dev(terminal: Terminal, options: DevOptions): Promise<void
       startTimeoutMs: options.timeout,
       security,
       entryPoint: mainOf,
-      flags: { controller: flags, broker: flags, gateway: flags },
+      flags: { controller: [...flags, ...slowHeartbeats], broker: flags, gateway: flags },
       signal: terminal.interrupted,
       onStarted: (member) => {
         running.add(member);

@@ -153,7 +153,7 @@ test('every scraper sees an event loop stall, until it is a minute old', async (
   const lag = () => metrics.snapshot().find(({ name }) => name === 'fleetmq_event_loop_lag_seconds');
   const longest = () => lag().series.find(({ labels }) => labels.quantile === '1').value;
   await waitFor('the first measurement', () => lag().count > 0);
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 250);
   await waitFor('the stall to be measured', () => longest() > 0.15);
   const seen = longest();
   assert.equal(longest(), seen);
