@@ -93,6 +93,22 @@ test("a batch is the log's until it is durable, an answer the reader's until it 
   assert.ok(bytes.every((byte) => byte === poisonByte));
 });
 
+test('reads of the same frames share one copy, until the last reader has released it', async () => {
+  const pool = new BufferPool({ poison: true });
+  const log = await openTestLog(new MemoryDisk(), settings, { buffers: pool, tailMemory: new TailMemory(400_000) });
+  for (let i = 0; i < 2; i++) append(log, pool, i);
+  const read = (upTo) => log.read({ from: toOffset(0), upTo: toOffset(upTo), maxBytes: 100_000 });
+  const [first, second, longer] = [await read(1), await read(1), await read(2)];
+  assert.equal(second.bytes, first.bytes);
+  assert.equal(recordsOf(longer.bytes).length, 2);
+  first.lease.release();
+  assert.deepEqual(recordsOf(second.bytes), [`0:${textOf(0)}`]);
+  second.lease.release();
+  assert.ok(second.bytes.every((byte) => byte === poisonByte));
+  longer.lease.release();
+  assert.equal(recordsOf((await read(2)).bytes)[1], `1:${textOf(1)}`);
+});
+
 test('after a full disk and a failing one: what was queued is dropped, and its memory not given back under a write', async () => {
   for (const code of ['DISK_FULL', 'STORAGE_FAILED'] as const) {
     const pool = new BufferPool({ poison: true });

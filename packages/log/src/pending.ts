@@ -9,7 +9,7 @@
  * Invariant: each frame starts where the previous one ends. The caller limits the bytes that are not durable
  * (`maxPendingBytes`).
  */
-import type { BufferPool, LeaderEpoch, Lease, Offset } from '@fleetmq/shared';
+import { type BufferPool, CountedLease, type LeaderEpoch, type Lease, type Offset } from '@fleetmq/shared';
 import { emptyAnswer, type ReadAnswer, type ReadRequest } from './reader.ts';
 import type { IndexedFrame } from './sparse-index.ts';
 import type { TailKeeper, TailMemory } from './tail-memory.ts';
@@ -39,6 +39,8 @@ export class PendingFrames implements TailKeeper {
   #next = 0;
   /** Frames that `#memory` still counts and this no longer has. */
   #forgotten = 0;
+  /** The result of the latest large read, while it is in use. All followers usually read the same frames at the same time. */
+  #sharedCopy: { readonly first: PendingFrame; readonly last: PendingFrame; readonly lease: Lease } | undefined;
   /** Of frames that are not durable. */
   bytes = 0;
 
@@ -98,6 +100,7 @@ export class PendingFrames implements TailKeeper {
   /** Drops what is not durable. */
   clear(): void {
     this.#frames.length = this.#next;
+    this.#sharedCopy = undefined;
     this.bytes = 0;
   }
 
@@ -115,10 +118,17 @@ export class PendingFrames implements TailKeeper {
       total += frame.byteLength;
     }
     const last = this.#frames[end - 1] as PendingFrame;
-    const lease = buffers?.take(total);
+    const shared = this.#sharedCopy;
+    const range = { baseOffset: first.baseOffset, nextOffset: last.endOffset };
+    if (shared?.first === first && shared.last === last) {
+      shared.lease.retain();
+      return { bytes: shared.lease.bytes, ...range, lease: shared.lease };
+    }
+    const pooled = buffers?.take(total);
+    const lease = pooled && this.#share(first, last, pooled);
     const bytes = lease?.bytes ?? new Uint8Array(total);
     this.#copy(start, end, bytes);
-    return { bytes, baseOffset: first.baseOffset, nextOffset: last.endOffset, lease };
+    return { bytes, ...range, lease };
   }
 
   /** The first frame that is not durable and whose time is `timeMs` or later. */
@@ -131,7 +141,17 @@ export class PendingFrames implements TailKeeper {
     return undefined;
   }
 
+  #share(first: PendingFrame, last: PendingFrame, pooled: Lease): Lease {
+    const lease = new CountedLease(pooled.bytes, () => {
+      if (this.#sharedCopy?.lease === lease) this.#sharedCopy = undefined;
+      pooled.release();
+    });
+    this.#sharedCopy = { first, last, lease };
+    return lease;
+  }
+
   #drop(): void {
+    if (this.#sharedCopy?.first === this.#frames[this.#head]) this.#sharedCopy = undefined;
     this.#frames[this.#head]?.lease?.release();
     this.#frames[this.#head++] = undefined;
   }
