@@ -20,7 +20,7 @@ describe('cursor', () => {
     );
   });
 
-  test('is the same when it is updated in place, and earlier cursors do not change', () => {
+  test('has the same entries when it is updated in place, and earlier cursors do not change', () => {
     const topicId = fc.constantFrom('a'.repeat(32), 'b'.repeat(32));
     const offset = fc.option(fc.oneof(fc.nat(200), fc.maxSafeNat()));
     fc.assert(
@@ -40,7 +40,8 @@ describe('cursor', () => {
           actual.push(encoder.encode());
           expected.push(encodeCursor(model.values(), tableChecksum));
         }
-        assert.deepEqual(actual, expected);
+        const entriesOf = (cursor) => new Set(decodeCursor(cursor, tableChecksum));
+        assert.deepEqual(actual.map(entriesOf), expected.map(entriesOf));
       }),
     );
   });

@@ -72,7 +72,7 @@ interface PlacedEntry extends CursorKey {
  */
 export class CursorEncoder {
   readonly #checksum: Checksum;
-  readonly #entries = new Map<string, PlacedEntry>();
+  readonly #topics = new Map<TopicId, Map<number, PlacedEntry>>();
   /** Undefined after a change of the layout. */
   #body: Uint8Array | undefined;
 
@@ -82,10 +82,10 @@ export class CursorEncoder {
   }
 
   set({ topicId, partition, nextOffset }: CursorEntry): void {
-    const key = keyOf({ topicId, partition });
-    const known = this.#entries.get(key);
+    const known = this.#topics.get(topicId)?.get(partition);
     if (known === undefined || varintSize(known.nextOffset) !== varintSize(nextOffset)) {
-      this.#entries.set(key, { topicId, partition, nextOffset, position: 0 });
+      const partitions = this.#topics.get(topicId) ?? new Map<number, PlacedEntry>();
+      this.#topics.set(topicId, partitions.set(partition, { topicId, partition, nextOffset, position: 0 }));
       this.#body = undefined;
       return;
     }
@@ -93,22 +93,25 @@ export class CursorEncoder {
     if (this.#body !== undefined) writeVarint(this.#body, known.position, nextOffset);
   }
 
-  delete(entry: CursorKey): void {
-    if (this.#entries.delete(keyOf(entry))) this.#body = undefined;
+  delete({ topicId, partition }: CursorKey): void {
+    if (this.#topics.get(topicId)?.delete(partition) === true) this.#body = undefined;
   }
 
-  /** Returns what `encodeCursor` would, in new memory. */
+  /** Returns the cursor in memory that later changes do not touch. */
   encode(): Uint8Array {
-    this.#body ??= writeEntries(this.#entries.values(), (entry, position) => {
+    this.#body ??= writeEntries(this.#entries(), (entry, position) => {
       entry.position = position;
     }).finish();
     const body = this.#body;
-    return new WireWriter(body.length + checksumBytes).raw(body).fixed32(this.#checksum.crc32(body)).finish();
+    return WireWriter.transient(body.length + checksumBytes)
+      .raw(body)
+      .fixed32(this.#checksum.crc32(body))
+      .finish();
   }
-}
 
-function keyOf({ topicId, partition }: CursorKey): string {
-  return `${topicId}:${partition}`;
+  *#entries(): Iterable<PlacedEntry> {
+    for (const partitions of this.#topics.values()) yield* partitions.values();
+  }
 }
 
 /** The reverse of `encodeCursor`, entries grouped by topic. INVALID_REQUEST for what no server of ours has made. */

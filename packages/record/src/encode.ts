@@ -23,9 +23,11 @@ export interface BatchFields {
   readonly idempotencyKey: string;
 }
 
+const timestampScratch = new Uint8Array(timestampBytesMax);
+
 /** Header of a batch, to be followed by its `records` entries or by `compressed_records`. */
 export function encodeHeader(fields: BatchFields): Uint8Array {
-  const writer = new WireWriter(128);
+  const writer = WireWriter.transient(128);
   writer.varintField(batchField.magic, batchMagic);
   writer.varintField(batchField.compressionType, fields.compressionType);
   writer.varintField(batchField.lastOffsetDelta, fields.lastOffsetDelta ?? fields.recordCount - 1);
@@ -45,6 +47,5 @@ export function encodeHeader(fields: BatchFields): Uint8Array {
 
 function timestampField(writer: WireWriter, field: number, timestampMs: number): void {
   if (timestampMs === 0) return;
-  const message = new Uint8Array(timestampBytesMax);
-  writer.bytesField(field, message.subarray(0, writeTimestamp(message, 0, timestampMs)));
+  writer.bytesField(field, timestampScratch.subarray(0, writeTimestamp(timestampScratch, 0, timestampMs)));
 }

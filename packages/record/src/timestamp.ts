@@ -10,7 +10,6 @@ const secondsTag = 0x08;
 const nanosTag = 0x10;
 const secondsMin = -62_135_596_800;
 const secondsMax = 253_402_300_799;
-const tenByteVarint = 10;
 
 /** Longest wire form of a Timestamp: two tags, 10 bytes of seconds, 5 of nanos. */
 export const timestampBytesMax = 17;
@@ -21,8 +20,8 @@ export function readTimestampMs(reader: WireReader, end: number): number {
   let nanos = 0;
   while (reader.position < end) {
     const tag = reader.varint();
-    if (tag === secondsTag) seconds = readSigned(reader);
-    else if (tag === nanosTag) nanos = readSigned(reader);
+    if (tag === secondsTag) seconds = reader.signedVarint();
+    else if (tag === nanosTag) nanos = reader.signedVarint();
     else reader.skip(tag & 7);
   }
   if (reader.position !== end) throw corruptBatch('a timestamp exceeds its declared length');
@@ -46,14 +45,6 @@ export function writeTimestamp(target: Uint8Array, position: number, timestampMs
     at = writeVarint(target, at, nanos);
   }
   return at;
-}
-
-/** An int32 or int64: a negative one is always 10 bytes long, and only those need 64-bit arithmetic. */
-function readSigned(reader: WireReader): number {
-  const start = reader.position;
-  let length = 1;
-  while (length < tenByteVarint && ((reader.bytes[start + length - 1] ?? 0) & 0x80) !== 0) length++;
-  return length < tenByteVarint ? reader.varint() : Number(BigInt.asIntN(64, reader.varint64()));
 }
 
 function writeNegative(target: Uint8Array, position: number, value: number): number {

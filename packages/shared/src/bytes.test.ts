@@ -61,6 +61,16 @@ describe('varints', () => {
     );
   });
 
+  test('signed ones keep their sign at every length', () => {
+    fc.assert(
+      fc.property(fc.oneof(fc.integer(), fc.maxSafeInteger()), (value) => {
+        const reader = new WireReader(new WireWriter().varint64(BigInt(value)).finish());
+        assert.equal(reader.signedVarint(), value);
+        assert.ok(reader.done);
+      }),
+    );
+  });
+
   test('padded ones read the same and have the width asked for', () => {
     fc.assert(
       fc.property(fc.nat(2 ** 28 - 1), fc.integer({ min: 4, max: 10 }), (value, width) => {
@@ -195,6 +205,17 @@ describe('fields', () => {
     const filled = new WireWriter().varintField(1, 5).varint64Field(2, 6n).finish();
     assert.deepEqual([...filled], [8, 5, 16, 6]);
   });
+});
+
+test('transient writers do not overwrite each other, even when they outgrow their capacity', () => {
+  const cases = fc.array(fc.tuple(fc.nat(1_100), fc.uint8Array({ maxLength: 2_000, size: 'max' })), { size: 'medium' });
+  fc.assert(
+    fc.property(cases, (messages) => {
+      const writers = messages.map(([capacity]) => WireWriter.transient(capacity));
+      const written = writers.map((writer, i) => writer.raw(messages[i][1]).finish());
+      for (const [i, bytes] of written.entries()) assert.deepEqual(bytes, messages[i][1]);
+    }),
+  );
 });
 
 test('views share the memory of the message', () => {

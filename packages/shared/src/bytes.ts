@@ -62,6 +62,8 @@ export class WireReader {
 
   /** A varint of the full 64 bits. */
   varint64(): bigint {
+    const short = this.#shortVarint();
+    if (short !== undefined) return BigInt(short);
     let value = 0n;
     for (let shift = 0n; shift < 70n; shift += 7n) {
       const byte = this.#byte();
@@ -71,11 +73,17 @@ export class WireReader {
     throw malformed('a varint is longer than 10 bytes', this.position);
   }
 
+  /** An int32 or int64, rounded if it is not a safe integer. */
+  signedVarint(): number {
+    return this.#shortVarint() ?? Number(BigInt.asIntN(64, this.varint64()));
+  }
+
   fixed32(): number {
     const at = this.position;
     this.#advance(4);
-    this.#view ??= viewOf(this.bytes);
-    return this.#view.getUint32(at, true);
+    let value = 0;
+    for (let i = 3; i >= 0; i--) value = value * 256 + (this.bytes[at + i] as number);
+    return value;
   }
 
   fixed64(): bigint {
@@ -143,6 +151,18 @@ export class WireReader {
     return count;
   }
 
+  /** Reads a varint only if it has at most 7 bytes, and therefore needs no 64-bit arithmetic. */
+  #shortVarint(): number | undefined {
+    const start = this.position;
+    for (let value = 0, scale = 1; this.position < start + 7; scale *= 128) {
+      const byte = this.#byte();
+      value += (byte & 0x7f) * scale;
+      if (byte < 0x80) return value;
+    }
+    this.position = start;
+    return undefined;
+  }
+
   #byte(): number {
     if (this.position >= this.end) throw malformed('the message ends inside a field', this.position);
     return this.bytes[this.position++] as number;
@@ -206,13 +226,32 @@ export function fieldTag(number: number, wireType: number): number {
 
 const encoder = new TextEncoder();
 
+const slabBytes = 8192;
+let slab = new ArrayBuffer(0);
+let slabUsed = 0;
+
 /** Grows as needed; for small messages and headers, not for record bytes. */
 export class WireWriter {
   #bytes: Uint8Array;
   #length = 0;
 
-  constructor(capacity = 256) {
-    this.#bytes = new Uint8Array(capacity);
+  /** `memory` is the initial capacity, or the bytes to write into. */
+  constructor(memory: number | Uint8Array = 256) {
+    this.#bytes = typeof memory === 'number' ? new Uint8Array(memory) : memory;
+  }
+
+  /**
+   * A writer for a message that is sent or copied soon. Allocating an ArrayBuffer takes longer than encoding a small
+   * message, so these writers share slabs. A result that is kept also keeps its whole slab in memory.
+   */
+  static transient(capacity: number): WireWriter {
+    if (capacity > slabBytes / 8) return new WireWriter(capacity);
+    if (slabUsed + capacity > slab.byteLength) {
+      slab = new ArrayBuffer(slabBytes);
+      slabUsed = 0;
+    }
+    slabUsed += capacity;
+    return new WireWriter(new Uint8Array(slab, slabUsed - capacity, capacity));
   }
 
   get length(): number {
@@ -226,6 +265,8 @@ export class WireWriter {
   }
 
   varint64(value: bigint): this {
+    const number = Number(value);
+    if (number >= 0 && number <= Number.MAX_SAFE_INTEGER) return this.varint(number);
     this.#reserve(10);
     let rest = BigInt.asUintN(64, value);
     while (rest >= 128n) {
@@ -238,8 +279,7 @@ export class WireWriter {
 
   fixed32(value: number): this {
     this.#reserve(4);
-    viewOf(this.#bytes).setUint32(this.#length, value, true);
-    this.#length += 4;
+    for (let shift = 0; shift < 32; shift += 8) this.#bytes[this.#length++] = value >>> shift;
     return this;
   }
 

@@ -3,16 +3,16 @@
  * for the error fields of a response. Times are whole milliseconds. Durations are rounded up, so that a positive one
  * never becomes 0, and timestamps are rounded down.
  */
-import { type WireReader, WireWriter } from './bytes.ts';
+import { type WireReader, WireWriter, wireVarint } from './bytes.ts';
 import { DomainError, type ErrorName, errorName } from './errors.ts';
 import {
+  assertWireType,
   type FieldTable,
   property,
   readFields,
   readMessage,
   readText,
   readUint32,
-  readUint64,
   text,
   visitFields,
   writeBool,
@@ -47,14 +47,15 @@ function readSecondsAndNanos(reader: WireReader, name: string): { readonly secon
 }
 
 function readSigned(reader: WireReader, name: string): number {
-  return Number(BigInt.asIntN(64, readUint64(reader, name)));
+  assertWireType(reader, wireVarint, name);
+  return reader.signedVarint();
 }
 
 /** A Duration or Timestamp of 0 or more milliseconds, rounded up to whole ones. */
 export function encodeMs(milliseconds: number): Uint8Array {
   const whole = Math.ceil(milliseconds);
   const seconds = Math.floor(whole / 1_000);
-  return new WireWriter(16)
+  return WireWriter.transient(32)
     .varintField(1, seconds)
     .varintField(2, (whole - seconds * 1_000) * 1_000_000)
     .finish();
@@ -79,7 +80,7 @@ export function readTopicPartition(reader: WireReader): TopicPartitionName {
 }
 
 export function encodeTopicPartition(name: TopicPartitionName): Uint8Array {
-  const writer = new WireWriter(name.topic.length + 16);
+  const writer = WireWriter.transient(name.topic.length + 32);
   return writeText(writer, 1, name.topic).varintField(2, name.partition).finish();
 }
 

@@ -215,7 +215,7 @@ export class Fetcher {
     } catch (thrown) {
       if (!abort.signal.aborted || watchdog.hasFired) this.#streamFailed(stream, toClientError(thrown));
     } finally {
-      watchdog.rest();
+      watchdog.stop();
       abort.abort();
     }
   }

@@ -9,6 +9,7 @@ export class Watchdog {
   readonly #ports: Pick<ClientPorts, 'clock' | 'timers'>;
   #timer: Timer | undefined;
   #heardAtMs = 0;
+  #isResting = false;
   hasFired = false;
 
   constructor(
@@ -31,14 +32,25 @@ export class Watchdog {
 
   watch(): void {
     this.hear();
-    this.#lookAfter(this.#silenceMs);
+    this.#isResting = false;
+    this.#timer ??= this.#checkAfter(this.#silenceMs);
   }
 
-  #lookAfter(ms: number): void {
+  /** Suspends it until the next `watch`. That happens for every response, so this moves no timer either. */
+  rest(): void {
+    this.#isResting = true;
+  }
+
+  stop(): void {
     this.#timer?.cancel();
-    this.#timer = this.#ports.timers.after(ms, () => {
+  }
+
+  #checkAfter(ms: number): Timer {
+    return this.#ports.timers.after(ms, () => {
+      this.#timer = undefined;
+      if (this.#isResting) return;
       const leftMs = this.#heardAtMs + this.#silenceMs - this.#ports.clock.monotonicMs();
-      if (leftMs > 0) this.#lookAfter(leftMs);
+      if (leftMs > 0) this.#timer = this.#checkAfter(leftMs);
       else this.#bark();
     });
   }
@@ -47,9 +59,5 @@ export class Watchdog {
     this.hasFired = true;
     const text = `the subscription at ${this.#address} was silent for ${this.#silenceMs} ms`;
     this.#abort.abort(new DomainError('NOT_AVAILABLE', text));
-  }
-
-  rest(): void {
-    this.#timer?.cancel();
   }
 }

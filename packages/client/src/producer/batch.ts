@@ -150,7 +150,7 @@ export class ProducerBatch {
   /** The batch as it is sent in this attempt: its bytes, and its identity behind them. */
   wire(entry: WindowEntry<ProducerBatch>): readonly Uint8Array[] {
     if (entry.identity === undefined) return [this.bytes];
-    const identity = new WireWriter(32)
+    const identity = WireWriter.transient(32)
       .varint(fieldTag(batchField.producerId, wireVarint))
       .varint64(entry.identity.producerId)
       .varint(fieldTag(batchField.producerEpoch, wireVarint))

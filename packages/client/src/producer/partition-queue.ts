@@ -231,6 +231,8 @@ export class PartitionQueue {
       builder = new BatchBuilder({
         recordBytesMax: isLarge ? recordBytesMax : batchBytes,
         recordsMax: batchRecords,
+        // A builder remembers the size of its recent batches, so only a producer of small batches starts this small.
+        initialBytes: 512,
         buffers,
       });
     } else {

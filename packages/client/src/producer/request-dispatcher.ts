@@ -7,7 +7,7 @@ import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import type { ClientPorts } from '../ports.ts';
 import type { Channel, RawMessage, StreamingChannel } from '../rpc/channel.ts';
-import { checkBody, errorOfResult, toClientError, type WireResult } from '../rpc/errors.ts';
+import { checkBody, errorOfResult, toClientError } from '../rpc/errors.ts';
 import type { CallTrace } from '../tracing/hooks.ts';
 import type { BatchPosition, ProducerBatch } from './batch.ts';
 import type { PartitionQueue } from './partition-queue.ts';
@@ -15,6 +15,7 @@ import { ProduceStream } from './stream.ts';
 import type { WindowEntry } from './window.ts';
 import {
   type Acks,
+  type BatchResult,
   decodeProduceBatchResponse,
   encodeProduce,
   encodeProduceBatch,
@@ -47,12 +48,6 @@ export interface RequestDispatcherOptions {
   readonly onFailed: (part: Part, error: DomainError, request: CarriedRequest) => void;
   /** Told when all parts of a request are. */
   readonly onEnd: (request: CarriedRequest) => void;
-}
-
-/** What a server says about one batch. */
-interface BatchResult extends WireResult {
-  readonly offset: bigint;
-  readonly logAppendTimeMs: bigint;
 }
 
 const { produceBatch: produceBatchMethod, produceStream: produceStreamMethod } = ProducerService.method;
@@ -90,8 +85,7 @@ export class RequestDispatcher {
       const records = entry.batch.loose();
       if (records === undefined) return undefined;
       const { topic, partition } = queue;
-      const identity = entry.identity && { ...entry.identity, baseSequence: entry.baseSequence };
-      loose.push({ topic, partition, records, identity });
+      loose.push({ topic, partition, records, identity: entry.identity, baseSequence: entry.baseSequence });
     }
     return loose;
   }
@@ -105,10 +99,10 @@ export class RequestDispatcher {
           part.entry.batch,
         ]);
         const encode = (correlationId: number): RawMessage =>
-          encodeProduce(head, { ...(loose[index] as LoosePart), correlationId }, trace?.headers);
+          encodeProduce(head, loose[index] as LoosePart, correlationId, trace?.headers);
         try {
           const answer = await stream.send(encode, head.timeoutMs + answerMarginMs);
-          this.#settle(request, part, { ...answer, logAppendTimeMs: answer.logAppendTime }, trace);
+          this.#settle(request, part, answer, trace);
         } catch (thrown) {
           trace?.fail(thrown);
           this.#options.onFailed(part, toClientError(thrown), request);

@@ -10,12 +10,12 @@
  * written. To avoid those retries, the stream stops taking requests well before its token expires, and is replaced once the
  * last of them has its response. Meanwhile requests go as separate calls.
  */
-import { fromBinary } from '@bufbuild/protobuf';
-import { type ProduceResponse, ProduceResponseSchema, ProducerService } from '@fleetmq/gen/client/producer';
+import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, type Timer } from '@fleetmq/shared';
 import type { ClientPorts } from '../ports.ts';
 import type { BidiCall, RawMessage, StreamingChannel } from '../rpc/channel.ts';
 import { asRetriable, toClientError } from '../rpc/errors.ts';
+import { decodeProduceResponse, type StreamedResult } from './wire.ts';
 
 /** How often it looks for requests that are too late, and whether it is idle. */
 const lookEveryMs = 1000;
@@ -23,7 +23,7 @@ const idleMs = 30_000;
 
 interface Waiter {
   readonly deadlineMs: number;
-  readonly resolve: (answer: ProduceResponse) => void;
+  readonly resolve: (answer: StreamedResult) => void;
   readonly reject: (error: DomainError) => void;
 }
 
@@ -63,7 +63,7 @@ export class ProduceStream {
   }
 
   /** Sends what `encode` makes of a correlation id. Rejects with the stream's end, or TIMEOUT; both leave the outcome unknown. */
-  send(encode: (correlationId: number) => RawMessage, timeoutMs: number): Promise<ProduceResponse> {
+  send(encode: (correlationId: number) => RawMessage, timeoutMs: number): Promise<StreamedResult> {
     const id = this.#nextId++;
     this.#usedAtMs = this.#ports.clock.monotonicMs();
     return new Promise((resolve, reject) => {
@@ -93,7 +93,7 @@ export class ProduceStream {
     try {
       for await (const answer of call.responses) {
         wasAdmitted = true;
-        this.#take(fromBinary(ProduceResponseSchema, answer));
+        this.#take(decodeProduceResponse(answer));
       }
     } catch (thrown) {
       reason = toClientError(thrown);
@@ -108,7 +108,7 @@ export class ProduceStream {
   }
 
   /** The answer to a request that was given up already is of no use. */
-  #take(answer: ProduceResponse): void {
+  #take(answer: StreamedResult): void {
     const id = Number(answer.correlationId);
     const waiter = this.#waiters.get(id);
     this.#waiters.delete(id);

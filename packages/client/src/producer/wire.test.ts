@@ -23,10 +23,10 @@ for (const [acks, level, count] of cases) {
     const loose = {
       ...part,
       records: concatBytes([Uint8Array.of(0x22, body.length), body]),
-      identity: { producerId: 2n ** 60n, producerEpoch: 3, baseSequence: 2 ** 31 - 1 },
-      correlationId: 9,
+      identity: { producerId: 2n ** 60n, producerEpoch: 3 },
+      baseSequence: 2 ** 31 - 1,
     };
-    const produce = fromBinary(ProduceRequestSchema, concatBytes(encodeProduce(head, loose)));
+    const produce = fromBinary(ProduceRequestSchema, concatBytes(encodeProduce(head, loose, 9)));
     const batch = concatBytes([Uint8Array.of(0x3a, body.length), body]);
     const call = fromBinary(
       ProduceBatchRequestSchema,
@@ -39,7 +39,10 @@ for (const [acks, level, count] of cases) {
     assert.deepEqual(produce.topicPartition, call.partitions[0]?.topicPartition);
     assert.deepEqual(produce.records, call.partitions[0]?.batch?.records);
     const { producerId, producerEpoch, baseSequence, correlationId } = produce;
-    assert.deepEqual({ producerId, producerEpoch, baseSequence }, loose.identity);
+    assert.deepEqual(
+      { producerId, producerEpoch, baseSequence },
+      { ...loose.identity, baseSequence: loose.baseSequence },
+    );
     assert.equal(correlationId, 9n);
   });
 }

@@ -1,20 +1,31 @@
 /**
- * Encodes ProduceBatch and streamed Produce requests. Batches go into a request as pieces, without a copy. Responses
- * are decoded with the generated code, since they have one result per batch rather than per record.
+ * Encodes ProduceBatch and streamed Produce requests, and decodes their responses. Batches go into a request as pieces,
+ * without a copy.
  */
 import { fromBinary } from '@bufbuild/protobuf';
-import { type ProduceBatchResponse, ProduceBatchResponseSchema } from '@fleetmq/gen/client/producer';
+import {
+  type ProduceBatchResponse,
+  ProduceBatchResponseSchema,
+  ProduceResponseSchema,
+} from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import {
   DomainError,
   encodeMs,
   encodeTopicPartition,
+  type FieldTable,
+  property,
+  readFields,
+  readUint32,
+  readUint64,
   type TraceHeaders,
   varintSize,
+  WireReader,
   WireWriter,
   writeText,
 } from '@fleetmq/shared';
 import { show } from '../check-options.ts';
+import type { WireResult } from '../rpc/errors.ts';
 
 /** When a write is acknowledged. A number means durable on that many replicas, including the leader. */
 export type Acks = 'none' | 'leader' | 'majority' | 'all' | number;
@@ -49,9 +60,9 @@ export interface LoosePart {
   readonly partition: number;
   /** As `looseRecords` makes them. */
   readonly records: Uint8Array;
-  readonly identity:
-    | { readonly producerId: bigint; readonly producerEpoch: number; readonly baseSequence: number }
-    | undefined;
+  readonly identity: { readonly producerId: bigint; readonly producerEpoch: number } | undefined;
+  /** Sent only with an identity. */
+  readonly baseSequence: number;
 }
 
 export interface ProduceHead {
@@ -71,7 +82,7 @@ export function encodeProduceBatch(head: ProduceHead, parts: readonly ProducePar
     let batchLength = 0;
     for (const piece of batch) batchLength += piece.length;
     const length = 1 + varintSize(place.length) + place.length + 1 + varintSize(batchLength) + batchLength;
-    const lead = new WireWriter(64 + place.length)
+    const lead = WireWriter.transient(64 + place.length)
       .bytesHeader(3, length)
       .bytesField(1, place)
       .bytesHeader(2, batchLength);
@@ -83,22 +94,20 @@ export function encodeProduceBatch(head: ProduceHead, parts: readonly ProducePar
 /** A batch as a ProduceRequest: its records loose, its identity beside them. */
 export function encodeProduce(
   head: ProduceHead,
-  { topic, partition, records, identity, correlationId }: LoosePart & { readonly correlationId: number },
+  { topic, partition, records, identity, baseSequence }: LoosePart,
+  correlationId: number,
   trace?: TraceHeaders,
 ): Uint8Array[] {
   const { clientId, transactionalId, acks, timeoutMs } = head;
   const place = encodeTopicPartition({ topic, partition });
-  const writer = writeText(new WireWriter(96 + place.length), 2, clientId)
+  const writer = writeText(WireWriter.transient(256), 2, clientId)
     .bytesField(3, place)
     .varintField(5, ackLevel(acks))
     .varintField(6, customAckCount(acks))
     .bytesField(7, encodeMs(timeoutMs))
     .varintField(9, correlationId);
   if (identity !== undefined) {
-    writer
-      .varint64Field(10, identity.producerId)
-      .varintField(11, identity.producerEpoch)
-      .varintField(12, identity.baseSequence);
+    writer.varint64Field(10, identity.producerId).varintField(11, identity.producerEpoch).varintField(12, baseSequence);
   }
   if (transactionalId !== undefined) writeText(writer.varintField(13, 1), 14, transactionalId);
   if (trace !== undefined) writeText(writeText(writer, 15, trace.traceparent), 16, trace.tracestate ?? '');
@@ -114,7 +123,7 @@ function customAckCount(acks: Acks): number {
 }
 
 function encodeHead({ clientId, transactionalId = '', acks, timeoutMs }: ProduceHead): Uint8Array {
-  return writeText(writeText(new WireWriter(64), 2, clientId), 7, transactionalId)
+  return writeText(writeText(WireWriter.transient(64), 2, clientId), 7, transactionalId)
     .varintField(4, ackLevel(acks))
     .bytesField(5, encodeMs(timeoutMs))
     .varintField(6, customAckCount(acks))
@@ -123,4 +132,28 @@ function encodeHead({ clientId, transactionalId = '', acks, timeoutMs }: Produce
 
 export function decodeProduceBatchResponse(bytes: Uint8Array): ProduceBatchResponse {
   return fromBinary(ProduceBatchResponseSchema, bytes);
+}
+
+/** What a server reports about one batch. */
+export interface BatchResult extends WireResult {
+  readonly offset: bigint;
+  readonly logAppendTimeMs: bigint;
+}
+
+export interface StreamedResult extends BatchResult {
+  readonly correlationId: bigint;
+}
+
+const successFields: FieldTable<StreamedResult> = {
+  1: property('errorCode', 'error_code', readUint32),
+  3: property('offset', 'offset', readUint64),
+  5: property('logAppendTimeMs', 'log_append_time', readUint64),
+  7: property('correlationId', 'correlation_id', readUint64),
+};
+
+/** A ProduceResponse. There may be one for every record, so only a failure goes through the slower generated code. */
+export function decodeProduceResponse(bytes: Uint8Array): StreamedResult {
+  const result = { errorCode: 0, errorMessage: '', offset: 0n, logAppendTimeMs: 0n, correlationId: 0n };
+  readFields(new WireReader(bytes), successFields, result);
+  return result.errorCode === 0 ? result : { ...result, ...fromBinary(ProduceResponseSchema, bytes) };
 }

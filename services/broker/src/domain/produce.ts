@@ -116,7 +116,7 @@ export function buildLooseBatch(
 
 function encodeBatchHeader(records: LooseRecords, fields: LooseBatchFields, nowMs: number): Uint8Array {
   const { maxTimestampMs, hasUndated } = records;
-  const writer = new WireWriter(128);
+  const writer = WireWriter.transient(128);
   writer.varintField(1, 1);
   if (records.firstTimestampMs > 0) writer.bytesField(5, encodeMs(records.firstTimestampMs));
   if (maxTimestampMs > 0) writer.bytesField(6, encodeMs(hasUndated ? Math.max(maxTimestampMs, nowMs) : maxTimestampMs));
@@ -161,17 +161,17 @@ export function peekTimestampMs(reader: WireReader, end: number): number {
 function readTimestampMs(reader: WireReader): number {
   const length = reader.varint();
   const end = reader.position + length;
-  let seconds = 0n;
-  let nanos = 0n;
+  let seconds = 0;
+  let nanos = 0;
   while (reader.position < end) {
     const tag = reader.varint();
-    if (tag === 0x08) seconds = BigInt.asIntN(64, reader.varint64());
-    else if (tag === 0x10) nanos = BigInt.asIntN(64, reader.varint64());
+    if (tag === 0x08) seconds = reader.signedVarint();
+    else if (tag === 0x10) nanos = reader.signedVarint();
     else reader.skip(tag & 7);
   }
   if (reader.position !== end) throw new DomainError('INVALID_REQUEST', 'a timestamp exceeds its declared length');
-  if (seconds < 0n || seconds > 253_402_300_799n || nanos < 0n || nanos > 999_999_999n) return 0;
-  return Number(seconds) * 1_000 + Number(nanos / 1_000_000n);
+  if (seconds < 0 || seconds > 253_402_300_799 || nanos < 0 || nanos > 999_999_999) return 0;
+  return seconds * 1_000 + Math.floor(nanos / 1_000_000);
 }
 
 /** INVALID_REQUEST unless a ProduceBatch has 1 to 1,000 entries. */

@@ -296,14 +296,14 @@ export function encodeFetchAnswer(partitions: readonly PartitionAnswer[], cursor
   let small: WireWriter | undefined;
   for (const partition of partitions) {
     const header = encodePartitionHeader(partition);
-    small ??= new WireWriter(256);
+    small ??= WireWriter.transient(256);
     small.bytesHeader(3, header.length + partition.batches.length).raw(header);
     if (partition.batches.length === 0) continue;
     pieces.push(small.finish(), partition.batches);
     small = undefined;
   }
   if (cursor !== undefined) {
-    small ??= new WireWriter(cursor.length + 8);
+    small ??= WireWriter.transient(cursor.length + 16);
     small.bytesField(4, cursor);
   }
   if (small !== undefined) pieces.push(small.finish());
@@ -313,7 +313,7 @@ export function encodeFetchAnswer(partitions: readonly PartitionAnswer[], cursor
 /** Everything of FetchPartitionResponse but the batches. */
 function encodePartitionHeader(partition: PartitionAnswer): Uint8Array {
   const { target, error } = partition;
-  const writer = new WireWriter(128);
+  const writer = WireWriter.transient(128);
   writer.bytesField(1, encodeTopicPartition(target));
   if (error !== undefined) writeError(writer, error, { code: 2, message: 7, hint: 8 });
   writer.varintField(3, partition.highWatermark);
@@ -321,7 +321,7 @@ function encodePartitionHeader(partition: PartitionAnswer): Uint8Array {
   writer.varintField(5, partition.logStartOffset);
   writer.varintField(9, partition.leaderEpoch);
   for (const { producerId, firstOffset } of partition.aborted) {
-    writer.bytesField(11, new WireWriter(16).varint64Field(1, producerId).varintField(2, firstOffset).finish());
+    writer.bytesField(11, WireWriter.transient(16).varint64Field(1, producerId).varintField(2, firstOffset).finish());
   }
   return writer.varintField(10, partition.nextOffset).finish();
 }

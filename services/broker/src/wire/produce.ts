@@ -190,7 +190,7 @@ function isError(outcome: ProduceOutcome): outcome is DomainError {
 
 /** ProduceResponse. */
 export function encodeProduceAnswer(outcome: ProduceOutcome, correlationId: bigint): Uint8Array {
-  const writer = new WireWriter(96);
+  const writer = WireWriter.transient(96);
   if (isError(outcome)) {
     writeError(writer, outcome, { code: 1, message: 2, retriable: 8, retryAfter: 9, hint: 10 });
   } else {
@@ -207,7 +207,7 @@ export function encodeProduceBatchAnswer(
   entries: readonly ProduceBatchEntry[],
   outcomes: readonly ProduceOutcome[],
 ): Uint8Array {
-  const writer = new WireWriter(64 + 96 * entries.length);
+  const writer = WireWriter.transient(64 + 96 * entries.length);
   entries.forEach((entry, index) => {
     writer.bytesField(3, encodePartitionOutcome(entry.target, outcomes[index] as ProduceOutcome));
   });
@@ -215,7 +215,7 @@ export function encodeProduceBatchAnswer(
 }
 
 function encodePartitionOutcome(target: TopicPartitionName, outcome: ProduceOutcome): Uint8Array {
-  const writer = new WireWriter(128);
+  const writer = WireWriter.transient(128);
   writer.bytesField(1, encodeTopicPartition(target));
   if (isError(outcome)) {
     writeError(writer, outcome, { code: 2, message: 3, hint: 8, retriable: 9, retryAfter: 10 });

@@ -46,7 +46,7 @@ const nothing: Uint8Array = new Uint8Array(0);
 
 /** The message as pieces: its small fields, then the batches as they were read, then the state of producers. */
 export function encodeReplicate(message: ReplicateMessage): Uint8Array[] {
-  const writer = new WireWriter(160);
+  const writer = WireWriter.transient(160);
   writeText(writer, 2, message.clusterId);
   writer.varintField(3, message.leaderId);
   writer.varintField(4, message.leaderBrokerEpoch);
@@ -66,7 +66,7 @@ export function encodeReplicate(message: ReplicateMessage): Uint8Array[] {
   const { batches, producerState } = message;
   const pieces = batches.length === 0 ? [writer.finish()] : [writer.bytesHeader(11, batches.length).finish(), batches];
   if (producerState.length === 0) return pieces;
-  return [...pieces, new WireWriter(8).bytesHeader(18, producerState.length).finish(), producerState];
+  return [...pieces, WireWriter.transient(8).bytesHeader(18, producerState.length).finish(), producerState];
 }
 
 /** Bytes of an id of the cluster or of a topic. */
@@ -134,7 +134,7 @@ export interface ReplicateAnswer {
 }
 
 export function encodeReplicateAnswer(answer: ReplicateAnswer): Uint8Array {
-  const writer = new WireWriter(96);
+  const writer = WireWriter.transient(96);
   if (answer.errorCode !== undefined) {
     const { errorCode, errorMessage } = toResultError({ code: answer.errorCode, message: answer.errorMessage });
     writer.varintField(1, errorCode);

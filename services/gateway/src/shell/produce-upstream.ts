@@ -110,5 +110,5 @@ export class ProduceUpstream<Ticket> {
 
 /** A varint field, written even when it is 0: it has to win over an earlier one. */
 function numberField(field: number, value: bigint): Uint8Array {
-  return new WireWriter(16).varint(fieldTag(field, wireVarint)).varint64(value).finish();
+  return WireWriter.transient(16).varint(fieldTag(field, wireVarint)).varint64(value).finish();
 }

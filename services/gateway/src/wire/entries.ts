@@ -157,13 +157,13 @@ export function readResult(content: Uint8Array, { error }: CallLayout): Result {
 
 /** The result of an entry that failed here, under the numbers of its message. */
 export function errorResult(entry: TopicPartitionName, error: DomainError, layout: CallLayout): Uint8Array {
-  const writer = new WireWriter(128).bytesField(1, encodeTopicPartition(entry));
+  const writer = WireWriter.transient(128).bytesField(1, encodeTopicPartition(entry));
   return writeError(writer, error, layout.error).finish();
 }
 
 /** The tag and the length that stand before `length` bytes of content in a message. */
 export function fieldHeader(field: number, length: number): Uint8Array {
-  return new WireWriter(12).bytesHeader(field, length).finish();
+  return WireWriter.transient(12).bytesHeader(field, length).finish();
 }
 
 /** An answer of these results, in this order. */

@@ -88,7 +88,7 @@ export function shareOf(budget: FetchBudget, leaders: number): FetchBudget {
 
 /** The fields of a budget in a FetchRequest. */
 export function encodeBudget(budget: FetchBudget): Uint8Array {
-  const writer = new WireWriter(32);
+  const writer = WireWriter.transient(32);
   if (budget.maxWaitMs > 0) writer.bytesField(4, encodeMs(budget.maxWaitMs));
   return writer.varintField(5, budget.minBytes).varintField(6, budget.maxBytes).finish();
 }
@@ -134,7 +134,7 @@ export function summarize(content: Uint8Array): FetchSummary {
 
 /** A result without its batches; the reader asks again from `offset`. */
 export function withoutBatches(content: Uint8Array, offset: number): Uint8Array {
-  const writer = new WireWriter(128);
+  const writer = WireWriter.transient(128);
   visitFields(new WireReader(content), (field, reader, start) => {
     reader.skip(reader.wireType);
     const isLeftOut = field === 6 || field === 10 || field === 11;

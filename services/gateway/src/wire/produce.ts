@@ -93,7 +93,9 @@ function boundTimeout(timeoutMs: number | undefined): number {
 
 /** Replaces the timeout of a ProduceRequest when it is appended to one. */
 export function timeoutField(timeoutMs: number): Uint8Array {
-  return new WireWriter(32).bytesField(7, encodeMs(Math.max(1, Math.floor(timeoutMs)))).finish();
+  return WireWriter.transient(32)
+    .bytesField(7, encodeMs(Math.max(1, Math.floor(timeoutMs))))
+    .finish();
 }
 
 /** The code and text of a ProduceResponse. */
@@ -118,7 +120,7 @@ export function readProduceNumber(answer: Uint8Array): bigint {
 
 /** A ProduceResponse for a request that failed here. */
 export function produceError(head: ProduceHead, error: DomainError): Uint8Array {
-  const writer = new WireWriter(128);
+  const writer = WireWriter.transient(128);
   writeError(writer, error, { code: 1, message: 2, retriable: 8, retryAfter: 9 });
   return writer.varint64Field(7, head.correlationId).finish();
 }

@@ -3,7 +3,7 @@
  * and then stall delay only other new ones. A reader frees its slot when it has consumed a response, or after
  * `placeMs`, so no reader waits forever. The limit on subscriptions also limits how many can wait here.
  */
-import type { Timers } from '@fleetmq/shared';
+import type { Timer, Timers } from '@fleetmq/shared';
 import { Semaphore } from '../semaphore.ts';
 
 export interface ReaderAdmissionOptions {
@@ -27,9 +27,12 @@ export class ReaderAdmission {
     return new Promise((resolve) => {
       const stay = (): Promise<void> =>
         new Promise((end) => {
-          const timer = timers.after(placeMs, end);
+          let timer: Timer | undefined = timers.after(placeMs, end);
           resolve(() => {
+            // A subscription calls this for every response, and resolving a promise again is slow in Node.
+            if (timer === undefined) return;
             timer.cancel();
+            timer = undefined;
             end();
           });
         });

@@ -25,6 +25,7 @@ import {
 } from '@fleetmq/shared';
 import type { RawMessage } from '@fleetmq/shared/runtime';
 import { encodeFetchAnswer, type FetchPartitionParams, fetchMessage, type PartitionAnswer } from '../../wire/fetch.ts';
+import { Alarm } from '../alarm.ts';
 import type { Wakeup } from '../wakeup.ts';
 import { type Fetcher, isNews, type ReadContext, type ReadPass } from './fetcher.ts';
 import type { ReaderAdmission } from './reader-admission.ts';
@@ -58,22 +59,15 @@ const firstBytes = 64 * 1024;
 /** A reader is a newcomer until it has taken so many long answers: a gateway takes the first one whether its own reader reads or not. */
 const newcomerAnswers = 2;
 
-/** The answers of the subscription, each as pieces. Bytes of an answer are held until the next one is asked for. */
+/** Yields the subscription's responses. The memory of each is held until the next one is requested. */
 export async function* runSubscription(options: SubscriptionOptions): AsyncGenerator<RawMessage, void, undefined> {
-  const leavePlace = await options.readerAdmission.enter(options.context.holder);
-  try {
-    if (!isOver(options.clock, Number.POSITIVE_INFINITY, options.signals)) yield* readOn(options, leavePlace);
-  } finally {
-    leavePlace();
-  }
-}
-
-async function* readOn(
-  options: SubscriptionOptions,
-  leavePlace: () => void,
-): AsyncGenerator<RawMessage, void, undefined> {
   const { fetcher, clock, signals, starts } = options;
+  const leavePlace = await options.readerAdmission.enter(options.context.holder);
+  using _admission = { [Symbol.dispose]: leavePlace };
+  if (isOver(clock, Number.POSITIVE_INFINITY, signals)) return;
+  const reading = { ...options, context: { ...options.context, endsWhenFull: true } };
   using partitions = new ReadyPartitions(starts.map(askOf), fetcher, options.context.isCommittedOnly);
+  using waiting = wakeups(options, partitions.changed);
   const cursor = new CursorEncoder(starts.map(cursorEntry), options.checksum);
   const endMs = clock.monotonicMs() + options.maxAgeMs;
   let checkAllAtMs = clock.monotonicMs() + options.heartbeatMs;
@@ -86,7 +80,7 @@ async function* readOn(
       checkAllAtMs = clock.monotonicMs() + options.heartbeatMs;
     }
     if (partitions.ready.size > 0) {
-      const pass = await readPatiently(options, partitions.ready, Math.min(options.maxBytes, answerBytes), endMs);
+      const pass = await readPatiently(reading, partitions.ready, Math.min(options.maxBytes, answerBytes), endMs);
       if (pass === undefined) return;
       if (pass.bytes <= firstBytes || answers === newcomerAnswers) leavePlace();
       answers++;
@@ -113,7 +107,8 @@ async function* readOn(
       heartbeatAtMs = clock.monotonicMs() + options.heartbeatMs;
     } else if (partitions.ready.size === 0) {
       leavePlace();
-      await waitUntil(options, partitions.changed, Math.min(endMs, heartbeatAtMs));
+      waiting.wakeAt(Math.min(endMs, heartbeatAtMs));
+      await partitions.changed.wait();
     }
     if (isOver(clock, endMs, signals)) return;
   }
@@ -125,18 +120,27 @@ function moveCursor(cursor: CursorEncoder, topicId: TopicId, { target, error, ne
   else if (error.code === 'OFFSET_OUT_OF_RANGE') cursor.delete(entry);
 }
 
-/** Resolves when `changed` is set, at `untilMs` or when a signal aborts. */
-async function waitUntil(
+/**
+ * Sets `changed` when a signal aborts, and at the latest at the time given to `wakeAt`. Waiting for each of many records
+ * then creates no timer or listener.
+ */
+function wakeups(
   { clock, timers, signals }: SubscriptionOptions,
   changed: Wakeup,
-  untilMs: number,
-): Promise<void> {
-  const wake = (): void => changed.set();
-  const timer = timers.after(Math.max(0, untilMs - clock.monotonicMs()), wake);
+): Disposable & { wakeAt(atMs: number): void } {
+  const wake = (): number => {
+    changed.set();
+    return Number.POSITIVE_INFINITY;
+  };
+  const alarm = new Alarm({ clock, timers, onRing: wake });
   const stops = signals.map((signal) => whenAborted(signal, wake));
-  await changed.wait();
-  timer.cancel();
-  for (const stop of stops) stop();
+  return {
+    wakeAt: (atMs) => alarm.at(atMs),
+    [Symbol.dispose]() {
+      alarm[Symbol.dispose]();
+      for (const stop of stops) stop();
+    },
+  };
 }
 
 /** Between two tries for memory: from the first to the second. Hundreds of readers that wait cost more than those that read otherwise. */
@@ -152,7 +156,7 @@ async function readPatiently(
   const refusal = { bytes: 0 };
   for (let pauseMs = triesFromMs; ; pauseMs = Math.min(triesToMs, 2 * pauseMs)) {
     try {
-      return await fetcher.readAll(asks, maxBytes, { ...context, endsWhenFull: true }, refusal);
+      return await fetcher.readAll(asks, maxBytes, context, refusal);
     } catch (error) {
       if (!isDomainError(error) || error.code !== 'LIMIT_EXCEEDED') throw error;
       await fetcher.waitForNews([], Math.min(endMs, clock.monotonicMs() + pauseMs), signals);

@@ -72,7 +72,7 @@ export interface AppendCommand {
   /** Which kind of addresses hints have. */
   readonly listener: ListenerName;
   /** The caller's. Absent for the broker's own writes. */
-  readonly rights?: Rights;
+  readonly rights?: Rights | undefined;
   /** Present if the request is sampled. */
   readonly span?: RequestSpan | undefined;
   /** It comes from this broker itself, which may write to the cluster's own topics. Default false. */
@@ -106,7 +106,11 @@ export class Producer {
       if (ask.records.bytes > maxMessageBytes) throw tooLarge(ask.records.bytes, maxMessageBytes);
       return buildLooseBatch(new WireReader(ask.request), ask.records, ask, this.#wall.steadyMs());
     };
-    this.#submit({ ...ask, ...context }, batchOf, tell);
+    // Spreading two objects takes V8's slow path, which is noticeable when each request has one record.
+    const { target, acks, customAckCount, timeoutMs, transactionalId } = ask;
+    const { callMs, listener, rights, span } = context;
+    const command = { target, acks, customAckCount, timeoutMs, transactionalId, callMs, listener, rights, span };
+    this.#submit(command, batchOf, tell);
   }
 
   /** Appends a ready-made batch as it comes. `lease` is of the memory that it lies in. */
