@@ -165,6 +165,21 @@ test('browsers write LZ4 frames with independent blocks, the only kind that lz4-
   }
 });
 
+test('an LZ4 frame declares the smallest block size that holds it', async () => {
+  const kibibytesBySizeId = { 4: 60, 5: 250, 6: 768, 7: 1024 };
+  for (const [sizeId, kibibytes] of Object.entries(kibibytesBySizeId)) {
+    const bytes = Buffer.alloc(kibibytes * 1024, 'abc');
+    for (const frame of [
+      web.lz4.compress(bytes),
+      node.lz4.compress(bytes),
+      await node.lz4.background.compress(bytes),
+    ]) {
+      assert.equal(frame[5] >> 4, Number(sizeId));
+      for (const reader of [node.lz4, web.lz4]) assert.ok(bytes.equals(reader.decompress(frame, bytes.length)));
+    }
+  }
+});
+
 test('every codec takes bytes from another realm', () => {
   const ForeignBytes = runInNewContext('Uint8Array');
   const bytes = Buffer.alloc(1_000, 'abc');

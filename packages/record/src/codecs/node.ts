@@ -46,11 +46,18 @@ function expectSize(name: string, inflated: Buffer, expected: number): Uint8Arra
   return plainBytes(inflated);
 }
 
+/** The addon declares 4 MiB blocks for anything over 256 KiB, which costs every decoder time and memory. */
+function withSmallestBlocks(frame: Buffer, length: number): Uint8Array {
+  const { header } = web.lz4HeaderFor(length);
+  if (frame[4] === header[4] && frame[5] === 0x70) frame.set(header);
+  return plainBytes(frame);
+}
+
 function lz4By(addon: typeof import('lz4-napi')): Codec {
   return {
     id: codecId.lz4,
     name: 'lz4',
-    compress: (bytes) => plainBytes(addon.compressFrameSync(bufferOf(bytes))),
+    compress: (bytes) => withSmallestBlocks(addon.compressFrameSync(bufferOf(bytes)), bytes.length),
     sizeBound: lz4SizeBound,
     decompress(bytes, maxOutputBytes) {
       const { inflatedBytes, hasEmptyBlock } = readLz4Frame(bytes, maxOutputBytes);
@@ -61,7 +68,7 @@ function lz4By(addon: typeof import('lz4-napi')): Codec {
     background: {
       compressFrom,
       decompressFrom,
-      compress: async (bytes) => plainBytes(await addon.compressFrame(bytes)),
+      compress: async (bytes) => withSmallestBlocks(await addon.compressFrame(bytes), bytes.length),
       async decompress(bytes, maxOutputBytes) {
         const { inflatedBytes, hasEmptyBlock } = readLz4Frame(bytes, maxOutputBytes);
         if (hasEmptyBlock) return web.lz4.decompress(bytes, maxOutputBytes);

@@ -56,16 +56,23 @@ function headerChecksum(descriptor: Uint8Array): number {
 const lz4BlockMargin = 16;
 
 /**
- * lz4js marks its blocks as linked, which lz4-java refuses, and always declares 4 MiB blocks, which decoders then allocate.
- * So each block is compressed separately and given our own header.
+ * The header of a frame with independent blocks and no checksums, and how many bytes each of its blocks may hold. It
+ * declares the smallest block size that holds `length` bytes, because decoders allocate whatever is declared.
  */
-function compressLz4(bytes: Uint8Array): Uint8Array {
+export function lz4HeaderFor(length: number): { readonly header: Uint8Array; readonly blockBytes: number } {
   const capacityOf = (sizeId: number): number => 2 ** (8 + 2 * sizeId) - lz4BlockMargin;
-  const sizeId = [4, 5, 6].find((id) => bytes.length <= capacityOf(id)) ?? 7;
-  const step = capacityOf(sizeId);
-  // Version 1, with independent blocks.
+  const sizeId = [4, 5, 6].find((id) => length <= capacityOf(id)) ?? 7;
   const descriptor = Uint8Array.of(0x60, sizeId << 4);
   const header = Uint8Array.of(0x04, 0x22, 0x4d, 0x18, ...descriptor, headerChecksum(descriptor));
+  return { header, blockBytes: capacityOf(sizeId) };
+}
+
+/**
+ * lz4js marks its blocks as linked, which lz4-java refuses, and always declares 4 MiB blocks. So each block is compressed
+ * separately and given our own header.
+ */
+function compressLz4(bytes: Uint8Array): Uint8Array {
+  const { header, blockBytes: step } = lz4HeaderFor(bytes.length);
   const endMark = new Uint8Array(4);
   const blocks: Uint8Array[] = [];
   for (let at = 0; at < bytes.length; at += step) {
