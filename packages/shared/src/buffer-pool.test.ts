@@ -89,6 +89,20 @@ test('buffers that are lent at the same time never share memory, and waste at mo
   );
 });
 
+test('freeUnused frees only the buffers that have been idle since its previous call', () => {
+  const pool = new BufferPool();
+  const [unused, reused, held] = [64, 64, 64].map((length) => take(pool, length * kib));
+  const freed = () => [unused, reused, held].map(({ bytes }) => bytes.buffer.detached);
+  unused.release();
+  reused.release();
+  pool.freeUnused();
+  assert.deepEqual(freed(), [false, false, false]);
+  take(pool, 64 * kib).release();
+  pool.freeUnused();
+  assert.deepEqual(freed(), [true, false, false]);
+  assert.equal(pool.idleBytes, 64 * kib);
+});
+
 test('a pool that poisons overwrites what comes back, whether it keeps it or not', () => {
   for (const idleBytesMax of [0, 256 * kib]) {
     const pool = new BufferPool({ idleBytesMax, poison: true });

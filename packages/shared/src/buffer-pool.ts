@@ -23,6 +23,8 @@ export interface BufferPoolOptions {
   readonly idleBytesMax?: number;
   /** Makes a buffer; its content does not matter. Default: zeroed. */
   readonly allocate?: ((length: number) => Uint8Array) | undefined;
+  /** Called whenever the pool keeps a released buffer, so that its owner can schedule `freeUnused`. */
+  readonly onIdle?: (() => void) | undefined;
   /** For tests: what comes back is overwritten, so that bytes which somebody still uses are seen to be wrong. Default false. */
   readonly poison?: boolean | undefined;
 }
@@ -39,18 +41,22 @@ export class BufferPool {
   readonly #idleBytesMax: number;
   readonly #allocate: (length: number) => Uint8Array;
   readonly #poison: boolean;
+  readonly #onIdle: (() => void) | undefined;
   /**
    * Idle buffers by their size, last in first out: what was used just now is in the processor's cache. Sizes in the order of their
    * last use: those of a load that is over must not keep out those of the load that is there.
    */
   readonly #idle = new Map<number, Uint8Array[]>();
   readonly #leases = new WeakMap<Uint8Array, Lease>();
+  /** The buffers that have been idle since the last `freeUnused`. */
+  readonly #unused = new WeakSet<Uint8Array>();
   #idleBytes = 0;
 
   constructor(options: BufferPoolOptions = {}) {
     this.#idleBytesMax = options.idleBytesMax ?? 32 * 1024 * 1024;
     this.#allocate = options.allocate ?? ((length) => new Uint8Array(length));
     this.#poison = options.poison ?? false;
+    this.#onIdle = options.onIdle;
   }
 
   get idleBytes(): number {
@@ -64,6 +70,7 @@ export class BufferPool {
     const idle = this.#use(size).pop();
     if (idle !== undefined) this.#idleBytes -= size;
     const buffer = idle ?? this.#allocate(size);
+    this.#unused.delete(buffer);
     const lease = new CountedLease(buffer.subarray(0, length), () => this.#giveBack(buffer));
     this.#leases.set(lease.bytes, lease);
     return lease;
@@ -72,6 +79,20 @@ export class BufferPool {
   /** The lease of bytes that were handed on alone; undefined for any other memory, and for views of lent bytes. */
   leaseOf(bytes: Uint8Array): Lease | undefined {
     return this.#leases.get(bytes);
+  }
+
+  /**
+   * Frees the buffers that have been idle since the previous call, which a garbage collection might do only much later. Any
+   * view of them then has a length of 0. It needs Node 21.
+   */
+  freeUnused(): void {
+    for (const [size, buffers] of this.#idle) {
+      // The longest idle are first.
+      const count = buffers.findLastIndex((buffer) => this.#unused.has(buffer)) + 1;
+      for (const { buffer } of buffers.splice(0, count)) (buffer as ArrayBuffer).transfer(0);
+      this.#idleBytes -= count * size;
+      for (const buffer of buffers) this.#unused.add(buffer);
+    }
   }
 
   #giveBack(buffer: Uint8Array): void {
@@ -83,6 +104,7 @@ export class BufferPool {
     if (this.#idleBytes + size > this.#idleBytesMax) return;
     this.#idleBytes += size;
     same.push(buffer);
+    this.#onIdle?.();
   }
 
   /** The idle buffers of this size, which is the last used one from now on. */

@@ -234,9 +234,10 @@ export class Compaction {
         if (!(await visit(cursor, readBatchHeader(bytes, cursor.batchStart, cursor.end)))) return;
       }
       await chunkDone();
+      const { length } = bytes;
       lease?.release();
-      this.#readBytes += bytes.length;
-      await this.#request.pace?.(bytes.length);
+      this.#readBytes += length;
+      await this.#request.pace?.(length);
       at = nextOffset;
     }
   }

@@ -98,6 +98,7 @@ export interface BrokerNode extends Omit<Core, 'follow' | 'beginStop'>, ClientAc
 
 /** The setting is per second. */
 const scrubTickMs = 1_000;
+const freeBuffersMs = 1_000;
 
 /** Opens what is below the calls. Nothing is sent, and no log opened, before `start`. */
 export async function createBrokerNode(
@@ -113,7 +114,7 @@ export async function createBrokerNode(
   const previousBrokerEpoch = await takeCleanMark(disk);
   const watermarks = await loadWatermarks(disk, checksum);
   const links = linkControllers(config, ports, opened);
-  const buffers = createBuffers(config, ports);
+  const buffers = createBuffers(config, ports, opened);
   const core = createCore({
     config,
     ...ports,
@@ -194,8 +195,16 @@ function linkControllers(config: BrokerConfig, ports: BrokerNodePorts, opened: A
   return { watch, calls, latest, gate, logins };
 }
 
-function createBuffers({ limits }: BrokerConfig, { allocate, poisonBuffers }: BrokerNodePorts): BufferPool {
-  return new BufferPool({ idleBytesMax: limits['idle-buffer-bytes'], allocate, poison: poisonBuffers });
+function createBuffers({ limits }: BrokerConfig, ports: BrokerNodePorts, opened: AsyncDisposableStack): BufferPool {
+  const { clock, timers, allocate, poisonBuffers: poison } = ports;
+  const onRing = (nowMs: number): number => {
+    buffers.freeUnused();
+    return buffers.idleBytes > 0 ? nowMs + freeBuffersMs : Number.POSITIVE_INFINITY;
+  };
+  const freeing = opened.use(new Alarm({ clock, timers, onRing }));
+  const onIdle = (): void => freeing.within(freeBuffersMs);
+  const buffers = new BufferPool({ idleBytesMax: limits['idle-buffer-bytes'], allocate, poison, onIdle });
+  return buffers;
 }
 
 interface Ending {

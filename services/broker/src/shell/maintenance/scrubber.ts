@@ -96,10 +96,11 @@ export class Scrubber {
         maxBytes: pieceBytes,
         fromDisk: true,
       });
+      const { length } = bytes;
       lease?.release();
-      this.#options.onRead(bytes.length);
-      if (bytes.length > 0) this.#place = { replica, offset: nextOffset };
-      return bytes.length;
+      this.#options.onRead(length);
+      if (length > 0) this.#place = { replica, offset: nextOffset };
+      return length;
     } catch (error) {
       this.#onFailure(replica, from, error);
       return 0;

@@ -38,10 +38,12 @@ export async function* runReplicationStream(
         // Decode before counting: an invalid message gets no response, so the stream must not wait for one.
         const message = decodeReplicate(request);
         unanswered++;
-        bytes += request.length;
+        // The request's memory may have been freed by the time of the response.
+        const { length } = request;
+        bytes += length;
         const onAnswer = (answer: ReplicateAnswer): void => {
           unanswered--;
-          bytes -= request.length;
+          bytes -= length;
           push(answer);
           room.set();
         };
