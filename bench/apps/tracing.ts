@@ -28,7 +28,7 @@ type Load = (side: Side, topic: string, count: number) => Promise<number>;
 const value = valuesOf(appWorkload)[0] as Buffer;
 const recordsPerCall = 100;
 /** The sides take turns within a round, so that a disturbance affects both. */
-const turns = 4;
+const turns = 8;
 
 export const tracingCost: AppCase = {
   name: 'tracing',
@@ -63,7 +63,7 @@ export const tracingCost: AppCase = {
       }));
     };
     return async () => [
-      ...(await compare(300_000, {
+      ...(await compare(200_000, {
         '`sendBatch` of 100 records': sendBatches,
         '`batches`': readBatches,
         '`run` with an empty handler': run,
