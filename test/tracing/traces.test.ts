@@ -172,6 +172,21 @@ test('failures show on the spans, and reach the application unchanged', async ()
   assert.equal(ofHandled('app', 'consumer').attributes['error.type'], 'RangeError');
 });
 
+test('when a shared batch is split, only the send with the refused record fails', async () => {
+  const topic = await createTopic('split');
+  const producer = await readyProducer({ lingerMs: 60_000, onDelivery: () => undefined });
+  await producer.sendBatch([{ topic, value: 'fetches the metadata' }]).then(() => producer.flush());
+  const sendThree = (timestamp) => () =>
+    producer.sendBatch([undefined, timestamp, undefined].map((timestamp) => ({ topic, value: 'x', timestamp })));
+  const traceIds = [await inSpan('good', sendThree()), await inSpan('bad', sendThree(Date.now() + 86_400_000))];
+  await producer.flush();
+  const errors = traceIds.map(async (traceId) => {
+    const findSend = async () => (await receiver.trace(traceId, 2)).find(({ kind }) => kind === 'producer');
+    return (await waitFor('the span of the send', findSend)).attributes['error.type'];
+  });
+  assert.deepEqual(await Promise.all(errors), [undefined, 'INVALID_REQUEST']);
+});
+
 test('a remote parent decides about sampling, and its tracestate reaches the broker and the record', async () => {
   await using propagating = await connect({ url: fleet.url, tracing: openTelemetry({ propagateUnsampled: true }) });
   const [topic, producer] = [await createTopic('remote'), await readyProducer()];

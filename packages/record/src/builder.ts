@@ -253,9 +253,18 @@ function writeBytesField(target: Uint8Array, position: number, tag: number, byte
   return at + bytes.length;
 }
 
+/** Names are nearly always ASCII, and calling the encoder would cost more than the rest of the record. */
+function writeHeaderKey(target: Uint8Array, position: number, key: string): number {
+  if (utf8Length(key) !== key.length) return writeBytesField(target, position, 0x0a, encoder.encode(key));
+  target[position] = 0x0a;
+  let at = writeVarint(target, position + 1, key.length);
+  for (let i = 0; i < key.length; i++) target[at++] = key.charCodeAt(i);
+  return at;
+}
+
 function writeHeader(target: Uint8Array, position: number, header: RecordHeader): number {
   target[position] = 0x1a;
   let at = writeVarint(target, position + 1, headerSize(header));
-  if (header.key !== '') at = writeBytesField(target, at, 0x0a, encoder.encode(header.key));
+  if (header.key !== '') at = writeHeaderKey(target, at, header.key);
   return header.value.length === 0 ? at : writeBytesField(target, at, 0x12, header.value);
 }

@@ -6,7 +6,7 @@ import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
 import { traceHeadersOf } from '@fleetmq/shared';
 import type { Span } from '@opentelemetry/api';
 import type { OutgoingRecord, ProducerBatch } from '../producer/batch.ts';
-import { type Placed, type Receipt, receiptOf } from '../producer/receipts.ts';
+import { allReceipts, type Placed, type Receipt, receiptOf } from '../producer/receipts.ts';
 import { sizeOfHeaders } from '../producer/record.ts';
 import { toHeaders } from '../producer/record-fields.ts';
 import type { SendTrace } from './hooks.ts';
@@ -20,6 +20,8 @@ export class SendSpan implements SendTrace {
   readonly #headers: readonly RecordHeader[];
   readonly #headerBytes: number;
   readonly #topics = new Set<string>();
+  /** The indexes of the call's records in each batch that has no outcome yet. */
+  readonly #unsettled = new Map<ProducerBatch, number[]>();
   #records = 0;
   /** The records without an outcome, plus one until the call is closed. */
   #pending = 1;
@@ -50,17 +52,17 @@ export class SendSpan implements SendTrace {
     });
   }
 
-  placed(placed: Placed): void {
+  placed({ batch, index }: Placed): void {
     if (!this.#span.isRecording()) return;
-    const sends = sendsByBatch.get(placed.batch) ?? new Set();
-    sendsByBatch.set(placed.batch, sends.add(this.#span));
-    receiptOf(placed).then(
-      (receipt) => {
-        this.#receipt = receipt;
-        this.#countDown();
-      },
-      (error: unknown) => this.refused(error),
-    );
+    const known = this.#unsettled.get(batch);
+    if (known !== undefined) {
+      known.push(index);
+      return;
+    }
+    const indexes = [index];
+    this.#unsettled.set(batch, indexes);
+    sendsByBatch.set(batch, (sendsByBatch.get(batch) ?? new Set<Span>()).add(this.#span));
+    void this.#awaitOutcome(batch, indexes);
   }
 
   refused(error: unknown): void {
@@ -85,8 +87,22 @@ export class SendSpan implements SendTrace {
     }
   }
 
-  #countDown(): void {
-    if (--this.#pending > 0 || this.#hasEnded) return;
+  /** Records share their batch's outcome unless it is split, so one receipt usually stands for all of them. */
+  async #awaitOutcome(batch: ProducerBatch, indexes: readonly number[]): Promise<void> {
+    try {
+      const isSplit = 'first' in (await batch.settled());
+      const receipts = (isSplit ? indexes : indexes.slice(0, 1)).map((index) => receiptOf({ batch, index }));
+      [this.#receipt] = await allReceipts(receipts);
+    } catch (error) {
+      if (!this.#hasEnded) markFailed(this.#span, error);
+    }
+    this.#unsettled.delete(batch);
+    this.#countDown(indexes.length);
+  }
+
+  #countDown(count = 1): void {
+    this.#pending -= count;
+    if (this.#pending > 0 || this.#hasEnded) return;
     this.#hasEnded = true;
     const span = this.#span.setAttributes(messagingAttributes('send'));
     const [topic, otherTopic] = this.#topics;
