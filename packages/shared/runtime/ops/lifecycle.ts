@@ -41,10 +41,10 @@ export interface ServiceDefinition<Schema extends ConfigSchema, Service extends 
 }
 
 /**
- * V8 lets its heap grow to four times of what is in use before it collects all of it, and the memory that it has had is not given
- * back to the system. HTTP/2 streams live until then (`lane/closed-stream.ts`): under unary calls that made a third of a broker.
+ * By default, V8 lets its heap grow to four times the live size before a full collection, and a busy process never returns
+ * that memory. Closed HTTP/2 streams live until then (`lane/closed-stream.ts`), so unary calls fill all of it.
  */
-const heapGrowth = '--heap-growing-percent=150';
+const heapGrowth = '--heap-growing-percent=50';
 const stopWithStdin = '--stop-with-stdin';
 const LINGER_MS = 2_000;
 const EXIT = { failed: 1, config: 2, portInUse: 3 } as const;

@@ -103,7 +103,7 @@ export class Inflater implements BatchInflater, AsyncDisposable {
 }
 
 /** Limits the thread's heap. Decompressed bytes are allocated outside it. */
-const resourceLimits = { maxOldGenerationSizeMb: 128, maxYoungGenerationSizeMb: 16 };
+const resourceLimits = { maxOldGenerationSizeMb: 128, maxYoungGenerationSizeMb: 4 };
 
 class InflationThread {
   readonly #options: ThreadOptions;
