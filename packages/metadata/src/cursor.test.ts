@@ -20,28 +20,29 @@ describe('cursor', () => {
     );
   });
 
-  test('has the same entries when it is updated in place, and earlier cursors do not change', () => {
+  test('is the same when it is updated in place, and earlier cursors do not change', () => {
     const topicId = fc.constantFrom('a'.repeat(32), 'b'.repeat(32));
     const offset = fc.option(fc.oneof(fc.nat(200), fc.maxSafeNat()));
     fc.assert(
       fc.property(fc.array(fc.tuple(topicId, fc.nat(2), offset), { size: 'medium' }), (changes) => {
         const encoder = new CursorEncoder([], tableChecksum);
+        // Topics stay in the order in which they were first set.
         const model = new Map();
         const [actual, expected] = [[], []];
         for (const [topicId, partition, nextOffset] of changes) {
           const changed = { topicId, partition, nextOffset };
           if (nextOffset === null) {
             encoder.delete(changed);
-            model.delete(topicId + partition);
+            model.get(topicId)?.delete(partition);
           } else {
             encoder.set(changed);
-            model.set(topicId + partition, changed);
+            model.set(topicId, (model.get(topicId) ?? new Map()).set(partition, changed));
           }
           actual.push(encoder.encode());
-          expected.push(encodeCursor(model.values(), tableChecksum));
+          const entries = [...model.values()].flatMap((partitions) => [...partitions.values()]);
+          expected.push(encodeCursor(entries, tableChecksum));
         }
-        const entriesOf = (cursor) => new Set(decodeCursor(cursor, tableChecksum));
-        assert.deepEqual(actual.map(entriesOf), expected.map(entriesOf));
+        assert.deepEqual(actual, expected);
       }),
     );
   });

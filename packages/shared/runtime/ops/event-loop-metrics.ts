@@ -6,7 +6,7 @@ import { type Histogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import type { MetricsRegistry, SummaryReading } from './metrics.ts';
 
 const quantiles = [0.5, 0.99, 1];
-/** A stall is underreported by up to this much. Each tick wakes the process, which is most of an idle broker's CPU time. */
+/** A stall is underreported by up to this much. Each tick wakes the process, even when it is idle. */
 const resolutionMs = 50;
 const intervalMs = 10_000;
 const intervalsKept = 6;
