@@ -10,12 +10,30 @@ import { after, before, describe, test } from 'node:test';
 import { prepareLocalSecurity } from '@fleetmq/certificates';
 import { connect } from '@fleetmq/client/node';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import { codecs, committedOffset, firstSurvivor, records, settings, updates } from './testing/contents.ts';
+import {
+  acl,
+  codecs,
+  committedOffset,
+  firstSurvivor,
+  load,
+  quota,
+  records,
+  settings,
+  updates,
+  user,
+} from './testing/contents.ts';
 import { exportedNames, releases, unpack } from './testing/release.ts';
 
 const text = (bytes) => (bytes === null ? null : new TextDecoder().decode(bytes));
 
-test('release 0.1.0 is frozen', () => assert.ok(releases().some(({ version }) => version === '0.1.0')));
+test('every release is frozen', () => {
+  assert.deepEqual(
+    releases()
+      .map(({ version }) => version)
+      .sort(),
+    ['0.1.0', '0.2.0'],
+  );
+});
 
 const size = { controllers: 1, brokers: 1 };
 
@@ -111,6 +129,31 @@ function describeData(release, secure) {
       await using writer = fleet.client.transactionalProducer({ transactionalId: 'writer' });
       await writer.transaction((tx) => tx.send('transactions', 'after the upgrade'));
       assert.deepEqual(await values('committed'), ['committed', 'after the upgrade']);
+    });
+
+    if (release.version === '0.1.0') return;
+
+    test('a finished load is not stored again', async () => {
+      const result = await fleet.client.load('loaded', Buffer.from(load.text), load.options);
+      assert.deepEqual([result.records, result.earlierRecords], [2, 2]);
+      assert.deepEqual(
+        (await read('loaded')).map(({ value }) => text(value)),
+        ['{"name":"Kiosk","rent":12.50}', '{"name":"Bakery","rent":7.25}'],
+      );
+    });
+
+    test('quotas are intact', async () => {
+      assert.deepEqual(await fleet.client.admin.quotas.list(), [quota]);
+    });
+
+    if (!secure) return;
+
+    test('a user logs in with the same password and has the same rights', async () => {
+      const auth = { username: user.name, password: user.password };
+      await using client = await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth });
+      const readAll = (topic) => Array.fromAsync(client.consumer({ topic, from: 'earliest', until: 'end' }));
+      assert.equal((await readAll(acl.resourceName)).length, records.length);
+      await assert.rejects(readAll('compacted'), { code: 'PERMISSION_DENIED' });
     });
   });
 }

@@ -41,3 +41,11 @@ export const firstSurvivor = 90;
 
 /** The group `readers` has committed this offset in `codec-none`. */
 export const committedOffset = 42;
+
+/** Since 0.2.0: a finished load into the topic `loaded`, whose checkpoint keeps a second run from storing it again. */
+export const load = { text: 'name;rent\nKiosk;12,50\nBakery;7,25\n', options: { format: 'csv', loadId: 'shops.csv' } };
+
+/** Since 0.2.0: the security metadata of `metadata.version` 6. */
+export const user = { name: 'alice', password: 'correct horse battery' };
+export const acl = { principal: 'User:alice', operation: 'READ', resourceType: 'topic', resourceName: 'codec-none' };
+export const quota = { user: 'alice', consumeBytesPerSecond: 2e9 };

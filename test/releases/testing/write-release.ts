@@ -1,18 +1,31 @@
 /**
- * `npm run freeze -- CHECKOUT`, in `test/`: writes `test/releases/VERSION.json.gz` with the code of a release. CHECKOUT is a clone at
- * the release's commit, with its dependencies installed. The file holds the release's exported names and a data
- * directory with the contents of `contents.ts`. Write it once for each release, and never change it afterwards.
+ * `npm run freeze -- CHECKOUT VERSION`, in `test/`: writes `test/releases/VERSION.json.gz` with the code of a release.
+ * CHECKOUT is a clone at the release's commit, with its dependencies installed. The file holds the release's exported
+ * names and a data directory with the contents of `contents.ts`. Write it once for each release, and never change it
+ * afterwards.
  */
 import { globSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { codecs, committedOffset, firstSurvivor, records, settings, topics, updates } from './contents.ts';
+import {
+  acl,
+  codecs,
+  committedOffset,
+  firstSurvivor,
+  load,
+  quota,
+  records,
+  settings,
+  topics,
+  updates,
+  user,
+} from './contents.ts';
 import { exportedNames } from './release.ts';
 
 const checkout = resolve(process.argv[2]);
-const { version } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
+const version = process.argv[3] ?? JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')).version;
 const { startFleet } = await import(join(checkout, 'packages/testkit/src/index.ts'));
 const { connect } = await import(join(checkout, 'packages/client/src/node.ts'));
 
@@ -46,6 +59,12 @@ for await (const _ of reader) {
   await reader.commit([{ topic: 'codec-none', partition: 0, offset: committedOffset }]);
   break;
 }
+
+await client.admin.createTopic('loaded', topics.transactions);
+await client.load('loaded', Buffer.from(load.text), load.options);
+await client.admin.users.set(user.name, user.password);
+await client.admin.acls.create([acl]);
+await client.admin.quotas.set([quota]);
 
 // This client is never closed, so its last transaction stays open.
 const writer = (await connect({ url: fleet.url })).transactionalProducer({ transactionalId: 'writer' });
