@@ -153,7 +153,7 @@ function describeData(release, secure) {
       await using client = await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth });
       const readAll = (topic) => Array.fromAsync(client.consumer({ topic, from: 'earliest', until: 'end' }));
       assert.equal((await readAll(acl.resourceName)).length, records.length);
-      await assert.rejects(readAll('compacted'), { code: 'PERMISSION_DENIED' });
+      await assert.rejects(readAll('compacted'), { code: 'UNAUTHORIZED' });
     });
   });
 }
