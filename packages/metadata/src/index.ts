@@ -28,6 +28,7 @@ export {
   type TopicConfigEntry,
   type TopicSetting,
   type TopicSettingName,
+  topicSettingLevel,
   topicSettingNames,
   topicSettings,
   unknownTopicSetting,

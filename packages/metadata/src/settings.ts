@@ -33,6 +33,8 @@ export type TopicSetting = (IntegerSetting | ChoiceSetting) & {
   readonly defaultValue: string;
   /** The effect, unit and range, as shown to users. */
   readonly description: string;
+  /** The `metadata.version` that introduced it. Default: 1. */
+  readonly level?: number;
 };
 
 const kib = 1024;
@@ -180,6 +182,12 @@ export interface TopicConfigEntry {
 
 export function isTopicSettingName(name: string): name is TopicSettingName {
   return Object.hasOwn(topicSettings, name);
+}
+
+/** The `metadata.version` from which a setting may be stored. An unknown name has 1, and fails validation instead. */
+export function topicSettingLevel(name: string): number {
+  const setting: TopicSetting | undefined = isTopicSettingName(name) ? topicSettings[name] : undefined;
+  return setting?.level ?? 1;
 }
 
 /**

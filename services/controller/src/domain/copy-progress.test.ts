@@ -8,7 +8,7 @@ test('what has arrived was copied as a whole, what went back as far as it had co
     [false, 1_000],
     [true, 300],
   ] as const) {
-    const machine = Machine.with(1);
+    const machine = Machine.at(2, 1);
     machine.register(2);
     machine.unfence(2);
     assert.equal(machine.move([2], 'r'), 'ok');

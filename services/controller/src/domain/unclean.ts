@@ -29,7 +29,6 @@ export function planUnclean(
 ): ElectUnclean | undefined {
   const { targetId, topicPartition, unsafeLoseRecords = false } = choice;
   if (!unsafeLoseRecords) return undefined;
-  // Before it is in the log: an older controller could not read it.
   requireLevel(view.cluster.features, { name: 'metadata.version', level: 5, what: 'an unclean election' });
   if (targetId === noBroker) {
     throw new DomainError('INVALID_REQUEST', 'an unclean election must name the broker whose log to keep');

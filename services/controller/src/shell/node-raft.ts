@@ -111,7 +111,7 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
   const known = { controllerId, driver, storage, identity, leadership, addresses, membership, appliedIndex };
   const quorum = new Quorum({ ...known, clock, timers, logger: ports.logger, electionTimeoutMs });
 
-  const proposals = createProposals(start, { driver, leadership, quorum });
+  const proposals = createProposals(start, stateMachine, { driver, leadership, quorum });
   const reads = new LinearReads({ driver, leadership, appliedIndex, timers, timeoutMs: 5_000 });
   opened.defer(() => reads.close());
   const clusterName = createClusterName(start, { stateMachine, proposals, leadership, onFatal });
@@ -228,6 +228,7 @@ function driverOptions({ config, ports }: Start) {
 
 function createProposals(
   { config, folder, ports, opened }: Start,
+  stateMachine: StateMachine,
   {
     driver,
     leadership,
@@ -242,6 +243,7 @@ function createProposals(
   const proposals = new Proposals({
     driver,
     leadership,
+    featuresInUse: () => stateMachine.view.cluster.features,
     clock,
     timers,
     pendingMax: config.limits.proposals,

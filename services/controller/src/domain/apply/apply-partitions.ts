@@ -6,7 +6,7 @@
  * registration that the leader saw (KIP-841, KIP-903). Leaders come only from the ISR. The ISR change that adds the
  * last target replica of a reassignment also completes that reassignment.
  */
-import { mayJoinIsr, type PartitionImage, requireLevel, type TopicImage } from '@fleetmq/metadata';
+import { mayJoinIsr, type PartitionImage, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, formatTopicPartition, type PartitionEpoch, type TopicId } from '@fleetmq/shared';
 import type { ChangeIsr, ElectLeader, FailReplica } from '../commands.ts';
 import { changePartition, withFailedLog } from '../elect.ts';
@@ -76,7 +76,6 @@ export function applyFailReplica(
   command: FailReplica,
   { timestampMs }: ApplyContext,
 ): Applied<undefined> {
-  requireLevel(view.cluster.features, { name: 'metadata.version', level: 3, what: 'reporting a failed replica' });
   const { partition } = requirePartition(view, command.topicId, command.partition);
   requireLife(view, command);
   const brokers = brokerStatesOf(view);

@@ -8,7 +8,7 @@
  * (P14).
  */
 import type { MetadataEvent, PartitionImage } from '@fleetmq/metadata';
-import { noBroker, requireLevel } from '@fleetmq/metadata';
+import { noBroker } from '@fleetmq/metadata';
 import type { BrokerId } from '@fleetmq/shared';
 import type { ElectProven, ProvenReplica } from '../commands.ts';
 import { changePartition } from '../elect.ts';
@@ -22,11 +22,6 @@ export function applyElectProven(
   { replicas }: ElectProven,
   { timestampMs }: ApplyContext,
 ): Applied<undefined> {
-  requireLevel(view.cluster.features, {
-    name: 'metadata.version',
-    level: 3,
-    what: 'electing a leader after log recovery',
-  });
   const tally = new MoveTally();
   const changes = new Map<PartitionImage, PartitionImage>();
   for (const replica of replicas) {

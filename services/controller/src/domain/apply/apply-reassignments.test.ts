@@ -14,7 +14,7 @@ const progressOf = (machine: Machine, reassignmentId: string): string => {
 };
 
 function withSpare(topicBrokers: readonly number[], ...spare: readonly number[]): Machine {
-  const machine = Machine.with(...topicBrokers);
+  const machine = Machine.at(2, ...topicBrokers);
   for (const broker of spare) {
     machine.register(broker);
     machine.unfence(broker);
@@ -66,7 +66,7 @@ describe('moves of replicas', () => {
   });
 
   test('another order, and fewer replicas, need no copy: they are there at once', () => {
-    const machine = Machine.with(1, 2, 3);
+    const machine = Machine.at(2, 1, 2, 3);
     machine.move([3, 2, 1], 'order');
     assert.deepEqual(machine.partition.replicas, [3, 2, 1]);
     assert.equal(progressOf(machine, 'order'), '1+0/1 ended');
@@ -195,7 +195,7 @@ describe('moves of replicas', () => {
 
 describe('levels of features', () => {
   test('only rise, as far as every registered broker knows them', () => {
-    const machine = new Machine();
+    const machine = Machine.at(2);
     machine.register(1, { features: { 'metadata.version': 2 } });
     const set = (level: number): ErrorName | 'ok' =>
       machine.try({ kind: 'set-features', levels: new Map([['metadata.version', level]]) });
@@ -208,7 +208,7 @@ describe('levels of features', () => {
   });
 
   test('a broker that does not know what is in use is not let in', () => {
-    const machine = new Machine();
+    const machine = Machine.at(2);
     machine.do({ kind: 'set-cluster-id', clusterId: 'c', features: new Map([['metadata.version', 2]]) });
     const register = (level: number): ErrorName | 'ok' =>
       machine.try({

@@ -3,7 +3,7 @@
  * or for none. `moves.ts` has the per-partition rules, which run again on every ISR change (`apply-partitions.ts`) and
  * broker change (`apply-brokers.ts`).
  */
-import { type MetadataEvent, type PartitionImage, requireLevel } from '@fleetmq/metadata';
+import type { MetadataEvent, PartitionImage } from '@fleetmq/metadata';
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import type { CancelledMoves, CancelReassignment, ReplicaMove, StartReassignment } from '../commands.ts';
 import { equalIds } from '../elect.ts';
@@ -20,9 +20,6 @@ export function applyStartReassignment(
   const { reassignmentId, moves, bytesPerSecondMax } = command;
   if (reassignmentId === '' || view.reassignment(reassignmentId) !== undefined) {
     throw new DomainError('INVALID_REQUEST', `reassignment ID "${reassignmentId}" is empty or already in use`);
-  }
-  if (bytesPerSecondMax !== undefined) {
-    requireLevel(view.cluster.features, { name: 'metadata.version', level: 3, what: 'throttling a reassignment' });
   }
   if (moves.length === 0) throw new DomainError('INVALID_REQUEST', 'a reassignment needs at least one partition');
   const stateOf = statesOf(view);

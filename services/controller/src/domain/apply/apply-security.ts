@@ -4,7 +4,6 @@
  */
 import {
   type MetadataEvent,
-  requireLevel,
   type SecurityEntry,
   type SecurityKind,
   type SecurityView,
@@ -30,7 +29,6 @@ const clockSkewMs = 3_600_000;
 /** The result is the number of `remove` keys that existed. */
 export function applyAlterSecurity(view: MetadataView, command: AlterSecurity, context: ApplyContext): Applied<number> {
   const { security } = view;
-  requireLevel(view.cluster.features, { name: 'metadata.version', level: 6, what: 'changing users, ACLs or quotas' });
   if (command.onlyIfNoUsers && security.list('user').length > 0) return { events: [], result: 0 };
 
   const removed = new Set(command.remove.filter((key) => security.has(key)));

@@ -13,7 +13,7 @@ const wish = (topic: string, replicas: readonly number[] = [], replicationFactor
 
 /** Brokers 1 to `count`, all in service, the last `idle` of them without a replica; topics of one partition. */
 function cluster(count: number, assignments: readonly (readonly number[])[]): Machine {
-  const machine = new Machine();
+  const machine = Machine.at(2);
   for (let broker = 1; broker <= count; broker++) {
     machine.register(broker);
     machine.unfence(broker);

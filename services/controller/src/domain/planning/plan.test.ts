@@ -7,7 +7,7 @@ import type { CreateTopic } from '../commands.ts';
 import { assertDeletable, defaultPlanLimits, planAlterConfig, planCreateTopic, requireTopicByName } from './plan.ts';
 
 test('P4: min.insync.replicas above the replicas of any partition is refused', () => {
-  const machine = Machine.with(1, 2);
+  const machine = Machine.at(2, 1, 2);
   machine.do({ kind: 'add-partitions', topicId: topicId(1), currentCount: 1, assignments: [[1, 2].map(id)] });
   const plan = () =>
     planAlterConfig(machine.image, {
@@ -24,7 +24,7 @@ test('P4: min.insync.replicas above the replicas of any partition is refused', (
 });
 
 test('commands carry settings as plain numbers, which every release can read', () => {
-  const { image } = Machine.with(1, 2);
+  const { image } = Machine.at(2, 1, 2);
   const typed = new Map([['retention.ms', '7d']]);
   const stored = new Map([['retention.ms', '604800000']]);
   const topic = { name: 'new', replicationFactor: 1, config: typed, assignments: [], topicId: topicId(2) };
@@ -35,7 +35,7 @@ test('commands carry settings as plain numbers, which every release can read', (
 });
 
 test('a cluster that has as many topics or partitions as it may says so at once: trying again helps nobody', () => {
-  const { image } = Machine.with(1, 2);
+  const { image } = Machine.at(2, 1, 2);
   const plan = { name: 'new', partitionCount: 2, replicationFactor: 1, config: new Map(), assignments: [] };
   for (const limits of [{ topicsMax: 1 }, { partitionsMax: 2 }]) {
     const create = () => planCreateTopic(image, { ...plan, topicId: topicId(2) }, { ...defaultPlanLimits, ...limits });

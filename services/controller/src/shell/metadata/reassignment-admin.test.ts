@@ -10,7 +10,7 @@ import { ReassignmentAdmin } from './reassignment-admin.ts';
 
 /** One partition moves from brokers 1 and 2 to broker 3, as reassignment `r`. */
 function moving() {
-  const machine = Machine.with(1, 2);
+  const machine = Machine.at(2, 1, 2);
   machine.register(3);
   machine.unfence(3);
   machine.move([3], 'r');

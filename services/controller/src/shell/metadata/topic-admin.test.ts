@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { groupsTopic } from '@fleetmq/metadata';
+import { groupsTopic, supportedFeatures } from '@fleetmq/metadata';
 import { DomainError, type LogIndex, seededRandom, type Term } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
 import type { CreateTopic } from '../../domain/commands.ts';
@@ -40,6 +40,7 @@ class Fixture {
   constructor() {
     this.leadership.applied(term);
     this.proposals = new Proposals({
+      featuresInUse: () => supportedFeatures,
       driver: { propose: () => ({ index: (100 + this.proposed++) as LogIndex, term }) },
       leadership: this.leadership,
       clock: nodeClock,

@@ -1,8 +1,18 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type BrokerEpoch, type BrokerId, DomainError, type LogIndex, type Term } from '@fleetmq/shared';
+import {
+  type BrokerEpoch,
+  type BrokerId,
+  DomainError,
+  type LogIndex,
+  type MetadataVersion,
+  type PartitionEpoch,
+  type PartitionId,
+  type Term,
+  type TopicId,
+} from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
-import type { FenceBroker, SetClusterId } from '../../domain/commands.ts';
+import type { FenceBroker, MetadataCommand, SetClusterId } from '../../domain/commands.ts';
 import { LeadershipState } from './leadership.ts';
 import { Proposals, type ProposalsOptions } from './propose.ts';
 
@@ -27,6 +37,7 @@ class Fixture {
         },
       },
       leadership: this.leadership,
+      featuresInUse: () => new Map(),
       clock: nodeClock,
       timers: nodeTimers,
       pendingMax: 2,
@@ -47,6 +58,36 @@ const hasCode = (code: string) => (error: unknown) => error instanceof DomainErr
 const ok = { events: [], result: undefined } as const;
 
 describe('proposals', () => {
+  test('a command enters the log only from its feature level on', async () => {
+    const brokerId = 1 as BrokerId;
+    const partition = { topicId: 'a'.repeat(32) as TopicId, partition: 0 as PartitionId };
+    const failure = { ...partition, brokerId, brokerEpoch: 1 as BrokerEpoch, needsNewEpoch: false };
+    const expectedVersion = 1 as MetadataVersion;
+    const cases: readonly (readonly [number, MetadataCommand])[] = [
+      [2, { kind: 'alter-config', topicId: undefined, set: new Map(), remove: [], expectedVersion }],
+      [2, { kind: 'start-reassignment', reassignmentId: 'r', moves: [] }],
+      [2, { kind: 'cancel-reassignment', reassignmentId: 'r' }],
+      [3, { kind: 'start-reassignment', reassignmentId: 'r', moves: [], bytesPerSecondMax: 1 }],
+      [3, { kind: 'elect-proven', replicas: [] }],
+      [3, { kind: 'fail-replica', ...failure, alsoFailed: [] }],
+      [5, { kind: 'fail-replica', ...failure, alsoFailed: [2 as BrokerId] }],
+      [5, { kind: 'elect-unclean', ...partition, targetId: brokerId, partitionEpoch: 1 as PartitionEpoch }],
+      [6, { kind: 'alter-security', put: [], remove: ['key'], onlyIfNoUsers: false }],
+    ];
+    for (const [needed, each] of cases) {
+      let level = needed - 1;
+      const fixture = new Fixture({ featuresInUse: () => new Map([['metadata.version', level]]) });
+      fixture.lead();
+      const message = new RegExp(`needs metadata.version ${needed}, and the cluster is at ${level}`);
+      await assert.rejects(fixture.proposals.submit(each), { code: 'UNSUPPORTED_VERSION', message });
+      assert.deepEqual(fixture.places, [], each.kind);
+      level = needed;
+      const proposed = fixture.proposals.submit(each);
+      fixture.proposals.settle({ index: 10 as LogIndex, term: 5 as Term }, ok);
+      assert.equal(await proposed, ok);
+    }
+  });
+
   test('followers name the leader; a leader that has not applied its term asks to wait', async () => {
     const fixture = new Fixture();
     await assert.rejects(fixture.proposals.propose(command), (error) => {

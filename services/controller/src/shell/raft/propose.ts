@@ -5,11 +5,15 @@
  * certainly lost (PROPOSAL_DROPPED). If leadership is lost, the deadline passes or the caller cancels first, the
  * outcome is unknown (TIMEOUT), because the entry may still commit.
  *
+ * Every command enters the log here, and none does if it needs a feature level that the cluster does not use yet.
+ *
  * Proposals beyond the in-flight limit are rejected with LIMIT_EXCEEDED. Broker commands have a separate limit, so that
  * creating thousands of topics at once cannot delay fencing a dead broker, or the reverse.
  */
+import type { FeatureLevels } from '@fleetmq/metadata';
 import { assert, type Clock, DomainError, type LogIndex, type Term, type Timers } from '@fleetmq/shared';
 import type { Outcome } from '../../domain/apply/apply.ts';
+import { requireCommandLevel } from '../../domain/command-levels.ts';
 import type { MetadataCommand, ResultOf } from '../../domain/commands.ts';
 import { encodeCommand } from '../../wire/commands.ts';
 import { joinEntryData } from '../../wire/entry-data.ts';
@@ -19,6 +23,8 @@ import type { RaftDriver } from './raft-driver.ts';
 export interface ProposalsOptions {
   readonly driver: Pick<RaftDriver, 'propose'>;
   readonly leadership: LeadershipState;
+  /** As applied. Levels only increase, so a stale value errs on the safe side. */
+  readonly featuresInUse: () => FeatureLevels;
   readonly clock: Clock;
   readonly timers: Timers;
   /** Of brokers, and as many of everybody else. Default 1,000. */
@@ -95,7 +101,8 @@ export class Proposals {
 
   /**
    * The state machine's answer or refusal, once the command is applied. Throws only when there is none: NOT_LEADER,
-   * NOT_AVAILABLE, LIMIT_EXCEEDED, DISK_FULL, REQUEST_TOO_LARGE and PROPOSAL_DROPPED (nothing happened), or TIMEOUT.
+   * NOT_AVAILABLE, UNSUPPORTED_VERSION, LIMIT_EXCEEDED, DISK_FULL, REQUEST_TOO_LARGE and PROPOSAL_DROPPED (nothing
+   * happened), or TIMEOUT.
    * `onDone` is called once it was carried out, before any later entry is applied; it must not throw.
    */
   async submit<Command extends MetadataCommand>(
@@ -106,6 +113,7 @@ export class Proposals {
     const { driver, leadership, clock, pendingMax, refusal, commandBytesMax } = this.#options;
     leadership.requireReady();
     signal?.throwIfAborted();
+    requireCommandLevel(this.#options.featuresInUse(), command);
     const waiting = brokerKinds.has(command.kind) ? this.#ofBrokers : this.#pending.size - this.#ofBrokers;
     if (waiting >= pendingMax) {
       throw new DomainError('LIMIT_EXCEEDED', `too many commands are waiting for the quorum (${waiting})`, {
