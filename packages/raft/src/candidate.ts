@@ -42,7 +42,10 @@ export function stepCandidate(core: RaftCore, message: Message): DomainError | u
   }
 }
 
-/** Granted for the present term when the node was not in it yet: it says nothing about the next one, which is asked for now. */
+/**
+ * Detects a pre-vote that was granted for a term that this node has since entered. Such a vote says nothing about the
+ * next term, which the node is campaigning for now.
+ */
 function isOutdatedPreVote(core: RaftCore, { type, from, term, reject }: Message): boolean {
   if (type !== 'MsgPreVoteResp' || reject || term > core.term) return false;
   core.config.logger.info(`${hex(core.id)} [term: ${core.term}] ignored ${type} of ${hex(from)} for term ${term}`);
@@ -57,7 +60,7 @@ function countVote(core: RaftCore, message: Message): void {
   const { granted, rejected, result } = core.tracker.tallyVotes();
   logger.info(`${hex(core.id)} has received ${granted} ${message.type} votes and ${rejected} vote rejections`);
   if (result === 'VoteLost') {
-    // The own term, not the message's: an answer to a pre-vote carries a term that nobody has entered.
+    // Use this node's term, not the message's, because a pre-vote response can carry a term that no node has entered.
     becomeFollower(core, core.term, noNode);
   } else if (result === 'VoteWon' && core.role === 'StatePreCandidate') {
     campaign(core, 'election');

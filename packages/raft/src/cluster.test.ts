@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type ClusterSummary, runCluster } from './testing/cluster.ts';
 
-/** RAFT_SEEDS=FROM-TO runs other seeds. */
+/** Set RAFT_SEEDS=FROM-TO to run other seeds. */
 const [from = 1, to = 120] = (process.env['RAFT_SEEDS'] ?? '1-120').split('-').map(Number);
 
 test(`random clusters keep Raft's promises, seeds ${from} to ${to}`, () => {
@@ -23,6 +23,6 @@ test(`random clusters keep Raft's promises, seeds ${from} to ${to}`, () => {
     }
     for (const key of Object.keys(total) as (keyof ClusterSummary)[]) total[key] += summary[key];
   }
-  // The weather must not be so bad that nothing happens.
+  // The faults must not be so frequent that the clusters make no progress.
   if (to - from >= 100) for (const [what, count] of Object.entries(total)) assert.ok(count > 50, `${what}: ${count}`);
 });

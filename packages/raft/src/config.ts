@@ -8,56 +8,71 @@ import { isLocalThread, type NodeId } from './messages.ts';
 import type { RaftStorage } from './storage.ts';
 
 /**
- * `safe`: a read is answered after a quorum has confirmed the leadership. `lease-based`: answered at once, trusting that
- * all clocks run equally fast; only for hosts that can promise it.
+ * With `safe`, a read completes after a quorum has confirmed the leadership. With `lease-based`, it completes
+ * immediately, which is correct only if the host can guarantee that all clocks run at the same rate.
  */
 export type ReadOnlyOption = 'safe' | 'lease-based';
 
 export interface RaftOptions {
-  /** Id of this node: 1 or more. */
+  /** This node's ID, which must be 1 or more. */
   readonly id: NodeId;
   readonly storage: RaftStorage;
-  /** A uniform number of [0, 1), for election timeouts. */
+  /** Returns a uniformly distributed number in [0, 1). It is used to randomize election timeouts. */
   readonly random: () => number;
-  /** Default: silent. */
+  /** By default, nothing is logged. */
   readonly logger?: RaftLogger;
-  /** A follower that hears nothing for this many ticks (up to twice as many, at random) starts an election. Default 10. */
+  /**
+   * The election timeout. A follower starts an election after this many ticks without contact from a leader, randomized
+   * to up to twice as many. Default 10.
+   */
   readonly electionTicks?: number;
-  /** Ticks between heartbeats of a leader; less than `electionTicks`. Default 1. */
+  /** The number of ticks between a leader's heartbeats. It must be less than `electionTicks`. Default 1. */
   readonly heartbeatTicks?: number;
-  /** Index up to which the host's state machine has applied the log. Default: what storage has compacted. */
+  /** The index up to which the host's state machine has applied the log. Default: the last compacted index. */
   readonly applied?: number;
-  /** Appends and applies go out as messages to two queues of the host and come back as answers. Default false. */
+  /**
+   * Sends appends and applies as messages to two queues in the host, which responds when each is done. Default false.
+   */
   readonly asyncStorageWrites?: boolean;
-  /** Encoded bytes of entries in one append; a single entry may exceed it. 0: one entry each. Default 1 MiB. */
+  /**
+   * The maximum encoded size of the entries in one append. A single entry may exceed it, and 0 means one entry per
+   * append. Default 1 MiB.
+   */
   readonly maxSizePerMsg?: number;
-  /** Encoded bytes handed out to be applied and not acknowledged; one entry may exceed it. Default 4 MiB. */
+  /**
+   * The maximum encoded size of the entries that have been handed out for applying but not yet acknowledged. A single
+   * entry may exceed it. Default 4 MiB.
+   */
   readonly maxCommittedSizePerReady?: number;
-  /** Payload bytes in a leader's uncommitted tail; proposals beyond are refused. Default 64 MiB. */
+  /** The maximum payload size of a leader's uncommitted tail. Further proposals are rejected. Default 64 MiB. */
   readonly maxUncommittedEntriesSize?: number;
-  /** Appends in flight to one follower. Default 256. */
+  /** The maximum number of appends in flight to one follower. Default 256. */
   readonly maxInflightMsgs?: number;
-  /** Payload bytes in flight to one follower, at least `maxSizePerMsg`. Default 16 MiB. */
+  /** The maximum payload size in flight to one follower. It must be at least `maxSizePerMsg`. Default 16 MiB. */
   readonly maxInflightBytes?: number;
-  /** Reads waiting for an answer on a leader; more are refused. Default 4096. */
+  /** The maximum number of reads pending on a leader. Further reads are rejected. Default 4096. */
   readonly maxPendingReads?: number;
-  /** A leader without an active majority steps down; who hears a leader ignores votes. Default true. */
+  /**
+   * Makes a leader step down if a majority is not active, and makes a node ignore vote requests while it is in contact
+   * with a leader. Default true.
+   */
   readonly checkQuorum?: boolean;
-  /** Ask before raising the term, so that a returning node disturbs nobody. Default true. */
+  /** Holds a pre-vote before incrementing the term, so that a rejoining node causes no disruption. Default true. */
   readonly preVote?: boolean;
   /**
-   * With asynchronous storage writes, requests for votes wait until term and log are durable, as answers do. Otherwise a
-   * candidate that crashes in between can come back with a shorter log, campaign in the same term, and win with votes that
-   * were given to its longer log. Off only where no answer outlives a restart of the asker. Default true.
+   * With async storage writes, holds back vote requests until the term and log are durable, as is done for responses.
+   * Otherwise a candidate that crashes in between can restart with a shorter log, campaign in the same term, and win
+   * with votes that were granted to its longer log. Disable this only if no response can outlive a restart of the
+   * candidate. Default true.
    */
   readonly durableVoteRequests?: boolean;
-  /** Default `safe`; `lease-based` needs `checkQuorum`. */
+  /** `lease-based` requires `checkQuorum`. Default `safe`. */
   readonly readOnlyOption?: ReadOnlyOption;
-  /** Followers refuse proposals instead of passing them on to the leader. Default true. */
+  /** Makes followers reject proposals instead of forwarding them to the leader. Default true. */
   readonly disableProposalForwarding?: boolean;
-  /** Accept configuration changes without checking them against the active configuration. Default false. */
+  /** Accepts configuration changes without checking them against the active configuration. Default false. */
   readonly disableConfChangeValidation?: boolean;
-  /** A leader that is removed or made a learner steps down. Default true. */
+  /** Makes a leader step down when it is removed or demoted to a learner. Default true. */
   readonly stepDownOnRemoval?: boolean;
 }
 
@@ -65,7 +80,7 @@ export type RaftConfig = Required<RaftOptions>;
 
 const mebibyte = 1024 * 1024;
 
-/** Options with defaults filled in. Throws INVALID_CONFIG. */
+/** Fills in the defaults and validates the options. Throws INVALID_CONFIG. */
 export function resolveConfig(options: RaftOptions): RaftConfig {
   const config: RaftConfig = {
     logger: silentRaftLogger,
@@ -114,7 +129,7 @@ function requireInteger(name: string, value: number, low: number): void {
   }
 }
 
-/** A limit may be Infinity. */
+/** Unlike `requireInteger`, this accepts Infinity. */
 function requireLimit(name: string, value: number, low: number): void {
   if (Number.isNaN(value) || value < low) throw invalid(`${name} is ${value}: it must be ${low} or more`);
 }

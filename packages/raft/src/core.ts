@@ -33,30 +33,36 @@ export interface RaftCore {
   vote: NodeId;
   role: Role;
   lead: NodeId;
-  /** Target of a leadership transfer under way. */
+  /** The target of the leadership transfer in progress, or `noNode`. */
   leadTransferee: NodeId;
   /**
-   * On a leader: no configuration change is unapplied behind this index. A further change is accepted only when the
-   * state machine has applied up to here, so that at most one is in flight.
+   * On a leader, there is no unapplied configuration change after this index. A new change is accepted only once the
+   * state machine has applied this index, so that at most one change is in flight.
    */
   pendingConfIndex: LogIndex;
-  /** The active configuration holds all changes up to here: the last one that was applied, or came with a snapshot. */
+  /**
+   * The active configuration includes all changes up to this index, which is that of the last applied change or of the
+   * snapshot that the configuration came from.
+   */
   configIndex: LogIndex;
-  /** By member: the change that added it, if that was applied here; for the others the snapshot is new enough. */
+  /**
+   * The index of the change that added each member, if this node applied that change. Any snapshot is recent enough for
+   * the other members.
+   */
   readonly addedAt: Map<NodeId, LogIndex>;
-  /** Payload bytes of the leader's uncommitted tail: never too high, may be too low after a change of leader. */
+  /** The payload size of the leader's uncommitted tail. It may be too low after a leader change, but never too high. */
   uncommittedBytes: number;
-  /** Ticks since the last contact with a leader (follower), or since the last check of the quorum (leader). */
+  /** The ticks since a follower's last contact with a leader, or since a leader's last quorum check. */
   electionElapsed: number;
   heartbeatElapsed: number;
-  /** Ticks since the transfer under way began. */
+  /** The ticks since the current leadership transfer began. */
   transferElapsed: number;
-  /** In [electionTicks, 2 * electionTicks - 1], drawn anew with each change of role. */
+  /** A value in [electionTicks, 2 * electionTicks - 1], redrawn on becoming a follower, candidate or leader. */
   randomizedElectionTimeout: number;
   messages: Message[];
   messagesAfterAppend: Message[];
   readStates: ReadState[];
-  /** Reads of this term; replaced whenever the term or the role changes, for they die with it. */
+  /** The pending reads of this term. The queue is replaced when the term or role changes, which discards them. */
   reads: ReadQueue;
 }
 
@@ -94,13 +100,13 @@ export function hardStateOf(core: RaftCore): HardState {
   return { term: core.term, vote: core.vote, commit: core.log.committed };
 }
 
-/** Whether this node may become leader: a voter in its own view, with no snapshot half installed. */
+/** Whether this node may become leader: it is a voter in its own configuration and is not installing a snapshot. */
 export function isPromotable(core: RaftCore): boolean {
   const own = core.tracker.progress.get(core.id);
   return own !== undefined && !own.isLearner && core.log.unstable.snapshot === undefined;
 }
 
-/** Until then a new leader's commit index may be behind what its predecessor answered. */
+/** Until this is true, a new leader's commit index may lag what its predecessor acknowledged. */
 export function hasCommittedInTerm(core: RaftCore): boolean {
   return core.log.term(core.log.committed) === core.term;
 }

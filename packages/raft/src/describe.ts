@@ -48,7 +48,7 @@ export function describeEntry(entry: Entry): string {
   return `${entry.term}/${entry.index} ${entry.type}${payload === '' ? '' : ` ${payload}`}`;
 }
 
-/** One line per entry, each with its line end. */
+/** Formats one newline-terminated line per entry. */
 export function describeEntries(entries: readonly Entry[]): string {
   return entries.map((entry) => `${describeEntry(entry)}\n`).join('');
 }
@@ -57,7 +57,7 @@ export function describeMessage(message: Message): string {
   return describeIndented(message, '');
 }
 
-/** Everything that a Ready asks for, in the order of its fields. */
+/** Formats all the work in a Ready, in the order of its fields. */
 export function describeReady(ready: Ready): string {
   const { softState, hardState, readStates, entries, snapshot, committedEntries, messages } = ready;
   let text = '';
@@ -129,7 +129,10 @@ const escapeSequences: Readonly<Record<string, string>> = {
   '\v': '\\v',
 };
 
-/** Bytes as a quoted string: printable text as it is, escapes for the rest; bytes that are no UTF-8 as \xNN each. */
+/**
+ * Formats bytes as a quoted string, escaping unprintable characters. If the data is not valid UTF-8, each non-ASCII
+ * byte is written as \xNN.
+ */
 function quote(data: Uint8Array): string {
   let text: string;
   try {

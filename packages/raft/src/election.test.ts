@@ -72,7 +72,7 @@ describe('elections', () => {
     node.raft.campaign();
     perform(node);
     preVote(2, 2);
-    // Held up since it was asked for term 1.
+    // This is a delayed response to the pre-vote for term 1.
     preVote(4, 1);
     assert.deepEqual([node.raft.status().role, node.raft.status().term], ['StatePreCandidate', 1]);
     preVote(4, 2);

@@ -16,10 +16,10 @@ import { isVoter, jointVoters } from './quorum.ts';
 import { becomeCandidate, becomeFollower, becomePreCandidate } from './roles.ts';
 import { send } from './send.ts';
 
-/** `transfer`: the leader asked for it; no pre-vote, and the lease of check-quorum does not count. */
+/** A `transfer` campaign is requested by the leader. It skips the pre-vote and overrides the check-quorum lease. */
 export type CampaignType = 'pre-election' | 'election' | 'transfer';
 
-/** Starts an election, unless this node leads, may not lead, or has changes of members to apply first. */
+/** Starts an election, unless this node is the leader, is not promotable, or has unapplied configuration changes. */
 export function startElection(core: RaftCore, type: CampaignType): void {
   const { logger } = core.config;
   if (core.role === 'StateLeader') {
@@ -58,7 +58,7 @@ export function campaign(core: RaftCore, type: CampaignType): void {
   const last = core.log.lastEntryId();
   for (const to of jointVoters(core.tracker.config.voters)) {
     if (to === core.id) {
-      // Its own vote, which counts once it is durable.
+      // The node votes for itself. The vote counts once it is durable.
       send(core, answerType(question), { to, term });
       continue;
     }
@@ -69,7 +69,7 @@ export function campaign(core: RaftCore, type: CampaignType): void {
   }
 }
 
-/** A request of a term that has a leader, as far as this node knows, is ignored: the leader's lease has not run out. */
+/** Whether to ignore a vote request because this node knows of a leader whose lease has not expired. */
 export function isInLease(core: RaftCore, message: Message): boolean {
   const { checkQuorum, electionTicks, logger } = core.config;
   if (message.transfer || !checkQuorum || core.lead === noNode || core.electionElapsed >= electionTicks) return false;
@@ -79,7 +79,7 @@ export function isInLease(core: RaftCore, message: Message): boolean {
   return true;
 }
 
-/** Answers MsgVote of the own term, and MsgPreVote of any term that is not lower. */
+/** Responds to a MsgVote for the current term, or to a MsgPreVote for the current or a later term. */
 export function answerVote(core: RaftCore, message: Message): void {
   const { type, from } = message;
   const canVote =
@@ -99,13 +99,15 @@ export function answerVote(core: RaftCore, message: Message): void {
 }
 
 /**
- * Answers with the own term, so that the asker can catch up. A node that was removed, or made a learner, adds what it knows
- * to be committed: the asker may not have heard of the change and depend on this node's vote, which a longer log forbids
- * for good. With the commit index the asker applies the change, and depends on it no more.
+ * Rejects a vote request with this node's term, so that the candidate can catch up.
+ *
+ * A node that was removed or demoted to a learner also sends its last committed entry. The candidate may not know that
+ * the change is committed and may still need this node's vote, which it can never get if this node's log is longer.
+ * With the commit index, the candidate applies the change and no longer needs the vote.
  */
 export function refuseVote(core: RaftCore, message: Message): void {
   core.config.logger.info(describeRequest(core, 'rejected', message));
-  // A node that never heard of a term has none to answer with; the asker's timeout does the rest.
+  // A node at term 0 has no term to respond with, so the candidate is left to time out.
   if (core.term === 0) return;
   send(core, answerType(message.type), {
     to: message.from,
@@ -115,10 +117,10 @@ export function refuseVote(core: RaftCore, message: Message): void {
   });
 }
 
-/** Takes over the commit index that came with a refusal, when the own log has the entry that it names. */
+/** Adopts the commit index carried by a vote rejection, if the local log has the entry that it names. */
 export function learnCommit(core: RaftCore, { committedEntry }: Message): void {
   if (committedEntry === undefined || core.role === 'StateLeader' || !core.log.maybeCommit(committedEntry)) return;
-  // The members may not change under an election: it ends here, and the next one counts the new members.
+  // Membership must not change during an election. Abandon this one, so that the next counts the new voters.
   if (core.role !== 'StateFollower' && hasUnappliedConfChange(core)) becomeFollower(core, core.term, noNode);
 }
 

@@ -26,7 +26,7 @@ export function payloadSize(entries: readonly Entry[]): number {
   return size;
 }
 
-/** The longest prefix whose encoded size is at most `maxBytes`, but at least one entry if there is any. */
+/** Returns the longest prefix whose encoded size is at most `maxBytes`. The first entry is always included. */
 export function limitEntries(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
   let size = 0;
   for (let count = 0; count < entries.length; count++) {

@@ -49,7 +49,7 @@ export function stepFollower(core: RaftCore, message: Message): DomainError | un
       logger.info(
         `${hex(core.id)} [term ${core.term}] received MsgTimeoutNow from ${hex(message.from)} and starts an election to get leadership.`,
       );
-      // Never with a pre-vote: the leader itself asks, so there is no partition to recover from.
+      // Skip the pre-vote. The leader itself requested this election, so the node is not recovering from a partition.
       startElection(core, 'transfer');
       return undefined;
     default:
@@ -57,7 +57,7 @@ export function stepFollower(core: RaftCore, message: Message): DomainError | un
   }
 }
 
-/** MsgApp, MsgHeartbeat or MsgSnap of this term's leader. */
+/** Handles a MsgApp, MsgHeartbeat or MsgSnap from the leader of the current term. */
 export function followLeader(core: RaftCore, message: Message): void {
   if (message.type === 'MsgApp') handleAppend(core, message);
   else if (message.type === 'MsgHeartbeat') handleHeartbeat(core, message);
@@ -87,7 +87,7 @@ function forwardRead(core: RaftCore, message: Message): DomainError | undefined 
 function forgetLeader(core: RaftCore): void {
   const { logger, readOnlyOption } = core.config;
   if (readOnlyOption === 'lease-based') {
-    // Forgetting the leader would let this node vote while the leader still answers reads under its lease.
+    // Forgetting the leader would let this node vote while the leader still serves reads under its lease.
     logger.error('ignoring MsgForgetLeader due to ReadOnlyLeaseBased');
   } else if (core.lead !== noNode) {
     logger.info(`${hex(core.id)} forgetting leader ${hex(core.lead)} at term ${core.term}`);
@@ -99,7 +99,7 @@ function handleAppend(core: RaftCore, message: Message): void {
   const { from, index, logTerm } = message;
   const { log } = core;
   if (index < log.committed) {
-    // An old message: all that is committed matches, and the leader may go on from there.
+    // The message is stale. All committed entries match the leader's, so it can resume from the commit index.
     send(core, 'MsgAppResp', { to: from, index: log.committed });
     return;
   }
@@ -129,13 +129,16 @@ function handleSnapshot(core: RaftCore, from: number, snapshot: Snapshot): void 
   send(core, 'MsgAppResp', { to: from, index: isRestored ? core.log.lastIndex() : core.log.committed });
 }
 
-/** Replaces log and configuration by the snapshot's. False when it brings nothing, or is not for this node. */
+/**
+ * Replaces the log and configuration with the snapshot's. Returns false if the snapshot contains nothing new or does
+ * not include this node.
+ */
 function restoreSnapshot(core: RaftCore, snapshot: Snapshot): boolean {
   const { log } = core;
   const { logger } = core.config;
   if (snapshot.index <= log.committed) return false;
   if (core.role !== 'StateFollower') {
-    // Cannot happen; if it does, the safe way out is to leave the term.
+    // This should be unreachable. If it happens, the safe response is to move to a new term.
     logger.warn(`${hex(core.id)} attempted to restore snapshot as leader; should never happen`);
     becomeFollower(core, (core.term + 1) as typeof core.term, noNode);
     return false;

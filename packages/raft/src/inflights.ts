@@ -34,7 +34,7 @@ export class Inflights {
     return this.count >= this.#maxCount || this.#bytes >= this.#maxBytes;
   }
 
-  /** `index` is that of the message's last entry. */
+  /** `index` is the index of the message's last entry. */
   add(index: number, bytes: number): void {
     this.#queue.push({ index, bytes });
     this.#bytes += bytes;
@@ -48,7 +48,7 @@ export class Inflights {
       this.#bytes -= oldest.bytes;
       this.#head++;
     }
-    // Give memory back once half of the array is dead: constant time per message, whatever the window's size.
+    // Compact the array once half of it is freed. This takes amortized constant time per message for any window size.
     if (this.#head * 2 > this.#queue.length) {
       this.#queue = this.#queue.slice(this.#head);
       this.#head = 0;

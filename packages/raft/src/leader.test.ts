@@ -81,7 +81,7 @@ describe('a leader', () => {
       node.raft.transferLeader(2 + (ticks % 2));
       node.raft.tick();
     }
-    // The answers that made it leader do not count as heard.
+    // The votes that elected the leader do not count as activity for check-quorum.
     assert.equal(ticks, 10);
   });
 

@@ -35,7 +35,7 @@ export function stepLeader(core: RaftCore, message: Message): DomainError | unde
   }
 }
 
-/** Messages that mean something only when their sender is a member. */
+/** Handles the messages that are meaningful only if their sender is a member. */
 function stepMember(core: RaftCore, message: Message): void {
   const { from } = message;
   const progress = core.tracker.progress.get(from);
@@ -75,8 +75,9 @@ function checkQuorum(core: RaftCore): void {
 }
 
 /**
- * The hint says: the follower's log ends at `rejectHint` or earlier with an entry of `logTerm`. Terms never fall along a
- * log, so everything here with a higher term cannot match and is skipped: at most one probe per term.
+ * Handles a rejected append. The hint says that the logs can match only at `rejectHint` or earlier, and that the
+ * follower's entry there has term `logTerm`. Terms never decrease along a log, so the leader's entries with a higher
+ * term cannot match and are skipped. This takes at most one probe per term.
  */
 function handleRejection(core: RaftCore, message: Message, progress: Progress): void {
   const { logger } = core.config;
@@ -93,18 +94,18 @@ function handleRejection(core: RaftCore, message: Message, progress: Progress): 
 
 function handleAcknowledgement(core: RaftCore, message: Message, progress: Progress): void {
   const { from, index } = message;
-  // An answer that brings nothing new may still end probing: the follower is reachable again.
+  // A response that does not advance `match` can still end probing, because it shows that the follower is reachable.
   if (!progress.maybeUpdate(index) && !(progress.match === index && progress.state === 'StateProbe')) return;
   resumeReplication(core, from, index, progress);
   if (maybeCommit(core)) {
     releaseEarlyReads(core);
     broadcastAppend(core);
   } else if (from !== core.id && progress.canBumpCommit(core.log.committed)) {
-    // Heartbeats would bring the commit index too, but later.
+    // A heartbeat would also deliver the commit index, but later.
     sendAppend(core, from);
   }
   if (from !== core.id) {
-    // The window may have room for several messages now.
+    // The in-flight window may now have capacity for several messages.
     while (maybeSendAppend(core, from, false));
   }
   continueTransfer(core, from, progress);
@@ -116,7 +117,7 @@ function resumeReplication(core: RaftCore, from: NodeId, index: number, progress
   } else if (progress.state === 'StateReplicate') {
     progress.inflights.freeUpTo(index);
   } else if (progress.match + 1 >= core.log.firstIndex()) {
-    // Whatever snapshot the follower installed: the log reaches it again.
+    // Whichever snapshot the follower installed, it can now catch up from the log.
     core.config.logger.debug(
       `${hex(core.id)} recovered from needing snapshot, resumed sending replication messages to ${hex(from)} [${describeProgress(progress)}]`,
     );
@@ -128,7 +129,7 @@ function resumeReplication(core: RaftCore, from: NodeId, index: number, progress
 function handleHeartbeatAnswer(core: RaftCore, message: Message, progress: Progress): void {
   progress.recentActive = true;
   progress.appendsPaused = false;
-  // Also to a follower in probing that has everything: only an append's answer ends the probing.
+  // A follower in StateProbe gets an append even if it is up to date, because only an append response ends probing.
   if (progress.match < core.log.lastIndex() || progress.state === 'StateProbe') sendAppend(core, message.from);
   if (message.readSequence === 0) return;
   core.reads.acknowledge(message.from, message.readSequence);
@@ -137,19 +138,19 @@ function handleHeartbeatAnswer(core: RaftCore, message: Message, progress: Progr
 
 function handleSnapshotStatus(core: RaftCore, message: Message, progress: Progress): void {
   if (progress.state !== 'StateSnapshot') return;
-  // After a failure, probing must start behind what matches, not behind a snapshot that never arrived.
+  // After a failure, probing must resume after `match`, not after a snapshot that never arrived.
   if (message.reject) progress.pendingSnapshot = noIndex;
   progress.becomeProbe();
   const outcome = message.reject ? 'failed' : 'succeeded';
   core.config.logger.debug(
     `${hex(core.id)} snapshot ${outcome}, resumed sending replication messages to ${hex(message.from)} [${describeProgress(progress)}]`,
   );
-  // After success the follower's own answer comes first; after failure the next try waits for a heartbeat.
+  // After a success, wait for the follower's own response. After a failure, wait for a heartbeat before retrying.
   progress.appendsPaused = true;
 }
 
 function handleUnreachable(core: RaftCore, from: NodeId, progress: Progress): void {
-  // Appends sent in advance are probably lost.
+  // Any pipelined appends have probably been lost.
   if (progress.state === 'StateReplicate') progress.becomeProbe();
   core.config.logger.debug(
     `${hex(core.id)} failed to send message to ${hex(from)} because it is unreachable [${describeProgress(progress)}]`,

@@ -1,4 +1,4 @@
-/** The log against a model: one array for what it must hold, and the promises of its marks after every step. */
+/** Checks the log against a model after every step: its entries against a plain array, and its index invariants. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LogIndex, Term } from '@fleetmq/shared';
@@ -19,11 +19,11 @@ function snapshotAt({ index, term }: EntryId): Snapshot {
   return { index, term, confState: emptyConfState, data: Uint8Array.of(1) };
 }
 
-/** A host that writes in order but late, and reads whatever it has written so far. */
+/** A host whose writes complete in order but late, and whose reads see only the completed writes. */
 class Model {
   readonly storage = new MemoryStorage();
   readonly log = new RaftLog(this.storage, silentRaftLogger, 60);
-  /** Entries behind `base`. */
+  /** The entries after `base`. */
   entries: Entry[] = [];
   base: EntryId = { index: 0 as LogIndex, term: 0 as Term };
   term = 1;
@@ -40,7 +40,7 @@ class Model {
     return index === this.base.index ? this.base.term : this.entries[index - this.base.index - 1]?.term;
   }
 
-  /** A new leader overwrites from some uncommitted index on. */
+  /** Appends entries. In a new term, the leader overwrites the log from some uncommitted index onward. */
   appendFrom(back: number, count: number, isNewTerm: boolean): void {
     if (isNewTerm) this.term++;
     const previous = Math.max(this.committed, this.last.index - (isNewTerm ? back : 0));
@@ -85,7 +85,7 @@ class Model {
     if (write === undefined) return;
     if (write.snapshot !== undefined) this.storage.applySnapshot(write.snapshot);
     this.storage.append(write.entries);
-    // The rule of step.ts: an answer of an older term marks no entries.
+    // As in step.ts, a response from an older term marks no entries as stable.
     if (write.term === this.term && write.entries.length > 0) this.log.unstable.stableTo(write.last);
     if (write.snapshot === undefined) return;
     this.log.unstable.stableSnapshotTo(write.snapshot.index);
@@ -103,7 +103,7 @@ class Model {
   compact(): void {
     const { applied } = this.log;
     if (applied > this.storage.lastIndex() || applied < this.storage.firstIndex()) return;
-    // Only what is neither unstable nor about to be replaced.
+    // Compact only entries that are stable and not about to be replaced by a snapshot.
     if (applied >= this.log.unstable.offset || this.log.unstable.snapshot !== undefined) return;
     this.storage.compact(applied);
     this.base = { index: applied, term: this.termAt(applied) as Term };

@@ -25,7 +25,7 @@ import {
 import type { RaftStorage } from './storage.ts';
 import { Unstable } from './unstable.ts';
 
-/** A piece of log as an append carries it: entries that follow the entry `previous`. */
+/** The part of a log that an append carries: the entries that follow the entry `previous`. */
 export interface LogSlice {
   readonly previous: EntryId;
   readonly entries: readonly Entry[];
@@ -47,7 +47,7 @@ export class RaftLog {
     this.#logger = logger;
     this.#maxApplyingBytes = maxApplyingBytes;
     this.unstable = new Unstable(shift(storage.lastIndex(), 1), logger);
-    // What is compacted was applied before.
+    // Compacted entries have already been applied.
     const compacted = shift(storage.firstIndex(), -1);
     this.#committed = compacted;
     this.#applying = compacted;
@@ -81,7 +81,7 @@ export class RaftLog {
     return { index: this.#committed, term: this.term(this.#committed) ?? noTerm };
   }
 
-  /** Undefined when the entry is compacted (but for the last compacted one) or not there yet. */
+  /** Returns undefined if the entry does not exist yet or has been compacted, except for the last compacted entry. */
   term(index: LogIndex): Term | undefined {
     const term = this.unstable.term(index);
     if (term !== undefined) return term;
@@ -93,15 +93,18 @@ export class RaftLog {
     return this.term(id.index) === id.term;
   }
 
-  /** Whether a log that ends with `last` holds all that is committed here: later term, or as long in the same term. */
+  /**
+   * Whether a log that ends with `last` is at least as up to date as this one, and so has every entry committed here.
+   * Its last term must be later, or the same with a log that is at least as long.
+   */
   isUpToDate(last: EntryId): boolean {
     const own = this.lastEntryId();
     return last.term > own.term || (last.term === own.term && last.index >= own.index);
   }
 
   /**
-   * Appends what a leader sent, if the logs agree at its previous entry; conflicting entries give way. Returns the index of
-   * the slice's last entry, which then matches the leader's log, or undefined when the logs do not agree.
+   * Appends a leader's entries if the logs match at the preceding entry, overwriting any that conflict. Returns the
+   * index of the slice's last entry, up to which the logs now match, or undefined if they do not match.
    */
   maybeAppend(slice: LogSlice, commit: LogIndex): LogIndex | undefined {
     if (!this.matches(slice.previous)) return undefined;
@@ -122,7 +125,7 @@ export class RaftLog {
     this.unstable.truncateAndAppend(entries);
   }
 
-  /** Index of the first entry that is not in the log as it is given, whether it conflicts or is new. */
+  /** Returns the index of the first of `entries` that is new or conflicts with the log. */
   #findConflict(entries: readonly Entry[]): LogIndex | undefined {
     for (const entry of entries) {
       if (this.matches(entry)) continue;
@@ -137,9 +140,10 @@ export class RaftLog {
   }
 
   /**
-   * The best guess where this log and another one part, given that the other's entry at `index` has `term`: the highest
-   * index up to `index` whose term is not above `term`, or is unknown (then with term 0). Skips a whole diverging tail at
-   * once, since terms never fall along a log. Leader and follower both use it on each other's hints.
+   * Estimates the last entry that this log shares with another log, whose entry at `index` has `term`. Returns the
+   * highest index up to `index` whose term is at most `term` or is unknown, in which case it is reported as 0. Terms
+   * never decrease along a log, so this skips a whole diverging tail at once. The leader and the follower both use it
+   * to process a rejected append.
    */
   findConflictByTerm(index: LogIndex, term: Term): EntryId {
     for (let guess = index; guess > 0; guess = shift(guess, -1)) {
@@ -150,7 +154,7 @@ export class RaftLog {
     return { index: noIndex, term: noTerm };
   }
 
-  /** Raises the commit index; never lowers it. */
+  /** Advances the commit index. A lower index is ignored. */
   commitTo(index: LogIndex): void {
     if (index <= this.#committed) return;
     const last = this.lastIndex();
@@ -161,14 +165,17 @@ export class RaftLog {
     this.#committed = index;
   }
 
-  /** Commits up to `id` when it is new and the entry there has this term: older terms commit only along with their own. */
+  /**
+   * Commits up to `id` if that advances the commit index and the entry there has the given term. Entries from older
+   * terms are therefore committed only together with an entry of that term.
+   */
   maybeCommit(id: EntryId): boolean {
     if (id.index <= this.#committed || id.term === 0 || !this.matches(id)) return false;
     this.commitTo(id.index);
     return true;
   }
 
-  /** Takes over the commit index of the hard state at the start, which may lag behind what was compacted. */
+  /** Loads the hard state's commit index at startup. The stored value may be lower than the last compacted index. */
   loadCommit(index: LogIndex, id: NodeId): void {
     assert(
       index <= this.lastIndex(),
@@ -177,7 +184,10 @@ export class RaftLog {
     this.#committed = higherIndex(this.#committed, index);
   }
 
-  /** Entries `low` up to and without `high`, limited by encoded size, at least one. Undefined when `low` is compacted. */
+  /**
+   * Returns the entries in [low, high), limited to `maxBytes` of encoded size but always including the first. Returns
+   * undefined if `low` has been compacted.
+   */
   slice(low: LogIndex, high: LogIndex, maxBytes: number): readonly Entry[] | undefined {
     assert(low <= high, `invalid slice ${low} > ${high}`);
     if (low < this.firstIndex()) return undefined;
@@ -197,18 +207,18 @@ export class RaftLog {
     const storedBytes = entriesSize(stored);
     if (storedBytes >= maxBytes) return stored;
     const tail = limitEntries(this.unstable.slice(offset, high), maxBytes - storedBytes);
-    // The limit always lets one entry pass; here there are others already.
+    // `limitEntries` always returns one entry, even an oversized one. That is not needed here, as `stored` has some.
     if (tail.length === 1 && storedBytes + entriesSize(tail) > maxBytes) return stored;
     return [...stored, ...tail];
   }
 
-  /** Entries from `index` to the end of the log. Undefined when `index` is compacted. */
+  /** Returns the entries from `index` onward, limited as in `slice`, or undefined if `index` has been compacted. */
   entries(index: LogIndex, maxBytes: number): readonly Entry[] | undefined {
     const last = this.lastIndex();
     return index > last ? [] : this.slice(index, shift(last, 1), maxBytes);
   }
 
-  /** Whether some entry of those committed and not yet applied satisfies `test`. Reads page by page. */
+  /** Whether any committed but unapplied entry satisfies `test`. The entries are read one page at a time. */
   someUnapplied(test: (entry: Entry) => boolean): boolean {
     let low = shift(this.#applied, 1);
     const high = shift(this.#committed, 1);
@@ -221,14 +231,14 @@ export class RaftLog {
     return false;
   }
 
-  /** Undefined when the host has none at hand. */
+  /** Returns undefined if the host has no snapshot available. */
   snapshot(): Snapshot | undefined {
     return this.unstable.snapshot ?? this.#storage.snapshot();
   }
 
-  /** `allowUnstable`: entries may be applied before they are on this node's disk (their quorum has them). */
+  /** With `allowUnstable`, entries may be applied before they are durable on this node, since a quorum has them. */
   hasNextCommitted(allowUnstable: boolean): boolean {
-    // A snapshot comes first: what to apply before what would otherwise be a question.
+    // A pending snapshot must be applied first, so that the order of applying is unambiguous.
     if (this.#isApplyingPaused || this.unstable.snapshot !== undefined) return false;
     return this.#applying < this.#maxAppliable(allowUnstable);
   }
@@ -246,7 +256,7 @@ export class RaftLog {
     return entries;
   }
 
-  /** A Ready took committed entries up to `index`, of `bytes` encoded size. */
+  /** Records that a Ready has taken the committed entries up to `index`, whose encoded size is `bytes`. */
   acceptApplying(index: LogIndex, bytes: number, allowUnstable: boolean): void {
     assert(
       index <= this.#committed,
@@ -254,7 +264,7 @@ export class RaftLog {
     );
     this.#applying = index;
     this.#applyingBytes += bytes;
-    // Also paused when the next entry did not fit any more: the entries taken end before what could be applied.
+    // Also pause if the Ready stopped short of what could be applied, which means that the next entry did not fit.
     this.#isApplyingPaused = this.#applyingBytes >= this.#maxApplyingBytes || index < this.#maxAppliable(allowUnstable);
   }
 
@@ -269,7 +279,7 @@ export class RaftLog {
     this.#isApplyingPaused = this.#applyingBytes >= this.#maxApplyingBytes;
   }
 
-  /** The log becomes the snapshot. */
+  /** Replaces the whole log with the snapshot. */
   restore(snapshot: Snapshot): void {
     this.#logger.info(
       `log [${this.describe()}] starts to restore snapshot [index: ${snapshot.index}, term: ${snapshot.term}]`,

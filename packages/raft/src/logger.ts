@@ -17,7 +17,7 @@ export const silentRaftLogger: RaftLogger = {
   error: () => undefined,
 };
 
-/** A node id as log lines print it. */
+/** Formats a node ID for log lines. */
 export function hex(id: number): string {
   return id.toString(16);
 }

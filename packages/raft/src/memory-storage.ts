@@ -58,8 +58,8 @@ export class MemoryStorage implements RaftStorage {
   }
 
   /**
-   * Appends; entries from the first of `entries` on are replaced, compacted ones are skipped.
-   * A gap behind the last entry is a bug of the caller.
+   * Appends entries, replacing any from the first one's index onward and skipping those that have been compacted.
+   * Leaving a gap after the last entry is a bug in the caller.
    */
   append(entries: readonly Entry[]): void {
     const live = entries.filter((entry) => entry.index >= this.firstIndex());
@@ -70,12 +70,12 @@ export class MemoryStorage implements RaftStorage {
       position <= this.#entries.length,
       `missing log entry [last: ${this.lastIndex()}, append at: ${first.index}]`,
     );
-    // In place: readers hold copies of ranges, never this array.
+    // Modifying the array in place is safe, because readers only hold copies of ranges.
     this.#entries.length = position;
     for (const entry of live) this.#entries.push(entry);
   }
 
-  /** Replaces log and snapshot by one that came from another node. Throws STALE_EPOCH for one that is not newer. */
+  /** Replaces the log and snapshot with a snapshot from another node. Throws STALE_EPOCH if it is not newer. */
   applySnapshot(snapshot: Snapshot): void {
     if (this.#snapshot.index !== 0 && this.#snapshot.index >= snapshot.index) {
       throw new DomainError('STALE_EPOCH', 'requested index is older than the existing snapshot');
@@ -84,7 +84,7 @@ export class MemoryStorage implements RaftStorage {
     this.#entries = [standIn(snapshot.index, snapshot.term)];
   }
 
-  /** Makes a snapshot of the state after `index`; the log stays. Throws STALE_EPOCH for one that is not newer. */
+  /** Creates a snapshot of the state after `index`, keeping the log. Throws STALE_EPOCH if it would not be newer. */
   createSnapshot(index: LogIndex, confState: ConfState, data: Uint8Array): Snapshot {
     if (index <= this.#snapshot.index) {
       throw new DomainError('STALE_EPOCH', 'requested index is older than the existing snapshot');
@@ -94,7 +94,10 @@ export class MemoryStorage implements RaftStorage {
     return this.#snapshot;
   }
 
-  /** Drops all entries up to and with `index`, which must be applied. Throws INVALID_REQUEST when it is gone already. */
+  /**
+   * Discards the entries up to and including `index`, which must have been applied. Throws INVALID_REQUEST if `index`
+   * has already been compacted.
+   */
   compact(index: LogIndex): void {
     const offset = this.#offset();
     if (index <= offset) {

@@ -9,14 +9,14 @@
  */
 import type { LogIndex, Term } from '@fleetmq/shared';
 
-/** Number of a Raft node: a safe integer of 1 or more. */
+/** The ID of a Raft node, which is a safe integer of 1 or more. */
 export type NodeId = number;
 
-/** "No node": no leader, no vote, no transfer. */
+/** Stands for the absence of a leader, vote or transfer target. */
 export const noNode: NodeId = 0;
-/** Target of MsgStorageAppend: the host's queue of log writes. No node may have this id. */
+/** The target of MsgStorageAppend, which is the host's queue of log writes. No node may have this ID. */
 export const appendThread: NodeId = Number.MAX_SAFE_INTEGER;
-/** Target of MsgStorageApply: the host's queue of commands to apply. No node may have this id. */
+/** The target of MsgStorageApply, which is the host's queue of commands to apply. No node may have this ID. */
 export const applyThread: NodeId = Number.MAX_SAFE_INTEGER - 1;
 
 export const noTerm: Term = 0 as Term;
@@ -27,8 +27,8 @@ export function isLocalThread(id: NodeId): boolean {
 }
 
 /**
- * `EntryNormal` carries a command (empty data: the no-op at the start of a term), the others a configuration change
- * (conf-change-codec.ts) in its one-step and its joint form.
+ * `EntryNormal` carries a command, or empty data for the no-op at the start of a term. The other two carry a
+ * configuration change (membership/conf-change.ts) in its one-step and joint forms respectively.
  */
 export type EntryType = 'EntryNormal' | 'EntryConfChange' | 'EntryConfChangeV2';
 
@@ -39,13 +39,16 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** Index and term of an entry: the two together name an entry and all that precede it (log matching property). */
+/** An index and a term together identify an entry and all the entries before it (the log matching property). */
 export interface EntryId {
   readonly index: LogIndex;
   readonly term: Term;
 }
 
-/** A configuration as it is stored in snapshots. Voters outgoing, learners next and auto leave only while it is joint. */
+/**
+ * A configuration as stored in snapshots. `votersOutgoing`, `learnersNext` and `autoLeave` are set only while it is
+ * joint.
+ */
 export interface ConfState {
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];
@@ -62,17 +65,17 @@ export const emptyConfState: ConfState = {
   autoLeave: false,
 };
 
-/** Voter of either half or learner. Learners to come are voters of the outgoing half. */
+/** Whether `id` is a learner or a voter in either half. The outgoing half includes everyone in `learnersNext`. */
 export function isMember(state: ConfState, id: NodeId): boolean {
   return state.voters.includes(id) || state.learners.includes(id) || state.votersOutgoing.includes(id);
 }
 
-/** Everybody who votes, did, learns, or will, by id. */
+/** Returns the IDs of all incoming and outgoing voters and all current and future learners, in ascending order. */
 export function memberIds({ voters, votersOutgoing, learners, learnersNext }: ConfState): readonly NodeId[] {
   return [...new Set([...voters, ...votersOutgoing, ...learners, ...learnersNext])].sort((left, right) => left - right);
 }
 
-/** State of the state machine after the entry at `index` was applied. `data` is opaque to the core. */
+/** The state machine's state after applying the entry at `index`. `data` is opaque to the core. */
 export interface Snapshot {
   readonly index: LogIndex;
   readonly term: Term;
@@ -80,7 +83,7 @@ export interface Snapshot {
   readonly data: Uint8Array;
 }
 
-/** What must be durable before a message that rests on it leaves the node (`commit` may lag behind). */
+/** The state that must be durable before any message that depends on it is sent. Only `commit` may lag. */
 export interface HardState {
   readonly term: Term;
   readonly vote: NodeId;
@@ -91,13 +94,13 @@ export const emptyHardState: HardState = { term: noTerm, vote: noNode, commit: n
 
 export type Role = 'StateFollower' | 'StateCandidate' | 'StateLeader' | 'StatePreCandidate';
 
-/** Volatile: who leads, and what this node is. */
+/** The volatile state: the current leader and this node's role. */
 export interface SoftState {
   readonly lead: NodeId;
   readonly role: Role;
 }
 
-/** The answer to a ReadIndex: a state that has applied `index` may serve the read that came with `context`. */
+/** The result of a ReadIndex request. The read identified by `context` may be served once `index` is applied. */
 export interface ReadState {
   readonly index: LogIndex;
   readonly context: Uint8Array;
@@ -129,34 +132,46 @@ export type MessageType =
   | 'MsgStorageApplyResp'
   | 'MsgForgetLeader';
 
-/** One shape for all types, so that the engine sees one hidden class; what a type does not use is zero, empty or undefined. */
+/**
+ * All message types share one shape, so that the JavaScript engine sees a single hidden class. Fields that a type does
+ * not use are zero, empty or undefined.
+ */
 export interface Message {
   readonly type: MessageType;
   readonly to: NodeId;
   readonly from: NodeId;
-  /** Term of the sender; 0 in local messages, forwarded proposals and reads. MsgPreVote carries the term it would start. */
+  /**
+   * The sender's term, or 0 in local messages and forwarded proposals and reads. A MsgPreVote carries the term that the
+   * sender would start.
+   */
   readonly term: Term;
-  /** Term of the entry at `index`. */
+  /** The term of the entry at `index`. */
   readonly logTerm: Term;
-  /** Entry that precedes `entries` (MsgApp), last entry (votes), acknowledged or rejected entry (answers). */
+  /**
+   * In MsgApp, the entry that precedes `entries`. In a vote request, the candidate's last entry. In a response, the
+   * acknowledged or rejected entry.
+   */
   readonly index: LogIndex;
   readonly entries: readonly Entry[];
   readonly commit: LogIndex;
-  /** Vote of the hard state in MsgStorageAppend. */
+  /** In MsgStorageAppend, the hard state's vote. */
   readonly vote: NodeId;
   readonly snapshot: Snapshot | undefined;
   readonly reject: boolean;
-  /** With `reject`: the highest index at which the logs may still agree; its term is in `logTerm`. */
+  /** With `reject`, the highest index at which the logs may still match. Its term is in `logTerm`. */
   readonly rejectHint: LogIndex;
-  /** Refused votes only: the last entry that a node which is no voter knows to be committed (election.ts, refuseVote). */
+  /** In a vote rejection from a non-voter, the last entry that it knows to be committed (election.ts, refuseVote). */
   readonly committedEntry: EntryId | undefined;
-  /** MsgVote only: the election stems from a leadership transfer and overrides the lease of check-quorum. */
+  /** In MsgVote, marks an election caused by a leadership transfer, which overrides the check-quorum lease. */
   readonly transfer: boolean;
-  /** Heartbeats and their answers: all reads up to this number (counted per term) are confirmed by the answer. 0: none. */
+  /**
+   * In heartbeats and their responses, a read sequence number, counted per term. The response confirms all reads up to
+   * this number, and 0 means none.
+   */
   readonly readSequence: number;
-  /** The caller's mark of a read, in MsgReadIndex and its answer. */
+  /** In MsgReadIndex and its response, the caller's identifier for the read. */
   readonly context: Uint8Array | undefined;
-  /** What the host delivers once a MsgStorageAppend or MsgStorageApply is done. */
+  /** The messages that the host delivers once it has completed a MsgStorageAppend or MsgStorageApply. */
   readonly responses: readonly Message[];
 }
 
@@ -164,7 +179,7 @@ const noEntries: readonly Entry[] = [];
 const noMessages: readonly Message[] = [];
 export const emptyBytes: Uint8Array = new Uint8Array(0);
 
-/** A message with defaults for what `fields` leaves out. */
+/** Creates a message, using defaults for the omitted fields. */
 export function createMessage(type: MessageType, fields: Partial<Omit<Message, 'type'>> = {}): Message {
   return {
     type,
@@ -211,12 +226,12 @@ const responseTypes: ReadonlySet<MessageType> = new Set([
   'MsgStorageApplyResp',
 ]);
 
-/** Types that never come from another node. */
+/** Whether this is a type that never comes from another node. */
 export function isLocalType(type: MessageType): boolean {
   return localTypes.has(type);
 }
 
-/** Types that answer something: they count only from a member of the configuration. */
+/** Whether this is a response type. Responses from other nodes are accepted only if the sender is a member. */
 export function isResponseType(type: MessageType): boolean {
   return responseTypes.has(type);
 }
@@ -233,7 +248,7 @@ export function isEmptySnapshot(snapshot: Snapshot | undefined): boolean {
   return snapshot === undefined || snapshot.index === 0;
 }
 
-/** The index `count` steps behind `index` (`count` may be negative). */
+/** Returns `index + count`, where `count` may be negative. */
 export function shift(index: LogIndex, count: number): LogIndex {
   return (index + count) as LogIndex;
 }
@@ -246,7 +261,7 @@ export function higherIndex(left: LogIndex, right: LogIndex): LogIndex {
   return left > right ? left : right;
 }
 
-/** The index of the last of `entries`, which is not empty. */
+/** Returns the index of the last entry. `entries` must not be empty. */
 export function lastIndexOf(entries: readonly Entry[]): LogIndex {
   return (entries[entries.length - 1] as Entry).index;
 }

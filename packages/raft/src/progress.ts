@@ -31,18 +31,18 @@ export interface ProgressOptions {
 export class Progress {
   /** The follower's log is known to match the leader's up to here. */
   match: LogIndex;
-  /** The next entry to send; those between `match` and here are in flight. */
+  /** The index of the next entry to send. The entries between `match` and `next` are in flight. */
   next: LogIndex;
   state: ProgressState = 'StateProbe';
-  /** In StateSnapshot: index of the snapshot that was sent. */
+  /** In StateSnapshot, the index of the snapshot that was sent. */
   pendingSnapshot: LogIndex = noIndex;
-  /** Something was heard of it since the last check of the quorum. */
+  /** Whether the member has responded since the last quorum check. */
   recentActive: boolean;
-  /** No append until an answer or the next heartbeat answer comes. */
+  /** While this is set, no append is sent. An append response or the next heartbeat response clears it. */
   appendsPaused = false;
   isLearner: boolean;
   readonly inflights: Inflights;
-  /** Highest commit index on its way to the follower; falls back when messages are known to be lost. */
+  /** The highest commit index sent to the follower. It is lowered when messages are known to have been lost. */
   #sentCommit: LogIndex = noIndex;
 
   constructor(options: ProgressOptions, inflights?: Inflights) {
@@ -60,7 +60,7 @@ export class Progress {
     this.inflights.reset();
   }
 
-  /** Starts probing behind what is known to match, or behind the snapshot if one was sent and not reported as failed. */
+  /** Starts probing after `match`, or after the snapshot if one was sent and has not been reported as failed. */
   becomeProbe(): void {
     const behindSnapshot = this.state === 'StateSnapshot' ? shift(this.pendingSnapshot, 1) : noIndex;
     this.#enter('StateProbe');
@@ -80,14 +80,14 @@ export class Progress {
     this.#sentCommit = index;
   }
 
-  /** An append with `count` entries of `bytes` payload was sent. Never in StateSnapshot. */
+  /** Records that an append with `count` entries and `bytes` of payload was sent. Not valid in StateSnapshot. */
   sentEntries(count: number, bytes: number): void {
     if (this.state === 'StateReplicate') {
       if (count > 0) {
         this.next = shift(this.next, count);
         this.inflights.add(this.next - 1, bytes);
       }
-      // What fills the window, or goes out while it is full, counts as a probe: the next one waits for an answer.
+      // An append that fills the window, or is sent while it is full, acts as a probe: the next waits for a response.
       this.appendsPaused = this.inflights.isFull;
     } else if (count > 0) {
       this.appendsPaused = true;
@@ -98,12 +98,12 @@ export class Progress {
     this.#sentCommit = commit;
   }
 
-  /** Whether sending `commit` may move the follower's commit index; it never goes beyond the entries sent. */
+  /** Whether sending `commit` could advance the follower's commit index, which never passes the entries sent. */
   canBumpCommit(commit: LogIndex): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.next - 1;
   }
 
-  /** The follower acknowledged `index`. False for an outdated answer, which changes nothing. */
+  /** Records that the follower acknowledged `index`. Returns false and changes nothing if the response is stale. */
   maybeUpdate(index: LogIndex): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -113,8 +113,8 @@ export class Progress {
   }
 
   /**
-   * The follower rejected the append behind `rejected` and suggests that the logs may match at `matchHint`.
-   * False for a rejection that is stale, because it was reordered or doubled: nothing changes.
+   * Records that the follower rejected the append that follows index `rejected`, and suggested that the logs may match
+   * at `matchHint`. Returns false and changes nothing if the rejection is stale because it was reordered or duplicated.
    */
   maybeDecrease(rejected: LogIndex, matchHint: LogIndex): boolean {
     if (this.state === 'StateReplicate') {
@@ -123,7 +123,7 @@ export class Progress {
       this.#regressSentCommit();
       return true;
     }
-    // Probes go out one at a time, so a genuine rejection is about the last one.
+    // Probes are sent one at a time, so a current rejection must refer to the latest one.
     if (this.next - 1 !== rejected) return false;
     this.next = higherIndex(lowerIndex(rejected, shift(matchHint, 1)), shift(this.match, 1));
     this.#regressSentCommit();
@@ -135,7 +135,7 @@ export class Progress {
     return this.state === 'StateSnapshot' || this.appendsPaused;
   }
 
-  /** A copy that shares nothing: for status, and for a configuration that is being tried. */
+  /** Returns a deep copy, for status reports and for trying out a configuration change. */
   clone(): Progress {
     const copy = new Progress(
       {

@@ -22,7 +22,7 @@ import { type Entry, emptyBytes, noIndex, noNode, noTerm, shift } from './messag
 import { broadcastAppend } from './replication.ts';
 import { send } from './send.ts';
 
-/** An entry that has no place in a log yet. */
+/** An entry that has not been assigned a term and index yet. */
 export type Proposal = Pick<Entry, 'type' | 'data'>;
 
 export function proposalDropped(core: RaftCore): DomainError {
@@ -30,7 +30,7 @@ export function proposalDropped(core: RaftCore): DomainError {
   return new DomainError('PROPOSAL_DROPPED', 'raft proposal dropped', hint);
 }
 
-/** An entry as MsgProp carries it: place unknown. */
+/** Creates an entry for MsgProp, with its term and index unset. */
 export function createProposal({ type, data }: Proposal): Entry {
   return { term: noTerm, index: noIndex, type, data };
 }
@@ -39,10 +39,10 @@ export function createConfChangeProposal(change: ConfChange): Entry {
   return createProposal(encodeConfChange(change));
 }
 
-/** The leader's own request to leave a joint configuration: no bytes, so that no limit can refuse it. */
+/** The leader's own proposal to leave a joint configuration. It is empty, so that no size limit can reject it. */
 export const autoLeaveProposal: Entry = createProposal({ type: 'EntryConfChangeV2', data: emptyBytes });
 
-/** Takes proposals on a leader. The error says why none of them was taken. */
+/** Handles proposals on a leader. If an error is returned, none of them was appended. */
 export function proposeOnLeader(core: RaftCore, proposals: readonly Proposal[]): DomainError | undefined {
   const { logger } = core.config;
   if (!core.tracker.progress.has(core.id)) return proposalDropped(core);
@@ -68,7 +68,9 @@ export function proposeOnLeader(core: RaftCore, proposals: readonly Proposal[]):
   return undefined;
 }
 
-/** Gives the entries their places at the end of the log. False when the uncommitted tail is full: none was appended. */
+/**
+ * Assigns the term and indexes and appends the entries. Returns false and appends none if the uncommitted tail is full.
+ */
 export function appendEntries(core: RaftCore, proposals: readonly Proposal[]): boolean {
   const last = core.log.lastIndex();
   const entries = proposals.map(
@@ -86,7 +88,7 @@ export function appendEntries(core: RaftCore, proposals: readonly Proposal[]): b
   return true;
 }
 
-/** An empty tail takes any proposal, and empty entries always pass. */
+/** An empty tail accepts a proposal of any size, and empty entries are always accepted. */
 function increaseUncommitted(core: RaftCore, entries: readonly Entry[]): boolean {
   const bytes = payloadSize(entries);
   const total = core.uncommittedBytes + bytes;
@@ -99,7 +101,7 @@ export function reduceUncommitted(core: RaftCore, entries: readonly Entry[]): vo
   core.uncommittedBytes = Math.max(0, core.uncommittedBytes - payloadSize(entries));
 }
 
-/** Throws INVALID_REQUEST when an entry's bytes are no configuration change. Changes nothing then. */
+/** Throws INVALID_REQUEST, without changing any state, if a configuration change cannot be decoded. */
 function checkConfChanges(core: RaftCore, proposals: readonly Proposal[]): readonly Proposal[] {
   const changes = proposals.map(({ type, data }) =>
     type === 'EntryNormal' ? undefined : decodeConfChange(type, data),
@@ -130,8 +132,8 @@ function reasonAgainst(core: RaftCore, change: ConfChange): string | undefined {
   if (isJoint && !wantsLeave) return 'must transition out of joint config first';
   if (!isJoint && wantsLeave) return 'not in joint state; refusing empty conf change';
   if (leavesJoint(joint)) return undefined;
-  // The active configuration is the one that this change will meet: try it, since a committed change that cannot be
-  // applied would stop every node.
+  // This change will be applied to the configuration that is active now. Try it first, because a committed change that
+  // cannot be applied would stop every node.
   try {
     applyToConfig(core, joint);
     return undefined;

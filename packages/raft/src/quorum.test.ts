@@ -13,7 +13,7 @@ const joint = fc.record({ incoming: ids.map((list) => new Set(list)), outgoing: 
 const toMap = <Value>(values: Record<string, Value>): Map<number, Value> =>
   new Map(Object.entries(values).map(([id, value]) => [Number(id), value]));
 
-/** The definition: try every index. */
+/** Follows the definition literally, by trying every index. */
 function slowCommitted(config: ReadonlySet<number>, acked: ReadonlyMap<number, number>): number {
   if (config.size === 0) return Number.POSITIVE_INFINITY;
   for (let index = 12; ; index--) {

@@ -10,22 +10,22 @@ export type MajorityConfig = ReadonlySet<NodeId>;
 
 export interface JointConfig {
   readonly incoming: MajorityConfig;
-  /** Empty unless a change of members is under way. */
+  /** Empty unless a membership change is in progress. */
   readonly outgoing: MajorityConfig;
 }
 
 export type VoteResult = 'VotePending' | 'VoteLost' | 'VoteWon';
 
-/** What a voter has acknowledged; undefined when it has not reported. */
+/** Returns the number that a voter has acknowledged, or undefined if it has not reported one. */
 export type AckedLookup = (id: NodeId) => number | undefined;
 
-/** The largest number that a majority has acknowledged; Infinity for no voters at all. */
+/** Returns the largest number that a majority has acknowledged, or Infinity if there are no voters. */
 export function majorityCommitted(config: MajorityConfig, acked: AckedLookup): number {
   if (config.size === 0) return Number.POSITIVE_INFINITY;
   const numbers: number[] = [];
   for (const id of config) numbers.push(acked(id) ?? 0);
   numbers.sort((left, right) => left - right);
-  // The (n/2+1)-th from the top: that many voters have it or more.
+  // Take the (n/2+1)-th largest number, since a majority has acknowledged at least that much.
   return numbers[numbers.length - (Math.floor(numbers.length / 2) + 1)] as number;
 }
 
@@ -33,7 +33,10 @@ export function jointCommitted(config: JointConfig, acked: AckedLookup): number 
   return Math.min(majorityCommitted(config.incoming, acked), majorityCommitted(config.outgoing, acked));
 }
 
-/** Won when a majority said yes, lost when it no longer can, else pending. Votes of strangers do not count. */
+/**
+ * A vote is won once a majority has granted it, lost once that is impossible, and pending otherwise. Votes from nodes
+ * outside `config` do not count.
+ */
 export function majorityVote(config: MajorityConfig, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
   if (config.size === 0) return 'VoteWon';
   let granted = 0;
@@ -56,7 +59,7 @@ export function jointVote(config: JointConfig, votes: ReadonlyMap<NodeId, boolea
   return 'VotePending';
 }
 
-/** All voters of both halves, in ascending order. */
+/** Returns the voters of both halves, in ascending order. */
 export function jointVoters(config: JointConfig): NodeId[] {
   return sortedIds(new Set([...config.incoming, ...config.outgoing]));
 }

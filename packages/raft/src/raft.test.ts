@@ -118,7 +118,7 @@ describe('asynchronous storage writes', () => {
     };
     finish(0);
     finish(1);
-    // Storage has the second entry now. Had the first answer counted, the log would read it.
+    // Storage now has the second entry, which the log would read if the first response had been accepted.
     raft.step(createMessage('MsgHeartbeat', { from: 2, term: term(3), commit: index(6) }));
     assert.deepEqual(raft.ready().committedEntries, [], 'not on disk yet');
     finish(2);

@@ -33,7 +33,7 @@ export class Raft {
   readonly #core: RaftCore;
   readonly #ready: ReadyState;
 
-  /** Throws INVALID_CONFIG for options out of range, INVALID_REQUEST for a stored configuration that is none. */
+  /** Throws INVALID_CONFIG if an option is out of range, or INVALID_REQUEST if the stored configuration is invalid. */
   constructor(options: RaftOptions) {
     const config = resolveConfig(options);
     const core = createCore(config);
@@ -46,7 +46,7 @@ export class Raft {
       core.vote = hardState.vote;
     }
     if (config.applied > 0) {
-      // What was applied was committed, even when the commit index did not reach the disk in time.
+      // Applied entries were committed, even if the commit index did not reach the disk in time.
       core.log.commitTo(config.applied as LogIndex);
       core.log.appliedTo(config.applied as LogIndex, 0);
     }
@@ -64,7 +64,7 @@ export class Raft {
     return this.#core.id;
   }
 
-  /** One unit of time passed. */
+  /** Advances logical time by one tick. */
   tick(): void {
     tick(this.#core);
   }
@@ -75,59 +75,67 @@ export class Raft {
   }
 
   /**
-   * Takes a message of another node, or an answer of a storage queue. INVALID_REQUEST: malformed, local, or an answer of a
-   * node that is no member. PROPOSAL_DROPPED, LIMIT_EXCEEDED, NOT_AVAILABLE: a forwarded request that nobody will answer.
+   * Processes a message from another node or a response from a storage queue. Returns INVALID_REQUEST for a malformed
+   * message, a local message type or a response from a non-member. Returns PROPOSAL_DROPPED, LIMIT_EXCEEDED or
+   * NOT_AVAILABLE for a forwarded request that will get no response.
    */
   step(message: Message): DomainError | undefined {
     return refusalOf(this.#core, message) ?? step(this.#core, message);
   }
 
-  /** Asks for `data` to be appended; whether it is, shows when it is committed. PROPOSAL_DROPPED: it is not. */
+  /**
+   * Proposes appending `data` to the log. The proposal has succeeded only once its entry is committed. Returns
+   * PROPOSAL_DROPPED if it is rejected immediately.
+   */
   propose(data: Uint8Array): DomainError | undefined {
     const entries = [createProposal({ type: 'EntryNormal', data })];
     return step(this.#core, createMessage('MsgProp', { from: this.#core.id, entries }));
   }
 
-  /** As `propose`. A change that does not fit the active configuration, or comes too early, becomes an empty entry. */
+  /**
+   * Like `propose`. A change that is invalid for the active configuration, or is proposed while another is pending,
+   * becomes an empty entry.
+   */
   proposeConfChange(change: ConfChange): DomainError | undefined {
     return step(this.#core, createMessage('MsgProp', { entries: [createConfChangeProposal(change)] }));
   }
 
   /**
-   * Must be called for each committed configuration change, when the entry at `index` is applied. A host that turns a change
-   * down applies it with node ids of 0. Returns the configuration, for snapshots.
-   * Undefined: a snapshot that holds this change is being installed and has overtaken it (only with async storage writes).
-   * The host then applies no further entries until the snapshot is in, and skips those that it covers.
+   * The host must call this for each committed configuration change, when it applies the entry at `index`. To reject a
+   * change, it applies it with node IDs of 0. Returns the new configuration, for use in snapshots.
+   *
+   * Returns undefined if a snapshot that includes this change is being installed, which happens only with async storage
+   * writes. The host must then apply no further entries until the snapshot is installed, and skip those that it covers.
    */
   applyConfChange(change: ConfChange, index: LogIndex): ConfState | undefined {
     return applyConfChange(this.#core, change, index);
   }
 
   /**
-   * Asks for an index at which a linearizable read may be served; it comes as a ReadState with the same `context`.
-   * It may never come, when the leader or its term changes: ask again then. NOT_AVAILABLE: no leader is known.
-   * LIMIT_EXCEEDED: too many reads wait already.
+   * Requests an index at which a linearizable read may be served. The result arrives as a ReadState with the same
+   * `context`. It may never arrive if the leader or the term changes, in which case the caller must retry. Returns
+   * NOT_AVAILABLE if no leader is known, or LIMIT_EXCEEDED if too many reads are pending.
    */
   readIndex(context: Uint8Array): DomainError | undefined {
     return step(this.#core, createMessage('MsgReadIndex', { context }));
   }
 
-  /** Asks the leader to hand over to this voter. Nothing happens when that does not work out within an election timeout. */
+  /** Asks the leader to transfer leadership to this voter. The attempt is abandoned after one election timeout. */
   transferLeader(target: NodeId): void {
     step(this.#core, createMessage('MsgTransferLeader', { from: target }));
   }
 
-  /** A follower gives up its leader without a timeout, so that it may vote in spite of check-quorum. */
+  /** Makes a follower forget its leader without waiting for a timeout, so that it can vote despite check-quorum. */
   forgetLeader(): void {
     step(this.#core, createMessage('MsgForgetLeader'));
   }
 
-  /** The last message to this member was not delivered. */
+  /** Reports that the last message to this member was not delivered. */
   reportUnreachable(id: NodeId): void {
     step(this.#core, createMessage('MsgUnreachable', { from: id }));
   }
 
-  /** How the transfer of a MsgSnap to this member ended. */
+  /** Reports the outcome of sending a MsgSnap to this member. */
   reportSnapshot(id: NodeId, outcome: SnapshotOutcome): void {
     step(this.#core, createMessage('MsgSnapStatus', { from: id, reject: outcome === 'failed' }));
   }
@@ -136,13 +144,13 @@ export class Raft {
     return hasReady(this.#core, this.#ready);
   }
 
-  /** All outstanding work; see ready.ts for the order in which it must be done. */
+  /** Returns all outstanding work. ready.ts describes the order in which it must be done. */
   ready(): Ready {
     assert(this.#ready.stepsOnAdvance.length === 0, 'two accepted Ready structs without call to Advance');
     return takeReady(this.#core, this.#ready);
   }
 
-  /** The last Ready is done. Not with async storage writes, whose answers take this call's place. */
+  /** Reports that the last Ready is done. With async storage writes, the storage responses replace this call. */
   advance(): void {
     assert(!this.#core.config.asyncStorageWrites, 'advance must not be called when using asyncStorageWrites');
     const steps = this.#ready.stepsOnAdvance;
@@ -150,17 +158,17 @@ export class Raft {
     for (const message of steps) step(this.#core, message);
   }
 
-  /** With a copy of what is known of each member: for those who ask now and then. */
+  /** Returns the full status. It copies each member's progress, so it is meant for occasional calls. */
   status(): RaftStatus {
     return statusOf(this.#core);
   }
 
-  /** For those who ask all the time. */
+  /** Returns the part of the status that is cheap enough for frequent calls. */
   summary(): RaftSummary {
     return summaryOf(this.#core);
   }
 
-  /** Overrides the random election timeout, in ticks, until the role changes: for tests. */
+  /** Overrides the randomized election timeout, in ticks, until the role changes. This is for tests. */
   setRandomizedElectionTimeout(ticks: number): void {
     this.#core.randomizedElectionTimeout = ticks;
   }

@@ -22,7 +22,7 @@ export interface PendingRead {
 export class ReadQueue {
   #early: Message[] = [];
   #unconfirmed: PendingRead[] = [];
-  /** Reads with a number up to here are answered. */
+  /** The reads up to this sequence number have completed. */
   #confirmed = 0;
   readonly #acked = new Map<NodeId, number>();
 
@@ -44,17 +44,17 @@ export class ReadQueue {
     this.#unconfirmed.push({ request, index });
   }
 
-  /** The number that a heartbeat carries now; 0 when no read waits. */
+  /** The sequence number that a heartbeat carries now, or 0 if no read is waiting for confirmation. */
   get sequence(): number {
     return this.#unconfirmed.length === 0 ? 0 : this.#confirmed + this.#unconfirmed.length;
   }
 
-  /** `sequence` as it came back in a heartbeat answer of this term. */
+  /** Records the sequence number from a heartbeat response in this term. */
   acknowledge(from: NodeId, sequence: number): void {
     this.#acked.set(from, Math.max(this.#acked.get(from) ?? 0, sequence));
   }
 
-  /** Reads that a quorum has confirmed, oldest first; each is returned once. */
+  /** Removes and returns the reads that a quorum has confirmed, oldest first. */
   takeConfirmed(voters: JointConfig): readonly PendingRead[] {
     const quorum = jointCommitted(voters, (id) => this.#acked.get(id));
     const count = Math.min(quorum - this.#confirmed, this.#unconfirmed.length);

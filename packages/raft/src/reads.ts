@@ -10,7 +10,7 @@ import { emptyBytes, type Message, noNode } from './messages.ts';
 import { broadcastHeartbeat } from './replication.ts';
 import { send } from './send.ts';
 
-/** Takes a read on a leader. The error says why it was refused: nobody will answer it. */
+/** Handles a read on a leader. If an error is returned, the read was rejected and will get no response. */
 export function readOnLeader(core: RaftCore, request: Message): DomainError | undefined {
   const { logger, maxPendingReads } = core.config;
   const waiting = core.reads.length + core.readStates.length;
@@ -23,19 +23,19 @@ export function readOnLeader(core: RaftCore, request: Message): DomainError | un
   return undefined;
 }
 
-/** A read where no leader is known. */
+/** Rejects a read because no leader is known. */
 export function dropRead(core: RaftCore): DomainError {
   core.config.logger.info(`${hex(core.id)} no leader at term ${core.term}; dropping index reading msg`);
   return new DomainError('NOT_AVAILABLE', `no leader is known at term ${core.term}`);
 }
 
-/** Called when the commit index rose: reads that came before the first commit of the term get their turn. */
+/** Called when the commit index advances. Resumes the reads that arrived before the term's first commit. */
 export function releaseEarlyReads(core: RaftCore): void {
   if (!hasCommittedInTerm(core)) return;
   for (const request of core.reads.takeEarly()) confirmOrAnswer(core, request);
 }
 
-/** Called when a confirmation came in, or the quorum changed. */
+/** Called when a confirmation arrives or the set of voters changes. */
 export function releaseConfirmedReads(core: RaftCore): void {
   for (const { request, index } of core.reads.takeConfirmed(core.tracker.config.voters)) {
     answer(core, request, index);

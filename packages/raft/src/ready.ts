@@ -39,23 +39,26 @@ import {
 } from './messages.ts';
 
 export interface Ready {
-  /** Set when it changed since the last Ready. */
+  /** Set only if it has changed since the last Ready. */
   readonly softState: SoftState | undefined;
-  /** Set when it changed since the last Ready. */
+  /** Set only if it has changed since the last Ready. */
   readonly hardState: HardState | undefined;
   readonly readStates: readonly ReadState[];
-  /** To be written. */
+  /** The entries to write to storage. */
   readonly entries: readonly Entry[];
-  /** To be written and applied; then there are no committed entries. */
+  /** The snapshot to write and apply. If it is set, `committedEntries` is empty. */
   readonly snapshot: Snapshot | undefined;
-  /** To be applied. */
+  /** The entries to apply to the state machine. */
   readonly committedEntries: readonly Entry[];
   readonly messages: readonly Message[];
-  /** Term, vote or log change: the write must be durable before messages leave. A mere commit index need not be. */
+  /**
+   * Whether the term, vote or log changed, in which case the write must be durable before messages are sent. A change
+   * to the commit index alone needs no sync.
+   */
   readonly mustSync: boolean;
 }
 
-/** What the host was last told, and what `advance` will step (empty with async storage writes). */
+/** The states last reported to the host, and the messages that `advance` will step (none with async writes). */
 export interface ReadyState {
   softState: SoftState;
   hardState: HardState;
@@ -80,7 +83,7 @@ export function hasReady(core: RaftCore, state: ReadyState): boolean {
   );
 }
 
-/** Everything that is outstanding; it counts as taken from here on. */
+/** Returns all outstanding work and marks it as accepted by the host. */
 export function takeReady(core: RaftCore, state: ReadyState): Ready {
   const isAsync = core.config.asyncStorageWrites;
   const softState = changedSoftState(core, state);
@@ -132,12 +135,12 @@ function changedHardState(core: RaftCore, state: ReadyState): HardState | undefi
   return isEmptyHardState(current) || isEqualHardState(current, state.hardState) ? undefined : current;
 }
 
-/** Without async writes the host sends only after it has written: the waiting messages may go along. */
+/** Without async writes, the host writes before it sends, so messages that wait for the write can be in the Ready. */
 function durableMessagesToOthers(core: RaftCore): readonly Message[] {
   return core.messagesAfterAppend.filter((message) => message.to !== core.id);
 }
 
-/** What the node tells itself once a Ready is done. */
+/** Returns the messages that the node steps locally once a Ready is done. */
 function stepsAfter(core: RaftCore, work: StorageWork): Message[] {
   const steps = core.messagesAfterAppend.filter((message) => message.to === core.id);
   if (needsAppendResponse(core, work)) steps.push(appendResponse(core, work));
@@ -152,7 +155,8 @@ function storageRequests(core: RaftCore, work: StorageWork): readonly Message[] 
     entries.length > 0 || hardState !== undefined || snapshot !== undefined || core.messagesAfterAppend.length > 0;
   if (needsAppend) {
     const { term, vote, commit } = hardState ?? emptyHardState;
-    // The answer comes behind the messages to oneself: these read the unstable tail, which the answer cuts.
+    // The storage response must follow the node's messages to itself, because they read the unstable tail and the
+    // response trims it.
     const responses = [...core.messagesAfterAppend];
     if (needsAppendResponse(core, work)) responses.push(appendResponse(core, work));
     requests.push(
@@ -182,17 +186,19 @@ function storageRequests(core: RaftCore, work: StorageWork): readonly Message[] 
 }
 
 /**
- * Asked for whenever there is an unstable tail, not only when this Ready has entries: an answer to an earlier append may be
- * ignored because the term changed meanwhile, and then the one that carries the new term must mark its entries.
+ * A response is needed whenever there is an unstable tail, even if this Ready has no entries. The response to an
+ * earlier append may be ignored because the term has since changed, and then a response with the new term must mark
+ * those entries as stable.
  */
 function needsAppendResponse(core: RaftCore, work: StorageWork): boolean {
   return core.log.unstable.length > 0 || work.snapshot !== undefined;
 }
 
 /**
- * Vouches that storage has the log up to its present end. Valid only while the term stays: in a later term other entries
- * may have been written over these and back again, and an old answer could mark the third version stable while the second
- * is still being written (the ABA case). Hence the term in the message, which `step` compares.
+ * Creates the response that confirms that storage has the log up to its current end. It is valid only within the
+ * current term. In later terms, these entries may be overwritten and then restored, and an old response could mark the
+ * third version as stable while the second is still being written (the ABA problem). The message therefore carries the
+ * term, which `step` checks.
  */
 function appendResponse(core: RaftCore, work: StorageWork): Message {
   const hasTail = core.log.unstable.length > 0;
@@ -207,7 +213,7 @@ function appendResponse(core: RaftCore, work: StorageWork): Message {
   });
 }
 
-/** Committed entries are applied under no term. */
+/** The response has no term, because applying committed entries is independent of the term. */
 function applyResponse(core: RaftCore, entries: readonly Entry[]): Message {
   return createMessage('MsgStorageApplyResp', { to: core.id, from: applyThread, entries });
 }

@@ -13,12 +13,12 @@ import { isEmptySnapshot, isMember, lowerIndex, type NodeId, shift } from './mes
 import type { Progress } from './progress.ts';
 import { send } from './send.ts';
 
-/** Sends an append, an empty one if there is nothing new: it carries the commit index. */
+/** Sends an append. If there are no new entries, it sends an empty one, which still carries the commit index. */
 export function sendAppend(core: RaftCore, to: NodeId): void {
   maybeSendAppend(core, to, true);
 }
 
-/** True when a message went out. `sendIfEmpty`: also without entries. */
+/** Returns true if a message was sent. An append without entries is sent only if `sendIfEmpty` is set. */
 export function maybeSendAppend(core: RaftCore, to: NodeId, sendIfEmpty: boolean): boolean {
   const progress = progressOf(core, to);
   if (progress.isPaused) return false;
@@ -26,7 +26,8 @@ export function maybeSendAppend(core: RaftCore, to: NodeId, sendIfEmpty: boolean
   const previousTerm = core.log.term(previousIndex);
   if (previousTerm === undefined) return maybeSendSnapshot(core, to, progress);
 
-  // With a full window only empty appends go out: if all that filled it was lost, the answer to one clears it.
+  // While the window is full, only empty appends are sent. If all the in-flight appends were lost, the response to an
+  // empty one clears the window.
   const mayCarryEntries = progress.state !== 'StateReplicate' || !progress.inflights.isFull;
   const entries = mayCarryEntries ? core.log.entries(progress.next, core.config.maxSizePerMsg) : [];
   if (entries === undefined) return maybeSendSnapshot(core, to, progress);
@@ -46,8 +47,8 @@ function maybeSendSnapshot(core: RaftCore, to: NodeId, progress: Progress): bool
     return false;
   }
   const snapshot = core.log.snapshot();
-  // A snapshot from before the member was added would be refused by it, and it would wait for another one for ever. Or it has an
-  // earlier member of the same id, whose removal the new one would apply as its own.
+  // A member would reject a snapshot taken before it was added, and then wait forever for another. Such a snapshot
+  // might also contain an earlier member with the same ID, whose removal the new member would apply to itself.
   if (snapshot === undefined || !isMember(snapshot.confState, to) || snapshot.index < (core.addedAt.get(to) ?? 0)) {
     logger.debug(`${hex(core.id)} failed to send snapshot to ${hex(to)} because snapshot is temporarily unavailable`);
     return false;
@@ -66,19 +67,19 @@ export function broadcastAppend(core: RaftCore): void {
   for (const id of core.tracker.progress.keys()) if (id !== core.id) sendAppend(core, id);
 }
 
-/** Heartbeats carry the number of the youngest waiting read. */
+/** Each heartbeat carries the sequence number of the newest pending read. */
 export function broadcastHeartbeat(core: RaftCore): void {
   const readSequence = core.reads.sequence;
   for (const [to, progress] of core.tracker.progress) {
     if (to === core.id) continue;
-    // Never beyond what is known to match: behind that the follower's log may differ.
+    // The commit index must not exceed `match`, because the follower's log may differ after that index.
     const commit = lowerIndex(progress.match, core.log.committed);
     send(core, 'MsgHeartbeat', { to, commit, readSequence });
     progress.sentCommit(commit);
   }
 }
 
-/** Commits what a quorum has, if it is of the own term. True when the commit index rose. */
+/** Commits the highest index that a quorum has, if its entry is from this term. Returns true if the index advanced. */
 export function maybeCommit(core: RaftCore): boolean {
   return core.log.maybeCommit({ index: core.tracker.committed(), term: core.term });
 }

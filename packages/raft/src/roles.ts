@@ -48,14 +48,15 @@ export function becomeLeader(core: RaftCore): void {
   const own = progressOf(core, core.id);
   own.becomeReplicate();
   own.recentActive = true;
-  // Whether a change of members is unapplied would take a scan of the log; until all of it is applied, assume so.
+  // Finding an unapplied configuration change would require a log scan, so assume that there is one until the whole log
+  // has been applied.
   core.pendingConfIndex = core.log.lastIndex();
   const isAppended = appendEntries(core, [{ type: 'EntryNormal', data: emptyBytes }]);
   assert(isAppended, 'empty entry was dropped');
   core.config.logger.info(`${hex(core.id)} became leader at term ${core.term}`);
 }
 
-/** Everything that belongs to one role in one term. */
+/** Resets all state that belongs to one role in one term. */
 function reset(core: RaftCore, term: Term): void {
   assert(term >= core.term, `the term would decrease from ${core.term} to ${term}`);
   if (core.term !== term) {

@@ -32,11 +32,11 @@ export function send(core: RaftCore, type: MessageType, fields: Partial<Omit<Mes
 function termOf(core: RaftCore, type: MessageType, fields: Partial<Message>): Message['term'] {
   const term = fields.term ?? 0;
   if (campaignTypes.has(type)) {
-    // A pre-vote is for a term that nobody is in yet, and its answer repeats it: only the caller knows.
+    // Only the caller knows the term, because a pre-vote and its response carry one that no node has entered yet.
     assert(term !== 0, `term should be set when sending ${type}`);
     return term as Message['term'];
   }
   assert(term === 0, `term should not be set when sending ${type} (was ${term})`);
-  // A proposal or a read that is passed on belongs to no term: whoever leads may take it.
+  // A forwarded proposal or read has no term, so that any leader can accept it.
   return type === 'MsgProp' || type === 'MsgReadIndex' ? (0 as Message['term']) : core.term;
 }

@@ -5,7 +5,7 @@ import { type HardState, type NodeId, noIndex, type SoftState } from './messages
 import type { Progress } from './progress.ts';
 import type { ProgressMap, TrackerConfig } from './tracker.ts';
 
-/** What can be told without a copy of anything. */
+/** The part of the status that can be reported without copying anything. */
 export interface RaftSummary extends SoftState, HardState {
   readonly id: NodeId;
   readonly applied: LogIndex;
@@ -13,12 +13,12 @@ export interface RaftSummary extends SoftState, HardState {
 }
 
 export interface RaftStatus extends RaftSummary {
-  /** Index of the snapshot that is being installed; 0 for none. */
+  /** The index of the snapshot that is being installed, or 0 if there is none. */
   readonly pendingSnapshot: LogIndex;
-  /** Target of a transfer under way; 0 for none. */
+  /** The target of the leadership transfer in progress, or 0 if there is none. */
   readonly leadTransferee: NodeId;
   readonly config: TrackerConfig;
-  /** Per member, on a leader; else empty. */
+  /** Each member's progress. It is empty unless this node is the leader. */
   readonly progress: ProgressMap;
 }
 

@@ -22,7 +22,7 @@ import { reduceUncommitted } from './proposals.ts';
 import { becomeFollower } from './roles.ts';
 import { send } from './send.ts';
 
-/** The error says why a request was refused; for other messages there is none. */
+/** Returns an error if the message is a request that was rejected. Other messages never produce one. */
 export function step(core: RaftCore, message: Message): DomainError | undefined {
   learnCommit(core, message);
   if (message.term > core.term) {
@@ -60,12 +60,13 @@ function stepRole(core: RaftCore, message: Message): DomainError | undefined {
   return stepCandidate(core, message);
 }
 
-/** False when the message is to be ignored. */
+/** Returns false if the message must be ignored. */
 function enterNewerTerm(core: RaftCore, message: Message): boolean {
   const { type, from, term } = message;
   if ((type === 'MsgVote' || type === 'MsgPreVote') && isInLease(core, message)) return false;
   if (type === 'MsgPreVote') return true;
-  // Granted: the term rises once a majority has granted. Rejected: the term is that of the node that rejected.
+  // A granted pre-vote does not change the term, which increases only once a majority has granted it. A rejection
+  // carries the real term of the node that sent it.
   if (type === 'MsgPreVoteResp' && !message.reject) return true;
   core.config.logger.info(
     `${hex(core.id)} [term: ${core.term}] received a ${type} message with higher term from ${hex(from)} [term: ${term}]`,
@@ -79,20 +80,22 @@ function answerOlderTerm(core: RaftCore, message: Message): void {
   const { type, from } = message;
   const { checkQuorum, preVote, logger } = core.config;
   if ((checkQuorum || preVote) && (type === 'MsgHeartbeat' || type === 'MsgApp')) {
-    // A node behind a partition may have raised its term alone. Its vote requests would be ignored, so this answer tells
-    // the leader. A removed node hears no leader and thus raises nobody's term.
+    // This node may have increased its term while partitioned. Its vote requests would be ignored, so this response
+    // reports the new term to the leader. A removed node gets no messages from a leader, so it cannot raise anyone's
+    // term this way.
     send(core, 'MsgAppResp', { to: from });
   } else if (type === 'MsgPreVote') {
     refuseVote(core, message);
   } else if (type === 'MsgStorageAppendResp') {
-    // The entries may have been overwritten in the new term, by writes that are still under way: marking them stable
-    // could make the log read old entries from storage (the ABA case). An answer of the new term will mark them.
+    // Writes from the new term that are still in flight may have overwritten these entries. Marking them as stable
+    // could make the log read stale entries from storage (the ABA problem). A response from the new term will mark
+    // them.
     if (message.index !== 0) {
       logger.info(
         `${hex(core.id)} [term: ${core.term}] ignored entry appends from a ${type} message with lower term [term: ${message.term}]`,
       );
     }
-    // A snapshot holds committed state, which no term changes.
+    // A snapshot holds committed state, which is valid in any term.
     if (message.snapshot !== undefined) installedSnapshot(core, message.snapshot);
   } else {
     logger.info(

@@ -11,26 +11,30 @@ import type { ConfState, Entry, HardState, Snapshot } from './messages.ts';
 
 export interface RaftStorage {
   /**
-   * State at the start; `emptyHardState` and `emptyConfState` for a new node. The configuration is the one at the index up
-   * to which the state machine has applied the log (option `applied`): that of the snapshot which it starts from.
+   * Returns the state at startup, which is `emptyHardState` and `emptyConfState` for a new node. The configuration must
+   * be the one at the state machine's applied index (the `applied` option), which is that of the snapshot it starts
+   * from.
    */
   initialState(): { readonly hardState: HardState; readonly confState: ConfState };
   /**
-   * Entries from `low` up to and without `high`, as many of the first as fit in `maxBytes` of encoded size, but at least
-   * one. Undefined when `low` is compacted. Asked only for firstIndex <= low < high <= lastIndex + 1, unless a compaction
-   * came between. The result must not be changed by either side.
+   * Returns the longest prefix of the entries in [low, high) that fits in `maxBytes` of encoded size, but at least one
+   * entry. Returns undefined if `low` has been compacted. The core calls this only with firstIndex <= low < high <=
+   * lastIndex + 1, unless a compaction has intervened. Neither side may modify the result.
    */
   entries(low: LogIndex, high: LogIndex, maxBytes: number): readonly Entry[] | undefined;
-  /** Term of the entry at `index`: known from firstIndex - 1 (the last compacted one) to lastIndex, else undefined. */
+  /**
+   * Returns the term of the entry at `index`, from firstIndex - 1 (the last compacted entry) to lastIndex. Returns
+   * undefined outside that range.
+   */
   term(index: LogIndex): Term | undefined;
-  /** Index of the last entry; that of the snapshot when there is none behind it; 0 when there is neither. */
+  /** Returns the index of the last entry, or of the snapshot if no entry follows it, or 0 if there is neither. */
   lastIndex(): LogIndex;
-  /** Index of the first entry that is not compacted: 1 for a new node, else 1 behind the last compacted one. */
+  /** Returns the index just after the last compacted entry, or 1 for a new node. */
   firstIndex(): LogIndex;
   /**
-   * A snapshot for a member whose entries are compacted. Its index is at least firstIndex - 1, and its configuration knows
-   * the member: so it is to be taken from the state machine as it is now, or not long ago. Undefined: not available now;
-   * the core asks again after the member's next heartbeat answer.
+   * Returns a snapshot for a member that needs compacted entries. Its index must be at least firstIndex - 1, and its
+   * configuration must include the member, so it should reflect the current or a recent state of the state machine.
+   * Returns undefined if none is available now, and the core retries after the member's next heartbeat response.
    */
   snapshot(): Snapshot | undefined;
 }

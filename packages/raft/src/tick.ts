@@ -17,7 +17,8 @@ function tickElection(core: RaftCore): void {
   if (core.electionElapsed < core.randomizedElectionTimeout) return;
   core.electionElapsed = 0;
   if (isPromotable(core)) step(core, createMessage('MsgHup', { from: core.id }));
-  // Who cannot stand for election forgets a leader that is silent, too: whoever is sent on to it, or waits for its news, has to look elsewhere.
+  // A node that cannot campaign still forgets a silent leader, so that clients that it would redirect to that leader,
+  // or that are waiting for updates from it, look elsewhere.
   else core.lead = noNode;
 }
 
@@ -26,7 +27,7 @@ function tickLeader(core: RaftCore): void {
   core.heartbeatElapsed++;
   core.electionElapsed++;
   core.transferElapsed++;
-  // A transfer that did not succeed by now is given up, and proposals are taken again.
+  // Abandon a transfer that has not succeeded by now, and accept proposals again.
   if (core.transferElapsed >= electionTicks) core.leadTransferee = noNode;
   if (core.electionElapsed >= electionTicks) {
     core.electionElapsed = 0;

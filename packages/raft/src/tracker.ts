@@ -12,7 +12,7 @@ import { type JointConfig, jointCommitted, jointVote, sortedIds, type VoteResult
 
 export interface TrackerConfig {
   readonly voters: JointConfig;
-  /** The joint configuration is left without being asked for, once it is applied. */
+  /** Whether the joint configuration is left automatically once it has been applied. */
   readonly autoLeave: boolean;
   readonly learners: ReadonlySet<NodeId>;
   /** Voters of the outgoing half that become learners when the joint configuration is left. */
@@ -52,7 +52,7 @@ export class Tracker {
     this.#progress = new Map(sortedIds(progress.keys()).map((id) => [id, progress.get(id) as Progress]));
   }
 
-  /** Replaces every member's progress; the configuration stays. */
+  /** Replaces every member's progress without changing the configuration. */
   replaceProgress(create: (id: NodeId, isLearner: boolean) => Progress): void {
     this.#progress = new Map([...this.#progress].map(([id, { isLearner }]) => [id, create(id, isLearner)]));
   }
@@ -67,18 +67,17 @@ export class Tracker {
     };
   }
 
-  /** Whether `id` decides everything alone. */
   isOnlyVoter(id: NodeId): boolean {
     const { incoming, outgoing } = this.#config.voters;
     return incoming.size === 1 && outgoing.size === 0 && incoming.has(id);
   }
 
-  /** The highest index that a quorum has on disk; Infinity without voters. */
+  /** Returns the highest index that is durable on a quorum, or Infinity if there are no voters. */
   committed(): LogIndex {
     return jointCommitted(this.#config.voters, (id) => this.#progress.get(id)?.match) as LogIndex;
   }
 
-  /** Whether a quorum was heard of since the last check. */
+  /** Whether a quorum has responded since the last check. */
   isQuorumActive(): boolean {
     const votes = new Map<NodeId, boolean>();
     for (const [id, progress] of this.#progress) if (!progress.isLearner) votes.set(id, progress.recentActive);
@@ -89,7 +88,7 @@ export class Tracker {
     this.#votes = new Map();
   }
 
-  /** The first vote of a node counts. */
+  /** Only a node's first vote counts. */
   recordVote(id: NodeId, granted: boolean): void {
     if (!this.#votes.has(id)) this.#votes.set(id, granted);
   }

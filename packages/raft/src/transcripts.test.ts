@@ -1,6 +1,6 @@
 /**
- * Runs all transcripts: our own, and those in the folder that RAFT_TESTDATA names (for instance the test data of etcd's Raft
- * library). A file passes on level 2, byte by byte; level 1 leaves out log lines and must never fail.
+ * Runs our own transcripts, and those in the directory that RAFT_TESTDATA names, such as the test data of etcd's Raft
+ * library. A file passes if it matches byte for byte (level 2). Level 1 ignores log lines and must never fail.
  */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';

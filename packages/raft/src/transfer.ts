@@ -33,7 +33,7 @@ export function startTransfer(core: RaftCore, target: NodeId, progress: Progress
     return;
   }
   logger.info(`${own} [term ${core.term}] starts to transfer leadership to ${hex(target)}`);
-  // A count of its own: one request after the other must not put off the check of the quorum.
+  // The transfer has its own counter, so that repeated requests cannot postpone the quorum check.
   core.transferElapsed = 0;
   core.leadTransferee = target;
   if (progress.match === core.log.lastIndex()) {

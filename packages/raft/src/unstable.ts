@@ -15,7 +15,7 @@ import type { RaftLogger } from './logger.ts';
 import { type Entry, type EntryId, higherIndex, lastIndexOf, lowerIndex, type Snapshot, shift } from './messages.ts';
 
 export class Unstable {
-  /** Grows in place; nobody else ever holds this array. */
+  /** This array is modified in place, so it is never shared. */
   #entries: Entry[] = [];
   #offset: LogIndex;
   #offsetInProgress: LogIndex;
@@ -23,7 +23,7 @@ export class Unstable {
   #isSnapshotInProgress = false;
   readonly #logger: RaftLogger;
 
-  /** `offset`: one behind the last index of storage. */
+  /** `offset` is the index just after the last one in storage. */
   constructor(offset: LogIndex, logger: RaftLogger) {
     this.#offset = offset;
     this.#offsetInProgress = offset;
@@ -38,28 +38,28 @@ export class Unstable {
     return this.#offsetInProgress;
   }
 
-  /** Number of entries, next and in progress. */
+  /** The number of entries, both next and in progress. */
   get length(): number {
     return this.#entries.length;
   }
 
-  /** Next or in progress. */
+  /** The pending snapshot, whether next or in progress. */
   get snapshot(): Snapshot | undefined {
     return this.#snapshot;
   }
 
-  /** Undefined when only storage knows. */
+  /** Returns undefined if there is no snapshot here, in which case storage has the first index. */
   firstIndex(): LogIndex | undefined {
     return this.#snapshot === undefined ? undefined : shift(this.#snapshot.index, 1);
   }
 
-  /** Undefined when only storage knows. */
+  /** Returns undefined if the tail is empty, in which case storage has the last index. */
   lastIndex(): LogIndex | undefined {
     if (this.#entries.length > 0) return lastIndexOf(this.#entries);
     return this.#snapshot?.index;
   }
 
-  /** Undefined when the index is not here. */
+  /** Returns undefined if the index is not in the unstable tail. */
   term(index: LogIndex): Term | undefined {
     if (index < this.#offset) return this.#snapshot?.index === index ? this.#snapshot.term : undefined;
     return this.#entries[index - this.#offset]?.term;
@@ -73,15 +73,15 @@ export class Unstable {
     return this.#isSnapshotInProgress ? undefined : this.#snapshot;
   }
 
-  /** All that is next becomes in progress: a Ready took it. */
+  /** Marks all next work as in progress, because a Ready has taken it. */
   acceptInProgress(): void {
     if (this.#entries.length > 0) this.#offsetInProgress = shift(lastIndexOf(this.#entries), 1);
     if (this.#snapshot !== undefined) this.#isSnapshotInProgress = true;
   }
 
   /**
-   * Storage has the log up to this entry. The caller vouches that no write in progress will overwrite it; an entry that
-   * is not here, or was replaced meanwhile, is ignored.
+   * Records that storage has the log up to this entry. The caller guarantees that no write in progress will overwrite
+   * it. The call is ignored if the entry is not in the tail or has since been replaced.
    */
   stableTo(id: EntryId): void {
     const term = this.term(id.index);
@@ -104,14 +104,14 @@ export class Unstable {
     this.#offsetInProgress = higherIndex(this.#offsetInProgress, this.#offset);
   }
 
-  /** Storage has the snapshot at this index; another one is left alone. */
+  /** Records that storage has the snapshot at this index. A pending snapshot with a different index is kept. */
   stableSnapshotTo(index: LogIndex): void {
     if (this.#snapshot?.index !== index) return;
     this.#snapshot = undefined;
     this.#isSnapshotInProgress = false;
   }
 
-  /** The log becomes this snapshot with nothing behind it. */
+  /** Replaces the tail with this snapshot and no entries. */
   restore(snapshot: Snapshot): void {
     this.#offset = shift(snapshot.index, 1);
     this.#offsetInProgress = this.#offset;
@@ -120,7 +120,7 @@ export class Unstable {
     this.#isSnapshotInProgress = false;
   }
 
-  /** Puts `entries` (not empty) at their indexes; what was there or behind is dropped. */
+  /** Stores `entries`, which must not be empty, discarding any entries from the first one's index onward. */
   truncateAndAppend(entries: readonly Entry[]): void {
     const from = (entries[0] as Entry).index;
     assert(from <= this.#offset + this.#entries.length, `entries from ${from} leave a gap in the unstable log`);
@@ -138,7 +138,7 @@ export class Unstable {
     }
   }
 
-  /** Entries from `low` up to and without `high`, all of which must be here. */
+  /** Returns the entries in [low, high), all of which must be in the unstable tail. */
   slice(low: LogIndex, high: LogIndex): readonly Entry[] {
     assert(low <= high, `invalid unstable.slice ${low} > ${high}`);
     const upper = this.#offset + this.#entries.length;

@@ -21,7 +21,7 @@ const termlessTypes: ReadonlySet<MessageType> = new Set(['MsgProp', 'MsgReadInde
 
 const voteAnswers: ReadonlySet<MessageType> = new Set(['MsgVoteResp', 'MsgPreVoteResp']);
 
-/** Undefined when the message may be stepped. */
+/** Returns the reason to reject the message, or undefined if it may be stepped. */
 export function refusalOf(core: RaftCore, message: Message): DomainError | undefined {
   const { type, from, term } = message;
   const isFromThread = isLocalThread(from);
@@ -31,7 +31,7 @@ export function refusalOf(core: RaftCore, message: Message): DomainError | undef
   }
   if (!Number.isSafeInteger(from) || from < 1) return refused(`${type} has sender ${from}`);
   if (!Number.isSafeInteger(term) || term < 0) return refused(`${type} has term ${term}`);
-  // Term 0 marks what a node tells itself: from outside it would pass all comparisons of terms.
+  // Term 0 marks a node's local messages. In a message from another node, it would bypass every term check.
   if (term === 0 && !isFromThread && !termlessTypes.has(type)) return refused(`${type} without a term`);
   if (message.committedEntry !== undefined && !voteAnswers.has(type)) return refused(`${type} with a committed entry`);
   if (type === 'MsgProp' && message.entries.length === 0) return refused('MsgProp without entries');

@@ -4,7 +4,10 @@ import type { RaftCore } from '../core.ts';
 import { entersJoint, type JointConfChange, leavesJoint } from './conf-change.ts';
 import { type ChangerResult, changeSimple, enterJoint, leaveJoint } from './conf-changer.ts';
 
-/** The configuration after the change; the core stays as it is. Throws INVALID_REQUEST when the change does not fit. */
+/**
+ * Returns the configuration after the change, without modifying the core. Throws INVALID_REQUEST if the change cannot
+ * be applied.
+ */
 export function applyToConfig(core: RaftCore, change: JointConfChange): ChangerResult {
   const input = {
     config: core.tracker.config,

@@ -24,11 +24,11 @@ export type ConfChangeTransition =
 
 export interface ConfChangeSingle {
   readonly type: ConfChangeType;
-  /** 0 makes the change a no-op: what a host passes to `applyConfChange` for a change that it turned down. */
+  /** An ID of 0 makes the change a no-op. A host passes that to `applyConfChange` for a change that it has rejected. */
   readonly nodeId: NodeId;
 }
 
-/** `context` is the host's own data, handed back when the change is applied. */
+/** `context` is the host's own data, which it gets back when the change is applied. */
 export interface OneStepConfChange extends ConfChangeSingle {
   readonly kind: 'one-step';
   readonly context: Uint8Array;
@@ -77,13 +77,13 @@ export function leavesJoint(change: JointConfChange): boolean {
   return change.transition === 'ConfChangeTransitionAuto' && change.changes.length === 0;
 }
 
-/** Undefined when the change is simple; else whether the joint configuration is left by itself. */
+/** Returns undefined for a simple change. Otherwise, reports whether the joint configuration is left automatically. */
 export function entersJoint(change: JointConfChange): { readonly autoLeave: boolean } | undefined {
   if (change.transition === 'ConfChangeTransitionAuto' && change.changes.length <= 1) return undefined;
   return { autoLeave: change.transition !== 'ConfChangeTransitionJointExplicit' };
 }
 
-/** Entry type and entry data of a change. */
+/** Encodes a change as the type and data of a log entry. */
 export function encodeConfChange(change: ConfChange): { readonly type: EntryType; readonly data: Uint8Array } {
   const writer = new WireWriter(32);
   if (change.kind === 'one-step') {
@@ -104,14 +104,17 @@ export function encodeConfChange(change: ConfChange): { readonly type: EntryType
   return { type: 'EntryConfChangeV2', data: writer.finish().slice() };
 }
 
-/** Throws INVALID_REQUEST for bytes that are no configuration change; a normal entry has none and is a bug to ask for. */
+/**
+ * Throws INVALID_REQUEST if the bytes are not a valid configuration change, or if the caller passes a normal entry,
+ * which is a bug.
+ */
 export function decodeConfChange(type: EntryType, data: Uint8Array): ConfChange {
   if (type === 'EntryConfChange') return decodeOneStep(data);
   if (type === 'EntryConfChangeV2') return decodeJoint(data);
   throw new DomainError('INVALID_REQUEST', `an entry of type ${type} is not a configuration change`);
 }
 
-/** Protobuf writes scalars of the old syntax even when they are zero. */
+/** Writes a scalar even if it is zero, as proto2 does. */
 function scalar(writer: WireWriter, field: number, value: number): void {
   writer.varint(fieldTag(field, wireVarint)).varint(value);
 }

@@ -42,7 +42,7 @@ const change: fc.Arbitrary<ConfChange> = fc.oneof(
 );
 const limits = { lastIndex: 10 as LogIndex, maxInflightMsgs: 10, maxInflightBytes: Number.POSITIVE_INFINITY };
 
-/** All sets of voters that can decide, by counting. */
+/** Enumerates every set of nodes that forms a quorum. */
 function decidingSets(config: JointConfig, universe: readonly number[]): number[][] {
   const sets: number[][] = [];
   for (let mask = 0; mask < 2 ** universe.length; mask++) {

@@ -16,7 +16,7 @@ import type { ConfChangeSingle } from './conf-change.ts';
 export interface ChangerInput {
   readonly config: TrackerConfig;
   readonly progress: ProgressMap;
-  /** Last index of the log: where new members are probed first. */
+  /** The last index of the log, where new members are first probed. */
   readonly lastIndex: LogIndex;
   readonly maxInflightMsgs: number;
   readonly maxInflightBytes: number;
@@ -27,7 +27,7 @@ export interface ChangerResult {
   readonly progress: ProgressMap;
 }
 
-/** Changes at most one voter, any number of learners. Throws INVALID_REQUEST with the reason. */
+/** Changes at most one voter and any number of learners. Throws INVALID_REQUEST with the reason. */
 export function changeSimple(input: ChangerInput, changes: readonly ConfChangeSingle[]): ChangerResult {
   const draft = copyOf(input);
   if (isJoint(draft)) throw refused("can't apply simple config change in joint config");
@@ -38,7 +38,7 @@ export function changeSimple(input: ChangerInput, changes: readonly ConfChangeSi
   return checked(draft);
 }
 
-/** Any number of changes, by way of a joint configuration. Throws INVALID_REQUEST with the reason. */
+/** Makes any number of changes by entering a joint configuration. Throws INVALID_REQUEST with the reason. */
 export function enterJoint(
   input: ChangerInput,
   autoLeave: boolean,
@@ -46,7 +46,7 @@ export function enterJoint(
 ): ChangerResult {
   const draft = copyOf(input);
   if (isJoint(draft)) throw refused('config is already joint');
-  // Members may be added to an empty configuration (bootstrap), but it has no majority to hand over from.
+  // Bootstrap adds members to an empty configuration, but an empty one has no majority to form the outgoing half.
   if (draft.incoming.size === 0) throw refused("can't make a zero-voter config joint");
   draft.outgoing = new Set(draft.incoming);
   applyAll(draft, changes);
@@ -71,7 +71,7 @@ export function leaveJoint(input: ChangerInput): ChangerResult {
   return checked(draft);
 }
 
-/** The configuration that a snapshot describes, with fresh progress for its members. */
+/** Builds the configuration that a snapshot describes, with fresh progress for its members. */
 export function restoreConfig(limits: Omit<ChangerInput, 'config' | 'progress'>, state: ConfState): ChangerResult {
   const add = (nodeId: NodeId): ConfChangeSingle => ({ type: 'ConfChangeAddNode', nodeId });
   const learn = (nodeId: NodeId): ConfChangeSingle => ({ type: 'ConfChangeAddLearnerNode', nodeId });
@@ -83,7 +83,7 @@ export function restoreConfig(limits: Omit<ChangerInput, 'config' | 'progress'>,
   ];
   let result: ChangerResult = { config: emptyConfig, progress: new Map() };
   const isJointState = state.votersOutgoing.length > 0;
-  // A joint state: build the outgoing half first, then enter the joint configuration from it with all the rest.
+  // For a joint state, build the outgoing half first, then enter the joint configuration with the remaining changes.
   for (const change of isJointState ? state.votersOutgoing.map(add) : incoming) {
     result = changeSimple({ ...limits, ...result }, [change]);
   }
@@ -165,10 +165,10 @@ function addProgress(draft: Draft, id: NodeId): Progress {
   const { lastIndex, maxInflightMsgs, maxInflightBytes } = draft.input;
   const progress = new Progress({
     match: noIndex,
-    // A guess: the new member most likely has nothing, or a snapshot that its host installed.
+    // This is a guess. The new member most likely has an empty log, or a snapshot that its host installed.
     next: higherIndex(lastIndex, 1 as LogIndex),
     isLearner: false,
-    // Counts as heard of, or check-quorum might depose the leader before the new member had a chance to answer.
+    // Count the new member as active, or check-quorum might depose the leader before the member could respond.
     recentActive: true,
     maxInflightMsgs,
     maxInflightBytes,
@@ -203,7 +203,7 @@ function checked(draft: Draft): ChangerResult {
   };
 }
 
-/** Checked before and after each change. An empty configuration passes: bootstrap starts from it. */
+/** Runs before and after each change. An empty configuration is valid, because bootstrap starts from one. */
 function checkInvariants(draft: Draft): void {
   for (const set of [draft.incoming, draft.outgoing, draft.learners, draft.learnersNext]) {
     for (const id of set) progressOf(draft, id);

@@ -14,7 +14,7 @@ export function describeMajority(config: MajorityConfig): string {
   return `(${sortedIds(config).join(' ')})`;
 }
 
-/** `(1 2)&&(1)`; without the second half when it is empty. */
+/** `(1 2)&&(1)`. The outgoing half is omitted if it is empty. */
 export function describeVoters(config: JointConfig): string {
   const incoming = describeMajority(config.incoming);
   return config.outgoing.size > 0 ? `${incoming}&&${describeMajority(config.outgoing)}` : incoming;
@@ -40,7 +40,7 @@ export function describeProgress(progress: Progress): string {
   return text;
 }
 
-/** One line per member, in ascending order. */
+/** Formats one line per member, in ascending ID order. */
 export function describeProgressMap(progress: ProgressMap): string {
   return sortedIds(progress.keys())
     .map((id: NodeId) => `${id}: ${describeProgress(progress.get(id) as Progress)}\n`)
@@ -59,7 +59,7 @@ export function describeChanges(changes: readonly ConfChangeSingle[]): string {
   return changes.map(({ type, nodeId }) => `${letters[type]}${nodeId}`).join(' ');
 }
 
-/** A change as log lines print it: `{ConfChangeTransitionAuto [{ConfChangeAddNode 2}] []}`. */
+/** Formats a change for log lines: `{ConfChangeTransitionAuto [{ConfChangeAddNode 2}] []}`. */
 export function describeConfChange(change: ConfChange): string {
   const context = `[${change.context.join(' ')}]`;
   if (change.kind === 'one-step') return `{${change.type} ${change.nodeId} ${context} 0}`;

@@ -18,8 +18,8 @@ import { type ChangerResult, restoreConfig } from './conf-changer.ts';
 import { describeConfig } from './describe-config.ts';
 
 /**
- * Applies a committed change; undefined when the active configuration, that of a newer snapshot, holds it already. One that
- * cannot be applied was let through by a bug on some leader: the process stops.
+ * Applies a committed change. Returns undefined if the active configuration came from a newer snapshot that already
+ * includes it. A change that cannot be applied was accepted through a bug on some leader, and stops the process.
  */
 export function applyConfChange(core: RaftCore, change: ConfChange, index: LogIndex): ConfState | undefined {
   if (index <= core.configIndex) return undefined;
@@ -35,7 +35,7 @@ export function applyConfChange(core: RaftCore, change: ConfChange, index: LogIn
   }
 }
 
-/** Replaces configuration and progress by what a snapshot or the stored state says. */
+/** Replaces the configuration and progress with those described by a snapshot or the stored state. */
 export function restoreMembership(core: RaftCore, state: ConfState): void {
   const { maxInflightMsgs, maxInflightBytes } = core.config;
   const lastIndex: LogIndex = core.log.lastIndex();
@@ -52,7 +52,8 @@ function switchConfig(core: RaftCore, next: ChangerResult): ConfState {
   if (core.role !== 'StateLeader') return state;
   const own = core.tracker.progress.get(core.id);
   if (own === undefined || own.isLearner) {
-    // Removed or demoted. Without the option it goes on as a leader that does not count itself, until it is deposed.
+    // This leader was removed or demoted. Without `stepDownOnRemoval`, it keeps leading until it is deposed, but no
+    // longer counts itself toward a quorum.
     if (core.config.stepDownOnRemoval) becomeFollower(core, core.term, noNode);
     return state;
   }
@@ -73,13 +74,14 @@ function adaptLeader(core: RaftCore): void {
   }
 }
 
-/** The state machine has applied up to `index`; `bytes` is the encoded size of what was acknowledged. */
+/** Records that the state machine has applied up to `index`. `bytes` is the encoded size of the entries applied. */
 export function appliedTo(core: RaftCore, index: LogIndex, bytes: number): void {
   const applied = index > core.log.applied ? index : core.log.applied;
   core.log.appliedTo(applied, bytes);
   const { config } = core.tracker;
   if (!config.autoLeave || applied < core.pendingConfIndex || core.role !== 'StateLeader') return;
-  // May be refused, during a transfer; then it is tried again at the next applied entry, here or by the next leader.
+  // The proposal is rejected during a leadership transfer. This leader or the next then retries it when another entry
+  // is applied.
   const error = proposeOnLeader(core, [autoLeaveProposal]);
   if (error === undefined) {
     core.config.logger.info(`initiating automatic transition out of joint configuration ${describeConfig(config)}`);

@@ -1,4 +1,4 @@
-/** What the seed of a cluster in a box decides: the rules that its nodes go by, and how often what happens. */
+/** The random choices of a simulated cluster: its nodes' options and the frequency of each kind of event. */
 import type { Random } from '@fleetmq/shared';
 import type { RaftOptions } from '../config.ts';
 
@@ -44,10 +44,10 @@ export function drawRules(dice: Dice): Rules {
   };
 }
 
-/** Events and their weights. */
+/** The relative weight of each kind of event. */
 export type Weather = Readonly<Record<string, number>>;
 
-/** Each seed has its own. */
+/** Draws the event weights, which differ for each seed. */
 export function drawWeather(dice: Dice): Weather {
   const some = (most: number): number => 1 + dice.below(most);
   return {

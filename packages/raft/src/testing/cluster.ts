@@ -1,9 +1,10 @@
 /**
- * A cluster in a box, driven by one seed: nodes on memory disks, a network that loses, doubles and reorders, crashes at any
- * moment, proposals, changes of members, transfers, reads and compaction. After each step it checks what Raft promises
- * (promises.ts).
- * `heal` ends the faults; then a leader must appear, and all members must come to the same state (liveness).
- * Disks keep what was written and lose what was not; with asynchronous writes the queues of a crashed node are lost.
+ * An in-memory cluster driven by one seed. Its network drops, duplicates and reorders messages, and its nodes crash at
+ * any moment, amid proposals, membership changes, leadership transfers, reads and compaction. Raft's safety properties
+ * (promises.ts) are checked after each step. `heal` then stops the faults, after which a leader must emerge and all
+ * members must converge on the same state (liveness).
+ *
+ * A crash keeps completed writes and loses the rest. With async writes, it also discards the node's storage queues.
  */
 import { assert, seededRandom } from '@fleetmq/shared';
 import type { ConfChange, ConfChangeSingle } from '../membership/conf-change.ts';
@@ -41,7 +42,7 @@ export interface ClusterSummary {
   readonly restarts: number;
 }
 
-/** Runs a seed and returns what happened in it. Throws AssertionFailure when a promise is broken. */
+/** Runs one seed and returns a summary of the run. Throws AssertionFailure if a safety property is violated. */
 export function runCluster(options: ClusterOptions): ClusterSummary {
   const cluster = new Cluster(options);
   for (let step = 0; step < options.steps; step++) cluster.step();
@@ -55,7 +56,7 @@ class Cluster {
   readonly #weather: Weather;
   readonly #hosts: Host[];
   readonly #promises = new Promises();
-  /** Nodes that are cut off from the others (but not from each other). */
+  /** The nodes that are partitioned from the rest. They can still reach each other. */
   #isolated: ReadonlySet<NodeId> = new Set();
   #network: Message[] = [];
   #isFaulty = true;
@@ -73,7 +74,7 @@ class Cluster {
     this.#hosts = ids.map((id) => this.#createHost(id, voters.includes(id) ? voters : []));
   }
 
-  /** One random event. */
+  /** Performs one random event. */
   step(): void {
     const host = this.#dice.pick(this.#hosts);
     const event = drawEvent(this.#dice, this.#weather);
@@ -95,7 +96,7 @@ class Cluster {
     this.#checkLeaders();
   }
 
-  /** Ends the faults and checks that the cluster comes to rest in one state, with a leader that takes proposals. */
+  /** Stops the faults and checks that the cluster converges on one state, with a leader that accepts proposals. */
   heal(): void {
     this.#isFaulty = false;
     this.#isolated = new Set();
@@ -108,7 +109,7 @@ class Cluster {
         if (role !== 'StateLeader') continue;
         if (round % 10 === 5) this.#propose(host);
         if (round % 10 === 9 && this.#isSettled(host, before)) return;
-        // Snapshots that were lost before: a host notices that its transfer failed.
+        // Report earlier lost snapshots as failed, as a real host would.
         for (const [id, { state }] of progress) {
           if (state === 'StateSnapshot') host.raft.reportSnapshot(id, 'failed');
         }
@@ -157,7 +158,7 @@ class Cluster {
     return host;
   }
 
-  /** Everything that is not on disk is gone: the state machine starts from its last snapshot. */
+  /** Starts a node from its disk alone. The state machine restarts from its last snapshot. */
   #boot(host: Host): void {
     const snapshot = host.disk.lastSnapshot;
     host.state = stateOf(snapshot.data);
@@ -184,7 +185,7 @@ class Cluster {
     const position = this.#isFaulty ? this.#dice.below(this.#network.length) : 0;
     const message = this.#network[position] as Message;
     const dice = this.#isFaulty ? this.#dice.below(10) : 9;
-    // One in ten is lost, one in ten stays and comes again later.
+    // One message in ten is dropped, and one in ten stays queued to be delivered again.
     if (dice !== 1) this.#network.splice(position, 1);
     if (dice === 0 || this.#isolated.has(message.from) !== this.#isolated.has(message.to)) return;
     this.#hosts[message.to - 1]?.raft.step(message);
@@ -203,7 +204,7 @@ class Cluster {
       return;
     }
     this.#write(host, ready.hardState, ready.entries, ready.snapshot);
-    // A crash here: all is written, nothing is sent.
+    // Simulate a crash after everything is written but before anything is sent.
     if (this.#isFaulty && this.#dice.below(100) === 0) {
       this.#restart(host);
       return;
@@ -249,7 +250,7 @@ class Cluster {
 
   #apply(host: Host, entries: readonly Entry[]): void {
     for (const entry of entries) {
-      // Overtaken by a snapshot that is installed, or will be.
+      // Skip entries that are covered by an installed or pending snapshot.
       if (entry.index <= host.applied) continue;
       if (entry.index !== host.applied + 1 && host.raft.status().pendingSnapshot > entry.index) return;
       assert(entry.index === host.applied + 1, `${host.id} applies ${entry.index} behind ${host.applied}`);
@@ -310,7 +311,7 @@ class Cluster {
   #post(message: Message): void {
     this.#promises.onSent(message);
     this.#network.push(message);
-    // The network holds so much and no more.
+    // The network has a limited capacity, beyond which it drops a random message.
     if (this.#network.length > 400) this.#network.splice(this.#dice.below(this.#network.length), 1);
   }
 
@@ -327,7 +328,7 @@ class Cluster {
     this.#checkLeaders();
   }
 
-  /** Whether this leader has committed something new and all members have followed it to the end of its log. */
+  /** Whether this leader has committed a new entry and all members have applied its whole log. */
   #isSettled(leader: Host, before: number): boolean {
     const { config, commit, lastIndex } = leader.raft.status();
     const members = [...jointVoters(config.voters), ...config.learners];
@@ -338,7 +339,7 @@ class Cluster {
     });
   }
 
-  /** Cuts some nodes off, or heals the cut. */
+  /** Isolates a random set of nodes, or heals the partition. */
   #partition(): void {
     const isHealing = this.#isolated.size > 0 && this.#dice.coin();
     this.#isolated = new Set(this.#hosts.map(({ id }) => id).filter(() => !isHealing && this.#dice.below(3) === 0));

@@ -1,13 +1,15 @@
-/** A node of the cluster in a box: its disk, its core, and a state machine that is one number, a hash over all that was applied. */
+/**
+ * A node of the simulated cluster: its disk, its core, and a state machine that holds a hash of all applied entries.
+ */
 import type { LogIndex } from '@fleetmq/shared';
 import { MemoryStorage } from '../memory-storage.ts';
 import type { ConfState, Entry, Message, NodeId, Snapshot } from '../messages.ts';
 import type { Raft } from '../raft.ts';
 
-/** Of the snapshot that every first voter begins with. */
+/** The index of the snapshot that every initial voter starts from. */
 export const firstIndex = 5 as LogIndex;
 
-/** A disk that makes a snapshot of the present state when it is asked for one, or not, when it is busy. */
+/** A disk that snapshots the current state on request, or returns undefined to simulate being busy. */
 export class Disk extends MemoryStorage {
   makeSnapshot: () => Snapshot | undefined = () => undefined;
 
@@ -24,7 +26,7 @@ export interface Host {
   readonly id: NodeId;
   readonly disk: Disk;
   raft: Raft;
-  /** Chain of hashes over all that was applied. */
+  /** A hash chain over all applied entries. */
   state: number;
   applied: LogIndex;
   confState: ConfState;

@@ -1,4 +1,4 @@
-/** One node of the core without a network: the test writes its disk, and plays the other nodes. */
+/** Helpers for testing one node without a network. The test writes the node's storage and plays the other nodes. */
 import { assert, type LogIndex, type Term } from '@fleetmq/shared';
 import type { RaftOptions } from '../config.ts';
 import { MemoryStorage } from '../memory-storage.ts';
@@ -21,7 +21,7 @@ export function entry(entryTerm: number, at: number, data: readonly number[] = [
   return { term: term(entryTerm), index: index(at), type: 'EntryNormal', data: Uint8Array.from(data) };
 }
 
-/** Node 1 of voters 1 to `voters`, from a snapshot at index 5, term 1. */
+/** Creates node 1 in a cluster of voters 1 to `voters`, starting from a snapshot at index 5, term 1. */
 export function createNode(options: Partial<RaftOptions> = {}, voters = 3): { raft: Raft; storage: MemoryStorage } {
   const storage = new MemoryStorage();
   const ids = Array.from({ length: voters }, (_, i): NodeId => i + 1);
@@ -34,7 +34,7 @@ export function createNode(options: Partial<RaftOptions> = {}, voters = 3): { ra
   return { raft: new Raft({ id: 1, storage, random: () => 0, ...options }), storage };
 }
 
-/** Takes and performs all Readies of a node without asynchronous writes; returns what it sent and its last Ready. */
+/** Processes every Ready of a node without async writes. Returns the messages that it sent and the Readies. */
 export function perform({ raft, storage }: { raft: Raft; storage: MemoryStorage }): {
   sent: Message[];
   readies: Ready[];
@@ -53,7 +53,7 @@ export function perform({ raft, storage }: { raft: Raft; storage: MemoryStorage 
   return { sent, readies };
 }
 
-/** Makes node 1 leader of term 1 (or the next one) with the votes of all others. */
+/** Makes node 1 the leader of the next term (term 1 for a new node), with the votes of all the other nodes. */
 export function elect(node: { raft: Raft; storage: MemoryStorage }, voters = 3): void {
   node.raft.campaign();
   while (node.raft.status().role !== 'StateLeader') {

@@ -1,9 +1,9 @@
 /**
- * What Raft promises, checked against all that the nodes of a cluster in a box have done since it began:
- *  - one leader per term, and one vote per node and term, across restarts;
- *  - an entry that some node applied at an index is the one that every node applies there (state machine safety);
- *  - a new leader has every entry that was committed before (leader completeness);
- *  - a read index is not below what any node had committed when the read was asked for (linearizability).
+ * Raft's safety properties, checked against the whole history of a simulated cluster:
+ * - Each term has at most one leader, and each node votes at most once per term, even across restarts.
+ * - All nodes apply the same entry at each index (state machine safety).
+ * - A new leader has every previously committed entry (leader completeness).
+ * - A read index is at least what any node had committed when the read was requested (linearizability).
  */
 import { assert, type LogIndex } from '@fleetmq/shared';
 import type { Entry, Message, NodeId } from '../messages.ts';
@@ -11,13 +11,13 @@ import type { RaftStatus } from '../status.ts';
 import { firstIndex, numberBytes, numberOf } from './host.ts';
 
 export class Promises {
-  /** Highest index that any node knew to be committed. */
+  /** The highest index that any node has applied, which is therefore known to be committed. */
   #committed: number = firstIndex;
   readonly #leaders = new Map<number, NodeId>();
   readonly #votes = new Map<string, NodeId>();
-  /** What was applied at each index, and the state behind it. */
+  /** The entry applied at each index, and the state after it. */
   readonly #history = new Map<number, { readonly entry: string; readonly state: number }>();
-  /** Reads that wait for their answer: by mark, the index that it must reach. */
+  /** The minimum index that each pending read must return, keyed by the read's identifier. */
   readonly #pendingReads = new Map<number, number>();
   #reads = 0;
 
@@ -29,7 +29,7 @@ export class Promises {
     return this.#leaders.size;
   }
 
-  /** Reads that were answered. */
+  /** The number of completed reads. */
   get reads(): number {
     return this.#reads;
   }
@@ -54,12 +54,12 @@ export class Promises {
     assert(status.lastIndex > this.#committed, `leader ${id} of term ${status.term} lacks committed entries`);
   }
 
-  /** A snapshot is there. */
+  /** Called when a node installs a snapshot. */
   onInstalled(index: LogIndex, state: number): void {
     assert(this.#history.get(index)?.state === state, `snapshot ${index} has a wrong state`);
   }
 
-  /** `state` is the one behind the entry. */
+  /** `state` is the state after applying the entry. */
   onApplied(id: NodeId, entry: Entry, state: number): void {
     const known = this.#history.get(entry.index);
     const text = `${entry.term} ${entry.type} ${entry.data.join()}`;
@@ -72,7 +72,7 @@ export class Promises {
     this.#committed = Math.max(this.#committed, entry.index);
   }
 
-  /** `ask` gets the context of the read and says whether it was taken. */
+  /** `ask` receives the read's context and returns whether the read was accepted. */
   onRead(ask: (context: Uint8Array) => boolean): void {
     const mark = this.#pendingReads.size + this.#reads + 1_000_000;
     if (ask(numberBytes(mark))) this.#pendingReads.set(mark, this.#committed);
@@ -81,7 +81,7 @@ export class Promises {
   onAnswer(index: LogIndex, context: Uint8Array): void {
     const mark = numberOf(context);
     const least = this.#pendingReads.get(mark);
-    // Forwarded requests may be doubled by the network and answered twice; the first answer is checked.
+    // The network may duplicate a forwarded request, which then gets two responses. Only the first is checked.
     if (least === undefined) return;
     assert(index >= least, `a read got index ${index}, but ${least} was committed when it was asked`);
     this.#pendingReads.delete(mark);

@@ -1,4 +1,4 @@
-/** The parts of the core that planted bugs patch from the outside. For `@fleetmq/simulator` alone. */
+/** The parts of the core that mutants patch. Only `@fleetmq/simulator` may use these exports. */
 export { RaftLog } from '../log.ts';
 export { ReadQueue } from '../read-queue.ts';
 export { Tracker } from '../tracker.ts';

@@ -1,8 +1,9 @@
 /**
- * `node packages/raft/src/testing/transcripts-main.ts FOLDER` runs all transcripts (*.txt) below FOLDER, at any depth, and prints
- * for each folder and level how many passed and failed, and for each failed file the first block that differs.
- * With UPDATE=1 files are rewritten with the actual output; review the change as you would review code.
- * Exit code: 1 when a file failed on level 1 (log lines aside), 2 for wrong usage, else 0.
+ * `node packages/raft/src/testing/transcripts-main.ts FOLDER` runs all transcripts (*.txt) under FOLDER, recursively.
+ * It prints how many passed and failed for each directory and level, and the first differing block of each failed file.
+ * With UPDATE=1, it rewrites the files with the actual output. Review those changes as you would review code.
+ *
+ * The exit code is 1 if a file failed at level 1 (which ignores log lines), 2 for a usage error, and 0 otherwise.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';

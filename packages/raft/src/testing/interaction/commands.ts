@@ -1,7 +1,7 @@
 /**
- * The commands of interaction transcripts: arguments in, calls on the environment, output. An error is printed as its
- * text; no output at all prints `ok`. The vocabulary is that of etcd's rafttest, plus `read-index ID CONTEXT` and
- * `report-snapshot ID PEER finished|failed`.
+ * The commands of interaction transcripts. Each parses its arguments, calls the environment and prints the output. An
+ * error is printed as its message, and empty output as `ok`. The commands are those of etcd's rafttest, plus
+ * `read-index ID CONTEXT` and `report-snapshot ID PEER finished|failed`.
  */
 import { DomainError, isDomainError, type LogIndex, type Term } from '@fleetmq/shared';
 import type { Command, CommandArgument } from '@fleetmq/shared/transcript';
@@ -29,7 +29,7 @@ import type { Environment, NodeTemplate, Recipient } from './environment.ts';
 import { type LogLevel, logLevels } from './output.ts';
 
 type Mutable<Type> = { -readonly [Key in keyof Type]: Type[Key] };
-/** May return the DomainError with which the node refused. */
+/** A handler may return the DomainError with which the node rejected the call. */
 type Handler = (environment: Environment, command: Command) => unknown;
 
 const handlers: Readonly<Record<string, Handler>> = {
@@ -206,7 +206,7 @@ const changeTypes: Readonly<Record<string, ConfChangeType>> = {
   u: 'ConfChangeUpdateNode',
 };
 
-/** `v1 l2 r3 u4`. Throws INVALID_REQUEST. */
+/** Parses changes such as `v1 l2 r3 u4`. Throws INVALID_REQUEST. */
 export function parseChanges(text: string): ConfChangeSingle[] {
   const tokens = text.trim() === '' ? [] : text.trim().split(/\s+/);
   return tokens.map((token) => {
@@ -287,7 +287,7 @@ function forEachNode(
   }
 }
 
-/** Bare numbers among the arguments. */
+/** Returns the arguments that are bare numbers. */
 function nodeIds(args: readonly CommandArgument[]): NodeId[] {
   return args.filter(({ values }) => values.length === 0).map(({ key }) => integer(key));
 }

@@ -1,7 +1,8 @@
 /**
- * Transcripts of configuration changes without nodes: `simple`, `enter-joint autoleave=`, `leave-joint`, each with a body
- * of changes. One configuration per file, from the empty one on. The last log index starts at 0 and rises with every
- * command, failed ones too, so that the probe index of a new member tells when it was added.
+ * Runs transcripts of configuration changes without any nodes. The commands are `simple`, `enter-joint autoleave=` and
+ * `leave-joint`, with the changes in the body. Each file evolves one configuration, starting from the empty one. The
+ * last log index starts at 0 and increases with every command, even a failed one, so a new member's probe index shows
+ * when it was added.
  */
 import { DomainError, isDomainError, type LogIndex } from '@fleetmq/shared';
 import type { Command } from '@fleetmq/shared/transcript';
@@ -17,7 +18,7 @@ import { noIndex, shift } from '../../messages.ts';
 import { emptyConfig } from '../../tracker.ts';
 import { parseChanges } from './commands.ts';
 
-/** Runs the commands of one file, one call each. */
+/** Returns a function that runs one file's commands, one per call. */
 export function createConfChangerRunner(): (command: Command) => string {
   let current: ChangerResult = { config: emptyConfig, progress: new Map() };
   let lastIndex: LogIndex = noIndex;

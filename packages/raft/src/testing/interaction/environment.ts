@@ -1,10 +1,10 @@
 /**
- * A set of nodes with their storage and state machine, and the messages between them, all in one thread of control: what
- * the interaction transcripts drive. Nodes do nothing unless a command says so.
+ * The environment that interaction transcripts drive: a set of nodes with their storage and state machines, and the
+ * messages between them, all on one thread. Nodes act only when a command tells them to.
  *
- * Each node's host is minimal and correct: it writes, applies, queues messages and advances, in the order of ready.ts.
- * The state machine appends each payload to its data; the state after each applied entry is kept, and the newest is what
- * the node sends as a snapshot. Ids count from 1.
+ * Each node's host is minimal and correct. It writes, applies, queues messages and advances in the order that ready.ts
+ * requires. The state machine appends each payload to its data. The state after each applied entry is kept, and the
+ * node sends the newest as its snapshot. Node IDs start at 1.
  */
 import { assert, DomainError, type LogIndex, type Term } from '@fleetmq/shared';
 import type { RaftOptions } from '../../config.ts';
@@ -50,7 +50,7 @@ export interface Recipient {
   readonly isDropped: boolean;
 }
 
-/** Transcripts know no chance: who needs another timeout sets it. */
+/** Transcripts are deterministic. One that needs a different timeout sets it explicitly. */
 const shortestTimeout = (): number => 0;
 
 const limits = {
@@ -88,7 +88,7 @@ export class Environment {
     return node;
   }
 
-  /** With `bootstrap` all new nodes start from this snapshot, whose index must be above 1. */
+  /** If `bootstrap` is given, all the new nodes start from that snapshot, whose index must be above 1. */
   addNodes(count: number, template: NodeTemplate, bootstrap: Snapshot | undefined, empty: Snapshot): void {
     if (bootstrap !== undefined && bootstrap.index <= 1) {
       throw new DomainError('INVALID_REQUEST', 'index must be specified as > 1 due to bootstrap');
@@ -133,7 +133,7 @@ export class Environment {
     if (!node.isAsync) node.raft.advance();
   }
 
-  /** Works off one message of the append queue. */
+  /** Processes one message from the append queue. */
   processAppend(id: NodeId): void {
     const node = this.node(id);
     const message = node.appendWork.shift();
@@ -147,7 +147,7 @@ export class Environment {
     this.#respond(message);
   }
 
-  /** Works off one message of the apply queue. */
+  /** Processes one message from the apply queue. */
   processApply(id: NodeId): void {
     const node = this.node(id);
     const message = node.applyWork.shift();
@@ -160,7 +160,7 @@ export class Environment {
     this.#respond(message);
   }
 
-  /** Delivers or drops what is under way to these nodes, of one type or of all. Returns how many messages it were. */
+  /** Delivers or drops the in-flight messages to these nodes, optionally of one type only. Returns their number. */
   deliver(recipients: readonly Recipient[], type?: MessageType): number {
     let count = 0;
     for (const { id, isDropped } of recipients) {
@@ -174,7 +174,7 @@ export class Environment {
     return count;
   }
 
-  /** Everything that these nodes have to do, round by round, until nothing moves any more. */
+  /** Runs these nodes in rounds until none of them has work left. */
   stabilize(ids: readonly NodeId[]): void {
     const nodes = ids.map((id) => this.node(id));
     for (let isDone = false; !isDone; ) {

@@ -1,6 +1,6 @@
 /**
- * Where a transcript's output comes together: what commands print, and the log lines of all nodes, in the order in which
- * they happen. Below the chosen level log lines are left out; at level `none` everything is, but for errors of commands.
+ * Collects a transcript's output: what commands print and what the nodes log, in the order that it happens. Log lines
+ * below the chosen level are omitted. Level `none` omits everything except command errors.
  */
 import type { RaftLogger } from '../../logger.ts';
 
@@ -26,14 +26,14 @@ export class Output {
     if (!this.isQuiet) this.#text += text;
   }
 
-  /** What was written since the last call. */
+  /** Returns what has been written since the last call. */
   take(): string {
     const text = this.#text;
     this.#text = '';
     return text;
   }
 
-  /** Everything that `work` writes is indented by two blanks, and ends with a line end. */
+  /** Indents everything that `work` writes by two spaces, and ends it with a newline. */
   indented<Result>(work: () => Result): Result {
     const before = this.take();
     try {

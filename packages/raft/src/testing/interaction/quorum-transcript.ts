@@ -1,9 +1,10 @@
 /**
- * Transcripts of quorums: `committed` and `vote` with cfg= and cfgj= (members of the two halves; `zero` for an empty second
- * one), idx= or votes= in the order of the members, `_` for those who have not reported. Each command stands alone.
+ * Runs quorum transcripts, whose commands `committed` and `vote` are independent of each other. `cfg=` and `cfgj=` list
+ * the members of the two halves, with `zero` for an empty second half. `idx=` or `votes=` lists the members' values in
+ * the same order, with `_` for a member that has not reported.
  *
- * Besides the result they print what would betray a wrong one: a slow count that disagrees, halves that cannot be
- * exchanged, a majority that differs when it is joined with nothing or with itself, lowered indexes that still count.
+ * Besides the result, a command prints any cross-check that fails: a brute-force computation, swapping the halves,
+ * joining a majority with the empty set or with itself, and lowering indexes that should not affect the result.
  */
 import { DomainError } from '@fleetmq/shared';
 import type { Command } from '@fleetmq/shared/transcript';
@@ -41,7 +42,7 @@ export function runQuorumCommand({ name, args }: Command): string {
   throw new DomainError('INVALID_REQUEST', `unknown command: ${name}`);
 }
 
-/** Who reported what, in the order of first mention; 0 stands for "not reported". */
+/** Maps each member to its reported value, in order of first mention. A value of 0 means that it has not reported. */
 function reports(ids: readonly NodeId[], values: readonly number[]): Map<NodeId, number> {
   const order = [...new Set(ids)];
   return new Map(
@@ -67,7 +68,7 @@ function commitMajority(config: MajorityConfig, acked: Acked): string {
   for (const id of config) {
     const own = acked.get(id) ?? 0;
     if (own === 0 || own >= index) continue;
-    // What is already below the result may fall further without changing it.
+    // Lowering an index that is already below the result must not change the result.
     for (const lower of [own - 1, 0]) {
       const lowered = new Map(acked).set(id, lower);
       compare(
@@ -95,7 +96,7 @@ function vote(config: JointConfig, isJoint: boolean, numbers: Acked): string {
   return `${swapped === result ? '' : `${swapped} <-- via symmetry\n`}${result}\n`;
 }
 
-/** The definition, word by word: the largest reported index that at least a majority has reached. */
+/** Follows the definition literally: the largest reported index that a majority has reached. */
 function slowCommitted(config: MajorityConfig, acked: Acked): number {
   if (config.size === 0) return Number.POSITIVE_INFINITY;
   const hasMajority = (index: number): boolean =>
@@ -103,7 +104,7 @@ function slowCommitted(config: MajorityConfig, acked: Acked): number {
   return Math.max(0, ...[...acked.values()].filter(hasMajority));
 }
 
-/** One line per voter, with a bar as long as the number of voters that are behind it. */
+/** Formats one line per voter, with a bar whose length is the number of voters with a lower index. */
 function describeCommit(config: MajorityConfig, acked: Acked): string {
   const size = config.size;
   if (size === 0) return '<empty majority quorum>';

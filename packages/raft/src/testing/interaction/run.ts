@@ -1,8 +1,7 @@
 /**
- * Runs a transcript file and compares what comes out with what the file expects, on two levels. Level 2 is every byte.
- * Level 1 leaves out the log lines of levels INFO and DEBUG on both sides, and takes an output that is empty then as `ok`;
- * files without log lines are compared on level 2 alone.
- * The kind of a file is that of its commands, told from its first one.
+ * Runs a transcript file and compares the actual output with the expected output at two levels. Level 2 compares every
+ * byte. Level 1 omits INFO and DEBUG log lines on both sides, and treats output that is then empty as `ok`. For files
+ * without log lines, level 1 adds nothing to level 2. A file's first command determines which kind of transcript it is.
  */
 import { type Block, type Command, formatTranscript, parseTranscript } from '@fleetmq/shared/transcript';
 import { runCommand } from './commands.ts';
@@ -17,14 +16,14 @@ export interface Difference {
 }
 
 export interface TranscriptResult {
-  /** The first block that differs on each level; undefined when all are equal. */
+  /** The first block that differs at each level, or undefined if all blocks match. */
   readonly level1: Difference | undefined;
   readonly level2: Difference | undefined;
-  /** The file as it would be with the actual output. */
+  /** The file's text with the actual output in place of the expected output. */
   readonly updated: string;
 }
 
-/** Throws INVALID_REQUEST for a malformed file. A failed assertion of the core shows in the output of its block. */
+/** Throws INVALID_REQUEST for a malformed file. A failed assertion in the core appears in its block's output. */
 export function runTranscript(text: string): TranscriptResult {
   const transcript = parseTranscript(text);
   const run = runnerFor(transcript.blocks[0]?.command.name ?? '');
@@ -66,7 +65,7 @@ function withoutLogs(output: string): string {
   return kept === '' ? 'ok\n' : kept;
 }
 
-/** The block as a unified diff: expected lines with `-`, actual ones with `+`. */
+/** Formats the block as a unified diff, marking expected lines with `-` and actual lines with `+`. */
 export function describeDifference({ block, actual }: Difference): string {
   const args = block.command.args.map(({ key, values }) => {
     if (values.length === 0) return ` ${key}`;
@@ -82,7 +81,7 @@ function linesOf(text: string): string[] {
   return lines;
 }
 
-/** By longest common subsequence. Outputs are some hundred lines at most, so the square of that is no matter. */
+/** Diffs by longest common subsequence. Outputs have at most a few hundred lines, so quadratic cost is acceptable. */
 function diffLines(expected: readonly string[], actual: readonly string[]): string[] {
   const width = actual.length + 1;
   const common = new Uint32Array((expected.length + 1) * width);
