@@ -6,7 +6,7 @@
 import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata';
 import type { BrokerMetadata, ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { AdminService, type ControllerStatus, type DescribeTopicResponse } from '@fleetmq/gen/controller/admin';
-import { DomainError, isDomainError, type Offset, randomId } from '@fleetmq/shared';
+import { isDomainError, type Offset, randomId } from '@fleetmq/shared';
 import { Acls } from './admin/acls.ts';
 import {
   checkChanges,
@@ -64,9 +64,6 @@ const createTopicRules = {
   validateOnly: is.boolean,
   ifNotExists: is.boolean,
 };
-
-/** A program that creates or updates a topic may pass the same `CreateTopicOptions` to each call. */
-const afterCreateTopic = { shared: ['partitions', 'replicationFactor', 'config', 'ifNotExists'] };
 
 /**
  * Manages a cluster; use it as `client.admin`. Every call throws INVALID_REQUEST for an invalid or unknown argument, and
@@ -194,7 +191,7 @@ export class Admin {
     given: CallBounds & { readonly validateOnly?: boolean } = {},
   ): Promise<readonly ConfigEntry[]> {
     checkArgument('name', name, is.string);
-    const options = checkCall('alterTopicConfig()', given, { validateOnly: is.boolean }, afterCreateTopic);
+    const options = checkCall('alterTopicConfig()', given, { validateOnly: is.boolean });
     const request = {
       clientId: this.#clientId,
       name,
@@ -221,7 +218,7 @@ export class Admin {
   ): Promise<TopicMetadata> {
     checkArgument('name', name, is.string);
     checkArgument('total', total, idRule);
-    const options = checkCall('addPartitions()', given, { validateOnly: is.boolean }, afterCreateTopic);
+    const options = checkCall('addPartitions()', given, { validateOnly: is.boolean });
     const request = { clientId: this.#clientId, name, totalCount: total, validateOnly: options.validateOnly ?? false };
     const describe = this.#describeTopic(name);
     const added = await this.#calls.change(
@@ -340,10 +337,7 @@ export class Admin {
       bytesPerSecondMax: throttleRule,
     });
     const { moveReplicas = false, cancel = false } = options;
-    const bytesPerSecondMax = BigInt(options.bytesPerSecondMax ?? 0);
-    if (bytesPerSecondMax > 0n && !moveReplicas) {
-      throw new DomainError('INVALID_REQUEST', 'bytesPerSecondMax has no effect without moveReplicas');
-    }
+    const bytesPerSecondMax = BigInt(moveReplicas ? (options.bytesPerSecondMax ?? 0) : 0);
     const request = { clientId: this.#clientId, brokerId: id, moveReplicas, cancel, bytesPerSecondMax };
     const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.drainBroker, request, call), `drain broker ${id}`),
@@ -383,7 +377,7 @@ export class Admin {
 
   /** Returns all topics, ordered by name. */
   async listTopics(given: ListTopicsOptions = {}): Promise<readonly TopicSummary[]> {
-    const options = checkCall('listTopics()', given, { prefix: is.string, includeInternal: is.boolean });
+    const options = checkCall('listTopics()', given, { prefix: is.string, includeInternal: is.boolean }, readSettings);
     const { prefix = '', includeInternal = false } = options;
     const pages = await allPages((pageToken) => {
       const request = { clientId: this.#clientId, prefix, includeInternal, pageSize, pageToken };

@@ -15,45 +15,19 @@ const boundsRules: Rules<CallBounds> = {
   signal: is.signal,
 };
 
-/** The keys of the exported types that extend `CallBounds`: a program may reuse such an object for its timeout. */
-const extensionKeys = [
-  'url',
-  'brokers',
-  'ping',
-  'clientId',
-  'clock',
-  'auth',
-  'allowPlaintextAuth',
-  'tls',
-  'protocol',
-  'fetch',
-  'partitions',
-  'replicationFactor',
-  'config',
-  'assignments',
-  'ifNotExists',
-  'prefix',
-  'includeInternal',
-  'openOnly',
-  'expectedVersion',
-  'levels',
-  'id',
-  'diskId',
-  'learnerOnly',
-  'moveReplicas',
-  'cancel',
-  'bytesPerSecondMax',
-  'sizes',
-];
+const dryRunNames = ['validateOnly', 'dryRun'];
 
-/** What a call that only reads accepts besides its own options. */
-export const readSettings: CheckSettings = { shared: [...extensionKeys, 'validateOnly', 'dryRun'] };
+/** A call that only reads can ignore a request for a dry run. */
+export const readSettings: CheckSettings = { shared: dryRunNames };
 
 export function checkArgument(name: string, value: unknown, rule: Rule): void {
   checkValue(name, value, rule, 'INVALID_REQUEST');
 }
 
-/** Checks options that extend `CallBounds`. A timeout too long for a timer, such as Infinity, becomes the longest one. */
+/**
+ * Checks options that extend `CallBounds`. A timeout too long for a timer, such as Infinity, becomes the longest one. A dry
+ * run that the call does not offer is refused, because ignoring it would make the change.
+ */
 export function checkCall<Options extends CallBounds>(
   call: string,
   options: Options,
@@ -61,15 +35,16 @@ export function checkCall<Options extends CallBounds>(
   settings: CheckSettings = {},
 ): Options {
   const allRules = { ...rules, ...boundsRules } as Rules<Options>;
-  const checked = checkOptions(call, options, allRules, { ...settings, code: 'INVALID_REQUEST' });
+  const offered = dryRunNames.find((name) => name in rules);
+  const advice = offered === undefined ? 'it has no dry run' : `use ${offered}`;
+  const hints = { dryRun: advice, validateOnly: advice, ...settings.hints };
+  const checked = checkOptions(call, options, allRules, { ...settings, hints, code: 'INVALID_REQUEST' });
   return (checked.timeoutMs ?? 0) > timerMsMax ? { ...checked, timeoutMs: timerMsMax } : checked;
 }
 
-/** For a call that changes something and has no dry run: asking for one is refused, since the change would be made. */
+/** For a call that changes something. */
 export function checkBounds(call: string, bounds: CallBounds): CallBounds {
-  const isDryRun = (key: string): boolean => Boolean((bounds as Record<string, unknown> | null)?.[key]);
-  const shared = [...extensionKeys, ...['validateOnly', 'dryRun'].filter((key) => !isDryRun(key))];
-  return checkCall(call, bounds, {}, { shared });
+  return checkCall(call, bounds, {});
 }
 
 /** For a call that only reads. */
@@ -80,5 +55,5 @@ export function checkReadBounds(call: string, bounds: CallBounds): CallBounds {
 /** As an event listener, a `close` is given a signal's name or an exit code, which is not meant for it. */
 export function checkCloseBounds(bounds: CallBounds): CallBounds {
   const isFromEvent = bounds === null || (typeof bounds === 'string' && /^SIG/.test(bounds)) || bounds === (0 as never);
-  return isFromEvent ? {} : checkBounds('close()', bounds);
+  return isFromEvent ? {} : checkReadBounds('close()', bounds);
 }

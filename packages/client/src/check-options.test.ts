@@ -2,22 +2,37 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
 import { checkOptions, is } from './check-options.ts';
+import { resemblanceOf } from './mistaken-keys.ts';
 
 const rules = { lingerMs: is.number(0, 100), name: is.string, verify: is.boolean, ids: is.listOf(is.integer(1, 9)) };
 const check = (options, settings) => checkOptions('open()', options, rules, settings);
 
-test('returns the options that are present, without those meant for another call', () => {
+test('returns the known options that are present', () => {
   const options = { lingerMs: 0, name: null, verify: undefined, unknown: undefined, other: 1 };
-  assert.deepEqual(check(options, { shared: ['other'] }), { lingerMs: 0 });
+  assert.deepEqual(check(options), { lingerMs: 0 });
 });
 
-test('names an unknown key, and what was probably meant', () => {
-  for (const key of ['linger', 'lingerMS', 'linger.ms', 'lingreMs']) {
+test('names a mistaken key, and what was probably meant', () => {
+  for (const key of ['linger', 'lingerMS', 'linger.ms', 'lingreMs', 'lingrMs', 'linggerMs', 'lingarMs']) {
     const message = `open() does not accept "${key}": did you mean lingerMs?`;
     assert.throws(() => check({ [key]: 1 }), { code: 'INVALID_CONFIG', message });
   }
-  assert.throws(() => check(runInNewContext('({ ssl: true })')), /"ssl": it accepts lingerMs, name, verify, ids$/);
-  assert.throws(() => check({ ssl: true }, { hints: { ssl: 'use https' } }), /"ssl": use https$/);
+  assert.throws(() => check(runInNewContext('({ ssl: true })'), { hints: { ssl: 'use https' } }), /"ssl": use https$/);
+});
+
+test('a similar key is no mistake if the option is given too, or if its value does not fit the option', () => {
+  assert.deepEqual(check({ linger: 1, lingerMs: 2 }), { lingerMs: 2 });
+  assert.deepEqual(check({ linger: 'forever' }), {});
+  assert.deepEqual(check({ ssl: false }, { hints: { ssl: 'use https' } }), {});
+});
+
+test('ordinary keys are not mistaken for options', () => {
+  const options = `topic key value headers partition timestamp context url brokers tls auth ping clock clientId tracing
+    group from until commit rackId instanceId signal acks force config levels id set remove retry`.split(/\s+/);
+  const ordinary = `uid ids type name data host port path uri urls url2 ttl time date keys _key values content contact
+    comment commits readers leaders topicId partitions partitionKey timestamps tracking trackId clientIp client clients
+    groups author authors lock block pin ring single signed source forced label unit region logger CLIENT_ID URL`;
+  for (const key of ordinary.split(/\s+/)) assert.equal(resemblanceOf(key, options), undefined, key);
 });
 
 test('names a wrong value and shows its type', () => {
@@ -45,5 +60,5 @@ test('an instance of a class may have getters and other members, but no misspell
     }
   }
   assert.deepEqual(check(new Settings()), { lingerMs: 7 });
-  assert.throws(() => check(Object.assign(new Settings(), { linger_ms: 1 })), /did you mean lingerMs/);
+  assert.throws(() => check(Object.assign(new Settings(), { verfy: true })), /did you mean verify/);
 });

@@ -1,11 +1,12 @@
 /**
- * Validates what callers pass to the client, who may be writing plain JavaScript. Every option is either used or refused
- * with its name. An option that is `undefined` or `null` counts as absent.
+ * Validates what callers pass to the client, who may be writing plain JavaScript. An invalid option is refused with its
+ * name, and one that is `undefined` or `null` counts as absent.
  *
- * TypeScript lets a caller pass an object that extends the declared type. A call therefore lists, in `shared`, the keys of
- * the client's own types that extend its options. An instance of a class may have any other members, except misspellings.
+ * An object may also hold the application's own keys, or options for another call. Those are ignored, unless a key is
+ * evidently a mistake for an option that is absent (`mistaken-keys.ts`).
  */
 import { DomainError, type ErrorName } from '@fleetmq/shared';
+import { resemblanceOf } from './mistaken-keys.ts';
 
 export interface Rule {
   /** Completes the message "x is 3, expected ...". */
@@ -21,9 +22,9 @@ export type Rules<Options> = { readonly [Name in keyof Options]-?: Rule };
 export interface CheckSettings {
   /** Default `INVALID_CONFIG`. */
   readonly code?: ErrorName;
-  /** Keys that are accepted and dropped, because they are meant for another call that gets the same object. */
+  /** Keys that are ignored although they resemble an option. */
   readonly shared?: readonly string[];
-  /** What to do instead, for unknown keys that callers are likely to try. */
+  /** Keys that are refused unless they are false, because ignoring them gives a wrong result, with what to do instead. */
   readonly hints?: Readonly<Record<string, string>>;
 }
 
@@ -71,7 +72,7 @@ export function checkValue(name: string, value: unknown, rule: Rule, code: Error
 }
 
 /**
- * Returns a copy of `options` that holds only the known options that are present. Throws for an unknown key, and for a
+ * Returns a copy of `options` that holds only the known options that are present. Throws for a mistaken key, and for a
  * value that breaks its rule. `call` names the caller's call in messages, as in `producer()`.
  */
 export function checkOptions<Options extends object>(
@@ -80,7 +81,7 @@ export function checkOptions<Options extends object>(
   rules: NoInfer<Rules<Options>>,
   settings: CheckSettings = {},
 ): Options {
-  checkKeys(call, options, Object.keys(rules), settings);
+  checkKeys(call, options, rules, settings);
   const checked: Record<string, unknown> = {};
   for (const [name, rule] of Object.entries<Rule>(rules)) {
     const value = (options as Record<string, unknown>)[name];
@@ -91,18 +92,30 @@ export function checkOptions<Options extends object>(
   return checked as Options;
 }
 
-function checkKeys(call: string, options: unknown, known: readonly string[], settings: CheckSettings): void {
+function checkKeys(
+  call: string,
+  options: unknown,
+  rules: Readonly<Record<string, Rule>>,
+  settings: CheckSettings,
+): void {
   const { code = 'INVALID_CONFIG', shared = [], hints = {} } = settings;
   if (typeof options !== 'object' || options === null || Symbol.iterator in options || 'then' in options) {
     throw new DomainError(code, `${call} was given ${show(options)}, expected an object`);
   }
-  for (const [key, value] of Object.entries(options)) {
-    if (value === undefined || value === null || known.includes(key) || shared.includes(key)) continue;
-    if (!isPlainObject(options) && !known.map(simplify).includes(simplify(key))) continue;
-    const similar = known.find((name) => isSimilar(key, name));
-    const guess = similar === undefined ? `it accepts ${known.join(', ')}` : `did you mean ${similar}?`;
-    const advice = Object.hasOwn(hints, key) ? hints[key] : guess;
-    throw new DomainError(code, `${call} does not accept ${show(key)}: ${advice}`);
+  const isAbsent = (name: string): boolean => ((options as Record<string, unknown>)[name] ?? undefined) === undefined;
+  const refusal = (key: string, advice: string | undefined): DomainError =>
+    new DomainError(code, `${call} does not accept ${show(key)}: ${advice}`);
+  for (const key of Object.keys(options)) {
+    if (Object.hasOwn(rules, key) || shared.includes(key)) continue;
+    const similar = resemblanceOf(key, Object.keys(rules));
+    const isHinted = Object.hasOwn(hints, key);
+    // The application's own properties are not even read, because they may be getters.
+    if ((similar === undefined && !isHinted) || isAbsent(key)) continue;
+    const value = (options as Record<string, unknown>)[key];
+    if (isHinted && value !== false) throw refusal(key, hints[key]);
+    if (similar === undefined || !isAbsent(similar.option)) continue;
+    if (similar.isCertain || rules[similar.option]?.accepts(value))
+      throw refusal(key, `did you mean ${similar.option}?`);
   }
 }
 
@@ -110,22 +123,6 @@ function checkKeys(call: string, options: unknown, known: readonly string[], set
 export function isPlainObject(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);
   return prototype === null || Object.getPrototypeOf(prototype) === null;
-}
-
-function simplify(name: string): string {
-  return name.toLowerCase().replace(/[^a-z]|s$/g, '');
-}
-
-/** Whether two names differ only in a few letters at one place, as `linger` or `lingreMs` and `lingerMs` do. */
-function isSimilar(key: string, name: string): boolean {
-  const [a, b] = [simplify(key), simplify(name)];
-  const shorter = Math.min(a.length, b.length);
-  let start = 0;
-  while (start < shorter && a[start] === b[start]) start++;
-  let end = 0;
-  while (start + end < shorter && a.at(-1 - end) === b.at(-1 - end)) end++;
-  const different = Math.max(a.length, b.length) - start - end;
-  return different <= 3 && different < start + end;
 }
 
 /** A caller's value as it appears in a message: short, on one line, and with its type evident. */

@@ -96,18 +96,6 @@ const clientRules: Rules<ClientOptions> = {
   clock: is.objectWith('a clock with wallMs() and monotonicMs()', 'wallMs', 'monotonicMs'),
 };
 
-const connectHints = {
-  ssl: 'use an https:// address for TLS',
-  tls: 'the web client leaves certificates to the browser, so just use an https:// address',
-  sasl: 'use auth: { username, password }',
-  username: 'use auth: { username, password }',
-  password: 'use auth: { username, password }',
-  token: 'use auth: { token }',
-  brokers: 'a browser reaches the cluster through a gateway, so give url',
-  fetch: 'only the web client uses fetch',
-  protocol: 'only the web client has a choice of protocols',
-};
-
 interface Child {
   close(bounds?: CallBounds): Promise<void>;
 }
@@ -136,8 +124,7 @@ export class Client implements AsyncDisposable {
   #closed: Promise<void> | undefined;
 
   constructor(options: ClientOptions, deps: ClientDeps) {
-    const shared = ['url', 'brokers', 'ping', 'protocol', 'fetch', 'tls'];
-    const checked = checkOptions('Client', options, clientRules, { shared });
+    const checked = checkOptions('Client', options, clientRules);
     const { clientId = 'fleetmq', timeoutMs = 30_000, clock = ambientPorts.clock } = checked;
     this.#clientId = clientId;
     this.#timeoutMs = timeoutMs;
@@ -234,7 +221,7 @@ export class Client implements AsyncDisposable {
   /**
    * Creates a producer, which can write to any topic.
    *
-   * @throws INVALID_CONFIG, INVALID_ACKS or UNSUPPORTED_CODEC for an invalid or unknown option.
+   * @throws INVALID_CONFIG, INVALID_ACKS or UNSUPPORTED_CODEC for an invalid or misspelled option.
    * @example
    * const producer = client.producer({ value: codec.json<Order>(), compression: 'lz4' });
    * await producer.send('orders', { item: 'coffee' }, { key: 'alice' });
@@ -246,7 +233,7 @@ export class Client implements AsyncDisposable {
   /**
    * Creates a producer that writes records in atomic transactions.
    *
-   * @throws INVALID_CONFIG or UNSUPPORTED_CODEC for an invalid or unknown option.
+   * @throws INVALID_CONFIG or UNSUPPORTED_CODEC for an invalid or misspelled option.
    */
   transactionalProducer<Key = Plain, Value = Plain>(
     options: TransactionalOptions<Key, Value>,
@@ -258,7 +245,7 @@ export class Client implements AsyncDisposable {
    * Creates a member of a consumer group, which shares partitions with the other members and commits its offsets.
    * Kafka: `subscribe`.
    *
-   * @throws INVALID_REQUEST or INVALID_CONFIG for an invalid or unknown option.
+   * @throws INVALID_REQUEST or INVALID_CONFIG for an invalid or misspelled option.
    * @example
    * const consumer = client.consumer({ topic: 'orders', group: 'billing', from: 'earliest', value: codec.string });
    * for await (const record of consumer) console.log(record.value);
@@ -268,9 +255,14 @@ export class Client implements AsyncDisposable {
    * Creates a consumer without a group, which reads the given topics or partitions and commits nothing. Kafka:
    * `assign`.
    *
-   * @throws INVALID_REQUEST or INVALID_CONFIG for an invalid or unknown option.
+   * @throws INVALID_REQUEST or INVALID_CONFIG for an invalid or misspelled option.
    */
   consumer<Key = Uint8Array, Value = Uint8Array>(options: ConsumerOptions<Key, Value>): Consumer<Key, Value>;
+  /** Creates a consumer from options that are known only at run time. */
+  // The compiler reports a mistake against the last overload, which therefore has to know the options of both kinds.
+  consumer<Key = Uint8Array, Value = Uint8Array>(
+    options: ConsumerOptions<Key, Value> | GroupConsumerOptions<Key, Value>,
+  ): Consumer<Key, Value>;
   consumer<Key, Value>(options: ConsumerOptions<Key, Value> | GroupConsumerOptions<Key, Value>): Consumer<Key, Value> {
     if (typeof options !== 'object' || options === null) {
       throw new DomainError(
@@ -278,7 +270,10 @@ export class Client implements AsyncDisposable {
         `consumer() was given ${show(options)}, expected an object with a topic`,
       );
     }
-    const requestTimeoutMs = options.requestTimeoutMs ?? this.#timeoutMs;
+    // Checked here, because the default would hide a misspelling of it.
+    const { requestTimeoutMs = this.#timeoutMs } = checkOptions<{ requestTimeoutMs?: number }>('consumer()', options, {
+      requestTimeoutMs: is.number(1),
+    });
     return this.#own<Consumer<Key, Value>>('consumer', (deps) =>
       isOfGroup(options)
         ? new GroupConsumer({ ...options, requestTimeoutMs }, deps)
@@ -290,7 +285,7 @@ export class Client implements AsyncDisposable {
    * Creates a query that returns rows: a projection of each matching record, or aggregates. A gateway runs it, so only the
    * results cross the network. `Values` describes the columns, and is not checked.
    *
-   * @throws INVALID_REQUEST for an invalid or unknown option. Mistakes in expressions are thrown by the loop.
+   * @throws INVALID_REQUEST for an invalid or misspelled option. Mistakes in expressions are thrown by the loop.
    * @example
    * const query = client.query({ topic: 'flights', groupBy: ['value.origin as origin'], select: ['avg(value.delay) as delay'] });
    * for await (const { values } of query) console.log(values.origin, values.delay);
@@ -299,7 +294,7 @@ export class Client implements AsyncDisposable {
   /**
    * Creates a query that returns the records that match a filter. A gateway runs it, so only the matches cross the network.
    *
-   * @throws INVALID_REQUEST for an invalid or unknown option. Mistakes in expressions are thrown by the loop.
+   * @throws INVALID_REQUEST for an invalid or misspelled option. Mistakes in expressions are thrown by the loop.
    * @example
    * const query = client.query({ topic: 'logs', where: 'value.level == "error"', newestFirst: true, limit: 50 });
    * for await (const record of query) console.log(record.offset, record.value);
@@ -338,7 +333,7 @@ export class Client implements AsyncDisposable {
    * Creates a feed of new records that match a filter, and of changes in the cluster. It is meant for a display: above its
    * rate limit, it skips records and says how many. A query with `follow` never skips.
    *
-   * @throws INVALID_REQUEST for an invalid or unknown option.
+   * @throws INVALID_REQUEST for an invalid or misspelled option.
    * @example
    * for await (const event of client.events({ topic: 'logs', cluster: ['leader'], value: codec.string })) {
    *   if (event.type === 'record') console.log(event.record.value);
@@ -427,8 +422,19 @@ export function checkConnectOptions<Options extends ClientOptions>(
   options: Options,
   rules: NoInfer<Rules<Omit<Options, keyof ClientOptions>>>,
 ): Options {
-  const allRules = { ...rules, ...clientRules } as Rules<Options>;
-  const checked = checkOptions('connect()', options, allRules, { hints: connectHints });
+  const given = Object(options) as Record<string, unknown>;
+  const { url, brokers, tls } = given;
+  // These options are newer than 0.1.0, when `tls: false` could only be the application's own key.
+  const isOff = (name: string): boolean => ['auth', 'tls', 'tracing'].includes(name) && given[name] === false;
+  const entries = Object.entries({ ...rules, ...clientRules }).filter(([name]) => !isOff(name));
+  const allRules = Object.fromEntries(entries) as Rules<Options>;
+  // A request for TLS must not be ignored, unless the connection has TLS anyway.
+  const hasTls = ('tls' in rules && Boolean(tls)) || String(url ?? brokers).startsWith('https:');
+  const advice = 'use an https:// address for TLS';
+  const checked = checkOptions('connect()', options, allRules, {
+    hints: hasTls ? {} : { ssl: advice, tls: advice },
+    shared: url === undefined ? [] : ['broker'],
+  });
   if (checked.signal?.aborted === true) throw cancelled(checked.signal.reason);
   return checked;
 }

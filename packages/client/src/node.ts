@@ -46,7 +46,7 @@ const subscriptionsMax = 65_536;
 /**
  * Connects to a cluster. One client serves any number of producers and consumers.
  *
- * @throws INVALID_CONFIG for an invalid or unknown option.
+ * @throws INVALID_CONFIG for an invalid or misspelled option.
  * @throws NOT_AVAILABLE or TIMEOUT if the cluster does not respond within `timeoutMs`, and NOT_AVAILABLE at once if TLS fails.
  * @throws UNAUTHENTICATED if the cluster is secured and the credentials are missing or wrong.
  * @example

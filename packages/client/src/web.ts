@@ -31,7 +31,7 @@ export interface WebConnectOptions extends ClientOptions {
 /**
  * Connects to a cluster through a gateway. One client serves any number of producers and consumers.
  *
- * @throws INVALID_CONFIG for an invalid or unknown option.
+ * @throws INVALID_CONFIG for an invalid or misspelled option.
  * @throws NOT_AVAILABLE or TIMEOUT if the gateway does not respond within `timeoutMs`, or CORS blocks the call.
  * @throws UNAUTHENTICATED if the cluster is secured and the credentials are missing or wrong.
  * @example

@@ -1,6 +1,7 @@
 /** Validation rules for the arguments of admin calls. The client checks types, and the cluster checks limits and state. */
+import { DomainError } from '@fleetmq/shared';
 import { checkArgument } from '../call-bounds.ts';
-import { checkOptions, is, type Rules } from '../check-options.ts';
+import { checkOptions, is, type Rules, show } from '../check-options.ts';
 import type { PartitionRef } from '../offsets.ts';
 import type { ConfigChanges } from './types.ts';
 
@@ -29,22 +30,12 @@ export function toSettings(settings: Readonly<Record<string, string>> = {}): Rec
 export function checkChanges(call: string, changes: ConfigChanges): { set: Record<string, string>; remove: string[] } {
   const rules = { set: objectRule, remove: is.listOf(is.string) };
   const { set, remove = [] } = checkOptions(call, changes, rules, { code: 'INVALID_REQUEST' });
+  const setting = Object.keys(changes).find((key) => key.includes('.'));
+  if (setting !== undefined) {
+    throw new DomainError('INVALID_REQUEST', `${call} does not accept ${show(setting)}: put settings in { set }`);
+  }
   return { set: toSettings(set), remove: [...remove] };
 }
-
-/** The other fields of the client's results that name a partition, which callers pass back as they are. */
-const resultKeys = [
-  'offset',
-  'sizeBytes',
-  'timestampMs',
-  'nextOffset',
-  'highWatermark',
-  'records',
-  'lag',
-  'error',
-  'from',
-  'metadata',
-];
 
 /** Checks a list of partitions, each with further fields that follow `rules`. */
 export function checkPartitions<Entry extends PartitionRef>(
@@ -55,7 +46,7 @@ export function checkPartitions<Entry extends PartitionRef>(
   checkArgument('partitions', entries, is.rule('a list of { topic, partition }', Array.isArray));
   const allRules = { topic: is.anything, partition: is.anything, ...rules } as Rules<Entry>;
   return Array.from(entries, (entry) => {
-    const checked = checkOptions(call, entry, allRules, { code: 'INVALID_REQUEST', shared: resultKeys });
+    const checked = checkOptions(call, entry, allRules, { code: 'INVALID_REQUEST' });
     checkArgument('topic', checked.topic, is.string);
     checkArgument('partition', checked.partition, idRule);
     return checked;

@@ -4,7 +4,7 @@ import {
   ProducerService,
   type TransactionSummary,
 } from '@fleetmq/gen/client/producer';
-import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../call-bounds.ts';
 import { is } from '../check-options.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
@@ -35,7 +35,7 @@ export class Transactions {
    */
   async list(options: ListTransactionsOptions = {}): Promise<TransactionSummary[]> {
     const rules = { prefix: is.string, openOnly: is.boolean };
-    const { prefix = '', openOnly = false, ...bounds } = checkCall('transactions.list()', options, rules);
+    const { prefix = '', openOnly = false, ...bounds } = checkCall('transactions.list()', options, rules, readSettings);
     const lists = await this.#metadata.call(this.#calls.bounds(bounds), async (_any, call) => {
       const channels = await this.#metadata.everyPart(call);
       return Promise.all(

@@ -1,4 +1,4 @@
-/** Options and arguments as plain JavaScript may pass them: each is used, or refused with its name. */
+/** Options and arguments as plain JavaScript may pass them: a mistake is refused with its name. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { connect } from '../node.ts';
@@ -18,9 +18,9 @@ const refused = (message: RegExp) => ({ name: 'DomainError', message });
 
 test('an invalid option is refused with its name, with and without a group', () => {
   const cases = [
-    [{ groupId: 'g' }, /"groupId": use group/],
-    [{ fromBeginning: true }, /"fromBeginning": use from/],
-    [{ partition: 0 }, /"partition": use assignment/],
+    [{ group: undefined, groupId: 'g' }, /"groupId": did you mean group/],
+    [{ requestTimeout: 5 }, /did you mean requestTimeoutMs/],
+    [{ fromBeginning: true }, /"fromBeginning": did you mean from/],
     [{ maxBites: 5 }, /did you mean maxBytes/],
     [{ maxBytes: '5' }, /maxBytes is "5"/],
     [{ topic: ['t'] }, /topic is \["t"\]/],
@@ -28,7 +28,6 @@ test('an invalid option is refused with its name, with and without a group', () 
     [{ from: 'beginning' }, /^from: /],
     [{ from: -1 }, /^from: /],
     [{ until: 5n }, /until is 5n/],
-    [{ until: { count: 1, timeoutMs: 5 } }, /until does not accept "timeoutMs"/],
     [{ value: JSON.parse }, /value is a function, expected a codec/],
     [{ verify: 'false' }, /verify is "false"/],
     [{ signal: new AbortController() }, /signal is .*expected an AbortSignal/],
@@ -51,13 +50,11 @@ test('until is an offset, a Date or a count', async () => {
   }
 });
 
-test('an option of the other kind of consumer is refused, and so is an unclear assignment', () => {
+test('an unclear subscription or assignment is refused', () => {
   const cases = [
-    [{ topic: 't', commit: 'manual' }, /"commit": it needs the option group/],
     [{ topics: /^t/ }, /a pattern needs a group/],
     [{ group: 5, topic: 't' }, /group is 5/],
     [{ group: 'g', topic: 't', instanceId: 7 }, /instanceId is 7/],
-    [{ group: 'g', topic: 't', discoverMs: 5 }, /"discoverMs"/],
     [{ group: 'g', topic: 't', topics: ['u'] }, /exactly one of topic and topics/],
     [{ group: 'g', topic: 't', assignment: [ref] }, /no assignment/],
     [{ assignment: ref }, /assignment is an object/],
@@ -80,18 +77,13 @@ test('an invalid argument is refused with its name, and leaves the consumer usab
     [() => consumer.seek(ref, 0, { timeout: 5 }), /did you mean timeoutMs/],
     [() => consumer.commit({ ...ref, offset: 1 }), /offsets is an object/],
     [() => consumer.commit([{ ...ref, offset: null }]), /offsets\[0\].offset is null/],
-    [() => consumer.commit([{ ...ref, offset: 1, metadata: 'm' }]), /offsets\[0\].metadata/],
     [() => consumer.on('error', eachRecord), /event is "error"/],
     [() => consumer.on('lag'), /listener is undefined/],
-    [() => consumer.start({ timeoutMs: 5 }), /start\(\) takes no arguments/],
-    [() => consumer.batches({ size: 5 }).next(), /batches\(\) takes no arguments/],
-    [() => consumer.polls(100).next(), /polls\(\) takes no arguments/],
     [() => consumer.close(5000), /close\(\) was given 5000/],
     [() => consumer.run(eachRecord), /as in run\(\{ eachRecord \}\)/],
-    [() => consumer.run({ eachRecord, eachBatch: eachRecord }), /"eachBatch"/],
     [() => consumer.run({ eachRecord, byKey: 'no' }), /byKey is "no"/],
     [() => consumer.run({ eachRecord, retry: 3 }), /retry was given 3/],
-    [() => consumer.run({ eachRecord, retry: { attempts: 2, factor: 3 } }), /"factor"/],
+    [() => consumer.run({ eachRecord, retry: { retries: 2 } }), /"retries": did you mean attempts/],
   ];
   for (const [call, message] of cases) await assert.rejects(async () => await call(), refused(message));
   assert.equal((await Array.fromAsync(consumer)).length, 3);

@@ -24,11 +24,6 @@ export function notAssigned(name: string): DomainError {
   return new DomainError('INVALID_REQUEST', `${name} is not assigned to this consumer`);
 }
 
-export function checkNoArguments(call: string, given: readonly unknown[]): void {
-  if (given.every((value) => value === undefined)) return;
-  throw new DomainError('INVALID_REQUEST', `${call} takes no arguments: pass options to client.consumer()`);
-}
-
 export function checkPartition(name: string, ref: PartitionRef): void {
   checkArgument(name, ref, partitionObject);
   checkArgument(`${name}.topic`, ref.topic, nonEmptyString);

@@ -6,14 +6,14 @@
  * previous one as processed. Leaving the loop closes the consumer. Overlapping calls of `next` are served in order.
  */
 import { type DomainError, formatTopicPartition, type Offset, type Timers } from '@fleetmq/shared';
-import { checkOptions, is } from '../check-options.ts';
+import { checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
+import { is } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import type { PartitionRef, Position } from '../offsets.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import {
   checkArgument,
-  checkNoArguments,
   checkPartition,
   checkPartitions,
   checkPosition,
@@ -28,8 +28,6 @@ import { type OpenedBatch, type PartitionSource, RecordReader } from './reader.t
 import type { ConsumedBatch, ConsumedRecord } from './record.ts';
 import { recordIterator } from './record-iterator.ts';
 import { allowManyListeners } from './signals.ts';
-
-const boundsRules = { timeoutMs: is.number(0), signal: is.signal };
 
 /**
  * Reads records from one or more partitions. Create it with `client.consumer()`, and read it with one `for await` loop over
@@ -95,8 +93,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * Resolves when the starting offsets are known. The first pull calls it automatically. Await it before you produce records
    * that a consumer starting at `'latest'` must see.
    */
-  start(...none: []): Promise<void> {
-    checkNoArguments('start()', none);
+  start(): Promise<void> {
     this.#starting ??= this.#source.start();
     return this.#starting;
   }
@@ -143,7 +140,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   async seek(partition: PartitionRef, position: Position, bounds: CallBounds = {}): Promise<void> {
     checkPartition('partition', partition);
     checkPosition('position', position);
-    const checked = checkOptions('seek()', bounds, boundsRules);
+    const checked = checkReadBounds('seek()', bounds);
     await this.start();
     const progress = this.#reader.partition(partition.topic, partition.partition);
     if (progress === undefined) throw notAssigned(formatTopicPartition(partition.topic, partition.partition));
@@ -159,8 +156,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * @example
    * for await (const { records } of consumer.batches()) await insertRows(records);
    */
-  async *batches(...none: []): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
-    checkNoArguments('batches()', none);
+  async *batches(): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
     this.#reader.claim();
     try {
       for (let batch = await this.#next(); batch !== undefined; batch = await this.#next()) {
@@ -183,8 +179,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * Waits for a batch, then yields every batch that has arrived from any partition, in order of arrival. Use it for work that
    * should cover many partitions at once, such as a transaction. Kafka: `poll()`.
    */
-  async *polls(...none: []): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
-    checkNoArguments('polls()', none);
+  async *polls(): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
     this.#reader.claim();
     try {
       for (let first = await this.#next(); first !== undefined; first = await this.#next()) {
@@ -229,7 +224,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * process.once('SIGTERM', () => consumer.close({ timeoutMs: 20_000 }));
    */
   async close(bounds: CallBounds = {}): Promise<void> {
-    const { timeoutMs, signal } = checkOptions('close()', bounds, boundsRules);
+    const { timeoutMs, signal } = checkCloseBounds(bounds);
     // The default must not cut short the timeout of an earlier call.
     const waitMs = timeoutMs ?? (this.#closed === undefined ? this.#source.closeTimeoutMs : undefined);
     this.#closed ??= this.#close(timeoutMs !== undefined);

@@ -124,29 +124,14 @@ export const readingRules: Rules<Omit<ConsumerOptions<never, never>, 'assignment
   signal: is.signal,
 };
 
-/** What to use instead of the options of other clients. */
-export const readingHints: Readonly<Record<string, string>> = {
-  groupId: 'use group',
-  fromBeginning: "use from: 'earliest'",
-  offset: 'use from',
-  autoCommit: "use commit: 'auto' or 'manual', with a group",
-  partition: 'use assignment: [{ topic, partition }], without a group',
-  partitions: 'use assignment: [{ topic, partition }], without a group',
-};
-
-const groupOnlyHints = Object.fromEntries(
-  ['commit', 'commitIntervalMs', 'instanceId', 'rackId', 'assignor', 'rebalanceTimeoutMs', 'closeTimeoutMs'].map(
-    (name) => [name, 'it needs the option group'],
-  ),
-);
-
 /** Validates the options of a consumer without a group, and returns those that are present. */
 export function checkConsumerOptions<Key, Value>(given: ConsumerOptions<Key, Value>): ConsumerOptions<Key, Value> {
-  const rules = { ...readingRules, assignment: is.anything, discoverMs: is.number(1) };
-  const options = checkOptions('consumer()', given, rules, { hints: { ...readingHints, ...groupOnlyHints } });
+  // `group` is absent here. It has a rule so that a mistake for it is recognized.
+  const rules = { ...readingRules, group: is.string, assignment: is.anything, discoverMs: is.number(1) };
+  const options = checkOptions('consumer()', given, rules);
   checkReading(options, 'a list of topic names (use topic for one; a pattern needs a group)');
   const { topic, topics, assignment } = options;
-  if (assignment !== undefined) checkAssignment(assignment);
+  if (assignment !== undefined) checkAssignment(assignment, options.from !== undefined);
   const targets = [topic, topics, assignment].filter((target) => target !== undefined);
   if (targets.length === 1 && topics?.length !== 0 && assignment?.length !== 0) return options;
   const text = 'a consumer needs exactly one of topic, topics and assignment, and it must not be empty';
@@ -175,12 +160,11 @@ function checkUntil(until: Until): void {
   } else if (until !== 'end') {
     const counted = is.rule('"end", an offset, a Date or { count }', (value) => 'count' in Object(value));
     checkArgument('until', until, counted);
-    checkOptions('until', until, { count: is.anything }, { code: 'INVALID_REQUEST' });
     checkArgument('until.count', until.count, wholeNumber);
   }
 }
 
-function checkAssignment(assignment: NonNullable<ConsumerOptions<never, never>['assignment']>): void {
+function checkAssignment(assignment: NonNullable<ConsumerOptions<never, never>['assignment']>, hasFrom: boolean): void {
   checkPartitions('assignment', assignment);
   const names = new Set<string>();
   for (const [index, entry] of assignment.entries()) {
@@ -191,9 +175,10 @@ function checkAssignment(assignment: NonNullable<ConsumerOptions<never, never>['
       checkPosition(`assignment[${index}].from`, entry.from);
       continue;
     }
-    // Without `from`, another property such as `offset` may be meant as the start.
+    // Without any `from`, KafkaJS's `offset` is evidently meant as the start.
+    const hints = hasFrom ? {} : { offset: 'use from' };
     const rules = { topic: is.anything, partition: is.anything, from: is.anything };
-    checkOptions(`assignment[${index}]`, entry, rules, { code: 'INVALID_REQUEST', hints: { offset: 'use from' } });
+    checkOptions(`assignment[${index}]`, entry, rules, { code: 'INVALID_REQUEST', hints });
   }
 }
 

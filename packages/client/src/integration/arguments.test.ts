@@ -1,4 +1,4 @@
-/** Everything that a caller passes is either used or refused with its name, as plain JavaScript may pass anything. */
+/** Plain JavaScript may pass anything: a mistake is refused with its name, and an application's own keys are ignored. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { codec, connect } from '../node.ts';
@@ -16,7 +16,7 @@ async function assertRefused(code, cases) {
   for (const [call, message] of cases) await assert.rejects(async () => call(), { code, message }, String(call));
 }
 
-test('refuses unknown, mistyped and contradictory options', () =>
+test('refuses misspelled and invalid options', () =>
   assertRefused('INVALID_CONFIG', [
     [() => connect(url), /expected an object/],
     [() => connect({ url, clientID: 'x' }), /"clientID": did you mean clientId/],
@@ -27,9 +27,6 @@ test('refuses unknown, mistyped and contradictory options', () =>
     [() => client.producer({ ack: 'all' }), /"ack": did you mean acks/],
     [() => client.producer({ idempotent: 'no' }), /idempotent is "no"/],
     [() => client.producer({ value: codec.json }), /value is a function/],
-    [() => client.producer({ transactionalId: 'x' }), /use client.transactionalProducer/],
-    [() => client.transactionalProducer({ transactionalId: 'x', acks: 'leader' }), /acks is "leader"/],
-    [() => client.transactionalProducer({ transactionalId: 'x', idempotent: false }), /idempotent is false/],
     [() => client.transactionalProducer({}), /transactionalId is undefined/],
   ]));
 
@@ -44,9 +41,9 @@ test('refuses invalid records, and sends nothing', async () => {
       () =>
         producer.send([
           { topic: 't', value: 'v' },
-          { topic: 't', value: 'v', id: 1 },
+          { topic: 't', value: 'v', kye: 1 },
         ]),
-      /records\[1\]: .*"id"/,
+      /records\[1\]: .*"kye"/,
     ],
     [() => producer.sendBatch([{ value: 'v' }]), /records\[0\]: topic is undefined/],
     [() => producer.sendBatch([{ topic: 't' }]), /invalid value: undefined/],
@@ -76,9 +73,8 @@ test('refuses invalid admin arguments before it changes anything', () =>
     [() => admin.deleteTopic('t', { validateOnly: true }), /"validateOnly"/],
     [() => admin.deleteRecords([{ topic: 't', partition: 0, beforeOffset: 1 }], { dryRun: true }), /"dryRun"/],
     [() => admin.deleteRecords([{ topic: 't', beforeOffset: 1 }]), /partition is undefined/],
-    [() => admin.alterTopicConfig('t', { 'retention.ms': '1' }), /"retention.ms": it accepts set, remove/],
+    [() => admin.alterTopicConfig('t', { 'retention.ms': '1' }), /"retention.ms": put settings in/],
     [() => admin.clusterConfig.alter({ remove: 'retention.ms' }), /remove is "retention.ms"/],
-    [() => admin.drainBroker(1, { bytesPerSecondMax: 5 }), /without moveReplicas/],
     [() => admin.unregisterBroker(1, { force: 'false' }), /force is "false"/],
     [() => admin.leaders.elect([{ topic: 't', partition: 0, leader: 2 }]), /did you mean leaderId/],
     [() => admin.reassignments.start([{ topic: 't', partition: 0, replicas: [1], replicationFactor: 2 }]), /lists 1/],
@@ -104,4 +100,20 @@ test('accepts one object for several calls, and the other forms that JavaScript 
     copy.headers.map(({ key, value }) => [key, codec.string.decode(value)]),
     [['h', '1']],
   );
+});
+
+test("ignores an application's own keys and options without effect, as 0.1.0 did", async () => {
+  const own = { id: 7, type: 'a', name: 'b', data: {}, host: 'h', port: 1, content: 'c', username: 'u', ssl: false };
+  const config = { ...own, url, topic: 'own', partitions: 1, timeoutMs: 9000, retries: 3, transactionalId: 'x' };
+  for (const open of [connect, connectWeb]) {
+    await using app = await open({ ...config, tls: false, auth: false });
+    await app.admin.createTopic('own', { ...config, ifNotExists: true });
+    await app.transactionalProducer({ ...config, acks: 'leader', idempotent: false }).close(config);
+    await app.producer(config).send([{ ...config, value: 'v' }], config);
+  }
+  const options = { ...config, from: 'earliest', until: 'end', value: codec.string, commit: 'auto', discoverMs: 50 };
+  const consumer = client.consumer(options);
+  await consumer.start(config);
+  assert.deepEqual(await Array.fromAsync(consumer, ({ value }) => value), ['v', 'v']);
+  await client.consumer({ ...options, group: 'g' }).close('SIGTERM');
 });

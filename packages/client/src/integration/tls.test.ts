@@ -95,14 +95,12 @@ test('invalid options are named, and secrets are never quoted', async () => {
     [{ auth: { username: 'alice', password: ['SECRET'] } }, /password is invalid/],
     [{ auth: { user: 'alice', password: 'SECRET' } }, /"user": use username/],
     [{ auth: { token: 'SECRET\n' } }, /token is invalid, expected a token alone/],
-    [{ password: 'SECRET' }, /use auth: \{ username, password \}/],
     [{ tls: true }, /tls is invalid, expected an object/],
     [{ tls: { ca: 'ca.pem' } }, /ca is invalid, expected the contents of a PEM file, not its path/],
     [{ tls: { ca: ca.key } }, /tls\.ca contains no certificate/],
     [{ tls: { cert: alice.cert } }, /both cert and key/],
     [{ tls: { cert: alice.cert, key: 'SECRET' } }, /key is invalid/],
     [{ tls: { cert: alice.cert, key: server.key } }, /not a certificate and its unencrypted key: key values mismatch/],
-    [{ tls: { rejectUnauthorized: false } }, /always verified/],
     [{ tls: {}, url: 'http://localhost:7600' }, /the tls option needs https/],
   ];
   for (const [options, message] of cases) {
@@ -111,5 +109,5 @@ test('invalid options are named, and secrets are never quoted', async () => {
     assert.match(error.message, message);
     assert.doesNotMatch(inspect(error), /SECRET|PRIVATE KEY/);
   }
-  await assert.rejects(connectWeb({ url: 'localhost:7600', tls: {} }), /leaves certificates to the browser/);
+  await assert.rejects(connectWeb({ url: 'localhost:7600', tls: {} }), /"tls": use an https/);
 });

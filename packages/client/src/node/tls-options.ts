@@ -43,14 +43,9 @@ const rules: Rules<TlsOptions> = {
   servername: is.rule('a DNS name', (value) => typeof value === 'string' && /^(?![\d.]+$)[\w.-]+$/.test(value)),
 };
 
-const hints = {
-  rejectUnauthorized: "certificates are always verified, so give the cluster's CA as ca",
-  passphrase: 'give the key unencrypted',
-};
-
 /** Throws INVALID_CONFIG, also for a key that does not match its certificate. */
 export function checkTls(options: TlsOptions): CheckedTls {
-  const { ca, cert, key, servername } = checkOptions('tls', options, rules, { hints });
+  const { ca, cert, key, servername } = checkOptions('tls', options, rules);
   if ((cert === undefined) !== (key === undefined)) {
     throw new DomainError('INVALID_CONFIG', 'tls needs both cert and key, or neither');
   }

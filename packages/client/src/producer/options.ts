@@ -138,19 +138,9 @@ export const producerRules: Rules<ProducerOptions<never, never>> = {
   random: is.objectWith('an object with next()', 'next'),
 };
 
-const retryHint = 'records are retried until deliveryTimeoutMs expires';
-const hints = {
-  transactionalId: 'use client.transactionalProducer()',
-  transactionTimeoutMs: 'use client.transactionalProducer()',
-  topic: 'each record names its topic, as in send(topic, value)',
-  timeoutMs: 'use deliveryTimeoutMs or requestTimeoutMs',
-  retries: retryHint,
-  retry: retryHint,
-};
-
-/** Returns the options that are present. Throws INVALID_CONFIG for one that is unknown or invalid. */
+/** Returns the options that are present. Throws INVALID_CONFIG for one that is misspelled or invalid. */
 export function checkProducerOptions<Key, Value>(options: ProducerOptions<Key, Value>): ProducerOptions<Key, Value> {
-  return checkOptions('producer()', options, producerRules, { hints });
+  return checkOptions('producer()', options, producerRules);
 }
 
 /** Throws INVALID_ACKS, or UNSUPPORTED_CODEC for a codec that cannot compress on this platform. */

@@ -9,7 +9,7 @@
  */
 import type { Codecs } from '@fleetmq/record';
 import { type Checksum, DomainError, isTopicName } from '@fleetmq/shared';
-import { checkArgument, checkBounds, checkCloseBounds } from '../call-bounds.ts';
+import { checkArgument, checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
 import { is, show } from '../check-options.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
 import type { ClientPorts } from '../ports.ts';
@@ -31,7 +31,7 @@ import {
   type SendOptions,
   withContext,
 } from './record.ts';
-import { checkFieldNames } from './record-fields.ts';
+import { checkFieldNames, checkListOptions } from './record-fields.ts';
 import { Sender } from './sender.ts';
 import { TopicQueues } from './topic-queues.ts';
 
@@ -207,7 +207,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     trace: SendTrace | undefined,
   ): Promise<void> {
     checkArgument('records', records, recordsRule);
-    const bounds = options === noOptions ? options : checkBounds('sendBatch()', options);
+    const bounds = options === noOptions ? options : checkReadBounds('sendBatch()', options);
     let index = 0;
     let nowMs = 0;
     let timedRecords = 0;
@@ -234,7 +234,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
    * @throws TIMEOUT or CANCELLED if it stops waiting. The records are still sent.
    */
   async flush(options: CallBounds = {}): Promise<void> {
-    const bounds = checkBounds('flush()', options);
+    const bounds = checkReadBounds('flush()', options);
     await withDeadline(this.#settleAll(), 'flush', this.#deps.ports.timers, bounds);
     this.#reports.throwUnreported();
   }
@@ -294,10 +294,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
       const text = `send() was given ${show(records)}, expected a topic and a value, or a list of { topic, value }`;
       throw new DomainError('INVALID_REQUEST', text);
     }
-    // As a callback of `map`, `send` is given an index here.
-    if (typeof extra === 'object' && extra !== null) {
-      throw new DomainError('INVALID_REQUEST', 'send(records) takes no options: put them in each record');
-    }
+    if (extra !== undefined) checkListOptions(extra);
     return Array.from(records, (record, index) => this.#acceptAt(index, record, trace, this.#wallMs()));
   }
 

@@ -26,7 +26,7 @@ export interface TransactionOptions {
   readonly consumer?: Pick<GroupConsumer, 'beginTransaction'>;
 }
 
-/** A plain producer's options may be reused, as long as they do not contradict a transaction. */
+/** A plain producer's options may be reused. A transaction overrides `acks` and `idempotent`. */
 type AcceptedOptions<Key, Value> = TransactionalOptions<Key, Value> & ProducerOptions<Key, Value>;
 
 const idRule = is.rule(
@@ -34,12 +34,10 @@ const idRule = is.rule(
   (value) => is.string.accepts(value) && value !== '' && (value as string).length <= 249,
 );
 
-/** Returns the options that are present. Throws INVALID_CONFIG for one that is unknown or invalid. */
+/** Returns the options that are present. Throws INVALID_CONFIG for one that is misspelled or invalid. */
 export function checkTransactionalOptions<Key, Value>(given: AcceptedOptions<Key, Value>): AcceptedOptions<Key, Value> {
   const options = checkOptions('transactionalProducer()', given, {
     ...producerRules,
-    acks: is.rule('"all" in a transaction', (value) => value === 'all'),
-    idempotent: is.rule('true in a transaction', (value) => value === true),
     transactionalId: idRule,
     transactionTimeoutMs: is.number(1),
   });

@@ -64,12 +64,6 @@ export function checkNextOffsets(offsets: readonly PartitionOffset[]): void {
     }
     checkArgument(`offsets[${index}].offset`, entry.offset, wholeNumber);
     checkArgument(`offsets[${index}].topicId`, entry.topicId ?? '', is.string);
-    if ('metadata' in entry && entry.metadata) {
-      throw new DomainError(
-        'INVALID_REQUEST',
-        `offsets[${index}].metadata is not supported: this client commits only offsets`,
-      );
-    }
   }
 }
 

@@ -37,7 +37,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
   readonly #isManual: boolean;
   readonly #topics: readonly string[] | RegExp;
 
-  /** @throws `INVALID_REQUEST` or `INVALID_CONFIG` for an option that is unknown or invalid. */
+  /** @throws `INVALID_REQUEST` or `INVALID_CONFIG` for an option that is misspelled or invalid. */
   constructor(given: GroupConsumerOptions<Key, Value>, deps: ProducerDeps) {
     const options = checkGroupOptions(given);
     const settings = groupSettingsOf(options);
@@ -99,13 +99,13 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     return transacted;
   }
 
-  override batches(...none: []): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
-    const batches = super.batches(...none);
+  override batches(): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
+    const batches = super.batches();
     return this.#commitsEach ? this.#committing(batches) : batches;
   }
 
-  override polls(...none: []): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
-    const polls = super.polls(...none);
+  override polls(): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
+    const polls = super.polls();
     return this.#commitsEach ? this.#committing(polls) : polls;
   }
 
@@ -122,7 +122,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
    * running handlers as `close` does. An error while the consumer is closing, or while the record's partition is being
    * revoked, is ignored, and the record is redelivered.
    *
-   * @throws `INVALID_REQUEST` or `INVALID_CONFIG` for an option that is unknown or invalid.
+   * @throws `INVALID_REQUEST` or `INVALID_CONFIG` for an option that is misspelled or invalid.
    * @example
    * await consumer.run({
    *   eachRecord: ({ value }, { signal }) => fetch(webhook, { method: 'POST', body: value, signal }),

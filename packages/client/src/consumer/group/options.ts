@@ -3,7 +3,7 @@ import { DomainError } from '@fleetmq/shared';
 import { checkOptions, is, type Rules } from '../../check-options.ts';
 import type { Position } from '../../offsets.ts';
 import { checkArgument, nonEmptyString } from '../arguments.ts';
-import { checkReading, type ReaderOptions, readingHints, readingRules } from '../options.ts';
+import { checkReading, type ReaderOptions, readingRules } from '../options.ts';
 
 /** The options of a group consumer. Pass exactly one of `topic` and `topics`. */
 export interface GroupConsumerOptions<Key, Value> extends ReaderOptions<Key, Value> {
@@ -104,18 +104,11 @@ const rules: Rules<GroupConsumerOptions<never, never>> = {
   closeTimeoutMs: is.number(1),
 };
 
-const hints = {
-  ...readingHints,
-  discoverMs: 'a group finds new partitions with every heartbeat',
-  sessionTimeout: 'the brokers set it, as groups.session-timeout-ms',
-  sessionTimeoutMs: 'the brokers set it, as groups.session-timeout-ms',
-};
-
 /** Validates the options and returns those that are present. Throws INVALID_REQUEST or INVALID_CONFIG. */
 export function checkGroupOptions<Key, Value>(
   given: GroupConsumerOptions<Key, Value>,
 ): GroupConsumerOptions<Key, Value> {
-  const options = checkOptions('consumer()', given, rules, { hints, shared: ['assignment'] });
+  const options = checkOptions('consumer()', given, rules);
   const { group, topic, topics = [], until } = options;
   checkArgument('group', group, nonEmptyString);
   const names = topics instanceof RegExp ? [] : topics;

@@ -60,13 +60,8 @@ const runRules: Rules<RunOptions<never, never>> = {
   deadLetterTopic: nonEmptyString,
 };
 
-const runHints = {
-  eachMessage: 'use eachRecord',
-  eachBatch: 'loop over consumer.batches()',
-  partitionsConsumedConcurrently: 'use concurrency, with byKey: false',
-  autoCommit: 'pass commit to client.consumer()',
-  signal: 'pass it to client.consumer()',
-};
+/** KafkaJS takes it here, and ignoring `false` would commit what the application means to commit itself. */
+const autoCommitAdvice = 'run() does not accept "autoCommit": pass commit to client.consumer()';
 
 /** Validates the options and returns those that are present. `topics` is the consumer's subscription. */
 export function checkRunOptions<Key, Value>(
@@ -74,7 +69,8 @@ export function checkRunOptions<Key, Value>(
   topics: readonly string[] | RegExp,
 ): RunOptions<Key, Value> {
   checkArgument('eachRecord', given?.eachRecord, is.rule('a function, as in run({ eachRecord })', is.function.accepts));
-  const options = checkOptions('run()', given, runRules, { hints: runHints });
+  const options = checkOptions('run()', given, runRules);
+  if ('autoCommit' in given && given.autoCommit === false) throw new DomainError('INVALID_CONFIG', autoCommitAdvice);
   if (options.deadLetterTopic !== undefined) checkDeadLetters(options.deadLetterTopic, topics);
   if (options.retry === undefined) return options;
   const retry = checkOptions('retry', options.retry, {

@@ -1,0 +1,91 @@
+/**
+ * Decides whether an unknown key is evidently a mistake for one of the client's options. Applications pass objects that
+ * also hold their own keys, and a false alarm stops a working program, so every doubt is resolved in the key's favour.
+ */
+
+/** The names that KafkaJS, other Kafka tools and the client's own results have for its options. */
+const foreignNames: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    // Connecting
+    sasl: 'auth',
+    user: 'username',
+    requestTimeout: 'timeoutMs',
+    // Producing
+    timestampMs: 'timestamp',
+    createPartitioner: 'partitioner',
+    maxInFlightRequests: 'maxInFlight',
+    // Consuming
+    groupId: 'group',
+    fromBeginning: 'from',
+    autoCommit: 'commit',
+    autoCommitInterval: 'commitIntervalMs',
+    partitionAssigners: 'assignor',
+    readUncommitted: 'isolation',
+    metadataMaxAge: 'discoverMs',
+    eachMessage: 'eachRecord',
+    partitionsConsumedConcurrently: 'concurrency',
+    retries: 'attempts',
+    initialRetryTime: 'baseMs',
+    maxRetryTime: 'maxMs',
+    // Administration
+    numPartitions: 'partitions',
+    replicaAssignment: 'assignments',
+    configEntries: 'config',
+    configs: 'config',
+    leader: 'leaderId',
+    // Ignoring one of these would make an ACL or a quota apply more widely than was meant.
+    permissionType: 'allow',
+    permission: 'allow',
+    effect: 'allow',
+    deny: 'allow',
+    resourcePatternType: 'prefixed',
+    patternType: 'prefixed',
+    hosts: 'host',
+    username: 'user',
+    principal: 'user',
+  }),
+);
+
+/** Ordinary words that are one letter away from an option. */
+const ordinaryWords: ReadonlySet<string> = new Set(['content', 'contest', 'tracking', 'trading']);
+
+export interface Resemblance {
+  readonly option: string;
+  /** False if the key could also be the application's own, so that its value has to decide. */
+  readonly isCertain: boolean;
+}
+
+/** The option among `options` for which `key` may have been meant. */
+export function resemblanceOf(key: string, options: readonly string[]): Resemblance | undefined {
+  const foreign = foreignNames.get(key);
+  if (foreign !== undefined && options.includes(foreign)) return { option: foreign, isCertain: true };
+  // Names such as `_key`, `url2` and `CLIENT_ID` are deliberate.
+  if (!/^[A-Za-z][A-Za-z._-]*$/.test(key) || key === key.toUpperCase()) return undefined;
+  const letters = key.toLowerCase().replace(/[._-]/g, '');
+  const respelled = options.find((option) => option.toLowerCase() === letters);
+  if (respelled !== undefined) return { option: respelled, isCertain: true };
+  if (ordinaryWords.has(letters)) return undefined;
+  const option = options.find((each) => lacksSuffix(letters, each) || isTypo(letters, each));
+  return option === undefined ? undefined : { option, isCertain: false };
+}
+
+/** As `linger` is to `lingerMs`, and `ack` to `acks`. */
+function lacksSuffix(letters: string, option: string): boolean {
+  return letters.length >= 3 && letters === option.replace(/M?s$/, '').toLowerCase();
+}
+
+/** Whether one slip of the finger turns the option into `letters`. The shorter the name, the fewer slips count. */
+function isTypo(letters: string, option: string): boolean {
+  const name = option.toLowerCase();
+  let at = 0;
+  while (at < name.length && letters[at] === name[at]) at++;
+  const [typed, meant] = [letters.slice(at), name.slice(at)];
+  if (meant.length >= 2 && typed === `${meant[1]}${meant[0]}${meant.slice(2)}`) return name.length >= 3;
+  // Another first letter makes another word, as `trackId` and `readers` show.
+  if (at === 0 || name.length < 5) return false;
+  if (typed === meant.slice(1)) return true;
+  // So does a further last letter, as in `partitions`, unless it is doubled.
+  if (typed.slice(1) === meant) return meant !== '' || typed === name.at(-1);
+  const isInId = option.endsWith('Id') && meant.length <= 2;
+  return name.length >= 7 && !isInId && typed.slice(1) === meant.slice(1);
+}
