@@ -32,6 +32,8 @@ export interface ControllerCallsOptions {
   readonly transportOf: (address: ControllerAddress) => Transport;
   /** Who leads as far as the metadata watch knows; 0: nobody. Used only with addresses whose id is known. */
   readonly leaderId?: () => number;
+  /** Returns an error for a controller of another cluster, which then receives no calls. */
+  readonly foreignError?: (address: ControllerAddress) => DomainError | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -119,7 +121,11 @@ export class ControllerCalls {
     options: ControllerCallOptions & { readonly signal: AbortSignal; readonly timeoutMs: number },
     address: ControllerAddress,
   ): Promise<MessageShape<O>> {
-    const { attemptTimeoutMs = 3_000, transportOf } = this.#options;
+    const { attemptTimeoutMs = 3_000, transportOf, foreignError } = this.#options;
+    const foreign = foreignError?.(address);
+    if (foreign !== undefined) {
+      throw new DomainError('NOT_LEADER', `the controller at ${authorityOf(address)} was skipped: ${foreign.message}`);
+    }
     const timeoutMs = options.idempotent === true ? Math.min(options.timeoutMs, attemptTimeoutMs) : options.timeoutMs;
     const transport = transportOf(address);
     const answer = await transport.unary(method, options.signal, Math.ceil(timeoutMs), options.headers, input);

@@ -204,6 +204,10 @@ describe('metadata watch', () => {
     assert.equal(isTold, false);
     first.isDown = false;
     first.append(4, cluster('new'));
+    const asked = first.requests.length;
+    await waitFor('both have reported another cluster', () => first.requests.length > asked + 3);
+    assert.equal(isTold, false, 'controllers that have lost their disks have no brokers');
+    for (const each of controllers) each.append(5, broker(1));
     assert.equal((await told.promise).code, 'WRONG_CLUSTER');
     assert.equal(watch.image.cluster.clusterId, 'old');
   });

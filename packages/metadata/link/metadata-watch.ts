@@ -63,14 +63,17 @@ export interface MetadataWatchOptions {
   /** Callers of `waitForVersion` at one time. Default 10,000. */
   readonly waitersMax?: number;
   /**
-   * Told when each of `controllers` belongs to another cluster than the metadata here, which was thrown away then, and will not
-   * change any more. It may be told again.
+   * Called, perhaps repeatedly, when the cluster has been replaced: all of `controllers` belong to another cluster, and
+   * that cluster has brokers. Controllers that have merely lost their disks have none, since our brokers cannot register there.
    */
   readonly onOtherCluster?: ((error: DomainError) => void) | undefined;
 }
 
 /** Called after the image has changed. Must not throw and must not wait. */
 export type MetadataListener = (events: readonly MetadataEvent[], version: MetadataVersion) => void;
+
+/** Receives UNSUPPORTED_VERSION when this node is too old to follow the metadata, and undefined if it follows again. */
+type SupportListener = (error: DomainError | undefined) => void;
 
 /** More controllers than any quorum has are not believed. */
 const controllersMax = 64;
@@ -91,7 +94,9 @@ export class MetadataWatch implements AsyncDisposable {
   #leaderId = 0;
   #parts: MetadataSnapshotImage[] = [];
   /** Controllers that belong to another cluster, as they said since the last news of this one. */
-  readonly #strangers = new Set<string>();
+  readonly #strangers = new Map<string, DomainError>();
+  readonly #supportListeners = new Set<SupportListener>();
+  #isUnsupported = false;
   /** As a controller has named them; those that are configured follow. */
   #controllers: readonly ControllerAddress[];
 
@@ -138,6 +143,15 @@ export class MetadataWatch implements AsyncDisposable {
     };
   }
 
+  onSupportChange(listener: SupportListener): void {
+    this.#supportListeners.add(listener);
+  }
+
+  /** WRONG_CLUSTER if the controller at this address has reported it since the last message from our own cluster. */
+  foreignError(address: ControllerAddress): DomainError | undefined {
+    return this.#strangers.get(authorityOf(address));
+  }
+
   /** Resolves when the image has at least this version. Rejects with the signal's reason, SHUTTING_DOWN or LIMIT_EXCEEDED. */
   waitForVersion(version: number, signal: AbortSignal): Promise<void> {
     return this.#waiters.wait(this.version, version, signal);
@@ -165,7 +179,9 @@ export class MetadataWatch implements AsyncDisposable {
     const { timers, random, backoff = { baseMs: 50, maxMs: 1_000 } } = this.#options;
     const { signal } = this.#stopping;
     for (let attempt = 1; !signal.aborted; attempt++) {
-      if (await this.#follow(this.#choose())) attempt = 1;
+      const address = this.#choose();
+      if (await this.#follow(address)) attempt = 1;
+      else await this.#checkReplaced(address);
       await pause(timers, backoffMs(attempt, backoff, random), signal);
     }
   }
@@ -236,13 +252,45 @@ export class MetadataWatch implements AsyncDisposable {
   #warn(error: DomainError, address: ControllerAddress): void {
     const fields = { controller: authorityOf(address), code: error.code, reason: error.message, version: this.version };
     this.#logger.warn(fields, 'the metadata watch lost its controller');
-    if (error.code === 'WRONG_CLUSTER') this.#noteStranger(address, error);
+    if (error.code === 'WRONG_CLUSTER') this.#strangers.set(authorityOf(address), error);
+    if (error.code === 'UNSUPPORTED_VERSION') this.#setUnsupported(error);
   }
 
-  #noteStranger(address: ControllerAddress, error: DomainError): void {
+  #setUnsupported(error: DomainError | undefined): void {
+    if (this.#isUnsupported === (error !== undefined)) return;
+    this.#isUnsupported = error !== undefined;
+    for (const listener of this.#supportListeners) listener(error);
+  }
+
+  async #checkReplaced(address: ControllerAddress): Promise<void> {
     const { controllers, onOtherCluster } = this.#options;
-    this.#strangers.add(authorityOf(address));
-    if (controllers.every((each) => this.#strangers.has(authorityOf(each)))) onOtherCluster?.(error);
+    const error = this.foreignError(address);
+    if (onOtherCluster === undefined || error === undefined) return;
+    const areAllForeign = controllers.every((each) => this.foreignError(each) !== undefined);
+    if (areAllForeign && (await this.#hasBrokers(address))) onOtherCluster(error);
+  }
+
+  /** Reads the first part of a snapshot, which holds the brokers. False if the controller does not respond. */
+  async #hasBrokers(address: ControllerAddress): Promise<boolean> {
+    const { timers, transportOf, watcher, silenceMaxMs = 6_000 } = this.#options;
+    const done = new AbortController();
+    const timer = timers.after(silenceMaxMs, () => done.abort());
+    const signal = AbortSignal.any([this.#stopping.signal, done.signal]);
+    const request = { version: apiVersion, watcher, features: Object.fromEntries(supportedFeatures) };
+    try {
+      const messages = createClient(ControllerBrokerService, transportOf(address)).watchMetadata(request, { signal });
+      const first = await messages[Symbol.asyncIterator]().next();
+      return first.done !== true && (first.value.snapshot?.brokers.length ?? 0) > 0;
+    } catch (thrown) {
+      this.#logger.debug(
+        { controller: authorityOf(address), code: errorOf(thrown).code },
+        'could not list its brokers',
+      );
+      return false;
+    } finally {
+      timer.cancel();
+      done.abort();
+    }
   }
 
   #receive(message: WatchMetadataResponse): void {
@@ -257,6 +305,7 @@ export class MetadataWatch implements AsyncDisposable {
     }
     this.#heardAtMs = this.#options.clock.monotonicMs();
     this.#strangers.clear();
+    if (message.events.length > 0 || message.snapshot !== undefined) this.#setUnsupported(undefined);
     if (term < this.#term) return;
     this.#term = term;
     this.#leaderId = message.leaderId;

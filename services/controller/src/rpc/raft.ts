@@ -22,6 +22,7 @@ import {
 import { checkVersion } from '@fleetmq/metadata/wire';
 import { DomainError } from '@fleetmq/shared';
 import { type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
+import type { GatewayWatches } from '../shell/metadata/gateway-watches.ts';
 import type { ClusterName } from '../shell/quorum/cluster-name.ts';
 import type { MemberChanges } from '../shell/quorum/member-changes.ts';
 import type { MemberStatus } from '../shell/quorum/member-status.ts';
@@ -45,6 +46,7 @@ export interface RaftRoutesOptions {
   readonly quorum: Quorum;
   readonly members: MemberChanges;
   readonly memberStatus: MemberStatus;
+  readonly gateways: GatewayWatches;
   readonly clusterName: Pick<ClusterName, 'known'>;
 }
 
@@ -133,6 +135,7 @@ function operatorCalls(options: RaftRoutesOptions): OperatorCalls {
         diskId: identity.diskOf(controllerId) ?? '',
         state: memberStatus.state,
         clusterId,
+        watchers: options.gateways.list(),
       });
     },
     async readIndex(request, { signal }) {

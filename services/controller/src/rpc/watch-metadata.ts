@@ -6,6 +6,7 @@ import type { WatchMetadataRequest } from '@fleetmq/gen/controller/cluster';
 import { type MetadataImage, unsupportedFeature } from '@fleetmq/metadata';
 import { checkVersion } from '@fleetmq/metadata/wire';
 import { DomainError, toSafeInteger } from '@fleetmq/shared';
+import type { GatewayWatches } from '../shell/metadata/gateway-watches.ts';
 import type { MetadataFeed } from '../shell/metadata/metadata-feed.ts';
 import type { ClusterName } from '../shell/quorum/cluster-name.ts';
 import { toMap } from '../wire/commands.ts';
@@ -14,13 +15,14 @@ import { encodeWatchMessage } from '../wire/watch.ts';
 export interface WatchMetadataOptions {
   readonly image: () => MetadataImage;
   readonly feed: MetadataFeed;
+  readonly gateways: GatewayWatches;
   readonly clusterName: Pick<ClusterName, 'refuseOther'>;
   /** Aborts when the server closes: watches then end. */
   readonly stopping: AbortSignal;
 }
 
 export async function* watchMetadata(
-  { image, feed, clusterName, stopping }: WatchMetadataOptions,
+  { image, feed, gateways, clusterName, stopping }: WatchMetadataOptions,
   request: WatchMetadataRequest,
   callSignal: AbortSignal,
 ): AsyncGenerator<Uint8Array[]> {
@@ -29,7 +31,9 @@ export async function* watchMetadata(
   const fromVersion = toSafeInteger<number>(request.fromVersion, 'from_version');
   const signal = AbortSignal.any([callSignal, stopping]);
   const known = toMap(request.features);
-  for await (const message of feed.watch({ fromVersion, watcher: request.watcher.slice(0, 64) }, signal)) {
+  const watcher = request.watcher.slice(0, 64);
+  using _counted = gateways.add({ watcher, features: known });
+  for await (const message of feed.watch({ fromVersion, watcher }, signal)) {
     // At the begin, and when a higher level comes into use meanwhile.
     const why = unsupportedFeature(image().cluster.features, known);
     if (why !== undefined) throw new DomainError('UNSUPPORTED_VERSION', `the watcher is too old: ${why}`);

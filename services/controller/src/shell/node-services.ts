@@ -6,6 +6,7 @@ import { defaultPlanLimits } from '../domain/planning/plan.ts';
 import { BrokerRemoval } from './metadata/broker-removal.ts';
 import { BrokerSessions } from './metadata/broker-sessions.ts';
 import { FeatureAdmin } from './metadata/feature-admin.ts';
+import { GatewayWatches } from './metadata/gateway-watches.ts';
 import { LeaderAdmin } from './metadata/leader-admin.ts';
 import { LeaderView } from './metadata/leader-view.ts';
 import { MetadataFeed } from './metadata/metadata-feed.ts';
@@ -25,6 +26,7 @@ export interface ServiceParts {
   readonly removal: BrokerRemoval;
   readonly leaders: LeaderAdmin;
   readonly feed: MetadataFeed;
+  readonly gateways: GatewayWatches;
 }
 
 export function createServices(start: Start, stateMachine: StateMachine, raft: RaftParts): ServiceParts {
@@ -91,8 +93,10 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
       imbalancePercentMax: config.balance['imbalance-percent'],
     }),
   );
+  const gateways = new GatewayWatches();
   const features = new FeatureAdmin({
     ...common,
+    gateways,
     image: view,
     reads,
     controllerId: config.node.id,
@@ -101,7 +105,7 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
     logger,
   });
   maintainSecurity(start, stateMachine, raft);
-  return { leader, feed, topics, reassignments, features, sessions, removal, leaders };
+  return { leader, feed, gateways, topics, reassignments, features, sessions, removal, leaders };
 }
 
 function maintainSecurity({ config, ports, opened }: Start, stateMachine: StateMachine, raft: RaftParts): void {

@@ -7,7 +7,7 @@ import {
   type RaftPeerStatus,
   RaftPeerStatusSchema,
 } from '@fleetmq/gen/controller/raft';
-import { supportedFeatures } from '@fleetmq/metadata';
+import { type FeatureLevels, supportedFeatures } from '@fleetmq/metadata';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import type { ProgressState } from '@fleetmq/raft';
 import type { MemberProgress, QuorumReport } from '../domain/quorum-report.ts';
@@ -25,6 +25,7 @@ export interface OwnState {
   readonly diskId: string;
   readonly state: string;
   readonly clusterId: string;
+  readonly watchers: readonly { readonly watcher: string; readonly features: FeatureLevels }[];
 }
 
 export function quorumToProto(report: QuorumReport, own: OwnState): GetConfigurationResponse {
@@ -40,6 +41,7 @@ export function quorumToProto(report: QuorumReport, own: OwnState): GetConfigura
     controllerId: report.controllerId,
     features: Object.fromEntries(supportedFeatures),
     ...own,
+    watchers: own.watchers.map(({ watcher, features }) => ({ watcher, features: Object.fromEntries(features) })),
   });
 }
 

@@ -83,6 +83,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     ...toControllers,
     known: () => watch.controllers,
     leaderId: () => watch.leaderId,
+    foreignError: (address) => watch.foreignError(address),
   });
   const latest = new LatestMetadata({ watch, calls, clock, timers, logger });
   const { gate, logins } = createClientAccess({ ...ports, settings: config.security, watch, calls, latest });

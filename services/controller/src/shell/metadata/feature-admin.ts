@@ -1,7 +1,7 @@
 /**
  * Serves the feature level calls, which report the levels in use and the levels that every node supports, and enable
  * higher ones. Brokers report their supported levels when they register. The log does not record what controllers
- * support, so they are queried.
+ * and gateways support, so each controller is asked about itself and the gateways that watch it.
  *
  * A controller that joins between that query and the command is checked as it joins (`member-changes.ts`). An existing
  * one can lose support for a level only through a software downgrade, and it then refuses to run (`state-machine.ts`).
@@ -14,7 +14,14 @@ import type { PeerAddress } from '../../domain/peers.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { LinearReads } from '../raft/linear-reads.ts';
 import type { Proposals } from '../raft/propose.ts';
+import type { GatewayWatches, WatcherFeatures } from './gateway-watches.ts';
 import type { CallOptions } from './leader-view.ts';
+
+/** What a controller reports about itself and its gateways. */
+export interface SupportedLevels {
+  readonly features: FeatureLevels;
+  readonly watchers: readonly WatcherFeatures[];
+}
 
 export interface FeatureAdminOptions {
   readonly controllerId: number;
@@ -23,7 +30,8 @@ export interface FeatureAdminOptions {
   /** All members of the quorum. */
   readonly members: () => readonly PeerAddress[];
   /** Asks the controller at an address; it may fail. */
-  readonly ask: (address: PeerAddress, signal: AbortSignal) => Promise<{ readonly features: FeatureLevels }>;
+  readonly ask: (address: PeerAddress, signal: AbortSignal) => Promise<SupportedLevels>;
+  readonly gateways: GatewayWatches;
   readonly leadership: LeadershipState;
   readonly proposals: Proposals;
   readonly reads: LinearReads;
@@ -58,24 +66,32 @@ export class FeatureAdmin {
   }
 
   async #report(signal: AbortSignal): Promise<readonly FeatureReport[]> {
-    const { image, members, controllerId } = this.#options;
+    const { image, members, controllerId, gateways } = this.#options;
     const others = members().filter((each) => each.controllerId !== controllerId);
     const controllers = await Promise.all(others.map((address) => this.#featuresAt(address, signal)));
-    const own = { node: `controller ${controllerId}`, features: supportedFeatures };
+    const own = nodesAt(controllerId, { features: supportedFeatures, watchers: gateways.list() });
     const brokers = image()
       .brokers()
       .map(({ brokerId, features }): NodeFeatures => ({ node: `broker ${brokerId}`, features }));
-    return reportFeatures(image().cluster.features, [own, ...controllers, ...brokers]);
+    return reportFeatures(image().cluster.features, [...own, ...controllers.flat(), ...brokers]);
   }
 
-  async #featuresAt(address: PeerAddress, signal: AbortSignal): Promise<NodeFeatures> {
+  async #featuresAt(address: PeerAddress, signal: AbortSignal): Promise<readonly NodeFeatures[]> {
     const node = `controller ${address.controllerId}`;
     try {
-      return { node, features: (await this.#options.ask(address, signal)).features };
+      return nodesAt(address.controllerId, await this.#options.ask(address, signal));
     } catch (error) {
       signal.throwIfAborted();
       this.#options.logger.debug({ error, node }, "could not get a controller's supported feature levels");
-      return { node, features: undefined };
+      return [{ node, features: undefined }];
     }
   }
+}
+
+function nodesAt(controllerId: number, { features, watchers }: SupportedLevels): readonly NodeFeatures[] {
+  const node = `controller ${controllerId}`;
+  return [
+    { node, features },
+    ...watchers.map((each) => ({ node: `${each.watcher} (at ${node})`, features: each.features })),
+  ];
 }

@@ -5,6 +5,7 @@ import { apiVersion } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 import { toMap } from '../../wire/commands.ts';
 import { toIndex } from '../../wire/raft-messages.ts';
+import type { SupportedLevels } from '../metadata/feature-admin.ts';
 import type { JoinerReport } from './member-changes.ts';
 import type { QuorumNews } from './member-status.ts';
 
@@ -12,7 +13,7 @@ import type { QuorumNews } from './member-status.ts';
 export async function askController(
   transport: Transport,
   options: { readonly place: string; readonly timeoutMs: number; readonly signal: AbortSignal },
-): Promise<JoinerReport & QuorumNews> {
+): Promise<JoinerReport & QuorumNews & SupportedLevels> {
   const { place, timeoutMs, signal } = options;
   let answer: GetConfigurationResponse;
   try {
@@ -38,6 +39,7 @@ export async function askController(
     clusterId,
     state,
     features: toMap(features),
+    watchers: answer.watchers.map((each) => ({ watcher: each.watcher, features: toMap(each.features) })),
     appliedIndex: toIndex(appliedIndex),
     memberIds: [...voters, ...votersOutgoing, ...learners, ...learnersNext],
   };
