@@ -66,6 +66,25 @@ describe('a search', () => {
     assert.deepEqual((await gateway.query({ topics, start: atSecond(9), until: atSecond(3) })).records, []);
   });
 
+  test('a time range has exactly its records when timestamps are out of order, on every page', async () => {
+    const seconds = [15, 5, 20, 12, 61, 50, 9, 10, 60, 55];
+    await fill(
+      'late',
+      1,
+      seconds.map((n) => ({ value: JSON.stringify({ n: n === 12 ? 'NA' : n }), timestamp: 1_000 * n })),
+    );
+    const hour = { topics: ['late'], start: atSecond(10), until: atSecond(60) };
+    const { rows, progress } = await gateway.query({ ...hour, select: ['count()', 'max(value.n)', 'median(offset)'] });
+    assert.deepEqual([rows[0].cells, progress.failedRecords], [['6', '55', '4'], 1n]);
+    assert.match(progress.firstFailure, /^offset 3 of late-0: min\(\) and max\(\) cannot compare a string/);
+    for (const newestFirst of [false, true]) {
+      const first = await gateway.query({ ...hour, newestFirst, limit: 1 });
+      const rest = await other.query({ topics: ['late'], newestFirst, pageToken: first.done.pageToken });
+      const expected = [15, 20, 'NA', 50, 10, 55];
+      assert.deepEqual([first, rest].flatMap(numbersIn), newestFirst ? expected.reverse() : expected);
+    }
+  });
+
   for (const newestFirst of [false, true]) {
     for (const [reason, budget] of [
       ['limit', { limit: 170 }],

@@ -51,7 +51,7 @@ export type QuerySpec = Message<"rustmq.streaming.QuerySpec"> & {
 
   /**
    * The oldest position to read in each partition, also with newest_first. Default: earliest. An offset outside the log
-   * is clamped to it.
+   * is clamped to it. A timestamp also leaves out later records that have an earlier time.
    *
    * @generated from field: rustmq.client.StartPosition start = 3;
    */
@@ -59,7 +59,8 @@ export type QuerySpec = Message<"rustmq.streaming.QuerySpec"> & {
 
   /**
    * The position in each partition before which the query stops. Default: the end of the log when the query starts.
-   * Not allowed with follow.
+   * A timestamp selects every record with an earlier time, so the query still reads to the end of the log. Not allowed
+   * with follow.
    *
    * @generated from field: rustmq.client.StartPosition until = 4;
    */
@@ -100,10 +101,9 @@ export type QuerySpec = Message<"rustmq.streaming.QuerySpec"> & {
   pageToken: Uint8Array;
 
   /**
-   * Up to 64 columns. Each is a CEL expression with an optional " as NAME", or one of the aggregate functions count(),
-   * count(x), sum(x), min(x), max(x) and avg(x). In an aggregate query, any other entry must repeat the expression or
-   * name of a group_by entry, and the default is count(). An expression that fails for a record yields null, which
-   * aggregate functions ignore.
+   * Up to 64 columns. Each is a CEL expression with an optional " as NAME", or an aggregate function such as count()
+   * or avg(x). In an aggregate query, any other entry must repeat the expression or name of a group_by entry, and the
+   * default is count(). An expression that fails for a record yields null, which aggregate functions ignore.
    *
    * @generated from field: repeated string select = 9;
    */

@@ -4,7 +4,7 @@
  */
 import {
   type Accumulator,
-  type AggregateFunction,
+  type Aggregate,
   checkedLength,
   compareScalars,
   emptyAccumulator,
@@ -16,6 +16,7 @@ import {
 } from './aggregates.ts';
 import type { QueryPlan } from './jobs.ts';
 import { queryLimits } from './limits.ts';
+import { addCandidates, takeOverruled } from './mixed-types.ts';
 
 export interface AggregateRow {
   readonly key: string;
@@ -24,14 +25,19 @@ export interface AggregateRow {
 }
 
 /** Closing more windows than necessary saves sorting them again after every scan. */
-const groupsAfterClosing = 0.9 * queryLimits.groups;
+const fillAfterClosing = 0.9;
 
 export class GroupTable {
   /** The records that matched, including the late ones. */
   records = 0;
   lateRecords = 0;
+  /** The records that `min` or `max` left out for their type. A scan's own count does not include them. */
+  failedRecords = 0;
+  firstFailure = '';
   /** The approximate memory that the groups occupy. */
   bytes = 0;
+  /** The part of `bytes` that grows with the number of different values. */
+  #valueBytes = 0;
   readonly #plan: QueryPlan;
   readonly #groups = new Map<string, Group>();
   readonly #changed = new Set<Group>();
@@ -58,37 +64,45 @@ export class GroupTable {
         continue;
       }
       const known = this.#groups.get(group.key);
-      if (known === undefined) this.#groups.set(group.key, group);
-      else {
-        this.bytes -= bytesOf(known);
-        for (const [index, name] of this.#plan.functions.entries()) {
-          mergeAccumulator(known.accumulators[index] as Accumulator, name, group.accumulators[index] as Accumulator);
-        }
+      if (known !== undefined) this.#account(known, -1);
+      const target = known ?? { ...group, accumulators: group.accumulators.map(emptyAccumulator) };
+      for (const [index, { name }] of this.#plan.functions.entries()) {
+        mergeAccumulator(target.accumulators[index] as Accumulator, name, group.accumulators[index] as Accumulator);
       }
-      this.bytes += bytesOf(known ?? group);
-      this.#changed.add(known ?? group);
+      if (known === undefined) this.#groups.set(group.key, target);
+      else for (const [types, candidates] of group.candidates ?? []) addCandidates(known, types, candidates);
+      for (const { records, failure } of takeOverruled(target)) {
+        this.failedRecords += records;
+        this.firstFailure ||= failure;
+      }
+      this.#account(target, 1);
+      this.#changed.add(target);
     }
   }
 
   /**
-   * If there are too many groups, closes the oldest windows that start at or before `startMaxMs`, but never the newest,
+   * If the table is over a limit, closes the oldest windows that start at or before `startMaxMs`, but never the newest,
    * and returns their final rows. Throws LIMIT_EXCEEDED if that is not enough.
    */
   makeRoom(startMaxMs: number): AggregateRow[] {
-    if (this.#groups.size <= queryLimits.groups) return [];
+    if (this.#fill <= 1) return [];
     const windows = [...Map.groupBy(this.#groups.values(), (group) => group.windowStartMs)];
     const closed: Group[] = [];
     for (const [startMs, groups] of windows.sort(([left], [right]) => left - right).slice(0, -1)) {
-      if (startMs > startMaxMs || this.#groups.size <= groupsAfterClosing) break;
+      if (startMs > startMaxMs || this.#fill <= fillAfterClosing) break;
       this.#lastClosedStartMs = startMs;
       for (const group of groups) {
         this.#groups.delete(group.key);
         this.#changed.delete(group);
-        this.bytes -= bytesOf(group);
+        this.#account(group, -1);
         closed.push(group);
       }
     }
-    if (this.#groups.size <= queryLimits.groups) return this.#rowsOf(closed, true);
+    if (this.#fill <= 1) return this.#rowsOf(closed, true);
+    if (this.#groups.size <= queryLimits.groups) {
+      const text = `the query's distinct counts and percentiles need more than ${queryLimits.valueBytes / 2 ** 20} MiB`;
+      throw limitExceeded(`${text}: use approx_count_distinct() or approx_percentile(), fewer groups or fewer records`);
+    }
     const advice = 'group by fewer values, use a longer window, or narrow the filter or the time range';
     throw limitExceeded(`the query has more than ${queryLimits.groups} groups: ${advice}`);
   }
@@ -100,6 +114,20 @@ export class GroupTable {
     return rows;
   }
 
+  /** The used share of the nearer limit. */
+  get #fill(): number {
+    return Math.max(this.#groups.size / queryLimits.groups, this.#valueBytes / queryLimits.valueBytes);
+  }
+
+  #account(group: Group, sign: 1 | -1): void {
+    let valueBytes = 0;
+    for (const { values } of group.accumulators) valueBytes += values?.bytes ?? 0;
+    // The first entry is part of a group's fixed size, so that a plain `min` of strings never counts toward this limit.
+    valueBytes += 256 * Math.max(0, (group.candidates?.size ?? 0) - 1);
+    this.#valueBytes += sign * valueBytes;
+    this.bytes += sign * (256 + 64 * group.accumulators.length + 3 * checkedLength(group) + valueBytes);
+  }
+
   #rowsOf(groups: Group[], isClosed: boolean): AggregateRow[] {
     const { columns, functions } = this.#plan;
     return groups.sort(compareGroups).map(({ key, cells, accumulators }) => ({
@@ -108,14 +136,10 @@ export class GroupTable {
       cells: columns.map(({ isKey, index }) =>
         isKey
           ? (cells[index] as string)
-          : scalarToJson(resultOf(functions[index] as AggregateFunction, accumulators[index] as Accumulator)),
+          : scalarToJson(resultOf(functions[index] as Aggregate, accumulators[index] as Accumulator)),
       ),
     }));
   }
-}
-
-function bytesOf(group: Group): number {
-  return 256 + 64 * group.accumulators.length + 3 * checkedLength(group);
 }
 
 function compareGroups(left: Group, right: Group): number {

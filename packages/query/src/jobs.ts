@@ -2,7 +2,7 @@
  * The Evaluator port and its jobs. Jobs and results are plain data, because they cross a process boundary. Each job
  * carries its whole query, so an evaluator keeps no state and can be replaced between any two jobs.
  */
-import type { AggregateFunction, Group } from './aggregates.ts';
+import type { Aggregate, Group } from './aggregates.ts';
 
 export interface Jobs {
   /** Checks a query and describes its results. */
@@ -41,7 +41,7 @@ export interface QueryPlan {
   readonly columns: readonly Column[];
   readonly isAggregate: boolean;
   /** The function of each accumulator in a group. */
-  readonly functions: readonly AggregateFunction[];
+  readonly functions: readonly Aggregate[];
 }
 
 /** Consecutive batches of one partition. Only the records from `low` up to, but not including, `high` are read. */
@@ -54,10 +54,18 @@ export interface Chunk {
   readonly high: number;
 }
 
+/** The record timestamps from `fromMs` up to, but not including, `untilMs`. An undefined side is open. */
+export interface TimeRange {
+  readonly fromMs?: number | undefined;
+  readonly untilMs?: number | undefined;
+}
+
 /** A scan stops early when it reaches one of its limits or has used up its time slice. */
 export interface ScanJob {
   readonly query: QueryText;
   readonly chunks: readonly Chunk[];
+  /** Records outside this range are passed over, and are not counted. */
+  readonly times: TimeRange;
   readonly isBackward: boolean;
   readonly matchesMax: number;
   /** Counts the matches after `matchesMax` as skipped, instead of stopping. */

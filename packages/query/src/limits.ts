@@ -10,6 +10,8 @@ export const queryLimits = {
   groups: 10_000,
   /** Characters in a group's key and in the strings that its `min` and `max` hold. */
   groupLength: 4_096,
+  /** The memory of the values that all distinct counts and percentiles of a query hold. */
+  valueBytes: 32 * 1024 * 1024,
   /** UTF-8 bytes in the cells of one row. */
   rowBytes: 1024 * 1024,
 } as const;

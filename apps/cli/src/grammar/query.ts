@@ -18,7 +18,7 @@ export function addQuery(program: Command, terminal: Terminal): void {
   filtering(command)
     .option(
       '-s, --select <list>',
-      'print these columns: expressions, count(), sum(x), min(x), max(x) or avg(x), each with an optional "as NAME"',
+      'print these columns: expressions or aggregates, such as count(), avg(x), count_distinct(x) and percentile(x, 0.95), each with an optional "as NAME"',
       repeatable(collectExpressions),
     )
     .option('-g, --group-by <list>', 'print one row per value of these expressions', repeatable(collectExpressions))

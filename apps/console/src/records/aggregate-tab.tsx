@@ -146,7 +146,7 @@ class Aggregate {
     const options = { ...expressionsOf(spec), topic, windowMs: this.windowMs, follow, signal };
     const validation = await client.validateQuery(options);
     if (!validation.isValid) throw validation.error;
-    if (!validation.isAggregate) throw new Error('Compute needs an aggregate function: count, sum, avg, min or max.');
+    if (!validation.isAggregate) throw new Error('Compute needs an aggregate function, such as count, avg or median.');
     const onProgress = (progress: QueryProgress): void => {
       this.progress = progress;
       changed();

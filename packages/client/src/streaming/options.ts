@@ -42,8 +42,8 @@ export interface RecordSelection<Key, Value> extends StreamOptions {
 /** The options of `client.query`. It needs `topic` or `topics`. */
 export interface QueryOptions<Key = Uint8Array, Value = Uint8Array> extends RecordSelection<Key, Value> {
   /**
-   * Returns rows with these columns instead of records. Each is a CEL expression, or one of `count()`, `count(x)`, `sum(x)`,
-   * `min(x)`, `max(x)` and `avg(x)`, with an optional ` as NAME`.
+   * Returns rows with these columns instead of records. Each is a CEL expression, or an aggregate such as `count()`,
+   * `avg(x)`, `count_distinct(x)` or `percentile(x, 0.95)`, with an optional ` as NAME`.
    */
   readonly select?: readonly string[] | undefined;
   /**
@@ -55,7 +55,10 @@ export interface QueryOptions<Key = Uint8Array, Value = Uint8Array> extends Reco
   readonly windowMs?: number | undefined;
   /** The oldest position to read, also with `newestFirst`: `'earliest'` (default), `'latest'`, an offset or a `Date`. */
   readonly from?: Position | undefined;
-  /** Where to stop: `'end'` (default) for the end offsets as of the start, or before an offset or a `Date`. */
+  /**
+   * Where to stop: `'end'` (default) for the end offsets as of the start, or before an offset or a `Date`. Dates are
+   * compared with each record's timestamp, so the range is exact even if the records are out of order.
+   */
   readonly until?: 'end' | number | Date | undefined;
   /** Reads only these partitions of each topic. */
   readonly partitions?: readonly number[] | undefined;

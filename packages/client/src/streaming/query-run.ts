@@ -98,7 +98,9 @@ export class QueryRun {
     const left = (limit ?? Number.POSITIVE_INFINITY) - this.#delivered;
     this.#isLimitExact = left <= streamResultsMax && !this.point.expectsRepeats;
     if (this.#isLimitExact) return Math.max(1, left);
-    const mayAggregate = (groupBy ?? windowMs) !== undefined || /\b(count|sum|min|max|avg)\s*\(/.test(select.join());
+    const mayAggregate =
+      (groupBy ?? windowMs) !== undefined ||
+      /\b(count|sum|min|max|avg|median|(approx_)?(count_distinct|percentile))\s*\(/.test(select.join());
     return limit === undefined && (follow || (this.shape?.isAggregate ?? mayAggregate)) ? 0 : streamResultsMax;
   }
 

@@ -7,7 +7,9 @@
 import { Environment, EvaluationError } from '@marcbachmann/cel-js';
 import { RE2JS } from 're2js';
 import { queryLimits } from '../limits.ts';
+import { round } from '../round.ts';
 import { cached } from './cached.ts';
+import { secondsToTimestamp, textToTimestamp } from './timestamps.ts';
 
 /** `value`, `text`, `bytes` and `key` are dynamic because they can be null. */
 export const variableTypes = {
@@ -26,7 +28,7 @@ const words = (text: string): ReadonlySet<string> => new Set(text.split(' '));
 
 /** Operands for a comparison with `type(x)`. */
 export const typeNames = words('bool int uint double string list map null_type');
-export const functions = words('has size type dyn bool int double string timestamp duration');
+export const functions = words('has size type dyn bool int double string timestamp duration round');
 export const macros = words('all exists exists_one filter map');
 export const methods = words(
   'size contains startsWith endsWith matches lowerAscii upperAscii trim indexOf substring split join at ' +
@@ -34,10 +36,15 @@ export const methods = words(
 );
 
 /** cel-js does not allow redefinitions, so these are registered under other names, and renamed in the syntax tree. */
-const redefined = words('bytes int matches lowerAscii upperAscii indexOf substring');
+const redefined = words('bytes int timestamp matches lowerAscii upperAscii indexOf substring');
 
 export function internalName(name: string): string {
   return redefined.has(name) ? `${name}__` : name;
+}
+
+/** Only `bytes` is renamed: the variable `timestamp` merely shares its name with a redefined function. */
+export function internalVariableName(name: string): string {
+  return name === 'bytes' ? internalName(name) : name;
 }
 
 /** Undoes `internalName` in a message. */
@@ -52,7 +59,8 @@ export const environment = new Environment({
   homogeneousAggregateLiterals: false,
   limits: { maxAstNodes: queryLimits.expressionNodes, maxDepth: 100 },
 });
-for (const [name, type] of Object.entries(variableTypes)) environment.registerVariable(internalName(name), type);
+for (const [name, type] of Object.entries(variableTypes))
+  environment.registerVariable(internalVariableName(name), type);
 
 const definitions: Record<string, (...args: never[]) => unknown> = {
   'string.matches__(string): bool': (text: string, pattern: string) => patternOf(pattern).test(text),
@@ -65,6 +73,14 @@ const definitions: Record<string, (...args: never[]) => unknown> = {
   'int__(double): int': doubleToInt,
   'int__(string): int': stringToInt,
   'int__(google.protobuf.Timestamp): int': (time: Date) => BigInt(Math.floor(time.getTime() / 1_000)),
+  'timestamp__(string): google.protobuf.Timestamp': textToTimestamp,
+  'timestamp__(int): google.protobuf.Timestamp': secondsToTimestamp,
+  'timestamp__(double): google.protobuf.Timestamp': secondsToTimestamp,
+  'timestamp__(google.protobuf.Timestamp): google.protobuf.Timestamp': (time: Date) => time,
+  'round(int): int': (value: bigint) => value,
+  'round(double): double': (value: number) => round(value, 0),
+  'round(int, int): int': (value: bigint, places: bigint) => round(value, Number(places)),
+  'round(double, int): double': (value: number, places: bigint) => round(value, Number(places)),
   'string(google.protobuf.Timestamp): string': (time: Date) => time.toISOString().replace(/\.000Z$/, 'Z'),
 };
 for (const [signature, handler] of Object.entries(definitions)) {

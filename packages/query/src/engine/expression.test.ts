@@ -50,6 +50,52 @@ const results = [
     '[9007199254740995,9007199254740995,-18014398509481986]',
   ],
   ['[value.max == 18446744073709551615u, value.max == 18446744073709551615]', large, '[true,true]'],
+  [
+    '[value.id / 2, value.id / 3, value.id / value.id, value.n / 4, int(value.id) / 2]',
+    large,
+    '[4503599627370496,3002399751580331,1,0.5,4503599627370496]',
+  ],
+  [
+    '[value.a / value.b, value.a / 1000000000]',
+    '{"a":15000000000500000000,"b":30000000001000000000}',
+    '[0.5,15000000000.5]',
+  ],
+  [
+    '[value.id / 1, value.id / 0, value.n / 0, value.id % 0, value.n % 0, value.id % 2]',
+    large,
+    '[9007199254740993,"Infinity","Infinity","NaN","NaN",1]',
+  ],
+  ['[[7].map(x, x / 2), [value.n].map(x, x / 2), int(value.n) / 2, size(value.tags) / 4]', order, '[[3],[3.5],3,0]'],
+  [
+    '[has(value.a[0].b), has(value.a[0].c), has(value["x y"].z), has({"k": 1}.k)]',
+    '{"a":[{"b":null}],"x y":{"z":1}}',
+    '[true,false,true,true]',
+  ],
+  [
+    '[has(value["x y"]), has(value["y"]), has(value.a[0]), has(value.a[1]), has(value.a.length)]',
+    '{"a":[1],"x y":1}',
+    '[true,false,true,false,false]',
+  ],
+  ['value.map(x, has(x.a))', '[{"a":1},{},null,"a"]', '[true,false,false,false]'],
+  ['has(value.missing.a)', order, '! no such key: missing'],
+  [
+    '[round(2.5), round(-2.5), round(1.005, 2), round(1250.0, -2), round(-15, -1), round(1e300, 20)]',
+    order,
+    '[3,-3,1.01,1300,-20,1e+300]',
+  ],
+  ['[round(value.f, 3), round(value.id), round(value.id, 2)]', large, '[0.123,9007199254740993,9007199254740993]'],
+  ['timestamp(value)', '1741082400.25', '"2025-03-04T10:00:00.250Z"'],
+  ['timestamp(value / 1000.0)', '1741082400123', '"2025-03-04T10:00:00.123Z"'],
+  [
+    'timestamp(value)',
+    '1741082400123',
+    '! 1741082400123 seconds is out of range: for milliseconds, write timestamp(x / 1000.0)',
+  ],
+  [
+    'timestamp(text)',
+    '2025-03-04T10:00:00.5',
+    '! "2025-03-04T10:00:00.5" has no time zone: if it is UTC, write timestamp(x + "Z")',
+  ],
   ['value', '9007199254740993', '9007199254740993'],
   ['[value.constructor, value.a.b]', '{"constructor":"x","a":{"\\u0063onstructor":1,"b":2}}', '["x",2]'],
   ['value["__proto__"].a', '{"__proto__":{"a":1}}', '1'],
@@ -67,6 +113,34 @@ for (const [expression, record, expected] of results) {
   test(`${expression} is ${expected}`, () => assert.equal(evaluate(expression, record), expected));
 }
 
+test('timestamp() reads a text only if it names one instant', () => {
+  const instants = {
+    '2025-03-04T10:00:00.123456+00:00': '2025-03-04T10:00:00.123Z',
+    '2025-03-04T23:00:00.999999999-05:30': '2025-03-05T04:30:00.999Z',
+    '2024-02-29t10:00:00.5z': '2024-02-29T10:00:00.500Z',
+    '0001-01-01 00:00:00Z': '0001-01-01T00:00:00.000Z',
+    '2016-12-31T15:59:60-08:00': '2017-01-01T00:00:00.000Z',
+    '2025-03-04T10:00:00+0100': '2025-03-04T09:00:00.000Z',
+    'Tue, 04 Mar 2025 10:00:00 GMT': '2025-03-04T10:00:00.000Z',
+  };
+  for (const [text, time] of Object.entries(instants)) assert.equal(evaluate('timestamp(text)', text), `"${time}"`);
+  for (const text of [
+    'unknown - see ticket 7',
+    '05.06.2024 08:00:00.000',
+    '05/06/2024 08:00:00 AM',
+    '2023-02-29T00:00:00Z',
+    '2025-13-01T00:00:00Z',
+    '2025-03-00T00:00:00Z',
+    '2025-03-04T24:00:00Z',
+    '2025-03-04T10:00:60Z',
+    '2025-03-04T10:00:00+24:00',
+    '0000-01-01T00:00:00Z',
+    '2025-03-04',
+  ]) {
+    assert.match(evaluate('timestamp(text)', text), /is not a valid RFC 3339 time/, text);
+  }
+});
+
 /** Each mistake is between « and ». */
 const mistakes = [
   ['filter', '«valeu».n > 1', /unknown variable "valeu": the variables are value, text/],
@@ -76,6 +150,13 @@ const mistakes = [
   ['filter', 'text «like» "%a%"', /use contains/],
   ['filter', 'value.n «is» not null', /use == null/],
   ['filter', 'value.n «between» 1 and 3', /unexpected "between"/],
+  ['filter', 'value.unit «price» > 1 && value.n > 1', /write value\["unit price"\]$/],
+  ['select', 'sum(value.order.unit-«price»)', /write value\.order\["unit-price"\]$/],
+  ['select', 'value.«"unit price"»', /write value\["unit price"\]$/],
+  ['select', 'count(distinct «key»)', /use count_distinct\(x\)/],
+  ['filter', 'has(«value»)', /takes a field/],
+  ['select', '«percentile(value.n, 95)»', /a number from 0 to 1/],
+  ['select', '«round(avg(value.n), offset)»', /whole number of decimal places/],
   ['select', '«*»', /use value for the whole value/],
   ['filter', 'value.n > «»', /unexpected/],
   ['filter', '«offset + 1»', /must be true or false/],

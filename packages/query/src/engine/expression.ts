@@ -10,6 +10,7 @@ import {
   environment,
   functions,
   internalName,
+  internalVariableName,
   macros,
   methods,
   patternOf,
@@ -17,6 +18,7 @@ import {
   variableTypes,
   withPublicNames,
 } from './environment.ts';
+import { overrideDivision, overrideHas } from './overrides.ts';
 
 /** Takes the variables by their internal names. Throws if the evaluation fails. */
 export type Expression = (variables: object) => unknown;
@@ -32,9 +34,11 @@ const reservedKeys = ['__proto__', 'constructor', 'prototype'];
 /** Compiles the part of the source's text within `span`. */
 export function compileExpression(source: Source, span: Span = { start: 0, end: source.text.length }): Expression {
   const expression = parse(source, span);
-  new SubsetCheck(source).visit(expression.ast, undefined);
+  const subset = new SubsetCheck(source);
+  subset.visit(expression.ast, undefined);
   const { valid, type, error } = expression.check();
   if (!valid) throw errorOf(source, error);
+  for (const node of subset.divisions) overrideDivision(node);
   if (source.field === 'filter' && type !== 'bool' && type !== 'dyn') {
     throw new ExpressionError(source, span, `a filter must be true or false, but this has the type ${type}`);
   }
@@ -71,11 +75,30 @@ const sqlHabits: readonly (readonly [RegExp, string])[] = [
   [/^\*$/, 'use value for the whole value, or select nothing for whole records'],
 ];
 
+/** A field after a dot whose name is quoted, or has spaces, hyphens or letters that CEL does not allow there. */
+const irregularField =
+  /(?<![\w.])([a-z_][\w.]*)\.(?:(["'`])(.+?)\2|([\p{L}\p{N}_@$]+(?:[ -](?!(?:and|or|not|in|is|as|between|asc|desc)\b)[\p{L}\p{N}_]+)*))/giu;
+
+function syntaxAdvice(text: string, position: number): string | undefined {
+  if (/\bcount\s*\(\s*distinct\b/i.test(text)) return 'use count_distinct(x)';
+  return sqlHabits.find(([pattern]) => pattern.test(text.slice(position)))?.[1] ?? bracketAdvice(text, position);
+}
+
+/** Suggests the index syntax if the mistake is within such a field. */
+function bracketAdvice(text: string, position: number): string | undefined {
+  for (const { 0: whole, 1: parent = '', 3: quoted, 4: bare = '', index } of text.matchAll(irregularField)) {
+    const isWithin = position >= index + parent.length && position < index + whole.length;
+    if (!isWithin || /^[a-z_]\w*$/i.test(bare)) continue;
+    return `if this is the name of a field, write ${parent}[${JSON.stringify(quoted ?? bare)}]`;
+  }
+  return undefined;
+}
+
 function errorOf(source: Source, error: unknown): ExpressionError {
   const span = (error as { range?: Span }).range ?? { start: 0, end: source.text.length };
   const rest = source.text.slice(span.start);
   const isSyntax = (error as Error).name === 'ParseError';
-  const advice = isSyntax ? sqlHabits.find(([pattern]) => pattern.test(rest))?.[1] : undefined;
+  const advice = isSyntax ? syntaxAdvice(source.text, span.start) : undefined;
   if (advice !== undefined) return new ExpressionError(source, span, `syntax error: ${advice}`);
   // For a stray word, the parser's message names only its last letter.
   const word = isSyntax ? /^[a-z_]\w*/i.exec(rest)?.[0] : undefined;
@@ -84,6 +107,8 @@ function errorOf(source: Source, error: unknown): ExpressionError {
 
 /** Refuses whatever is outside the subset, and gives redefined variables and functions their internal names. */
 class SubsetCheck {
+  /** The `/` and `%` nodes that were visited. */
+  readonly divisions: ASTNode[] = [];
   readonly #source: Source;
   readonly #variables: readonly string[];
 
@@ -122,6 +147,10 @@ class SubsetCheck {
         this.#checkTextComparison(node.args[0], node.args[1]);
         this.#checkTextComparison(node.args[1], node.args[0]);
         return node.args;
+      case '/':
+      case '%':
+        this.divisions.push(node);
+        return node.args;
       default:
         return node.args;
     }
@@ -129,10 +158,12 @@ class SubsetCheck {
 
   #checkVariable(node: NodeOf<'id'>): void {
     if (!this.#variables.includes(node.args)) {
-      const hint = `the variables are ${this.#variables.join(', ')}; a JSON field is value.NAME, and text needs quotes`;
+      const fields = 'a JSON field is value.NAME or value["unit price"], and text needs quotes';
+      const hint =
+        bracketAdvice(this.#source.text, node.start) ?? `the variables are ${this.#variables.join(', ')}; ${fields}`;
       this.#refuse(node, `unknown variable "${node.args}": ${hint}`);
     }
-    Object.assign(node, { args: internalName(node.args) });
+    Object.assign(node, { args: internalVariableName(node.args) });
   }
 
   #checkFunction(node: NodeOf<'call'>): readonly ASTNode[] {
@@ -142,17 +173,24 @@ class SubsetCheck {
       this.#refuse(nameSpan, `${name}() is an aggregate function, so it must be a whole entry of select`);
     }
     if (!functions.has(name)) this.#refuse(nameSpan, `unknown function "${name}"`);
+    if (name === 'has' && operands.length === 1) this.#checkHas(node, operands[0] as ASTNode);
     // A mistake in a constant, such as a date without a time, would otherwise fail for every record.
     if (operands.length === 1 && operands[0]?.op === 'value') {
       try {
         environment.evaluate(internalName(name) + node.input.slice(nameSpan.end, node.end));
       } catch (error) {
-        const hint = name === 'timestamp' ? ', such as "2030-01-31T12:00:00Z"' : '';
-        this.#refuse(node, reasonOf(error) + hint);
+        this.#refuse(node, reasonOf(error));
       }
     }
     node.args[0] = internalName(name);
     return operands;
+  }
+
+  #checkHas(call: ASTNode, field: ASTNode): void {
+    if (field.op !== '.' && field.op !== '[]') {
+      this.#refuse(field, 'has() takes a field, as in has(value.price) or has(value["unit price"])');
+    }
+    overrideHas(call, field.args[0], field.args[1]);
   }
 
   #checkMethod(node: NodeOf<'rcall'>): readonly ASTNode[] {

@@ -1,6 +1,7 @@
 /** Compiles the filter, `select` and `group_by` of a query, and decides its columns. */
 import { DomainError } from '@fleetmq/shared';
-import { type AggregateFunction, aggregateFunctions } from '../aggregates.ts';
+import type { ASTNode } from '@marcbachmann/cel-js';
+import { type Aggregate, aggregateFunctions } from '../aggregates.ts';
 import { ExpressionError, type Source, type Span } from '../expression-error.ts';
 import type { Column, QueryPlan, QueryText } from '../jobs.ts';
 import { queryLimits } from '../limits.ts';
@@ -24,8 +25,7 @@ interface Entry {
   readonly alias: string | undefined;
 }
 
-interface AggregateCall {
-  readonly name: AggregateFunction;
+interface AggregateCall extends Aggregate {
   readonly operand: Expression;
 }
 
@@ -71,7 +71,7 @@ function compileAggregate(select: Entry[], groupBy: Entry[], hasWindow: boolean)
     addColumn(columns, entry, { isKey: false, index: calls.length });
     calls.push(call);
   }
-  const plan = { columns, isAggregate: true, functions: calls.map(({ name }) => name) };
+  const plan = { columns, isAggregate: true, functions: calls.map(({ operand: _, ...aggregate }) => aggregate) };
   return { plan, values, operands: calls.map(({ operand }) => operand) };
 }
 
@@ -99,14 +99,40 @@ function repeats(entry: Entry, key: Entry): boolean {
 function aggregateCallOf({ source, span, expression }: Entry): AggregateCall | undefined {
   if (expression === 'count(*)') return countAll;
   const { ast } = parse(source, span);
+  if (ast.op !== 'call' || ast.args[0] !== 'round') return plainCallOf(source, ast);
+  const [inner, second, ...excess] = ast.args[1];
+  const call = inner && plainCallOf(source, inner);
+  if (call === undefined) return undefined;
+  const places = second === undefined ? 0 : literalNumberOf(second);
+  if (Number.isInteger(places) && excess.length === 0) return { ...call, places };
+  throw new ExpressionError(source, ast, 'round() takes a whole number of decimal places, as in round(avg(x), 2)');
+}
+
+function plainCallOf(source: Source, ast: ASTNode): AggregateCall | undefined {
   if (ast.op !== 'call') return undefined;
   const name = aggregateFunctions.find((each) => each === ast.args[0]);
   if (name === undefined) return undefined;
-  const { length } = ast.args[1];
+  const { length, 1: second } = ast.args[1];
   if (name === 'count' && length === 0) return countAll;
-  if (length !== 1) throw new ExpressionError(source, ast, `${name}() takes one argument`);
-  const inside = { start: source.text.indexOf('(', ast.start) + 1, end: ast.end - 1 };
-  return { name, operand: compileExpression(source, inside) };
+  // A node's own span leaves out the parentheses around it.
+  const start = source.text.indexOf('(', ast.start) + 1;
+  if (name !== 'percentile' && name !== 'approx_percentile') {
+    if (length !== 1) throw new ExpressionError(source, ast, `${name}() takes one argument`);
+    return { name, operand: compileExpression(source, { start, end: ast.end - 1 }) };
+  }
+  const fraction = second === undefined ? Number.NaN : literalNumberOf(second);
+  if (second === undefined || length > 2 || !(fraction >= 0 && fraction <= 1)) {
+    throw new ExpressionError(source, ast, `${name}() takes a value and a number from 0 to 1, as in ${name}(x, 0.95)`);
+  }
+  const end = source.text.lastIndexOf(',', second.start);
+  return { name, fraction, operand: compileExpression(source, { start, end }) };
+}
+
+/** Returns NaN for anything but a number that is written out. */
+function literalNumberOf(node: ASTNode): number {
+  if (node.op === '-_') return -literalNumberOf(node.args);
+  const isNumber = node.op === 'value' && (typeof node.args === 'number' || typeof node.args === 'bigint');
+  return isNumber ? Number(node.args) : Number.NaN;
 }
 
 function addColumn(columns: Column[], entry: Entry, position: Omit<Column, 'name'>): void {

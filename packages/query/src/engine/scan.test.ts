@@ -125,6 +125,66 @@ test('sums, extremes and groups of integers are exact however the records are di
   );
 });
 
+test('min and max prefer numbers, and count each record of another type once, however the records are divided', () => {
+  const cell = fc.constantFrom(12, 30, -1, 'NA', 'x', true, null);
+  const rows = fc.array(fc.record({ a: cell, b: cell }), { minLength: 1 });
+  const query = { select: ['min(value.a)', 'count()', 'max(value.a)', 'max(value.b)'] };
+  fc.assert(
+    fc.property(rows, rows, (first, second) => {
+      const all = [...first, ...second];
+      const [a, b] = ['a', 'b'].map((name) => {
+        const values = all.map((row) => row[name]);
+        const type = ['number', 'string', 'boolean'].find((each) => values.some((value) => typeof value === each));
+        return values.filter((value) => typeof value === type).sort((left, right) => (left < right ? -1 : 1));
+      });
+      const table = aggregate(query, ...[first, second].map((job) => job.map((row) => JSON.stringify(row))));
+      const cells = [a[0], all.length, a.at(-1), b.at(-1)].map((value) => JSON.stringify(value ?? null));
+      assert.deepEqual(rowsOf(table), [cells.join(' ')]);
+      const failed = all.filter((row) => ![...a, null].includes(row.a) || ![...b, null].includes(row.b));
+      assert.equal(table.failedRecords, failed.length);
+    }),
+  );
+  assert.equal(
+    aggregate({ select: ['max(value)', 'sum(value)'] }, ['1', '"NA"']).failedRecords,
+    0,
+    'the scan counts it',
+  );
+});
+
+test('distinct counts and percentiles are exact, and round() applies to an aggregate', () => {
+  const select = [
+    'count_distinct(value)',
+    'approx_count_distinct(value)',
+    'median(value)',
+    'percentile((value), 0)',
+    'percentile(value, 0.875)',
+    'percentile(value, 1)',
+    'round(avg(value / 7), 2)',
+    'round(sum(value), -1)',
+  ];
+  const table = aggregate({ select }, ['10', '1', 'null', '"1"'], ['2', '1.0', '20']);
+  assert.deepEqual(rowsOf(table), ['5 5 2 1 15 20 0.97 30']);
+  assert.deepEqual(rowsOf(aggregate({ select })), ['0 0 null null null null null null']);
+});
+
+test('estimates stay close in little memory', () => {
+  const values = Array.from({ length: 30_000 }, (_, n) => String(n));
+  const select = ['approx_count_distinct(value)', 'approx_percentile(value, 0.9)'];
+  const table = aggregate({ select }, values.slice(0, 15_000), values.slice(15_000));
+  const [row] = rowsOf(table);
+  const [distinct, percentile] = row.split(' ').map(Number);
+  assert.ok(Math.abs(distinct / 30_000 - 1) < 0.05 && Math.abs(percentile / 27_000 - 1) < 0.005, row);
+  assert.ok(table.bytes < 600_000, `${table.bytes} bytes`);
+  assert.deepEqual(rowsOf(aggregate({ select }, values)), [row]);
+});
+
+test('exact distinct counts that outgrow their memory close old windows, or are refused', () => {
+  const values = Array.from({ length: 20 }, (_, n) => String(n).padEnd(1_000_000, 'x'));
+  const select = ['count_distinct(text)'];
+  assert.throws(() => aggregate({ select }, values).makeRoom(Infinity), /more than 32 MiB: use approx_count_distinct/);
+  assert.equal(aggregate({ select, windowMs: 1_000 }, values).makeRoom(Infinity).length, 5);
+});
+
 test('a full table closes its oldest windows, and counts their records as late from then on', () => {
   const query = { windowMs: 1_000 };
   const table = aggregate(query, numbered(10_001));

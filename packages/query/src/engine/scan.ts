@@ -18,16 +18,17 @@ import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { concatBytes, DomainError, encodeMs, isDomainError, WireWriter } from '@fleetmq/shared';
 import {
   type Accumulator,
-  type AggregateFunction,
-  addExtreme,
-  addNumber,
+  type Aggregate,
   checkedLength,
   emptyAccumulator,
   type Group,
   limitExceeded,
+  precedenceOf,
 } from '../aggregates.ts';
 import type { Chunk, ChunkResult, Match, ScanJob, ScanResult } from '../jobs.ts';
 import { queryLimits } from '../limits.ts';
+import { addCandidates } from '../mixed-types.ts';
+import { accumulate } from './accumulate.ts';
 import { type Expression, reasonOf } from './expression.ts';
 import { toJson, toScalar } from './json.ts';
 import type { CompiledQuery } from './query.ts';
@@ -75,7 +76,7 @@ class Scan {
       for (const position of positionsOf(batch, chunk, isBackward)) {
         last = record;
         record.moveTo(position);
-        this.#scanRecord(record, matches);
+        if (this.#isInTimeRange(record)) this.#scanRecord(record, matches);
         if (this.#mustStop()) {
           this.#hasStopped = true;
           const boundary = isBackward ? position.offset : position.offset + 1;
@@ -84,6 +85,13 @@ class Scan {
       }
     }
     return { matches, position: isBackward ? chunk.low : chunk.high, lastTimestampMs: last?.view.timestampMs };
+  }
+
+  #isInTimeRange(record: RecordVariables): boolean {
+    const { fromMs, untilMs } = this.#job.times;
+    if (fromMs === undefined && untilMs === undefined) return true;
+    const { timestampMs } = record.view;
+    return (fromMs === undefined || timestampMs >= fromMs) && (untilMs === undefined || timestampMs < untilMs);
   }
 
   #mustStop(): boolean {
@@ -162,15 +170,22 @@ class Scan {
     const { operands, plan } = this.#query;
     const group = this.#groupOf(record);
     group.records++;
+    let types = '';
     for (let index = 0; index < operands.length; index++) {
       const value = this.#evaluate(operands[index] as Expression, record);
       if (value === null) continue;
+      const { name } = plan.functions[index] as Aggregate;
       try {
-        accumulate(group.accumulators[index] as Accumulator, plan.functions[index] as AggregateFunction, value);
+        accumulate(group.accumulators[index] as Accumulator, name, value);
+        const scalar = name === 'min' || name === 'max' ? toScalar(value) : undefined;
+        if (typeof scalar === 'string' || typeof scalar === 'boolean') {
+          types = types.padEnd(index, '0') + precedenceOf(scalar);
+        }
       } catch (error) {
         this.#error ??= error;
       }
     }
+    if (types !== '' && this.#error === undefined) addCandidates(group, types, { records: 1, first: nameOf(record) });
   }
 
   #groupOf(record: RecordVariables): Group {
@@ -193,22 +208,6 @@ class Scan {
       this.#groups.set(lookupKey, group);
     }
     return group;
-  }
-}
-
-function accumulate(accumulator: Accumulator, name: AggregateFunction, value: unknown): void {
-  if (name === 'count') {
-    accumulator.count++;
-    return;
-  }
-  const scalar = toScalar(value);
-  if (name === 'min' || name === 'max') {
-    if (scalar === undefined) throw new Error(`${name}() cannot compare lists or maps`);
-    addExtreme(accumulator, name, scalar);
-  } else if (typeof scalar === 'number' || typeof scalar === 'bigint') {
-    addNumber(accumulator, scalar);
-  } else {
-    throw new Error(`${name}() needs numbers: convert text with double(x) or int(x)`);
   }
 }
 

@@ -25,5 +25,5 @@ export function chunkOf(records, fields = {}) {
 
 export function scanJob(query, chunks, fields = {}) {
   const limits = { matchesMax: Infinity, skipsExcess: false, matchBytesMax: Infinity };
-  return { query: queryText(query), chunks, isBackward: false, ...limits, ...fields };
+  return { query: queryText(query), chunks, times: {}, isBackward: false, ...limits, ...fields };
 }

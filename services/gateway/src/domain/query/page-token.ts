@@ -4,13 +4,19 @@
  * a protobuf message:
  *
  *     1 CRC-32 of the scope   2 a cursor with the low offsets   3 a cursor with the high offsets, unless the scan follows
+ *     4 the start time, as the offset of a cursor with one entry   5 the end time in milliseconds, plus 1
+ *
+ * A gateway of version 0.2.0 ignores a cursor that it does not know, and refuses any other field. It can therefore continue
+ * a query with a start time, but not one with an end time, for which it would return everything up to the high offsets.
  */
 import { decodeCursor, encodeCursor } from '@fleetmq/metadata';
+import type { TimeRange } from '@fleetmq/query';
 import {
   type Checksum,
   DomainError,
   readBytes,
   readUint32,
+  readUint53,
   type TopicId,
   visitFields,
   WireReader,
@@ -27,24 +33,38 @@ export interface TokenScope {
   readonly follows: boolean;
 }
 
-export function encodePageToken(scope: TokenScope, ranges: readonly OffsetRange[], checksum: Checksum): Uint8Array {
+/** What a query has yet to read. */
+export interface Remainder {
+  readonly ranges: OffsetRange[];
+  readonly times: TimeRange;
+}
+
+export function encodePageToken(scope: TokenScope, { ranges, times }: Remainder, checksum: Checksum): Uint8Array {
   const cursorOf = (side: 'low' | 'high'): Uint8Array =>
     encodeCursor(
       ranges.map((range) => ({ topicId: range.topicId, partition: range.partition, nextOffset: range[side] })),
       checksum,
     );
   const writer = new WireWriter().varintField(1, fingerprintOf(scope, checksum)).bytesField(2, cursorOf('low'));
-  return (scope.follows ? writer : writer.bytesField(3, cursorOf('high'))).finish();
+  if (!scope.follows) writer.bytesField(3, cursorOf('high'));
+  const [first] = ranges;
+  if (times.fromMs !== undefined && first !== undefined) {
+    writer.bytesField(4, encodeCursor([{ topicId: first.topicId, partition: 0, nextOffset: times.fromMs }], checksum));
+  }
+  if (times.untilMs !== undefined) writer.varintField(5, times.untilMs + 1);
+  return writer.finish();
 }
 
 /** If the scan follows, `high` is Infinity. `name` is that of the request's field. Throws INVALID_REQUEST. */
-export function decodePageToken(token: Uint8Array, name: string, scope: TokenScope, checksum: Checksum): OffsetRange[] {
+export function decodePageToken(token: Uint8Array, name: string, scope: TokenScope, checksum: Checksum): Remainder {
   const corrupt = new DomainError('INVALID_REQUEST', `the ${name} is corrupt or not from this call: start without it`);
   let fingerprint = 0;
+  let untilMs: number | undefined;
   const cursors = new Map<number, ReturnType<typeof decodeCursor>>();
   try {
     visitFields(new WireReader(token), (field, reader) => {
       if (field === 1) fingerprint = readUint32(reader, name);
+      else if (field === 5) untilMs = readUint53(reader, name) - 1;
       else cursors.set(field, decodeCursor(readBytes(reader, name), checksum));
     });
   } catch {
@@ -63,7 +83,7 @@ export function decodePageToken(token: Uint8Array, name: string, scope: TokenSco
     return { topic, topicId, partition, low, high };
   });
   if (new Set(ranges.map(({ topicId, partition }) => `${topicId}:${partition}`)).size < ranges.length) throw corrupt;
-  return ranges;
+  return { ranges, times: { fromMs: cursors.get(4)?.[0]?.nextOffset, untilMs } };
 }
 
 function fingerprintOf({ topics, partitions, isBackward, follows }: TokenScope, checksum: Checksum): number {

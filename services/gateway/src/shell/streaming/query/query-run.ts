@@ -109,7 +109,7 @@ export class QueryRun {
     if (budgets.isRequested[reason]) return;
     const limit = reason === 'time_max' ? '10 minutes' : `${budgets.scanBytes} bytes (see query.scan-bytes)`;
     const text = `the aggregate reached the limit of ${limit} after ${Math.floor(scanner.fraction * 100)}% of its records`;
-    throw new DomainError('LIMIT_EXCEEDED', `${text}: query a shorter range`, { retriable: false });
+    throw new DomainError('LIMIT_EXCEEDED', `${text}: start later, or end at an offset`, { retriable: false });
   }
 
   #renewBudgets(): void {
@@ -177,8 +177,8 @@ export class QueryRun {
       scannedBytes: BigInt(totals.scannedBytes),
       matchedRecords: BigInt(this.#groups?.records ?? this.#sent),
       fraction,
-      failedRecords: BigInt(totals.failedRecords),
-      firstFailure: totals.firstFailure,
+      failedRecords: BigInt(totals.failedRecords + (this.#groups?.failedRecords ?? 0)),
+      firstFailure: totals.firstFailure || (this.#groups?.firstFailure ?? ''),
       lateRecords: BigInt(this.#groups?.lateRecords ?? 0),
       deletedOffsets: BigInt(totals.deletedOffsets),
       live: isLive,

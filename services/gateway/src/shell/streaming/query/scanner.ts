@@ -177,6 +177,7 @@ export class Scanner {
     const result = await this.#deps.evaluator.run('scan', {
       query: this.#query,
       chunks: [...chunks.values()],
+      times: this.#selection.times,
       isBackward: this.#selection.params.mode === 'backward',
       matchesMax: options.matchesMax(),
       skipsExcess: options.skipsExcess === true,

@@ -1,4 +1,9 @@
-/** Resolves the topics, partitions and positions of a request into the offset ranges that a scan reads. */
+/**
+ * Resolves the topics, partitions and positions of a request into the offset ranges that a scan reads.
+ *
+ * Timestamps need not rise with offsets, so a query's times are also checked for each record. No record before the first
+ * one at the start time can be in range, but any later one can, so an end time does not shorten the offset range.
+ */
 import { create } from '@bufbuild/protobuf';
 import {
   type IsolationLevel,
@@ -7,6 +12,7 @@ import {
   StartPositionSchema,
 } from '@fleetmq/gen/client/consumer';
 import type { TopicImage } from '@fleetmq/metadata';
+import type { TimeRange } from '@fleetmq/query';
 import { type Checksum, DomainError, type TopicId, type TopicPartitionName } from '@fleetmq/shared';
 import { decodePageToken, encodePageToken, type TokenScope } from '../../../domain/query/page-token.ts';
 import type { OffsetRange } from '../../../domain/query/partition-scan.ts';
@@ -45,6 +51,8 @@ export const latest: StartPosition = create(StartPositionSchema, {
 
 export class Selection {
   readonly params: SelectionParams;
+  /** Set by `initialRanges`. A subscription has none: like a consumer, it uses a time only to find its first offset. */
+  times: TimeRange = {};
   readonly #deps: SelectionDeps;
   readonly #scope: TokenScope;
   readonly #context: FetchContext;
@@ -84,13 +92,14 @@ export class Selection {
   /** Call once. The ranges are ordered by topic and partition. */
   async initialRanges(): Promise<OffsetRange[]> {
     const { token, start, until, mode } = this.params;
+    if (mode !== 'live') this.times = { fromMs: timeOf(start), untilMs: timeOf(until) };
     const resumed = token.length === 0 ? undefined : await this.#resumedRanges();
     if (resumed !== undefined && mode !== 'follow') return resumed;
     const targets = resumed ?? this.addedPartitions();
     const [lows, ends, untils] = await Promise.all([
       resumed?.map(({ low }) => low) ?? this.offsetsAt(targets, start),
       mode === 'live' ? [] : this.offsetsAt(targets, latest),
-      until === undefined ? [] : this.offsetsAt(targets, until),
+      until === undefined || this.times.untilMs !== undefined ? [] : this.offsetsAt(targets, until),
     ]);
     const open = Number.POSITIVE_INFINITY;
     return targets.map((target, index) => {
@@ -135,20 +144,28 @@ export class Selection {
     });
   }
 
-  tokenOf(ranges: readonly OffsetRange[]): Uint8Array {
-    return encodePageToken(this.#scope, ranges, this.#deps.checksum);
+  tokenOf(ranges: OffsetRange[]): Uint8Array {
+    return encodePageToken(this.#scope, { ranges, times: this.times }, this.#deps.checksum);
   }
 
   async #resumedRanges(): Promise<OffsetRange[]> {
     const { token, mode } = this.params;
     const name = mode === 'live' ? 'cursor' : 'page_token';
-    const ranges = decodePageToken(token, name, this.#scope, this.#deps.checksum);
+    const { ranges, times } = decodePageToken(token, name, this.#scope, this.#deps.checksum);
+    this.times = times;
     if (ranges.length > partitionsMax) throw new DomainError('INVALID_REQUEST', `the ${name} has too many partitions`);
     // The gateway that issued the token may have had newer metadata.
     await this.#deps.upstreams.lookFor(ranges);
     for (const { topicId } of ranges) this.#counts.set(topicId, (this.#counts.get(topicId) ?? 0) + 1);
     return ranges;
   }
+}
+
+/** Record timestamps are whole milliseconds and never negative. */
+function timeOf(start: StartPosition | undefined): number | undefined {
+  if (start?.position.case !== 'timestamp') return undefined;
+  const { seconds, nanos } = start.position.value;
+  return Math.min(2 ** 52, Math.max(0, 1_000 * Number(seconds) + Math.ceil(nanos / 1e6)));
 }
 
 function checkList(field: string, entries: readonly (string | number)[], countMax: number): void {
