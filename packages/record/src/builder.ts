@@ -25,13 +25,19 @@ export interface RecordHeader {
 }
 
 export interface BatchBuilderOptions {
-  /** Record bytes that one batch may hold before compression. Default 1 MiB less 1 KiB for the header; at most 63 MiB. */
+  /**
+   * The maximum size of a batch's records before compression. It must be below 63 MiB. The default is 1 MiB, less 1 KiB
+   * for the header.
+   */
   readonly recordBytesMax?: number;
-  /** Records that one batch may hold. Default 100,000. */
+  /** The maximum number of records in a batch. Default 100,000. */
   readonly recordsMax?: number;
-  /** The least capacity that a batch begins with; after a long one it is more, and comes back with short ones. Default 16 KiB. */
+  /**
+   * The minimum initial capacity of a batch's buffer. The initial capacity grows after a large batch and shrinks back
+   * after small ones. Default 16 KiB.
+   */
   readonly initialBytes?: number;
-  /** Where long batches lie. Default: memory of their own. */
+  /** The pool that provides memory for large batches. By default, each batch allocates its own. */
   readonly buffers?: BufferPool;
 }
 
@@ -45,12 +51,12 @@ export class BatchBuilder {
   #bytes: Uint8Array | undefined;
   #lease: Lease | undefined;
   readonly #initialBytes: number;
-  /** Of record bytes, for the next batch. */
+  /** The initial capacity for the next batch's records, in bytes. */
   #capacity: number;
-  /** Of the records, which begin behind `headerRoom`. */
+  /** The byte length of the records, which start after `headerRoom`. */
   #length = 0;
   #count = 0;
-  /** The wire form of a time: records that come together mostly have the same one. */
+  /** Caches the last encoded timestamp, because consecutive records usually have the same one. */
   readonly #time: Uint8Array = new Uint8Array(timestampBytesMax);
   #timeMs: number | undefined;
   #timeBytes = 0;
@@ -73,12 +79,12 @@ export class BatchBuilder {
     return this.#count;
   }
 
-  /** Record bytes so far, before compression; the header comes on top (about 60 bytes). */
+  /** The size of the records so far, before compression. It excludes the header, which is about 60 bytes. */
   get byteLength(): number {
     return this.#length;
   }
 
-  /** Whether a record of these sizes can still be appended; exact up to a few bytes, always on the safe side. */
+  /** Whether a record with these sizes still fits. The estimate is conservative by a few bytes. */
   hasRoomFor(keyBytes: number, valueBytes: number, headerBytes = 0): boolean {
     const overhead = 40;
     return (
@@ -88,8 +94,8 @@ export class BatchBuilder {
   }
 
   /**
-   * Appends a record and returns `byteLength`. An undefined value is a tombstone; without a time the reader sees the append time.
-   * RECORD_TOO_LARGE when it does not fit: the builder is as it was before.
+   * Appends a record and returns `byteLength`. An undefined value is a tombstone. If the timestamp is omitted, readers
+   * see the append time. Throws RECORD_TOO_LARGE, leaving the builder unchanged, if the record does not fit.
    */
   append(
     key: Uint8Array | undefined,
@@ -115,8 +121,8 @@ export class BatchBuilder {
   }
 
   /**
-   * The batch of everything appended since the last `build` or `close`; the builder is empty afterwards.
-   * With a codec that throws (UNSUPPORTED_CODEC) the records stay.
+   * Builds a batch from everything appended since the last `build` or `close`, and empties the builder. If the codec
+   * throws (UNSUPPORTED_CODEC), the builder keeps the records.
    */
   build(options: BuildOptions, checksum: Checksum): BuiltBatch {
     const built = this.#closed().build(options, checksum);
@@ -124,14 +130,14 @@ export class BatchBuilder {
     return built;
   }
 
-  /** Everything appended since the last `build` or `close`, to be built later; the builder is empty afterwards. */
+  /** Returns everything appended since the last `build` or `close`, to be built later, and empties the builder. */
   close(): ClosedRecords {
     const closed = this.#closed();
     this.#forget();
     return closed;
   }
 
-  /** Drops what was appended. */
+  /** Discards the appended records. */
   clear(): void {
     this.#lease?.release();
     this.#forget();
@@ -148,7 +154,8 @@ export class BatchBuilder {
   }
 
   #forget(): void {
-    // A producer has a builder for each partition: if all kept room for the longest batch that they ever had, a few records would take hundreds of MiB.
+    // The capacity decays because a producer has one builder per partition. If each kept the capacity of its largest
+    // batch, a few records could occupy hundreds of MiB.
     this.#capacity = Math.max(this.#length, this.#capacity >> 1, this.#initialBytes);
     this.#lease = undefined;
     this.#bytes = undefined;
@@ -166,7 +173,7 @@ export class BatchBuilder {
     return this.#timeBytes;
   }
 
-  /** So few bytes that a loop is faster than `set`. */
+  /** A timestamp is so short that copying it in a loop is faster than `set`. */
   #writeTime(target: Uint8Array, position: number, length: number): number {
     let at = position;
     target[at++] = 0x22;
@@ -183,7 +190,7 @@ export class BatchBuilder {
     this.#count++;
   }
 
-  /** The memory, with room for so many bytes more. */
+  /** Returns the buffer, after making sure that it has capacity for `more` additional bytes. */
   #reserve(more: number): Uint8Array {
     const needed = this.#length + more;
     if (this.#count === this.recordsMax || needed > this.recordBytesMax) {
@@ -210,7 +217,7 @@ export class BatchBuilder {
   }
 }
 
-/** A length-delimited field with a tag of one byte. */
+/** Returns the encoded size of a length-delimited field with a one-byte tag. */
 function nestedSize(length: number): number {
   return 1 + varintSize(length) + length;
 }
@@ -224,14 +231,15 @@ function headerSize(header: RecordHeader): number {
 }
 
 /**
- * Name and value of a header are not `optional`, so protobuf leaves out empty ones: a batch that a server decodes and encodes again, as it does for
- * pages, must stay the same to the byte, or its checksum is wrong.
+ * A header's name and value are not `optional`, so protobuf omits them when they are empty, and so must this builder. A
+ * server that decodes and re-encodes a batch, as it does for browsers, must get identical bytes, or the checksum would
+ * no longer match.
  */
 function sizeUnlessEmpty(length: number): number {
   return length === 0 ? 0 : nestedSize(length);
 }
 
-/** Bytes of `text` in UTF-8, as TextEncoder would make them (a lone surrogate becomes U+FFFD, 3 bytes). */
+/** Returns the UTF-8 length of `text`. As in TextEncoder, a lone surrogate becomes U+FFFD, which takes 3 bytes. */
 function utf8Length(text: string): number {
   let bytes = text.length;
   for (let i = 0; i < text.length; i++) {
@@ -253,7 +261,7 @@ function writeBytesField(target: Uint8Array, position: number, tag: number, byte
   return at + bytes.length;
 }
 
-/** Names are nearly always ASCII, and calling the encoder would cost more than the rest of the record. */
+/** Copies ASCII names directly. Nearly all are ASCII, and the encoder would cost more than the rest of the record. */
 function writeHeaderKey(target: Uint8Array, position: number, key: string): number {
   if (utf8Length(key) !== key.length) return writeBytesField(target, position, 0x0a, encoder.encode(key));
   target[position] = 0x0a;

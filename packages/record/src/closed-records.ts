@@ -10,7 +10,7 @@ import { encodeHeader } from './encode.ts';
 import { attribute, batchField, codecId } from './layout.ts';
 
 export interface BuildOptions {
-  /** Default: not compressed. */
+  /** By default, the batch is not compressed. */
   readonly codec?: Codec;
   readonly producerId?: bigint;
   readonly producerEpoch?: number;
@@ -20,21 +20,24 @@ export interface BuildOptions {
 }
 
 export interface BuiltBatch {
-  /** The batch, in memory that nobody else uses. */
+  /** The encoded batch, in memory that nothing else uses. */
   readonly bytes: Uint8Array;
-  /** A use of that memory, to be let go when the bytes are no longer needed; it may be dropped instead. */
+  /** The lease on that memory. Release it once the bytes are no longer needed; simply dropping it is also safe. */
   readonly lease: Lease | undefined;
 }
 
 interface Facts {
   readonly byteLength: number;
   readonly recordCount: number;
-  /** 0 for none. */
+  /** 0 if no record has a timestamp. */
   readonly firstTimestampMs: number;
   readonly maxTimestampMs: number;
 }
 
-/** Room for the header before the records. A header that is longer, because of its idempotency key, costs a copy. */
+/**
+ * The space reserved for the header before the records. If an idempotency key makes the header longer than this, the
+ * records have to be copied.
+ */
 export const headerRoom = 128;
 
 export class ClosedRecords {
@@ -42,14 +45,14 @@ export class ClosedRecords {
   readonly #lease: Lease | undefined;
   readonly #facts: Facts;
 
-  /** Takes the lease over, once the batch is built. */
+  /** Takes ownership of `lease`, which is passed on or released when the batch is built. */
   constructor(memory: Uint8Array, lease: Lease | undefined, facts: Facts) {
     this.#memory = memory;
     this.#lease = lease;
     this.#facts = facts;
   }
 
-  /** Record bytes, before compression. */
+  /** The size of the records before compression. */
   get byteLength(): number {
     return this.#facts.byteLength;
   }
@@ -58,7 +61,10 @@ export class ClosedRecords {
     return this.#facts.recordCount;
   }
 
-  /** Builds the batch, once. What the codec throws comes through, and the records stay as they are. */
+  /**
+   * Builds the batch, which can be done only once. If the codec throws, the error propagates and the records are left
+   * unchanged.
+   */
   build(options: BuildOptions, checksum: Checksum): BuiltBatch {
     const { codec } = options;
     return codec === undefined
@@ -66,12 +72,12 @@ export class ClosedRecords {
       : this.#join(options, checksum, codec.compress(this.#records()));
   }
 
-  /** Whether `buildInBackground` is worth it. */
+  /** Whether the codec can compress on another thread and the batch is large enough to benefit. */
   isWorthBackground({ codec }: BuildOptions): boolean {
     return compressesInBackground(codec, this.byteLength);
   }
 
-  /** Builds the batch, once, with its compression on another thread if the codec has one. Rejects as `build` throws. */
+  /** Like `build`, but compresses on another thread if the codec can. It rejects wherever `build` would throw. */
   async buildInBackground(options: BuildOptions, checksum: Checksum): Promise<BuiltBatch> {
     const background = options.codec?.background;
     if (background === undefined) return this.build(options, checksum);
@@ -82,7 +88,7 @@ export class ClosedRecords {
     return this.#memory.subarray(headerRoom, headerRoom + this.byteLength);
   }
 
-  /** The header before its records, and with them the memory. */
+  /** Writes the header in place before the records, and passes the memory and its lease on to the batch. */
   #buildPlain(options: BuildOptions, checksum: Checksum): BuiltBatch {
     const records = this.#records();
     const header = this.#header(options, checksum.crc32(records));
@@ -92,14 +98,17 @@ export class ClosedRecords {
     return { bytes: this.#memory.subarray(start, headerRoom + this.byteLength), lease: this.#lease };
   }
 
-  /** What the codec has not made shorter goes as it was: nobody has to inflate it then. */
+  /** If compression did not shrink the records, they are sent uncompressed, which saves readers from decompressing. */
   #join({ codec, ...plain }: BuildOptions, checksum: Checksum, carried: Uint8Array): BuiltBatch {
     if (codec === undefined || carried.length >= this.byteLength) return this.#buildPlain(plain, checksum);
     const options = { ...plain, codec };
     return this.#joined(this.#header(options, checksum.crc32(carried)), carried, 1 + varintSize(carried.length));
   }
 
-  /** A batch whose records do not lie behind room for its header. With a `lead` they are `compressed_records`. */
+  /**
+   * Copies the header and the records into new memory. If `lead` is not 0, it is the size of the tag and length that
+   * make the records a `compressed_records` field.
+   */
   #joined(header: Uint8Array, carried: Uint8Array, lead: number): BuiltBatch {
     const bytes = new Uint8Array(header.length + lead + carried.length);
     bytes.set(header);

@@ -1,4 +1,4 @@
-/** What compaction leaves of a frame is still a batch for every reader of the contract. */
+/** Checks that a compacted frame is still a valid batch for any reader of the protobuf contract. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromBinary } from '@bufbuild/protobuf';
@@ -19,7 +19,7 @@ import { validateProduced } from './validate.ts';
 const text = new TextEncoder();
 const leader = { baseOffset: 1000, leaderEpoch: 7, appendTimeMs: 123_456 };
 
-/** Ten records `k0` to `k9`, with headers and times. */
+/** Builds a frame with the ten records `k0` to `k9`, which have headers and timestamps. */
 function frameOf(codec: number): Uint8Array {
   const builder = new BatchBuilder();
   for (let i = 0; i < 10; i++) {

@@ -28,17 +28,17 @@ import { inflationCap, storedInflationLimits } from './limits.ts';
 import { type RecordView, viewRecords } from './record-view.ts';
 import { joinFrame, type LeaderFields, sealFrame } from './seal.ts';
 
-/** A run of offsets without records, all of one leader epoch. */
+/** A range of offsets that have no records and belong to one leader epoch. */
 export interface Gap extends LeaderFields {
   readonly endOffset: number;
 }
 
-/** Length of the frame of a gap. Nothing else is so short. */
+/** The length of a gap's frame, which is shorter than any other frame. */
 export const gapBytes: number = frameBytesMin;
-/** Offsets of one gap at most: its extent has 5 bytes of 7 bits (layout.ts). */
+/** The maximum number of offsets in one gap. Its `last_offset_delta` is a 5-byte varint of 35 bits (layout.ts). */
 export const gapOffsetsMax: number = 2 ** 35;
 
-/** Whether the frame under the cursor is that of a gap. */
+/** Whether the cursor's current frame is a gap. */
 export function isGap({ trailer, start, end }: FrameCursor): boolean {
   return trailer.recordCount === 0 && end - start === gapBytes;
 }
@@ -49,7 +49,10 @@ export function gapFrame(gap: Gap, checksum: Checksum): Uint8Array {
   return joinFrame(sealFrame(batch, gap, checksum));
 }
 
-/** Lets the gap whose frame ends at `end` of `bytes` begin at `baseOffset`, which lies inside of it. In place: its length stays. */
+/**
+ * Moves the start of a gap to `baseOffset`, which must be inside the gap. The gap's frame ends at position `end` of
+ * `bytes`. It is modified in place and keeps its length.
+ */
 export function clipGap(bytes: Uint8Array, end: number, baseOffset: number, checksum: Checksum): void {
   const { endOffset } = readTrailer(bytes, end);
   const at = end - trailerBytes;
@@ -59,7 +62,7 @@ export function clipGap(bytes: Uint8Array, end: number, baseOffset: number, chec
   new DataView(bytes.buffer, bytes.byteOffset).setUint32(end - checksumBytes, crc, true);
 }
 
-/** The batch without its records: who sent it, and where it was. */
+/** Returns a frame for the batch without its records, which keeps the producer fields and the offset range. */
 export function emptiedFrame(header: BatchHeader, trailer: Trailer, checksum: Checksum): Uint8Array {
   const { lastOffsetDelta } = trailer;
   const { producerId, producerEpoch, baseSequence, attributes } = header;
@@ -80,8 +83,9 @@ export function emptiedFrame(header: BatchHeader, trailer: Trailer, checksum: Ch
 }
 
 /**
- * Returns the frame with only the records that `keep` selects, of which there must be at least one. `codec` is that of the
- * batch, if any. Throws UNSUPPORTED_CODEC if the codec cannot write a frame that readers accept; the batch must then stay intact.
+ * Returns the frame with only the records that `keep` selects, of which there must be at least one. `codec` is that of
+ * the batch, if any. Throws UNSUPPORTED_CODEC if the codec cannot write a frame that readers accept; the batch must
+ * then stay intact.
  */
 export async function thinnedFrame(
   batch: OpenBatch,
@@ -129,7 +133,10 @@ function collect(batch: OpenBatch, keep: (record: RecordView) => boolean) {
   return { bytes: writer.finish(), facts: { recordCount, firstTimestampMs, maxTimestampMs } };
 }
 
-/** A delta that is in the record already is written anew: what a producer has claimed there inside of a compressed batch counts for nothing. */
+/**
+ * Replaces any `offset_delta` that the record already has, because a value that a producer put inside a compressed
+ * batch cannot be trusted.
+ */
 function writeRecord(writer: WireWriter, { bytes }: RecordView, delta: number, position: number): void {
   const own = new WireWriter(bytes.length + 8);
   const reader = new WireReader(bytes);

@@ -8,7 +8,7 @@ import { DomainError, isDomainError } from '@fleetmq/shared';
 import { codecId } from './layout.ts';
 import { corruptBatch, type InflationLimits, inflationCap } from './limits.ts';
 
-/** `compress` and `decompress` work on the calling thread. All methods return memory that the caller owns. */
+/** `compress` and `decompress` run on the calling thread. All methods return memory that the caller owns. */
 export interface Codec {
   /** `RecordBatch.compression_type`: 1 lz4, 2 zstd, 3 snappy. */
   readonly id: number;
@@ -16,35 +16,43 @@ export interface Codec {
   /** Throws UNSUPPORTED_CODEC if the library can only decompress. */
   compress(bytes: Uint8Array): Uint8Array;
   /**
-   * Returns an upper bound on the decompressed size, from the frame's headers alone. Throws what `decompress` would, if the
-   * headers show it.
+   * Returns an upper bound on the decompressed size, using only the frame's headers. It throws the same error as
+   * `decompress` for any fault that is visible in the headers.
    */
   sizeBound(bytes: Uint8Array, maxOutputBytes: number): number;
   /**
-   * Throws RECORD_TOO_LARGE for more than `maxOutputBytes`, and CORRUPT_BATCH or an error of its library for what is no
-   * frame of the codec: call it through `inflateRecords`, which makes DomainErrors of all.
+   * Throws RECORD_TOO_LARGE if the output exceeds `maxOutputBytes`. For an invalid frame, it throws CORRUPT_BATCH or an
+   * error from the underlying library. Call it through `inflateRecords`, which converts all errors to DomainErrors.
    */
   decompress(bytes: Uint8Array, maxOutputBytes: number): Uint8Array;
-  /** Given a frame that `decompress` has accepted, throws CORRUPT_BATCH if a stricter decoder of the codec would not. */
+  /**
+   * Given a frame that `decompress` has accepted, throws CORRUPT_BATCH if a stricter decoder of the codec would not.
+   */
   checkPortable?(bytes: Uint8Array): void;
-  /** The same work on another thread; absent where there is none, as in browsers. */
+  /** Does the same work on another thread. It is absent where no other thread is available, as in browsers. */
   readonly background?: BackgroundCodec;
 }
 
-/** Their input must not change before the promise has settled. The outputs and errors are those of the synchronous methods. */
+/**
+ * These methods have the same results and errors as the synchronous ones. Their input must not change until the promise
+ * settles.
+ */
 export interface BackgroundCodec {
-  /** Bytes from which on handing over is worth it: below, `Codec.compress` costs the calling thread about as little. */
+  /**
+   * The input size from which another thread is worthwhile. Below it, `Codec.compress` costs the calling thread about
+   * as little as the handoff.
+   */
   readonly compressFrom: number;
   compress(bytes: Uint8Array): Promise<Uint8Array>;
-  /** The same for `Codec.decompress`, in compressed bytes. */
+  /** The corresponding threshold for `Codec.decompress`, in compressed bytes. */
   readonly decompressFrom: number;
   decompress(bytes: Uint8Array, maxOutputBytes: number): Promise<Uint8Array>;
 }
 
-/** The codecs that this process has, by id. */
+/** The codecs available in this process, by ID. */
 export type Codecs = ReadonlyMap<number, Codec>;
 
-/** For those who carry batches and never look into compressed ones. */
+/** For code that passes batches along and never decompresses them. */
 export const noCodecs: Codecs = new Map();
 
 export function codecsOf(...codecs: readonly Codec[]): Codecs {
@@ -55,7 +63,7 @@ export function isKnownCodec(id: number): boolean {
   return id >= codecId.none && id <= codecId.snappy;
 }
 
-/** UNSUPPORTED_CODEC when there is none. */
+/** Throws UNSUPPORTED_CODEC if the codec is not available. */
 export function requireCodec(codecs: Codecs, id: number): Codec {
   const codec = codecs.get(id);
   if (codec === undefined) {
@@ -65,7 +73,7 @@ export function requireCodec(codecs: Codecs, id: number): Codec {
   return codec;
 }
 
-/** The error of a codec whose output would exceed the limit. */
+/** Creates the error for output that would exceed the decompression limit. */
 export function overInflationCap(name: string, maxOutputBytes: number): DomainError {
   return new DomainError(
     'RECORD_TOO_LARGE',
@@ -73,17 +81,17 @@ export function overInflationCap(name: string, maxOutputBytes: number): DomainEr
   );
 }
 
-/** Whether so many bytes are compressed on another thread. */
+/** Whether input of this size is compressed on another thread. */
 export function compressesInBackground(codec: Codec | undefined, byteLength: number): boolean {
   return codec?.background !== undefined && byteLength >= codec.background.compressFrom;
 }
 
-/** Whether so many compressed bytes are inflated on another thread. */
+/** Whether compressed input of this size is decompressed on another thread. */
 export function inflatesInBackground(codec: Codec, carriedBytes: number): boolean {
   return codec.background !== undefined && carriedBytes >= codec.background.decompressFrom;
 }
 
-/** Inflates below the output cap and the ratio cap. Whatever a codec library throws becomes CORRUPT_BATCH. */
+/** Decompresses within the size and ratio limits. Any error from a codec library becomes CORRUPT_BATCH. */
 export function inflateRecords(codec: Codec, carried: Uint8Array, limits: InflationLimits): Uint8Array {
   const cap = inflationCap(carried.length, limits);
   try {
@@ -93,7 +101,7 @@ export function inflateRecords(codec: Codec, carried: Uint8Array, limits: Inflat
   }
 }
 
-/** The same on another thread, if the codec has one. `carried` must not change meanwhile. */
+/** Like `inflateRecords`, but on another thread if the codec can. `carried` must not change until it settles. */
 export async function inflateRecordsInBackground(
   codec: Codec,
   carried: Uint8Array,

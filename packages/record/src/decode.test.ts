@@ -41,7 +41,7 @@ const recordInput = fc.record({
   timestampMs: fc.option(fc.integer({ min: -62_135_596_800_000, max: 253_402_300_799_000 }), { nil: undefined }),
 });
 const codecChoice = fc.constantFrom(0, 1, 2, 3);
-/** The same, in the background whatever the size. */
+/** The Node codecs, set to use another thread for input of any size. */
 const backgroundCodecs = codecsOf(...[...nodeCodecs.values()].map((codec) => withBackgroundFrom(codec, 0)));
 
 function withBackgroundFrom(codec: Codec, from: number): Codec {
@@ -54,7 +54,7 @@ function stored(batch: Uint8Array, baseOffset: number, appendTimeMs = 99): Uint8
   return joinFrame(sealFrame(validated, { baseOffset, leaderEpoch: 1, appendTimeMs }, tableChecksum));
 }
 
-/** Wherever in memory it lies. */
+/** Returns the batch without the fields that depend on its location in memory. */
 function contentOf({ buffer: _, byteOffset: __, ...content }: OpenBatch): Omit<OpenBatch, 'buffer' | 'byteOffset'> {
   return content;
 }
@@ -164,7 +164,7 @@ test('a count that does not match the records is refused before a record is show
   assert.throws(() => openBatch(carried(entries, 3), options), { code: 'CORRUPT_BATCH' });
   const lying = stored(carried(entries, 3), 0);
   assert.throws(() => inflateFrame(lying, { codecs: nodeCodecs, checksum: tableChecksum }), { code: 'CORRUPT_BATCH' });
-  // Fields of a batch cannot be smuggled in among the records: here the control bit.
+  // A batch field, in this case the control bit, cannot be smuggled in among the records.
   const smuggled = new WireWriter().raw(entries).varintField(14, 2).finish();
   assert.throws(() => openBatch(carried(smuggled, 2), options), {
     code: 'CORRUPT_BATCH',

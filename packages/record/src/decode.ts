@@ -20,32 +20,35 @@ import { corruptBatch, defaultInflationLimits, type InflationLimits } from './li
 import { checkRecords } from './record-check.ts';
 
 export interface OpenBatchOptions {
-  /** Codecs that compressed batches may have. Default: none, compressed batches are UNSUPPORTED_CODEC. */
+  /**
+   * The codecs available for decompression. By default there are none, and compressed batches are UNSUPPORTED_CODEC.
+   */
   readonly codecs?: Codecs;
   readonly limits?: InflationLimits;
-  /** When given, `crc32` is checked against the record bytes. */
+  /** If this is given, the batch's `crc32` is verified against the record bytes. */
   readonly checksum?: Checksum;
 }
 
-/** A batch whose records can be walked. */
+/** A batch whose records are ready to be iterated. */
 export interface OpenBatch {
   readonly header: BatchHeader;
   readonly baseOffset: Offset;
   /** The offset after the last record. */
   readonly endOffset: Offset;
   readonly recordCount: number;
-  /** The entries lie in `bytes[start, end)`; other fields may stand between them. */
+  /** The `records` entries are in `bytes[start, end)`, possibly with other fields between them. */
   readonly bytes: Uint8Array;
   readonly start: number;
   readonly end: number;
-  /** The memory of `bytes`, and where they begin in it: to ask `bytes` for these costs as much as to make a view. */
+  /** Caches `bytes.buffer` and `bytes.byteOffset`, because reading them costs as much as creating a view. */
   readonly buffer: ArrayBufferLike;
   readonly byteOffset: number;
 }
 
 /**
- * Prepares the RecordBatch in `bytes` (without the head of a frame): reads its header, inflates it if need be, counts.
- * Errors: CORRUPT_BATCH, UNSUPPORTED_CODEC, RECORD_TOO_LARGE (over the inflation limits).
+ * Opens the RecordBatch in `bytes`, which must not include a frame's tag and length. It reads the header, decompresses
+ * the records if necessary, and counts them. Throws CORRUPT_BATCH, UNSUPPORTED_CODEC, or RECORD_TOO_LARGE if the
+ * decompression limits are exceeded.
  */
 export function openBatch(bytes: Uint8Array, options: OpenBatchOptions = {}): OpenBatch {
   const { header, compressed } = readChecked(bytes, options);
@@ -55,8 +58,9 @@ export function openBatch(bytes: Uint8Array, options: OpenBatchOptions = {}): Op
 }
 
 /**
- * `openBatch`, with the inflation on another thread where that is worth it: only then the answer is a promise. `bytes` must not
- * change before it settles. Errors that are seen before the inflation are thrown, the others reject.
+ * Like `openBatch`, but decompresses on another thread if that is worthwhile. Only then does it return a promise, and
+ * `bytes` must not change until it settles. Errors found before the handoff are thrown, and later ones reject the
+ * promise.
  */
 export function openBatchInBackground(
   bytes: Uint8Array,
@@ -78,7 +82,7 @@ interface CheckedBatch {
     | undefined;
 }
 
-/** Everything that is checked before an inflation. */
+/** Performs all the checks that precede decompression. */
 function readChecked(bytes: Uint8Array, options: OpenBatchOptions): CheckedBatch {
   const header = readBatchHeader(bytes);
   const { checksum, codecs = noCodecs, limits = defaultInflationLimits } = options;
@@ -101,7 +105,10 @@ function openInflated(header: BatchHeader, inflated: Uint8Array, limits: Inflati
   return toOpenBatch(header, { bytes: inflated, start: 0, end: inflated.length, recordCount });
 }
 
-/** Where a stored batch lies in its partition: read from the leader's trailer, or, if it was encoded anew, from its header. CORRUPT_BATCH. */
+/**
+ * Returns a stored batch's offset range, from the leader's trailer or, if the batch has been re-encoded, from its
+ * header. Throws CORRUPT_BATCH.
+ */
 export function readOffsets(bytes: Uint8Array): { readonly baseOffset: number; readonly endOffset: number } {
   const trailer = new Trailer();
   if (trailer.read(bytes, bytes.length)) return trailer;
@@ -109,7 +116,7 @@ export function readOffsets(bytes: Uint8Array): { readonly baseOffset: number; r
   return { baseOffset, endOffset: endOffsetOf(baseOffset, lastOffsetDelta, Math.max(recordCount, recordEntries)) };
 }
 
-/** A batch of a plain client may lack `last_offset_delta`. */
+/** A batch from a plain protobuf client may omit `last_offset_delta`. */
 function endOffsetOf(baseOffset: number, lastOffsetDelta: number, recordCount: number): number {
   return baseOffset + Math.max(lastOffsetDelta, recordCount - 1) + 1;
 }
@@ -124,7 +131,10 @@ function toOpenBatch(header: BatchHeader, held: Pick<OpenBatch, 'bytes' | 'start
   return { ...held, header, baseOffset, endOffset, buffer, byteOffset };
 }
 
-/** Inflated bytes hold records and nothing else: no field of a batch can be smuggled in. Returns their number. */
+/**
+ * Checks decompressed records and returns their number. The bytes may contain only records, so that no batch field can
+ * be smuggled in among them.
+ */
 export function checkInflated(inflated: Uint8Array, limits: InflationLimits): number {
   const rules = {
     headersMax: limits.recordsMax,

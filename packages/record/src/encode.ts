@@ -9,11 +9,11 @@ import { timestampBytesMax, writeTimestamp } from './timestamp.ts';
 export interface BatchFields {
   readonly compressionType: number;
   readonly recordCount: number;
-  /** Default: `recordCount - 1`, as it is unless offsets have gaps. */
+  /** Defaults to `recordCount - 1`, which is correct unless the offsets have gaps. */
   readonly lastOffsetDelta?: number;
-  /** 0 for none. */
+  /** 0 if absent. */
   readonly firstTimestampMs: number;
-  /** 0 for none. */
+  /** 0 if absent. */
   readonly maxTimestampMs: number;
   readonly crc: number;
   readonly producerId: bigint;
@@ -25,7 +25,7 @@ export interface BatchFields {
 
 const timestampScratch = new Uint8Array(timestampBytesMax);
 
-/** Header of a batch, to be followed by its `records` entries or by `compressed_records`. */
+/** Encodes a batch's header, which must be followed by its `records` entries or by `compressed_records`. */
 export function encodeHeader(fields: BatchFields): Uint8Array {
   const writer = WireWriter.transient(128);
   writer.varintField(batchField.magic, batchMagic);

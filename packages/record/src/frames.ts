@@ -11,8 +11,11 @@ import { checksumBytes, frameBytesMax, frameBytesMin, frameTag } from './layout.
 import { corruptBatch } from './limits.ts';
 
 /**
- * `frame`: there is one, the fields of the cursor describe it. `end`: the range is used up. `partial`: the range ends
- * inside of what may be a frame. `bad`: what lies at the position is no frame.
+ * The result of advancing a cursor:
+ * - `frame`: a frame was found, and the cursor's fields describe it.
+ * - `end`: the range is exhausted.
+ * - `partial`: the range ends inside what may be a frame.
+ * - `bad`: the bytes at the position are not a valid frame.
  */
 export type FrameStatus = 'frame' | 'end' | 'partial' | 'bad';
 
@@ -20,12 +23,12 @@ const lengthBytesMax = 4;
 
 export class FrameCursor {
   readonly bytes: Uint8Array;
-  /** Where the next call of `next` looks: the end of the current frame. */
+  /** The position at which `next` reads, which is the end of the current frame. */
   position: number;
   readonly limit: number;
   /**
-   * The current frame is `bytes[start, end)`, its batch `bytes[batchStart, end)`. After `partial`, `end - start` is the
-   * length that the frame claims, or 0 when even that is cut.
+   * The current frame is `bytes[start, end)`, and its batch is `bytes[batchStart, end)`. After `partial`, `end - start`
+   * is the frame's declared length, or 0 if the length itself is truncated.
    */
   start = 0;
   batchStart = 0;
@@ -38,7 +41,7 @@ export class FrameCursor {
     this.limit = limit;
   }
 
-  /** Steps to the next frame. Anything but `frame` leaves `position` where it was. The checksum is not checked here. */
+  /** Advances to the next frame without verifying its checksum. `position` moves only if the result is `frame`. */
   next(): FrameStatus {
     const { bytes, limit } = this;
     const start = this.position;
@@ -81,7 +84,7 @@ function readLength(bytes: Uint8Array, position: number, limit: number): number 
   return malformed;
 }
 
-/** The next whole and valid frame, or false at the end. CORRUPT_BATCH for anything else. */
+/** Advances to the next complete, valid frame. Returns false at the end, and throws CORRUPT_BATCH for anything else. */
 export function nextValidFrame(cursor: FrameCursor, checksum: Checksum): boolean {
   const status = cursor.next();
   if (status === 'end') return false;
@@ -91,7 +94,9 @@ export function nextValidFrame(cursor: FrameCursor, checksum: Checksum): boolean
   return true;
 }
 
-/** Every frame of `bytes` as a view of the same memory, verified. For tests and tools: the data path uses the cursor. */
+/**
+ * Verifies each frame in `bytes` and returns a view of it. This is for tests and tools; the data path uses a cursor.
+ */
 export function splitFrames(bytes: Uint8Array, checksum: Checksum): Uint8Array[] {
   const frames: Uint8Array[] = [];
   const cursor = new FrameCursor(bytes);
@@ -99,7 +104,9 @@ export function splitFrames(bytes: Uint8Array, checksum: Checksum): Uint8Array[]
   return frames;
 }
 
-/** The batch inside a frame, head taken off. CORRUPT_BATCH when `frame` is not exactly one valid frame. */
+/**
+ * Returns the batch without the frame's tag and length. Throws CORRUPT_BATCH unless there is exactly one valid frame.
+ */
 export function batchOfFrame(frame: Uint8Array, checksum: Checksum): Uint8Array {
   const cursor = new FrameCursor(frame);
   if (!nextValidFrame(cursor, checksum) || cursor.end !== frame.length)

@@ -7,7 +7,7 @@ import { type Codecs, noCodecs } from './compression.ts';
 import { type OpenBatch, openBatch } from './decode.ts';
 import { RecordCursor, RecordView } from './record-view.ts';
 
-/** Of the records on one side of the cut. */
+/** A summary of the records on one side of the split. */
 interface Side {
   recordCount: number;
   firstTimestampMs: number;
@@ -15,8 +15,8 @@ interface Side {
 }
 
 /**
- * The records of the RecordBatch in `bytes`, cut where about half of their bytes are on each side, to be built again; undefined for a single record.
- * `codecs`: as for `openBatch`, whose errors it has.
+ * Splits the records of the RecordBatch in `bytes` into two parts of about equal byte size, ready to be built again.
+ * Returns undefined if there is only one record. `codecs` and the errors are those of `openBatch`.
  */
 export function halveBatch(
   bytes: Uint8Array,

@@ -22,9 +22,9 @@ export interface BatchHeader {
   firstTimestampMs: number;
   /** 0 when absent. */
   maxTimestampMs: number;
-  /** CRC-32 over the record bytes as they are carried; 0 when the sender made none. */
+  /** The CRC-32 of the record bytes as transmitted, or 0 if the sender did not compute one. */
   crc: number;
-  /** As declared; 0 when absent. */
+  /** The declared count, or 0 when absent. */
   recordCount: number;
   producerId: bigint;
   producerEpoch: number;
@@ -33,17 +33,17 @@ export interface BatchHeader {
   idempotencyKey: string;
   leaderEpoch: number;
   appendTimeMs: number;
-  /** Some field that only a leader sets is there. */
+  /** Whether any field that only a leader sets is present. */
   hasLeaderFields: boolean;
-  /** Entries of `records` that were counted. */
+  /** The number of `records` entries actually found. */
   recordEntries: number;
   recordsStart: number;
   recordsEnd: number;
-  /** Sum of the entries, tags and lengths included. */
+  /** The total size of the entries, including their tags and lengths. */
   recordsBytes: number;
   compressedStart: number;
   compressedEnd: number;
-  /** Occurrences of `compressed_records`. */
+  /** The number of times that `compressed_records` occurs. */
   compressedEntries: number;
   unknownFields: number;
 }
@@ -77,10 +77,13 @@ function emptyHeader(): BatchHeader {
   };
 }
 
-/** `ignoreBOM` keeps a leading U+FEFF: two keys that differ in it are two keys. */
+/** `ignoreBOM` preserves a leading U+FEFF, so that keys that differ only in it remain distinct. */
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Header of the RecordBatch in `bytes[start, end)`. CORRUPT_BATCH when that is not protobuf or a field has a wrong type. */
+/**
+ * Reads the header of the RecordBatch in `bytes[start, end)`. Throws CORRUPT_BATCH if the bytes are not valid protobuf
+ * or a field has the wrong type.
+ */
 export function readBatchHeader(bytes: Uint8Array, start = 0, end: number = bytes.length): BatchHeader {
   const header = emptyHeader();
   const reader = new WireReader(bytes, start, end);
@@ -95,7 +98,7 @@ export function readBatchHeader(bytes: Uint8Array, start = 0, end: number = byte
   return header;
 }
 
-/** Text of a string field. CORRUPT_BATCH when it is not UTF-8. */
+/** Decodes a string field. Throws CORRUPT_BATCH if it is not valid UTF-8. */
 export function decodeText(bytes: Uint8Array): string {
   try {
     return utf8.decode(bytes);
@@ -104,7 +107,7 @@ export function decodeText(bytes: Uint8Array): string {
   }
 }
 
-/** The wire reader speaks of requests; whoever reads a batch hears of a batch. */
+/** Converts the wire reader's INVALID_REQUEST errors to CORRUPT_BATCH, since the caller is reading a batch. */
 export function asCorruptBatch(error: unknown): unknown {
   return isDomainError(error) && error.code === 'INVALID_REQUEST' ? corruptBatch(error.message, error) : error;
 }
@@ -231,14 +234,17 @@ function timestamp(reader: WireReader, wireType: number, name: string): number {
   return readTimestampMs(reader, end);
 }
 
-/** Where the record bytes lie; undefined when other fields lie between them. */
+/** Returns the range of the record bytes, or undefined if other fields are interleaved with them. */
 export function carriedExtent(header: BatchHeader): { readonly start: number; readonly end: number } | undefined {
   if (header.compressedEntries > 0) return { start: header.compressedStart, end: header.compressedEnd };
   const { recordsStart, recordsEnd, recordsBytes } = header;
   return recordsEnd - recordsStart === recordsBytes ? { start: recordsStart, end: recordsEnd } : undefined;
 }
 
-/** CRC-32 over the record bytes as they are carried: the content of `compressed_records`, or the entries of `records` in order. */
+/**
+ * Returns the CRC-32 of the record bytes as transmitted: the content of `compressed_records`, or the `records` entries
+ * in order.
+ */
 export function recordsChecksum(bytes: Uint8Array, header: BatchHeader, checksum: Checksum): number {
   const extent = carriedExtent(header);
   if (extent !== undefined) return checksum.crc32(bytes.subarray(extent.start, extent.end));
@@ -253,7 +259,10 @@ export function recordsChecksum(bytes: Uint8Array, header: BatchHeader, checksum
   return crc;
 }
 
-/** What the leader wrote at the end of a frame. Filled in place, so that walking a log makes no object per frame. */
+/**
+ * The fields that the leader writes at the end of a frame. One instance is reused, so that iterating over a log
+ * allocates no object per frame.
+ */
 export class Trailer {
   baseOffset = 0;
   lastOffsetDelta = 0;
@@ -267,14 +276,17 @@ export class Trailer {
     return this.baseOffset + this.lastOffsetDelta + 1;
   }
 
-  /** Reads the 43 bytes before `end`. False, with undefined contents, when they are no trailer. The checksum is not checked here. */
+  /**
+   * Reads the 43 bytes before `end`, without verifying the checksum. Returns false if they are not a valid trailer, in
+   * which case the fields are unspecified.
+   */
   read(bytes: Uint8Array, end: number): boolean {
     const at = end - trailerBytes;
     if (at < 0 || end > bytes.length || !hasTrailerTags(bytes, at)) return false;
     this.baseOffset = readPadded(bytes, at + 1, 8);
     this.lastOffsetDelta = readPadded(bytes, at + 10, 5);
     this.recordCount = readPadded(bytes, at + 16, 5);
-    // No records: compaction has taken them all, and left the offsets.
+    // A record count of 0 is valid, because compaction can remove all the records and keep the offsets.
     if (
       this.baseOffset < 0 ||
       this.lastOffsetDelta < 0 ||
@@ -289,7 +301,7 @@ export class Trailer {
   }
 }
 
-/** The trailer of the frame that ends at `end`. CORRUPT_BATCH when there is none. */
+/** Reads the trailer of the frame that ends at `end`. Throws CORRUPT_BATCH if there is none. */
 export function readTrailer(bytes: Uint8Array, end: number = bytes.length): Trailer {
   const trailer = new Trailer();
   if (!trailer.read(bytes, end)) throw corruptBatch("the batch lacks the leader's trailer");
@@ -310,7 +322,7 @@ function hasTrailerTags(bytes: Uint8Array, at: number): boolean {
   );
 }
 
-/** A varint padded to `width` bytes; -1 when it is not padded to exactly that. */
+/** Reads a varint that is padded to exactly `width` bytes. Returns -1 if it has any other width. */
 function readPadded(bytes: Uint8Array, position: number, width: number): number {
   let value = 0;
   let scale = 1;

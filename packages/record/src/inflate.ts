@@ -22,15 +22,15 @@ export interface InflateOptions {
 }
 
 export interface InflateFramesOptions extends InflateOptions {
-  /** Ids of the codecs that the reader takes. */
+  /** The IDs of the codecs that the reader accepts. */
   readonly accepted: ReadonlySet<number>;
-  /** Bytes of the whole answer; frames beyond it are left out, but never the first. Default 8 MiB. */
+  /** The maximum size of the result. Frames that do not fit are omitted, except for the first. Default 8 MiB. */
   readonly answerBytesMax?: number;
 }
 
 /**
- * The uncompressed twin of one stored frame; the frame itself when it is not compressed.
- * Errors: CORRUPT_BATCH, UNSUPPORTED_CODEC, RECORD_TOO_LARGE (over the inflation limits).
+ * Returns the uncompressed equivalent of a stored frame, or the frame itself if it is not compressed. Throws
+ * CORRUPT_BATCH, UNSUPPORTED_CODEC, or RECORD_TOO_LARGE if the decompression limits are exceeded.
  */
 export function inflateFrame(frame: Uint8Array, options: InflateOptions): Uint8Array {
   const cursor = new FrameCursor(frame);
@@ -40,9 +40,9 @@ export function inflateFrame(frame: Uint8Array, options: InflateOptions): Uint8A
 }
 
 /**
- * Decompresses the frames whose codec is not `accepted` and passes the others through. Returns the input itself if nothing
- * changed, and the number of frames returned. The result ends before an unreadable batch. If that batch is the first, the
- * error names the offset to resume from.
+ * Decompresses the frames whose codec is not `accepted` and passes the others through. Returns the input itself if
+ * nothing changed, and the number of frames returned. The result ends before an unreadable batch. If that batch is the
+ * first, the error names the offset to resume from.
  */
 export function inflateFrames(
   bytes: Uint8Array,

@@ -58,23 +58,25 @@ export const recordField = {
 export const frameTag = 0x32;
 /** Tag of an entry of `records`: field 7 of RecordBatch, length-delimited. */
 export const recordTag = 0x3a;
-/** Tag of a record outside of a batch: field 4 of ProduceRequest, length-delimited. */
+/** Tag of an unbatched record: field 4 of ProduceRequest, length-delimited. */
 export const looseRecordTag = 0x22;
 export const batchMagic = 1;
 
 export const trailerBytes = 43;
-/** Bytes of the checksum's value, the last of the batch; the checksum covers everything before them. */
+/**
+ * The size of the checksum's value. These are the batch's last bytes, and the checksum covers all that precede them.
+ */
 export const checksumBytes = 4;
-/** The smallest frame: its head (2 bytes), one empty record (2 bytes), the trailer. */
+/** The size of the smallest frame: its tag and length (2 bytes), one empty record (2 bytes) and the trailer. */
 export const frameBytesMin = 2 + 2 + trailerBytes;
-/** No frame is longer, whatever the settings: what claims more is damage. */
+/** The size limit of a frame under any settings. A larger declared length means that the data is corrupt. */
 export const frameBytesMax: number = 64 * 1024 * 1024;
 
 /** `RecordBatch.compression_type`. */
 export const codecId = { none: 0, lz4: 1, zstd: 2, snappy: 3 } as const;
 
-/** Bits of `RecordBatch.attributes`. `aborted` is one of markers alone, see marker.ts. */
+/** The bits of `RecordBatch.attributes`. Only markers use `aborted` (marker.ts). */
 export const attribute = { transactional: 1, control: 2, aborted: 4 } as const;
 
-/** Sequence numbers of idempotent producers run from 0 to 2^31-1 and start again at 0. */
+/** The sequence numbers of idempotent producers run from 0 to 2^31-1 and then wrap around to 0. */
 export const sequenceModulus: number = 2 ** 31;

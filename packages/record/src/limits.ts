@@ -5,15 +5,15 @@
 import { DomainError } from '@fleetmq/shared';
 
 export interface BatchLimits {
-  /** Bytes of a batch as it is carried. Default 1 MiB (`max.message.bytes`). */
+  /** The maximum size of a batch as transmitted. Default 1 MiB (`max.message.bytes`). */
   readonly batchBytesMax: number;
-  /** Records of a batch. Default 100,000. */
+  /** The maximum number of records in a batch. Default 100,000. */
   readonly recordsMax: number;
-  /** Headers of one record. Default 1,000. */
+  /** The maximum number of headers in a record. Default 1,000. */
   readonly headersMax: number;
-  /** Bytes of `idempotency_key`. Default 256. */
+  /** The maximum size of `idempotency_key`, in bytes. Default 256. */
   readonly idempotencyKeyBytesMax: number;
-  /** Fields of a batch that this version does not know. Default 32. */
+  /** The maximum number of fields in a batch that are unknown to this version. Default 32. */
   readonly unknownFieldsMax: number;
 }
 
@@ -26,13 +26,16 @@ export const defaultBatchLimits: BatchLimits = {
 };
 
 export interface InflationLimits {
-  /** Bytes of the records of one batch once they are inflated. Default 4 MiB. */
+  /** The maximum size of a batch's records after decompression. Default 4 MiB. */
   readonly inflatedBytesMax: number;
-  /** Inflated bytes per carried byte, for what is above `ratioFreeBytes`. Default 256. */
+  /** The maximum ratio of decompressed to compressed size, for output above `ratioFreeBytes`. Default 256. */
   readonly ratioMax: number;
-  /** Up to this size any ratio is accepted: text that repeats itself shrinks a thousandfold. Default 3 MiB, the longest that a producer makes of a record. */
+  /**
+   * Any ratio is accepted up to this decompressed size, because repetitive text can shrink a thousandfold. The default,
+   * 3 MiB, is the largest size that a producer encodes one record to.
+   */
   readonly ratioFreeBytes: number;
-  /** Records of one batch. Default 100,000. */
+  /** The maximum number of records in a batch. Default 100,000. */
   readonly recordsMax: number;
 }
 
@@ -52,12 +55,12 @@ export const storedInflationLimits: InflationLimits = {
   inflatedBytesMax: defaultInflationLimits.inflatedBytesMax - 64 * 1024,
 };
 
-/** Bytes that `carriedBytes` of compressed records may become. */
+/** Returns the maximum size that `carriedBytes` of compressed records may decompress to. */
 export function inflationCap(carriedBytes: number, limits: InflationLimits): number {
   return Math.min(limits.inflatedBytesMax, Math.max(limits.ratioFreeBytes, carriedBytes * limits.ratioMax));
 }
 
-/** CORRUPT_BATCH: the bytes are no batch, or they contradict themselves. */
+/** Creates the error for bytes that are not a valid batch or are inconsistent with themselves. */
 export function corruptBatch(message: string, cause?: unknown): DomainError {
   return new DomainError('CORRUPT_BATCH', message, cause === undefined ? {} : { cause });
 }

@@ -5,7 +5,7 @@
 import { WireReader } from '@fleetmq/shared';
 import { batchField, looseRecordTag } from './layout.ts';
 
-/** Entries of `ProduceRequest.records`, in the batch's order; undefined for a batch that is compressed. */
+/** Returns the batch's records, in order, as entries of `ProduceRequest.records`, or undefined if it is compressed. */
 export function looseRecords(batch: Uint8Array): Uint8Array | undefined {
   const reader = new WireReader(batch);
   let from = batch.length;
@@ -22,7 +22,7 @@ export function looseRecords(batch: Uint8Array): Uint8Array | undefined {
   return retagged(batch.slice(from));
 }
 
-/** A builder's records lie behind one another, with nothing behind them. */
+/** Rewrites the tags in place. In a batch from BatchBuilder, the records are contiguous and nothing follows them. */
 function retagged(records: Uint8Array): Uint8Array {
   const reader = new WireReader(records);
   while (!reader.done) {

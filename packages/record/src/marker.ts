@@ -9,12 +9,12 @@ import type { ValidatedBatch } from './validate.ts';
 
 export interface EndOfTransaction {
   readonly producerId: bigint;
-  /** Above that of the transaction. */
+  /** This must be higher than the epoch of the transaction that is ending. */
   readonly producerEpoch: number;
   readonly isAborted: boolean;
 }
 
-/** The marker as a batch that may be appended. */
+/** Returns the marker as a batch that is ready to append. */
 export function markerBatch({ producerId, producerEpoch, isAborted }: EndOfTransaction): ValidatedBatch {
   const attributes = attribute.transactional | attribute.control | (isAborted ? attribute.aborted : 0);
   const fields = {

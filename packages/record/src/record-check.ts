@@ -14,13 +14,15 @@ import { readTimestampMs } from './timestamp.ts';
 export interface RecordRules extends Pick<BatchLimits, 'headersMax' | 'unknownFieldsMax'> {
   /** Whether records may carry `offset_delta`. */
   readonly offsetDeltaAllowed: boolean;
-  /** Whether anything but `records` entries may stand between them: in a batch yes, in inflated records no. */
+  /**
+   * Whether other fields may appear between the `records` entries. They may in a batch, but not in decompressed data.
+   */
   readonly otherFieldsAllowed: boolean;
 }
 
 /**
- * Checks each `records` entry in `bytes[start, end)` and returns their number; other fields are stepped over.
- * Throws CORRUPT_BATCH with the position of what is wrong.
+ * Checks each `records` entry in `bytes[start, end)` and returns their number. Other fields are skipped if the rules
+ * allow them. Throws CORRUPT_BATCH with the position of the fault.
  */
 export function checkRecords(bytes: Uint8Array, start: number, end: number, rules: RecordRules): number {
   const reader = new WireReader(bytes, start, end);
@@ -92,7 +94,7 @@ function checkHeader(reader: WireReader, end: number): void {
     throw corruptBatch(`the record header before byte ${reader.position} exceeds its declared length`);
 }
 
-/** Reads a length and returns where its value ends, which is inside the enclosing message. */
+/** Reads a length and returns the end position of its value, which must be inside the enclosing message. */
 function lengthEnd(reader: WireReader, outerEnd: number): number {
   const length = reader.varint();
   if (length > outerEnd - reader.position)
@@ -100,7 +102,7 @@ function lengthEnd(reader: WireReader, outerEnd: number): number {
   return reader.position + length;
 }
 
-/** ASCII costs a loop; only what goes beyond it is decoded. */
+/** Validates UTF-8. ASCII text is only scanned, and other text is decoded. */
 function checkText(reader: WireReader, end: number): void {
   const { bytes } = reader;
   for (let i = reader.position; i < end; i++) {

@@ -13,22 +13,25 @@ import { recordField, recordTag } from './layout.ts';
 import { corruptBatch } from './limits.ts';
 import { readTimestampMs } from './timestamp.ts';
 
-/** One record; everything in memory of its own or shared with the batch. */
+/** A record with all its fields decoded. The fields may share memory with the batch. */
 export interface DecodedRecord {
   readonly offset: Offset;
   readonly key: Uint8Array | undefined;
-  /** Undefined: a tombstone. */
+  /** Undefined for a tombstone. */
   readonly value: Uint8Array | undefined;
   readonly headers: readonly RecordHeader[];
   readonly timestampMs: number;
 }
 
-/** Goes from record to record without an object for each. What it says counts after a `next` that was true, until the next one. */
+/**
+ * Iterates over records without allocating an object for each. Its fields are valid from a call to `next` that returns
+ * true until the following call.
+ */
 export class RecordCursor {
   readonly #batch: OpenBatch;
   readonly #hasGaps: boolean;
   readonly #reader: WireReader;
-  /** The Record message lies in `bytes[start, end)` of the batch. */
+  /** The Record message is in the batch's `bytes[start, end)`. */
   start = 0;
   end: number;
   offset: number;
@@ -41,7 +44,7 @@ export class RecordCursor {
     this.offset = batch.baseOffset - 1;
   }
 
-  /** False at the end. CORRUPT_BATCH when the batch does not hold records there, or a record's offset does not fit. */
+  /** Returns false at the end. Throws CORRUPT_BATCH if a record is malformed or its offset is out of range. */
   next(): boolean {
     const reader = this.#reader;
     const batch = this.#batch;
@@ -67,7 +70,10 @@ export class RecordCursor {
   }
 }
 
-/** In a batch with gaps a record tells its offset, which must lie behind the one before and inside the batch. */
+/**
+ * In a batch with gaps, a record may carry its own offset, which must be after the previous one and within the batch's
+ * range.
+ */
 function offsetByDelta(batch: OpenBatch, { start, end, offset: previous }: RecordCursor): number {
   let offset = previous + 1;
   eachField(batch.bytes, start, end, (field, reader, wireType) => {
@@ -81,13 +87,12 @@ function offsetByDelta(batch: OpenBatch, { start, end, offset: previous }: Recor
   return offset;
 }
 
-/** Walks the records in order. Each view stays valid as long as the batch's memory does. */
+/** Iterates over the records in order. Each view stays valid for as long as the batch's memory does. */
 export function* viewRecords(batch: OpenBatch): Generator<RecordView, void, undefined> {
   const cursor = new RecordCursor(batch);
   while (cursor.next()) yield new RecordView(batch, cursor);
 }
 
-/** All records at once. */
 export function decodeRecords(batch: OpenBatch): DecodedRecord[] {
   const records: DecodedRecord[] = [];
   for (const { offset, key, value, headers, timestampMs } of viewRecords(batch)) {
@@ -102,7 +107,7 @@ export class RecordView {
   readonly #end: number;
   readonly #offset: number;
 
-  /** Of the record where a cursor over the same batch stands. */
+  /** Creates a view of the current record of a cursor over the same batch. */
   constructor(
     batch: OpenBatch,
     { start, end, offset }: { readonly start: number; readonly end: number; readonly offset: number },
@@ -126,7 +131,7 @@ export class RecordView {
     return recordBytesField(this.#batch, this.#start, this.#end, recordField.key);
   }
 
-  /** Undefined: a tombstone. */
+  /** Undefined for a tombstone. */
   get value(): Uint8Array | undefined {
     return recordBytesField(this.#batch, this.#start, this.#end, recordField.value);
   }
@@ -141,7 +146,7 @@ export class RecordView {
     return headers;
   }
 
-  /** The record's own time, or the append time of its batch where it has none (0 where that is missing too). */
+  /** The record's own timestamp or, if it has none, the batch's append time. It is 0 if both are missing. */
   get timestampMs(): number {
     let timestampMs: number | undefined;
     eachField(this.#batch.bytes, this.#start, this.#end, (field, reader) => {
@@ -155,9 +160,11 @@ export class RecordView {
 }
 
 /**
- * The last value of a length-delimited field (`recordField`) of the Record message in `bytes[start, end)` of a batch, as a view; undefined
- * when it is not there. Keys and values are read by this, once per record, so it makes no other object, and that one by the shortest way: `subarray`
- * takes half as long again, on Node's buffers three times as long. CORRUPT_BATCH.
+ * Returns a view of the last value of a length-delimited field (`recordField`) in the Record message at the batch's
+ * `bytes[start, end)`, or undefined if the field is absent. Throws CORRUPT_BATCH.
+ *
+ * This runs for the key and value of every record, so it allocates only the view, and calls the constructor directly.
+ * `subarray` takes 1.5 times as long, or 3 times as long on a Node Buffer.
  */
 export function recordBytesField(batch: OpenBatch, start: number, end: number, field: number): Uint8Array | undefined {
   const { bytes } = batch;
@@ -197,7 +204,7 @@ function behindField(bytes: Uint8Array, position: number, end: number): number {
   return reader.position;
 }
 
-/** Calls `visit` at each field; what it does not take is stepped over. */
+/** Calls `visit` for each field. If `visit` returns false, it has not consumed the field, which is then skipped. */
 function eachField(
   bytes: Uint8Array,
   start: number,

@@ -7,7 +7,7 @@
 import { assert, type Checksum, varintSize, writePaddedVarint, writeVarint } from '@fleetmq/shared';
 import { checksumBytes, frameBytesMax, frameTag, trailerBytes } from './layout.ts';
 
-/** What the leader of a partition adds to a batch. */
+/** The fields that a partition's leader adds to a batch. */
 export interface LeaderFields {
   readonly baseOffset: number;
   /** 0 to 2^32-1. */
@@ -16,34 +16,33 @@ export interface LeaderFields {
   readonly appendTimeMs: number;
 }
 
-/** A batch that becomes a frame. */
 export interface SealableBatch {
   readonly bytes: Uint8Array;
-  /** 0 only for what compaction leaves. */
+  /** This is 0 only for markers and for frames that compaction has emptied. */
   readonly recordCount: number;
-  /** Default: `recordCount - 1`, as it is unless offsets have gaps. */
+  /** Defaults to `recordCount - 1`, which is correct unless the offsets have gaps. */
   readonly lastOffsetDelta?: number;
-  /** CRC-32 of `bytes`, where it is known already. */
+  /** The CRC-32 of `bytes`, if it is already known. */
   readonly bytesCrc?: number | undefined;
 }
 
 export interface SealedFrame {
-  /** Tag and length. */
+  /** The frame's tag and length. */
   readonly head: Uint8Array;
-  /** The very bytes of the batch. */
+  /** The batch's own bytes, not a copy. */
   readonly body: Uint8Array;
   readonly trailer: Uint8Array;
-  /** Length of the three together. */
+  /** The combined length of the three pieces. */
   readonly byteLength: number;
 }
 
-/** Length of the frame that a batch of `batchBytes` becomes. */
+/** Returns the length of the frame for a batch of `batchBytes`. */
 export function frameSize(batchBytes: number): number {
   const content = batchBytes + trailerBytes;
   return 1 + varintSize(content) + content;
 }
 
-/** The frame of `batch` at its place in the log. */
+/** Builds the frame for `batch`, with the offset, epoch and append time that the leader has assigned. */
 export function sealFrame(batch: SealableBatch, fields: LeaderFields, checksum: Checksum): SealedFrame {
   const { bytes: body, recordCount, lastOffsetDelta } = batch;
   const bytesCrc = batch.bytesCrc ?? checksum.crc32(body);
@@ -51,15 +50,15 @@ export function sealFrame(batch: SealableBatch, fields: LeaderFields, checksum: 
   return { ...ends, body };
 }
 
-/** A batch of which only the measures are known. */
+/** A batch described by its size, counts and checksum, without its bytes. */
 export interface MeasuredBatch extends Pick<SealableBatch, 'recordCount'> {
   readonly byteLength: number;
-  /** CRC-32 of its bytes. */
+  /** The CRC-32 of the batch's bytes. */
   readonly bytesCrc: number;
   readonly lastOffsetDelta: number | undefined;
 }
 
-/** What stands before the bytes of a batch, and behind them. */
+/** Builds the head that precedes a batch's bytes and the trailer that follows them. */
 export function frameEnds(batch: MeasuredBatch, fields: LeaderFields, checksum: Checksum): Omit<SealedFrame, 'body'> {
   const { recordCount } = batch;
   const lastOffsetDelta = batch.lastOffsetDelta ?? recordCount - 1;
@@ -86,7 +85,7 @@ export function frameEnds(batch: MeasuredBatch, fields: LeaderFields, checksum: 
   return { head: ends.subarray(0, headBytes), trailer, byteLength: headBytes + content };
 }
 
-/** The frame as one piece of memory: for tests, and for what is made anew anyway. */
+/** Copies a frame into contiguous memory. This is for tests and for frames that are being rebuilt anyway. */
 export function joinFrame(frame: SealedFrame): Uint8Array {
   const bytes = new Uint8Array(frame.byteLength);
   bytes.set(frame.head);
@@ -95,7 +94,7 @@ export function joinFrame(frame: SealedFrame): Uint8Array {
   return bytes;
 }
 
-/** Everything but the value of the checksum. */
+/** Writes the whole trailer except for the checksum's value. */
 function writeTrailer(target: Uint8Array, fields: LeaderFields, recordCount: number, lastOffsetDelta: number): void {
   target[0] = 0x18;
   writePaddedVarint(target, 1, fields.baseOffset, 8);

@@ -11,10 +11,13 @@ const nanosTag = 0x10;
 const secondsMin = -62_135_596_800;
 const secondsMax = 253_402_300_799;
 
-/** Longest wire form of a Timestamp: two tags, 10 bytes of seconds, 5 of nanos. */
+/** The maximum encoded size of a Timestamp: two tags, 10 bytes for seconds and 5 for nanos. */
 export const timestampBytesMax = 17;
 
-/** Reads the message that lies from the reader's position to `end`, and leaves the reader there. CORRUPT_BATCH if it is none. */
+/**
+ * Reads the Timestamp between the reader's position and `end`, and leaves the reader at `end`. Throws CORRUPT_BATCH if
+ * it is invalid.
+ */
 export function readTimestampMs(reader: WireReader, end: number): number {
   let seconds = 0;
   let nanos = 0;
@@ -31,7 +34,7 @@ export function readTimestampMs(reader: WireReader, end: number): number {
   return seconds * 1000 + Math.floor(nanos / 1_000_000);
 }
 
-/** Writes a Timestamp message without its own tag and length; returns the position behind it. */
+/** Writes a Timestamp message without its own tag and length, and returns the position after it. */
 export function writeTimestamp(target: Uint8Array, position: number, timestampMs: number): number {
   const seconds = Math.floor(timestampMs / 1000);
   const nanos = (timestampMs - seconds * 1000) * 1_000_000;

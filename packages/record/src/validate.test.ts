@@ -177,7 +177,7 @@ test('any order of fields is accepted, and counts may be left out', () => {
       const inOrder = shuffled.filter((f) => f.record >= 0).map((f) => f.record);
       const byRecord = records('x', 'y', 'z');
       let next = 0;
-      // The records keep their order among the shuffled fields; everything else may stand anywhere between them.
+      // The records keep their relative order, and the other fields may appear anywhere among them.
       const fields = shuffled.map((f) => (f.record >= 0 ? byRecord[next++]! : f.field));
       assert.equal(inOrder.length, 3);
       const batch = batchOf(...fields);

@@ -16,35 +16,40 @@ import type { CompressedRecords } from './verify.ts';
 
 /** A batch that may be appended. */
 export interface ValidatedBatch {
-  /** As the producer sent them. They must not change until the append is durable. */
+  /** The bytes exactly as the producer sent them. They must not change until the append is durable. */
   readonly bytes: Uint8Array;
   readonly recordCount: number;
   /** `compression_type`: 0 none, 1 lz4, 2 zstd, 3 snappy. */
   readonly codec: number;
-  /** 0 when the sender gave none. */
+  /** 0 if the sender did not set it. */
   readonly maxTimestampMs: number;
-  /** 0n for none. */
+  /** 0n if there is no producer ID. */
   readonly producerId: bigint;
   readonly producerEpoch: number;
   readonly baseSequence: number;
   readonly attributes: number;
-  /** Empty for none. */
+  /** Empty if there is no key. */
   readonly idempotencyKey: string;
-  /** CRC-32 of the record bytes as they are carried; 0 when the sender made none and no idempotency key needs one. */
+  /**
+   * The CRC-32 of the record bytes as transmitted. It is 0 if the sender did not compute one and there is no
+   * idempotency key that needs one.
+   */
   readonly crc: number;
-  /** CRC-32 of `bytes`; undefined when nothing of it was known yet. */
+  /** The CRC-32 of `bytes`, if it could be derived cheaply from `crc`. */
   readonly bytesCrc: number | undefined;
   /** Present if the batch is compressed. It must pass `verifyCompressed` before a broker appends it. */
   readonly compressed?: CompressedRecords | undefined;
 }
 
-/** Record bytes below this many are read twice rather than combined: that is faster, and simpler. */
+/** Below this many record bytes, checksumming them twice is faster and simpler than combining CRCs. */
 const combinedFrom = 16_384;
 
 /**
- * Checks the RecordBatch in `bytes`.
- * Errors: RECORD_TOO_LARGE (bytes or records over the limit), UNSUPPORTED_VERSION (magic), UNSUPPORTED_CODEC,
- * CORRUPT_BATCH (malformed or lying), INVALID_REQUEST (empty, contradictory, or with fields that only a leader sets).
+ * Validates the RecordBatch in `bytes`. It throws:
+ * - RECORD_TOO_LARGE if the size or record count exceeds its limit.
+ * - UNSUPPORTED_VERSION for an unknown magic, or UNSUPPORTED_CODEC for an unknown compression type.
+ * - CORRUPT_BATCH if the batch is malformed or its header does not match its records.
+ * - INVALID_REQUEST if it is empty, has contradictory fields, or has fields that only a leader sets.
  */
 export function validateProduced(bytes: Uint8Array, limits: BatchLimits, checksum: Checksum): ValidatedBatch {
   if (bytes.length > limits.batchBytesMax) {
@@ -152,7 +157,7 @@ function checkProducer(header: BatchHeader, limits: BatchLimits): void {
   if (header.baseSequence >= sequenceModulus) {
     throw new DomainError('INVALID_REQUEST', `base_sequence ${header.baseSequence} is outside 0..2^31-1`);
   }
-  // A character is at most 3 bytes of UTF-8 per code unit, so most keys need no encoding to be counted.
+  // A UTF-16 code unit takes at most 3 bytes in UTF-8, so most keys pass without being encoded.
   const key = header.idempotencyKey;
   const short = key.length * 3 <= limits.idempotencyKeyBytesMax;
   if (!short && new TextEncoder().encode(key).length > limits.idempotencyKeyBytesMax) {
@@ -169,7 +174,7 @@ function checkCrc(bytes: Uint8Array, header: BatchHeader, checksum: Checksum): n
   return actual;
 }
 
-/** The CRC-32 of the whole batch, from that of its record bytes and what lies around them. */
+/** Derives the CRC-32 of the whole batch from that of its record bytes and the bytes around them. */
 function crcAround(bytes: Uint8Array, header: BatchHeader, crc: number, checksum: Checksum): number | undefined {
   const extent = carriedExtent(header);
   if (extent === undefined || extent.end - extent.start < combinedFrom) return undefined;

@@ -1,4 +1,4 @@
-/** Whatever a broker verifies, every reader can read; whatever it refuses, it refuses with the cause. */
+/** Checks that every reader can read a batch that a broker has verified, and that each rejection names its cause. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';

@@ -1,7 +1,7 @@
 /**
  * Verifies the records of a compressed batch before a broker stores it, so that whatever is acknowledged can be read.
- * The records must decompress within `storedInflationLimits` and follow the same rules as those of an uncompressed batch.
- * The decompressed bytes are discarded.
+ * The records must decompress within `storedInflationLimits` and follow the same rules as those of an uncompressed
+ * batch. The decompressed bytes are discarded.
  */
 import { type Codecs, inflateRecords, requireCodec } from './compression.ts';
 import { corruptBatch, defaultBatchLimits, inflationCap, storedInflationLimits } from './limits.ts';
@@ -19,8 +19,8 @@ export interface CompressedRecords {
 const rules: RecordRules = { ...defaultBatchLimits, offsetDeltaAllowed: false, otherFieldsAllowed: false };
 
 /**
- * Returns an upper bound on the decompressed size without decompressing. Throws the errors of `verifyCompressed` that the
- * frame's headers are enough to establish.
+ * Returns an upper bound on the decompressed size without decompressing. Throws the errors of `verifyCompressed` that
+ * the frame's headers are enough to establish.
  */
 export function inspectCompressed({ codec, bytes }: CompressedRecords, codecs: Codecs): number {
   return requireCodec(codecs, codec).sizeBound(bytes, inflationCap(bytes.length, storedInflationLimits));

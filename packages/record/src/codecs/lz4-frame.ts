@@ -1,7 +1,7 @@
 /**
- * Parses an LZ4 frame without decompressing it. The libraries do not limit their output, and a frame may omit its content
- * size, so the size is counted from the sequences before any memory is allocated. Match offsets are checked along the way,
- * so that no decoder can read before the start of its output.
+ * Parses an LZ4 frame without decompressing it. The libraries do not limit their output, and a frame may omit its
+ * content size, so the size is counted from the sequences before any memory is allocated. Match offsets are checked
+ * along the way, so that no decoder can read before the start of its output.
  *
  * The input must be exactly one frame, without a dictionary. Checksums inside the frame are left to the decoder.
  * Format: https://github.com/lz4/lz4/blob/dev/doc/lz4_Frame_format.md and lz4_Block_format.md
@@ -14,13 +14,13 @@ import { expectFrameEnd, expectMagic, truncatedFrame } from './frame-errors.ts';
 const magic = 0x184d2204;
 const storedBit = 0x8000_0000;
 const minMatch = 4;
-/** The most that one byte of a block can become. */
+/** The maximum number of bytes that one byte of a block can decompress to. */
 const expansionMax = 255;
 
 export interface Lz4Block {
   readonly start: number;
   readonly end: number;
-  /** The block is not compressed. */
+  /** Whether the block is stored uncompressed. */
   readonly stored: boolean;
 }
 
@@ -28,9 +28,9 @@ interface Descriptor {
   /** The length of the header, whose last byte is its checksum. */
   readonly headerBytes: number;
   readonly blockBytesMax: number;
-  /** Each block is followed by its checksum. */
+  /** Whether each block is followed by its checksum. */
   readonly blockChecksum: boolean;
-  /** The frame ends with the checksum of its content. */
+  /** Whether the frame ends with a checksum of its content. */
   readonly contentChecksum: boolean;
   readonly independent: boolean;
   readonly contentBytes: number | undefined;
@@ -39,7 +39,7 @@ interface Descriptor {
 export interface Lz4Frame extends Descriptor {
   readonly blocks: readonly Lz4Block[];
   readonly inflatedBytes: number;
-  /** Some block decompresses to nothing. */
+  /** Whether any block decompresses to zero bytes. */
   readonly hasEmptyBlock: boolean;
 }
 
@@ -115,7 +115,9 @@ function visitBlocks(bytes: Uint8Array, descriptor: Descriptor, visit: (block: L
   expectFrameEnd('lz4', bytes, at + (descriptor.contentChecksum ? 4 : 0));
 }
 
-/** Returns the decompressed size of a block, which may refer to `history` bytes before it. A block ends with literals. */
+/**
+ * Returns the decompressed size of a block, which may refer to `history` bytes before it. A block ends with literals.
+ */
 function inflatedSize(bytes: Uint8Array, block: Lz4Block, history: number): number {
   const { end } = block;
   let at = block.start;

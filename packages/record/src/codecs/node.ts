@@ -1,7 +1,8 @@
 /**
- * Codecs for Node: lz4-napi (its frame API; the block API prepends a length of its own), snappy (raw blocks), and zstd-napi.
- * An addon is missing on some platforms, after an install without optional packages, and in a bundle. LZ4 and snappy then
- * fall back to the JavaScript codecs of `web.ts`, on the calling thread, and zstd falls back to node:zlib.
+ * Codecs for Node: lz4-napi (its frame API; the block API prepends a length of its own), snappy (raw blocks), and
+ * zstd-napi. An addon is missing on some platforms, after an install without optional packages, and in a bundle. LZ4
+ * and snappy then fall back to the JavaScript codecs of `web.ts`, on the calling thread, and zstd falls back to
+ * node:zlib.
  *
  * None of the libraries limits its output, so every declared or counted size is checked before a library is called.
  *
@@ -24,18 +25,19 @@ import { readZstdFrame, zstdSizeBound } from './zstd-frame.ts';
 import { checkZstdLiterals } from './zstd-literals.ts';
 
 /**
- * The sizes from which another thread is worthwhile. A handoff costs this thread 10 to 60 µs and adds up to 100 µs of latency.
- * Compressing 8 KiB costs 40 to 70 µs and 32 KiB 180 µs; decompressing 16 KiB of input costs 45 to 100 µs (docs/internals/data-path.md).
+ * The sizes from which another thread is worthwhile. A handoff costs this thread 10 to 60 µs and adds up to 100 µs of
+ * latency. Compressing 8 KiB costs 40 to 70 µs and 32 KiB 180 µs; decompressing 16 KiB of input costs 45 to 100 µs
+ * (docs/internals/data-path.md).
  */
 const compressFrom = 32 * 1024;
 const decompressFrom = 16 * 1024;
 
-/** The addons want Buffers; this is a view, not a copy. */
+/** Returns a Buffer view of the bytes, without copying, because the addons require Buffers. */
 function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Callers get plain arrays: a Buffer's `slice` and JSON form differ. */
+/** Callers get a plain Uint8Array, because a Buffer differs in its `slice` method and its JSON form. */
 function plainBytes(buffer: Buffer): Uint8Array {
   return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength);
 }
@@ -61,7 +63,7 @@ function lz4By(addon: typeof import('lz4-napi')): Codec {
     sizeBound: lz4SizeBound,
     decompress(bytes, maxOutputBytes) {
       const { inflatedBytes, hasEmptyBlock } = readLz4Frame(bytes, maxOutputBytes);
-      // The addon takes an empty block for the end of the frame.
+      // The addon mistakes an empty block for the end of the frame.
       if (hasEmptyBlock) return web.lz4.decompress(bytes, maxOutputBytes);
       return expectSize('lz4', addon.decompressFrameSync(bufferOf(bytes)), inflatedBytes);
     },
@@ -103,16 +105,16 @@ function snappyBy(addon: typeof import('snappy')): Codec {
 const windowLogMax = 23;
 
 /**
- * Uses one output chunk that is never filled (ZSTD_COMPRESSBOUND in zstd.h). If a chunk fills exactly, node:zlib asks for more
- * and appends an empty frame, which readers refuse. Each extra chunk would also cost a trip to another thread. The content
- * size is declared so that readers can decompress in one pass.
+ * Uses one output chunk that is never filled (ZSTD_COMPRESSBOUND in zstd.h). If a chunk fills exactly, node:zlib asks
+ * for more and appends an empty frame, which readers refuse. Each extra chunk would also cost a trip to another thread.
+ * The content size is declared so that readers can decompress in one pass.
  */
 function zstdOptionsFor(length: number): ZstdOptions {
   const mostBytes = length + (length >> 8) + Math.max(0, (128 * 1024 - length) >> 11);
   return { chunkSize: mostBytes + 64, pledgedSrcSize: length };
 }
 
-/** zstd by node:zlib alone; exported so that both ways can be compared. */
+/** The zstd codec that uses only node:zlib. It is exported so that the two implementations can be compared. */
 export const zstdByZlib: Codec = {
   id: codecId.zstd,
   name: 'zstd',
@@ -172,7 +174,10 @@ function asZstdError(error: unknown, maxOutputBytes: number): unknown {
   return isTooMuch ? overInflationCap('zstd', maxOutputBytes) : error;
 }
 
-/** Returns undefined if the addon cannot be loaded. Bundlers do not follow this `require`, so they never meet a `.node` file. */
+/**
+ * Returns undefined if the addon cannot be loaded. Bundlers do not follow this `require`, so they never meet a `.node`
+ * file.
+ */
 function loadAddon<Addon>(name: string): Addon | undefined {
   try {
     // `import.meta` is empty in a CommonJS bundle.
@@ -190,7 +195,7 @@ export const lz4: Codec = lz4Addon === undefined ? web.lz4 : lz4By(lz4Addon);
 
 export const snappy: Codec = snappyAddon === undefined ? web.snappy : snappyBy(snappyAddon);
 
-/** `zstd-napi` or `node:zlib`, for the log line at start. */
+/** The zstd implementation in use, which is logged at startup. */
 export const zstdImplementation: 'zstd-napi' | 'node:zlib' = zstdAddon === undefined ? 'node:zlib' : 'zstd-napi';
 
 const nativeZstd: Codec =
@@ -214,5 +219,4 @@ const nativeZstd: Codec =
 /** Node 20 can read zstd but not write it. */
 export const zstd: Codec = zlib.zstdCompress === undefined ? web.zstd : nativeZstd;
 
-/** All three codecs. */
 export const nodeCodecs: Codecs = codecsOf(lz4, zstd, snappy);

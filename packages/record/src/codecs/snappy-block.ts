@@ -2,10 +2,10 @@
 import { overInflationCap } from '../compression.ts';
 import { corruptBatch } from '../limits.ts';
 
-/** The most that one byte of a block can become: a copy of 64 bytes takes 3. */
+/** The maximum number of bytes that one byte of a block can decompress to: a 64-byte copy is encoded in 3 bytes. */
 const expansionMax = 22;
 
-/** How the stream formats of snappy and snappy-java begin. No valid block begins like this. */
+/** The headers of the snappy and snappy-java stream formats. No valid block starts with either. */
 const streamHeaders = ['\xff\x06\x00\x00sNaPpY', '\x82SNAPPY\x00'];
 
 /**
@@ -31,7 +31,9 @@ export function readSnappyLength(bytes: Uint8Array, maxOutputBytes: number): num
   throw corruptBatch('compressed_records is not a snappy block');
 }
 
-/** Throws CORRUPT_BATCH unless the block's elements add up to `length`. The addon checks this, but snappyjs does not. */
+/**
+ * Throws CORRUPT_BATCH unless the block's elements add up to `length`. The addon checks this, but snappyjs does not.
+ */
 export function expectSnappyLength(bytes: Uint8Array, length: number): void {
   let at = bytes.findIndex((byte) => byte < 0x80) + 1;
   let produced = 0;

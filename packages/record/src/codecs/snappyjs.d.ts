@@ -1,5 +1,5 @@
 declare module 'snappyjs' {
   export function compress(bytes: Uint8Array): Uint8Array;
-  /** Throws when the block declares more than `maxLength`. */
+  /** Throws if the block declares a length above `maxLength`. */
   export function uncompress(bytes: Uint8Array, maxLength: number): Uint8Array;
 }

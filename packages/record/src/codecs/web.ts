@@ -24,7 +24,7 @@ export const lz4: Codec = {
   compress: compressLz4,
   sizeBound: lz4SizeBound,
   decompress(bytes, maxOutputBytes) {
-    // Block by block, because the frame function of lz4js looks for block checksums in the wrong place.
+    // Decode block by block, because the frame function of lz4js looks for block checksums in the wrong place.
     const frame = readLz4Frame(bytes, maxOutputBytes);
     const inflated = new Uint8Array(frame.inflatedBytes);
     let at = 0;
@@ -52,12 +52,15 @@ function headerChecksum(descriptor: Uint8Array): number {
   return (xxHash32(0, descriptor, 0, descriptor.length) >>> 8) & 0xff;
 }
 
-/** lz4js can start a match closer to the end of a block than the format allows. Decoders refuse that only in a full block. */
+/**
+ * lz4js can start a match closer to the end of a block than the format allows. Decoders refuse that only in a full
+ * block.
+ */
 const lz4BlockMargin = 16;
 
 /**
- * The header of a frame with independent blocks and no checksums, and how many bytes each of its blocks may hold. It
- * declares the smallest block size that holds `length` bytes, because decoders allocate whatever is declared.
+ * Returns the header of a frame with independent blocks and no checksums, and how many bytes each block may hold. The
+ * header declares the smallest block size that holds `length` bytes, because decoders allocate whatever is declared.
  */
 export function lz4HeaderFor(length: number): { readonly header: Uint8Array; readonly blockBytes: number } {
   const capacityOf = (sizeId: number): number => 2 ** (8 + 2 * sizeId) - lz4BlockMargin;
@@ -68,8 +71,8 @@ export function lz4HeaderFor(length: number): { readonly header: Uint8Array; rea
 }
 
 /**
- * lz4js marks its blocks as linked, which lz4-java refuses, and always declares 4 MiB blocks. So each block is compressed
- * separately and given our own header.
+ * lz4js marks its blocks as linked, which lz4-java refuses, and always declares 4 MiB blocks. So each block is
+ * compressed separately and given our own header.
  */
 function compressLz4(bytes: Uint8Array): Uint8Array {
   const { header, blockBytes: step } = lz4HeaderFor(bytes.length);

@@ -1,7 +1,7 @@
 /**
- * Parses the headers of a zstd frame and its blocks without decompressing them. The input must be exactly one frame, without
- * a dictionary. Decoders allocate the window that the header declares, so it may be at most 8 MiB, the size that RFC 8878,
- * section 3.1.1.1.2, recommends that every decoder support.
+ * Parses the headers of a zstd frame and its blocks without decompressing them. The input must be exactly one frame,
+ * without a dictionary. Decoders allocate the window that the header declares, so it may be at most 8 MiB, the size
+ * that RFC 8878, section 3.1.1.1.2, recommends that every decoder support.
  */
 import { viewOf } from '@fleetmq/shared';
 import { overInflationCap } from '../compression.ts';

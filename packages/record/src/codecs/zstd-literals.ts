@@ -1,7 +1,7 @@
 /**
- * Checks what libzstd skips and other zstd decoders do not. Its fast Huffman decoder does not test that a stream of literals
- * ends exactly with its last symbol, so it returns wrong bytes for many corrupt frames that fzstd refuses. Running fzstd
- * instead would cost many times as much as this check, which only adds up the lengths of the codes.
+ * Checks what libzstd skips and other zstd decoders do not. Its fast Huffman decoder does not test that a stream of
+ * literals ends exactly with its last symbol, so it returns wrong bytes for many corrupt frames that fzstd refuses.
+ * Running fzstd instead would cost many times as much as this check, which only adds up the lengths of the codes.
  *
  * The frame must already have been decompressed by libzstd, which validates the headers and tables that are read here.
  * Format: RFC 8878, sections 3.1.1.3.1 (literals), 4.1.1 (FSE tables) and 4.2 (Huffman coding).
@@ -66,7 +66,9 @@ function checkStreams(
   checkStream(bytes, start, to, count - perStream * (streams - 1), lengths);
 }
 
-/** A stream is read backward. Bits before its start may be looked at, but they never decide the length of a valid code. */
+/**
+ * A stream is read backward. Bits before its start may be looked at, but they never decide the length of a valid code.
+ */
 function checkStream(bytes: Uint8Array, start: number, end: number, count: number, lengths: CodeLengths): void {
   const view = viewOf(bytes);
   const startBit = start * 8;
