@@ -25,9 +25,9 @@ export class Bookkeeper {
   readonly #records = new Serial();
   #recorded: Checkpoint;
   #compaction: CompactionState;
-  /** Offsets of the producer snapshots on disk, rising. */
+  /** The offsets of the producer snapshots on disk, in ascending order. */
   #snapshots: Offset[];
-  /** Size of the newest snapshot: large ones are written less often. */
+  /** The size of the newest snapshot. Larger snapshots are written less often. */
   snapshotBytes = 0;
 
   constructor(
@@ -43,7 +43,7 @@ export class Bookkeeper {
     this.#snapshots = [...snapshots];
   }
 
-  /** As it is on disk. */
+  /** The checkpoint that is currently on disk. */
   get recorded(): Checkpoint {
     return this.#recorded;
   }
@@ -60,14 +60,16 @@ export class Bookkeeper {
     return this.#snapshots.includes(offset);
   }
 
-  /** The durable end as a recovery point. Only right where all that segments call their size was synced. */
+  /** Returns the durable end as a recovery point. It is valid only if each segment has been synced up to its `size`. */
   durablePoint(): RecoveryPoint {
     const { active } = this.#segments;
     if (active === undefined) return this.#recorded.recovery;
     return { segment: active.baseOffset, position: active.size, offset: active.endOffset };
   }
 
-  /** Writes the checkpoint with these changes, after the epochs if they changed. Calls may overlap: they follow one another. */
+  /**
+   * Writes the checkpoint with these changes, after saving the epochs if they changed. Concurrent calls are serialized.
+   */
   record(changes: Partial<Checkpoint>): Promise<void> {
     return this.#records.run(async () => {
       await this.#saveEpochs();
@@ -79,7 +81,10 @@ export class Bookkeeper {
     });
   }
 
-  /** Writes a snapshot that was encoded at `offset`, and removes those that are no longer needed. The log is durable up to there. */
+  /**
+   * Writes a snapshot that was encoded at `offset`, and removes the snapshots that are no longer needed. The log must
+   * be durable up to `offset`.
+   */
   async saveProducers(offset: Offset, bytes: Uint8Array): Promise<void> {
     await this.#folder.disk.writeFileAtomic(this.#snapshotPath(offset), bytes);
     this.snapshotBytes = bytes.length;
@@ -96,18 +101,18 @@ export class Bookkeeper {
     this.#compaction = state;
   }
 
-  /** To be called before the log is cut at `offset`. */
+  /** Lowers the compaction progress to `offset`. Call this before truncating the log there. */
   async cutCompaction(offset: Offset): Promise<void> {
     if (this.#compaction.cleanedTo > offset) await this.saveCompaction(cutState(this.#compaction, offset));
   }
 
-  /** What was compacted is gone. Durable with the next change of the folder. */
+  /** Discards the compaction progress along with the compacted data. The next directory sync makes this durable. */
   async forgetCompaction(): Promise<void> {
     await this.#folder.disk.remove(`${this.#folder.path}/${compactionName}`);
     this.#compaction = nothingCompacted;
   }
 
-  /** Writes down with what a reset is to begin, or that it begins with nothing. Durable when it resolves. */
+  /** Durably saves the producer state that a reset starts with, or removes the file if it starts with none. */
   async saveSeed(bytes: Uint8Array | undefined): Promise<void> {
     const path = `${this.#folder.path}/${seedName}`;
     if (bytes !== undefined) return this.#folder.disk.writeFileAtomic(path, bytes);
@@ -119,7 +124,10 @@ export class Bookkeeper {
     return encodeProducers(memory, offset, this.#folder.checksum);
   }
 
-  /** The newest ones, and of each segment the last one before it: what the producers were there can be computed for ever. */
+  /**
+   * Keeps the newest snapshots, and the last one at or before the start of each segment, so that the producer state at
+   * any segment can always be rebuilt.
+   */
   #neededSnapshots(): Set<Offset> {
     const needed = new Set(this.#snapshots.slice(-snapshotsKept));
     let next = 0;
@@ -131,15 +139,15 @@ export class Bookkeeper {
     return needed;
   }
 
-  /** Removes the snapshots above `offset`, durably: the log will grow over their place with other content. */
+  /** Durably removes the snapshots above `offset`, because the log will reuse their offsets for different records. */
   async dropSnapshotsAbove(offset: number): Promise<void> {
     const kept = this.#snapshots.filter((snapshot) => snapshot <= offset).length;
     await this.#removeSnapshots(this.#snapshots.splice(kept));
   }
 
   /**
-   * As `replayProducers`, but `memory` stays as it is until all is read: readers and compaction ask it meanwhile which transactions are
-   * open, and an empty one would say none.
+   * Like `replayProducers`, but leaves `memory` unchanged until everything has been read. Readers and compaction query
+   * it for open transactions in the meantime, and an empty state would report none.
    */
   async rebuildProducers(memory: ProducerMemory, upTo: Offset): Promise<void> {
     const found = memory.emptyCopy();

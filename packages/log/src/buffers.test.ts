@@ -1,4 +1,4 @@
-/** Memory that is lent to a log, and by a log: never used after it was given back (every buffer that comes back is overwritten). */
+/** Checks that memory leased to or by a log is never used after its release, by overwriting every released buffer. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BatchBuilder, defaultBatchLimits, validateProduced } from '@fleetmq/record';
@@ -19,7 +19,7 @@ import { MemoryDisk } from './testing/memory-disk.ts';
 const settings = { segmentBytes: 300_000, checkpointBytes: 200_000 };
 const textOf = (i: number): string => `${i}/`.padEnd(40_000, String.fromCharCode(97 + (i % 26)));
 
-/** Appends a batch that lies in lent memory, and lets go of it at once. */
+/** Appends a batch that is stored in leased memory, and releases the lease immediately. */
 function append(log: PartitionLog, pool: BufferPool, i: number): Lease {
   const builder = new BatchBuilder();
   builder.append(undefined, new TextEncoder().encode(textOf(i)));

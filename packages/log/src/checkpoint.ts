@@ -6,32 +6,32 @@
 import { type Checksum, type Offset, toOffset } from '@fleetmq/shared';
 import { newEnvelope, openEnvelope, sealEnvelope } from './files.ts';
 
-/** A place in the log that was durable when it was recorded. */
+/** A position in the log that was durable when it was recorded. */
 export interface RecoveryPoint {
-  /** Base offset of the segment. */
+  /** The segment's base offset. */
   readonly segment: Offset;
-  /** Bytes of that segment below the point. */
+  /** The byte position within that segment. */
   readonly position: number;
-  /** End offset of those bytes. */
+  /** The end offset of the frames before that position. */
   readonly offset: Offset;
 }
 
 export interface Checkpoint {
   readonly startOffset: Offset;
-  /** So many offsets right before the start had no record when they were deleted. */
+  /** The number of offsets immediately before the log start that held no record when they were deleted. */
   readonly voidOffsets: number;
   readonly recovery: RecoveryPoint;
-  /** The log was closed in order, and nothing was written since. */
+  /** The log was closed cleanly and has not been written to since. */
   readonly clean: boolean;
-  /** A reset is under way: the segments are void. */
+  /** A reset is in progress, so the segments must be discarded. */
   readonly discard: boolean;
-  /** A write or sync failed: what lies above the recovery point is not believed. */
+  /** A write or sync failed, so nothing above the recovery point can be trusted. */
   readonly failed: boolean;
 }
 
 const magic = 'FMQK';
 const flag = { clean: 1, discard: 2, failed: 4 } as const;
-/** The number of void offsets stands above the flags, where versions that do not know it pass over it. */
+/** `voidOffsets` is stored in the bits above the flags, where older versions ignore it. */
 const voidUnit = 8;
 const voidOffsetsMax = 2 ** 48;
 
@@ -44,7 +44,7 @@ export function encodeCheckpoint(checkpoint: Checkpoint, checksum: Checksum): Ui
   return sealEnvelope(writer, checksum);
 }
 
-/** Undefined when the file is absent or damaged. */
+/** Returns undefined if the file is missing or corrupt. */
 export function decodeCheckpoint(bytes: Uint8Array | undefined, checksum: Checksum): Checkpoint | undefined {
   return openEnvelope(bytes, magic, checksum, (reader) => {
     const startOffset = toOffset(reader.varint());

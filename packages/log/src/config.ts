@@ -14,50 +14,72 @@ const flushPolicies = ['fsync', 'unsafe-interval', 'unsafe-os-cache'] as const;
 export type FlushPolicy = (typeof flushPolicies)[number];
 
 export interface LogConfig {
-  /** A segment is rolled before it grows over this. Default 128 MiB, at most 1 GiB. */
+  /** A segment is rolled before it would exceed this size. Default 128 MiB, at most 1 GiB. */
   readonly segmentBytes: number;
-  /** A segment is rolled when a batch comes this long after its first one, by append times. Default 7 days. */
+  /** A segment is rolled when a batch's append time is more than this after its first batch's. Default 7 days. */
   readonly segmentMs: number;
-  /** Distance of index entries, of 24 bytes each in memory. Default 32 KiB: 192 KiB for 256 MiB of log. */
+  /**
+   * The distance between index entries, which take 24 bytes of memory each. Default 32 KiB, which costs 192 KiB per 256
+   * MiB of log.
+   */
   readonly indexIntervalBytes: number;
-  /** Size above which the oldest segments are deleted; -1 for no bound. Default -1. */
+  /** The log size above which the oldest segments are deleted, or -1 for no limit. Default -1. */
   readonly retentionBytes: number;
-  /** Age above which segments are deleted; -1 for ever. Default 7 days. */
+  /** The age above which segments are deleted, or -1 to keep them forever. Default 7 days. */
   readonly retentionMs: number;
-  /** Bytes that are appended but not yet durable; above it appends are LIMIT_EXCEEDED. Default 64 MiB. */
+  /** The limit on bytes appended but not yet durable. Further appends fail with LIMIT_EXCEEDED. Default 64 MiB. */
   readonly maxPendingBytes: number;
-  /** Bytes of one vectored write. Default 8 MiB. */
+  /** The maximum size of one vectored write, unless it is a single frame. Default 8 MiB. */
   readonly maxWriteBytes: number;
   /**
-   * The unsafe ones call durable what the operating system has taken, so that a power cut may lose it: `unsafe-interval` what it
-   * has taken in the last `flushIntervalMs`, `unsafe-os-cache` any of it. Default `fsync`.
+   * The unsafe policies report data as durable once the operating system has accepted it, so a power failure can lose
+   * it. `unsafe-interval` can lose the last `flushIntervalMs` of writes, and `unsafe-os-cache` any of them. Default
+   * `fsync`.
    */
   readonly flushPolicy: FlushPolicy;
-  /** `unsafe-interval`: so long after a write it is synced. Default 1 s. */
+  /** With `unsafe-interval`, the delay between a write and its sync. Default 1 s. */
   readonly flushIntervalMs: number;
-  /** A longer frame is RECORD_TOO_LARGE. Default 16 MiB, at most 64 MiB. */
+  /** A larger frame is rejected with RECORD_TOO_LARGE. Default 16 MiB, at most 64 MiB. */
   readonly maxFrameBytes: number;
-  /** Most bytes that one read returns, beyond its first frame. Default 8 MiB. */
+  /** The maximum size of one read's result, unless its first frame alone is larger. Default 8 MiB. */
   readonly maxReadBytes: number;
-  /** New log after which the recovery point is recorded: what a restart after a crash has to scan. Default 32 MiB. */
+  /** A checkpoint is written after this many new bytes, which limits the scan after a crash. Default 32 MiB. */
   readonly checkpointBytes: number;
-  /** So long after it has grown by 1 MiB or more it is recorded, too: a broker may have thousands of logs to scan. Default 10 s. */
+  /**
+   * A checkpoint is also written this long after the log has grown by both 1 MiB and a sixteenth of its active segment,
+   * because a broker may have thousands of logs to scan. Default 10 s.
+   */
   readonly checkpointMs: number;
-  /** Callers that wait for durability. Default 100,000. */
+  /** The maximum number of callers waiting for durability. Default 100,000. */
   readonly maxWaiters: number;
-  /** Producer ids that are remembered; a new one above it is LIMIT_EXCEEDED until an old one may go. Default 10,000. */
+  /**
+   * The maximum number of producer IDs remembered. At the limit, a new one is rejected with LIMIT_EXCEEDED until an old
+   * one can be evicted. Default 10,000.
+   */
   readonly producerIdsMax: number;
-  /** A producer id is forgotten this long after its last batch, by append times. Default 24 h. */
+  /** A producer ID expires this long after its last batch, measured by append times. Default 24 h. */
   readonly producerExpiryMs: number;
-  /** This long after it, it makes room for another one if there are too many; for so long a new leader lets none expire. Default 15 min. */
+  /**
+   * When the table is full, a producer ID can be evicted this long after its last batch. A new leader also lets no ID
+   * expire for this long. Default 15 min.
+   */
   readonly producerIdleMs: number;
-  /** An idempotency key is remembered this long, by append times, and until its leader has led for as long. Default 10 min. */
+  /**
+   * An idempotency key is remembered for this long, measured by append times, and at least until the current leader has
+   * led for this long. Default 10 min.
+   */
   readonly idempotencyWindowMs: number;
-  /** If there are too many, the oldest go after this. Default 2 min. */
+  /** When the window is full, the oldest keys can be evicted after this long. Default 2 min. */
   readonly idempotencyWindowMinMs: number;
-  /** Idempotency keys that are remembered; above it keyed batches are LIMIT_EXCEEDED until an old one may go. Default 100,000. */
+  /**
+   * The maximum number of idempotency keys remembered. At the limit, a batch with a new key is rejected with
+   * LIMIT_EXCEEDED until an old key can be evicted. Default 100,000.
+   */
   readonly idempotencyKeysMax: number;
-  /** Open and aborted transactions that are remembered; above it new ones are LIMIT_EXCEEDED until retention deletes old ones. Default 100,000. */
+  /**
+   * The maximum number of open and aborted transactions remembered. At the limit, a new one is rejected with
+   * LIMIT_EXCEEDED until retention deletes old ones. Default 100,000.
+   */
   readonly transactionsMax: number;
 }
 
@@ -112,7 +134,7 @@ const ranges: Record<NumericSetting, readonly [number, number]> = {
   transactionsMax: [1, 1_000_000],
 };
 
-/** The defaults with `settings` over them. INVALID_CONFIG names the first setting that is out of its range. */
+/** Applies `settings` over the defaults. Throws INVALID_CONFIG, naming the first setting that is out of range. */
 export function logConfig(settings: Partial<LogConfig>): LogConfig {
   const config = { ...defaultLogConfig, ...settings };
   for (const [name, [least, most]] of Object.entries(ranges)) {

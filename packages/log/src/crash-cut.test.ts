@@ -1,6 +1,7 @@
 /**
- * A script of 200 operations on one log, and the file that grows cut at every byte of every write, as a crash leaves it: the
- * next life has exactly the whole frames, all that was acknowledged among them, with their producers, keys and epochs.
+ * Runs a script of 200 operations on one log, and simulates a crash at every byte of every segment write. After a
+ * restart, the log must have exactly the complete frames, including all acknowledged ones, with their producers, keys
+ * and epochs.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -14,7 +15,7 @@ import { MemoryDisk } from './testing/memory-disk.ts';
 const config = { segmentBytes: 900, checkpointBytes: 700, indexIntervalBytes: 200, retentionMs: -1 };
 const operations = 200;
 const producers = [1n, 2n, 3n] as const;
-/** Of these kinds a script has so many at least. */
+/** The minimum number of operations of each kind in a script. */
 const wanted = { append: 120, truncate: 6, epoch: 6, deleteRecords: 4, retention: 4, flush: 10 };
 
 interface Appended {
@@ -25,7 +26,7 @@ interface Appended {
   readonly texts: readonly string[];
 }
 
-/** What the script has put into the log, as it is at this moment. */
+/** Runs the operations and tracks what the log should currently contain. */
 class Script {
   readonly random = seededRandom(20);
   readonly counts: Record<keyof typeof wanted, number> = {
@@ -36,12 +37,12 @@ class Script {
     retention: 0,
     flush: 0,
   };
-  /** In order, those that were deleted from the front included. */
+  /** The appended batches in order, including those deleted from the front. */
   appended: Appended[] = [];
   leaderEpoch = 1;
   #number = 0;
 
-  /** One operation, chosen by chance. */
+  /** Runs one random operation. */
   async run(log: PartitionLog): Promise<void> {
     const choice = this.random.next();
     if (choice < 0.72) return this.#append(log);
@@ -72,7 +73,7 @@ class Script {
     this.appended.push({ base, end, batch: made, leaderEpoch: this.leaderEpoch, texts });
   }
 
-  /** Of a producer with sequences, of a caller with a key, or of nobody. */
+  /** Chooses a producer ID with a sequence number, an idempotency key, or neither. */
   #identity(log: PartitionLog, number: number) {
     if (number % 5 === 3) return { idempotencyKey: `key-${number}` };
     if (number % 5 === 4) return {};
@@ -103,7 +104,7 @@ class Script {
   }
 }
 
-/** What was known at the moment of one write. */
+/** The state at the moment of one write. */
 interface Moment {
   readonly disk: MemoryDisk;
   readonly path: string;
@@ -113,7 +114,7 @@ interface Moment {
   readonly durable: number;
 }
 
-/** Runs the script; then tells of each write to a segment: what was before it, and the segment as it was after it. */
+/** Runs the script, then calls `onWrite` for each segment write with the state before it and the segment after it. */
 async function runScript(onWrite: (moment: Moment, after: Uint8Array) => Promise<void>): Promise<Script> {
   const script = new Script();
   const writes: { readonly moment: Moment; after: Uint8Array }[] = [];
@@ -139,13 +140,13 @@ async function runScript(onWrite: (moment: Moment, after: Uint8Array) => Promise
   }
   await log.flush();
   written();
-  // Copies of the disk tell of their writes, too; those of the next lives are not asked for.
+  // Copies of the disk share the interceptor. Stop recording, so that writes after a restart are ignored.
   log = undefined;
   for (const { moment, after } of writes) await onWrite(moment, after);
   return script;
 }
 
-/** The offset after the last whole frame of `bytes`; undefined when there is none. */
+/** Returns the offset after the last complete frame in `bytes`, or undefined if there is none. */
 function endOf(bytes: Uint8Array): number | undefined {
   const cursor = new FrameCursor(bytes);
   let end: number | undefined;
@@ -171,7 +172,7 @@ test('a script of 200 operations, cut at every byte of every write', async () =>
   assert.ok(cuts > 10_000, `${cuts} cuts`);
 });
 
-/** Everything that the log has to say of its content, which ends at `end`. */
+/** Reopens the log and checks everything that it reports about its content, which must end at `end`. */
 async function checkNextLife(disk: MemoryDisk, moment: Moment, end: number, label: string): Promise<void> {
   const found = await opened(disk, config);
   assert.ok('read' in found, `${label}: ${String(found)}`);

@@ -1,4 +1,4 @@
-/** A log whose power is lost, at every operation of its disk. */
+/** Simulates a power failure at every disk operation of a log. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError, type Offset, seededRandom, toOffset } from '@fleetmq/shared';
@@ -7,7 +7,7 @@ import { contentOf, openTestLog } from './testing/batches.ts';
 import { append, config, opened } from './testing/crash.ts';
 import { MemoryDisk, type Survives } from './testing/memory-disk.ts';
 
-/** What a log holds: `records` begin at offset `base`; below `start` nothing is served. */
+/** A log's expected content. `records` start at offset `base`, and nothing below `start` is served. */
 interface Model {
   readonly start: number;
   readonly base: number;
@@ -19,7 +19,7 @@ interface Step {
   run(log: PartitionLog): Promise<void>;
 }
 
-/** A script of appends, rolls, and every change a log knows. */
+/** Returns a script of appends, rolls and every other kind of change to a log. */
 function script(): Step[] {
   const steps: Step[] = [];
   let number = 0;
@@ -68,7 +68,7 @@ async function modelOf(log: PartitionLog): Promise<Model> {
   return { start, base: bytes.length === 0 ? start : baseOffset, records: await contentOf(log) };
 }
 
-/** The states that the script goes through, one more than steps, and how many disk operations it takes. */
+/** Runs the script without faults. Returns its states, before and after each step, and its disk operation count. */
 async function rehearse(hasDurableWrites: boolean): Promise<{ states: Model[]; operations: number }> {
   let operations = 0;
   const disk = new MemoryDisk({
@@ -89,12 +89,14 @@ async function rehearse(hasDurableWrites: boolean): Promise<{ states: Model[]; o
 
 interface CrashRun {
   readonly disk: MemoryDisk;
-  /** Index of the step that did not end. */
+  /** The index of the step that did not complete. */
   readonly step: number;
   readonly durable: number;
 }
 
-/** Runs the script until the power goes at operation `operation`; a write under way has written `part` of its bytes. */
+/**
+ * Runs the script until the power fails at `operation`. An interrupted write stores the fraction `part` of its bytes.
+ */
 async function crashAt(operation: number, part: number, hasDurableWrites: boolean): Promise<CrashRun> {
   let operations = 0;
   const disk: MemoryDisk = new MemoryDisk({
@@ -120,7 +122,7 @@ async function crashAt(operation: number, part: number, hasDurableWrites: boolea
       step++;
     }
   } catch {
-    // The power is off: nothing that is said now counts.
+    // The power is off, so the error is irrelevant.
   }
   return { disk, step, durable: log?.failure === undefined ? durable : Math.min(durable, log.durableEndOffset) };
 }
@@ -132,7 +134,7 @@ for (const hasDurableWrites of [false, true]) {
     assert.ok(operations > 150, `${operations} operations`);
     let tails = 0;
     for (let operation = 1; operation <= operations; operation++) {
-      // By chance: the writes of segments may all have numbers of one kind.
+      // Choose the fraction at random, because the operation numbers of segment writes may follow a regular pattern.
       const part = Math.floor(seededRandom(operation).next() * 5) / 4;
       const crash = await crashAt(operation, part, hasDurableWrites);
       for (let choice = 0; choice < 3; choice++) {
@@ -148,7 +150,10 @@ for (const hasDurableWrites of [false, true]) {
   });
 }
 
-/** Opens the log after a crash, checks it, appends to it, and loses the power again. Returns 1 when a torn tail was cut. */
+/**
+ * Opens the log after a crash, checks it, appends to it and cuts the power again. Returns 1 if recovery truncated a
+ * torn tail.
+ */
 async function checkNextLife(
   disk: MemoryDisk,
   states: readonly Model[],
@@ -167,7 +172,7 @@ async function checkNextLife(
   );
   checkState(found, content, run.label);
 
-  // Everything that this life has found is durable now.
+  // Everything that recovery found must now be durable.
   const nextDisk = disk.afterKill().afterPowerLoss(run.keep);
   const second = await opened(nextDisk);
   assert.ok('read' in second, `${run.label}, again: ${String(second)}`);
@@ -207,7 +212,7 @@ function checkContent(
   );
 }
 
-/** Epochs and producers are what the records say. */
+/** Checks that the epochs and producer state match the records. */
 function checkState(found: PartitionLog, content: readonly string[], label: string): void {
   for (const [producerId, offset] of lastOffsets(content)) {
     assert.equal(
@@ -224,7 +229,7 @@ function checkState(found: PartitionLog, content: readonly string[], label: stri
   );
 }
 
-/** Per producer id the base offset of its last whole batch, from the texts of the records. */
+/** Returns the base offset of each producer's last complete batch, derived from the record values. */
 function lastOffsets(content: readonly string[]): Map<bigint, number> {
   const offsets = new Map<bigint, number>();
   for (const record of content) {
@@ -234,7 +239,7 @@ function lastOffsets(content: readonly string[]): Map<bigint, number> {
   return offsets;
 }
 
-/** After a deletion the records may begin later than in the state before it. */
+/** After a deletion, the records may start later than they did in the previous state. */
 function isSuffixPrefix(content: readonly string[], records: readonly string[]): boolean {
   const from = content.length === 0 ? 0 : records.indexOf(content[0]!);
   return from >= 0 && content.every((record, i) => record === records[from + i]);

@@ -1,4 +1,4 @@
-/** Files of a log that are cut, changed, lost or in a wrong place: found, whatever it is, and nothing is made up. */
+/** Checks that truncated, modified, missing or misplaced files are always detected, and never yield invented data. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { splitFrames } from '@fleetmq/record';
@@ -41,7 +41,7 @@ test('every file cut at every byte: a torn tail is cut, everything else is corru
   assert.ok(cuts > 50, `${cuts} cuts were torn tails`);
 });
 
-/** Everything that a log says of itself, beside its records. */
+/** Returns everything that a log reports about itself, apart from its records. */
 async function factsOf(log: PartitionLog) {
   const { startOffset, endOffset, durableEndOffset, epochs } = log;
   const producers = [1n, 2n, 3n].map((id) => log.producerState(id));
@@ -50,7 +50,9 @@ async function factsOf(log: PartitionLog) {
   return { startOffset, endOffset, durableEndOffset, epochs, producers, exported, times: await Promise.all(times) };
 }
 
-/** A log of several segments with every kind of file; of its last segment nothing is recorded unless it was closed. */
+/**
+ * Builds a log with several segments and every kind of file. Its last segment is checkpointed only if `clean` is set.
+ */
 async function smallLog(clean: boolean): Promise<{ disk: MemoryDisk; content: string[] }> {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { ...config, segmentBytes: 400, checkpointBytes: 1e6 });
@@ -88,14 +90,14 @@ for (const clean of [true, false]) {
           assert.equal(read.code, 'CORRUPT_LOG', label);
           continue;
         }
-        // A damaged last frame above the recovery point cannot be told from a torn one.
+        // A corrupt last frame above the recovery point is indistinguishable from a torn one.
         if (!clean && path === lastLog && read.length < content.length) {
           torn++;
           assert.ok(read.length >= content.length - 2, label);
           assert.deepEqual(read, content.slice(0, read.length), label);
           continue;
         }
-        // Harmless: a file that can be computed from the others.
+        // The corruption was harmless, because the file can be rebuilt from the others.
         assert.deepEqual(read, content, label);
         assert.deepEqual(await factsOf(found), facts, label);
       }
@@ -142,7 +144,7 @@ test('a torn tail is gone for good: what is appended over it never uncovers old 
   const frames = disk.peek(path)!;
   for (let at = 0; at < frames.length - 200; at += 37) {
     const torn = disk.clone();
-    // The first of two lost sectors tears the frame at `at`; whole frames follow behind them.
+    // The first of two lost sectors tears the frame at `at`, and intact frames follow them.
     torn.put(
       path,
       Uint8Array.from(frames, (byte, i) => (i >= at && i < at + 1024 ? 0 : byte)),
@@ -189,7 +191,10 @@ test('a segment that becomes shorter while the log is open is damage, and ends e
   }
 });
 
-/** A log with the index of one whose frames have the same lengths in another order: it fits, and misleads. */
+/**
+ * Builds a log with the index of another log, whose frames have the same lengths in a different order. The index looks
+ * valid but is wrong.
+ */
 async function misled(settings: Partial<LogConfig>, lengths: readonly number[]): Promise<MemoryDisk> {
   const diskOf = async (values: readonly number[]): Promise<MemoryDisk> => {
     const disk = new MemoryDisk();
@@ -204,7 +209,7 @@ async function misled(settings: Partial<LogConfig>, lengths: readonly number[]):
   };
   const path = `${folder}/00000000000000000000`;
   const disk = await diskOf(lengths);
-  // An index of a log of another size would be seen not to fit; sizes differ with the checksums.
+  // The index of a log of a different size would be rejected. Sizes vary with the checksums, so try several orders.
   for (let turn = 1; turn < lengths.length; turn++) {
     const other = await diskOf([...lengths.slice(turn), ...lengths.slice(0, turn)]);
     if (other.peek(`${path}.log`)!.length !== disk.peek(`${path}.log`)!.length) continue;

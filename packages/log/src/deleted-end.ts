@@ -7,8 +7,8 @@ import { scanFrames } from './scan.ts';
 import type { Segments } from './segments.ts';
 
 /**
- * The offset after the last record before `offset`. It is looked for from the last indexed frame on: if there is none behind that, one is taken to lie
- * right before it; and right before `offset` if the frames cannot be read.
+ * Returns the offset after the last record before `offset`. The search starts at the nearest indexed frame, and if it
+ * finds no record, assumes that one ends where that frame starts. Returns `offset` if the frames cannot be read.
  */
 export async function endOfRecordsBefore(segments: Segments, offset: Offset): Promise<Offset> {
   const segment = segments.find(offset - 1);

@@ -14,9 +14,9 @@ export interface EpochEntry {
 }
 
 export interface EpochEnd {
-  /** The largest epoch that is not above the one asked for; 0 when there is none. */
+  /** The largest epoch that is not above the requested one, or 0 if there is none. */
   readonly epoch: LeaderEpoch;
-  /** The offset after the last record of that epoch; the log start when there is none. */
+  /** The offset after that epoch's last record, or the log start if there is no such epoch. */
   readonly endOffset: Offset;
 }
 
@@ -36,19 +36,19 @@ export class EpochCache {
     return this.#entries;
   }
 
-  /** The epoch of the last frame; 0 for an empty log. */
+  /** The epoch of the last frame, or 0 for an empty log. */
   get last(): LeaderEpoch {
     return this.#entries.at(-1)?.epoch ?? none;
   }
 
-  /** Notes that a frame of `epoch` begins at `offset`. Epochs never fall: the caller has checked that. */
+  /** Records that a frame of `epoch` starts at `offset`. The caller has checked that the epoch does not decrease. */
   note(epoch: LeaderEpoch, offset: Offset): void {
     if (this.#entries.length > 0 && epoch === this.last) return;
     this.#entries.push({ epoch, startOffset: offset });
     this.dirty = true;
   }
 
-  /** KIP-101: the largest epoch that is not above `asked`, and where it ends. */
+  /** Returns the largest epoch that is not above `asked`, and its end offset (KIP-101). */
   endOf(asked: number, bounds: { readonly startOffset: Offset; readonly endOffset: Offset }): EpochEnd {
     let index = this.#entries.length - 1;
     while (index >= 0 && (this.#entries[index] as EpochEntry).epoch > asked) index--;
@@ -57,7 +57,7 @@ export class EpochCache {
     return { epoch: entry.epoch, endOffset: this.#entries[index + 1]?.startOffset ?? bounds.endOffset };
   }
 
-  /** Forgets what begins at or above `endOffset`. */
+  /** Removes the epochs that start at or above `endOffset`. */
   truncateTo(endOffset: Offset): void {
     const kept = this.#entries.filter((entry) => entry.startOffset < endOffset);
     this.dirty ||= kept.length !== this.#entries.length;
@@ -65,8 +65,8 @@ export class EpochCache {
   }
 
   /**
-   * Forgets epochs that end below `startOffset`. One that ends there stays, though none of its records does: where it ended is
-   * what a follower may ask.
+   * Removes the epochs that end below `startOffset`. An epoch that ends exactly there is kept although its records are
+   * gone, because a follower may still ask where it ended.
    */
   trimTo(startOffset: Offset): void {
     let first = 0;
@@ -88,7 +88,7 @@ export function encodeEpochs(entries: readonly EpochEntry[], checksum: Checksum)
   return sealEnvelope(writer, checksum);
 }
 
-/** Undefined when the file is absent or damaged, or its entries do not rise. */
+/** Returns undefined if the file is missing or corrupt, or if its entries do not strictly increase. */
 export function decodeEpochs(bytes: Uint8Array | undefined, checksum: Checksum): EpochEntry[] | undefined {
   const entries = openEnvelope(bytes, magic, checksum, (reader) => {
     const count = reader.varint();

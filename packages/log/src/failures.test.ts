@@ -42,12 +42,12 @@ for (const { kind, hasDurableWrites } of [
     await assert.rejects(log.applyRetention({ nowMs: 1, highWatermark: toOffset(1) }), { code: 'STORAGE_FAILED' });
     assert.deepEqual(await contentOf(log), ['0:kept']);
     await log.close();
-    // The next process sees the bytes of the failed write in the page cache, and must not believe them.
+    // The next process sees the bytes of the failed write in the page cache, and must not trust them.
     const next = disk.afterKill();
     const again = await openTestLog(next, { segmentBytes: 150 });
     assert.deepEqual(await contentOf(again), ['0:kept']);
     assert.deepEqual(await contentOf(await openTestLog(disk.afterPowerLoss(() => false))), ['0:kept']);
-    // What this life makes durable is believed by the ones after it, also in further segments.
+    // Later restarts trust what this process makes durable, including in new segments.
     const content = ['0:kept'];
     for (let i = 1; i <= 4; i++) {
       again.appendAsLeader(batch([`new ${i} ${'x'.repeat(50)}`]), at(4, 3));
@@ -65,7 +65,7 @@ for (const content of ['short', 'x'.repeat(3_000)]) {
     const log = await openTestLog(disk, settings);
     log.appendAsLeader(batch(['kept']), at(1));
     await log.flush();
-    // Neither the file nor the checkpoint that would say so can be made durable, and the process ends.
+    // Neither the file nor the checkpoint that would record the failure can be synced, and the process exits.
     disk.intercept = ({ kind, path }) => {
       if (kind !== 'sync') return undefined;
       disk.giveUpUnsynced(path);
@@ -99,7 +99,7 @@ test('a disk that fails to read harms no write, and damage in one frame leaves t
   assert.equal((await log.read({ from: toOffset(0), upTo: toOffset(5), maxBytes: 1e6 })).nextOffset, 2);
   assert.equal((await log.read({ from: toOffset(3), upTo: toOffset(5), maxBytes: 1e6 })).nextOffset, 5);
   await assert.rejects(log.read({ from: toOffset(2), upTo: toOffset(5), maxBytes: 1e6 }), { code: 'CORRUPT_LOG' });
-  // P13: never cut because a frame cannot be read.
+  // The log is never truncated because a frame is unreadable (P13).
   await assert.rejects(log.truncateTo(toOffset(2)), { code: 'CORRUPT_LOG' });
   assert.deepEqual([log.endOffset, log.failure], [5, undefined]);
   log.appendAsLeader(batch(['5']), at(6));
@@ -118,7 +118,7 @@ test('an old segment that cannot be read, and has no index, harms no write', asy
   await assert.rejects(readAll(again), { code: 'STORAGE_FAILED' });
   again.appendAsLeader(batch(['9']), at(9));
   await again.flush();
-  // What was begun in the background is done.
+  // Wait for the background work to finish.
   await again.advanceStartOffset(toOffset(0));
   assert.equal(again.failure, undefined);
 });
@@ -182,7 +182,7 @@ test('unsafe-interval: what was written is synced an interval later, also when n
   const written = disk.peek(path)?.length;
   assert.deepEqual(sizes(), [0, written]);
   time.moveTo(100);
-  // Changes of a log come one after the other: the sync is over.
+  // Changes to a log are serialized, so this waits for the sync.
   await log.advanceStartOffset(toOffset(0));
   assert.deepEqual(sizes(), [written, written]);
   assert.equal(time.timerCount, 0);
@@ -213,7 +213,7 @@ test('a log that grows slowly is scanned once, not after each crash', async () =
   const recorded = async (found: MemoryDisk) => (await openTestLog(found)).recovery.recordedEnd;
   assert.equal(await recorded(disk.clone()), 0);
   time.moveTo(10_000);
-  // Changes of a log come one after the other: the checkpoint is written.
+  // Changes to a log are serialized, so this waits for the checkpoint.
   await log.advanceStartOffset(toOffset(0));
   assert.equal(await recorded(disk.clone()), 2);
   assert.equal(time.timerCount, 0);
@@ -246,7 +246,7 @@ test('P21: no other sync hears of the failure of a write, which the kernel tells
       if (isTold) return;
       isTold = true;
       disk.giveUpUnsynced(path);
-      // Who hears of it may have its answer later than who does not.
+      // The call that receives the failure may return later than one that does not.
       for (let i = 0; i < 5; i++) await turn();
       throw new DomainError('STORAGE_FAILED', 'planted');
     };
@@ -255,14 +255,14 @@ test('P21: no other sync hears of the failure of a write, which the kernel tells
   const last = Promise.withResolvers<void>();
   const onDurable = (end: Offset): void => {
     if (end !== 2) return;
-    // A checkpoint begins now, beside this write.
+    // A checkpoint starts now, concurrently with this write.
     log.appendAsLeader(batch(['c']), at(3));
     log.whenDurable(toOffset(3)).then(last.resolve, last.reject);
   };
   const log = await openTestLog(disk, { checkpointBytes: 1 }, { onDurable });
   log.appendAsLeader(batch(['a']), at(1));
   await log.flush();
-  // The first checkpoint, which saves the producers, too, is done.
+  // Wait for the first checkpoint, which also saves the producer state.
   await log.advanceStartOffset(toOffset(0));
   log.appendAsLeader(batch(['b']), at(2));
   await assert.rejects(last.promise, { code: 'STORAGE_FAILED' });

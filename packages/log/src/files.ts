@@ -15,11 +15,11 @@ import {
 
 export const checkpointName = 'checkpoint';
 export const epochsName = 'epochs';
-/** How far the log is compacted. */
+/** This file records how far the log has been compacted. */
 export const compactionName = 'compaction';
-/** Which segments a compacted one replaces. */
+/** This file records which segments a compacted segment replaces. */
 export const swapName = 'swap';
-/** What a log that is being reset is to know of producers. */
+/** This file holds the producer state that a log starts with after a reset. */
 export const seedName = 'seed';
 const nameDigits = 20;
 const version = 1;
@@ -32,7 +32,7 @@ export function fileName(offset: number, kind: FileKind): string {
   return `${String(offset).padStart(nameDigits, '0')}.${kind}`;
 }
 
-/** The offset in a name of this kind; undefined for every other name. */
+/** Returns the offset in a file name of this kind, or undefined for any other name. */
 function offsetOfName(name: string, kind: FileKind): Offset | undefined {
   const match = /^([0-9]{20})\.([a-z]+)$/.exec(name);
   if (match === null || match[2] !== kind) return undefined;
@@ -40,7 +40,7 @@ function offsetOfName(name: string, kind: FileKind): Offset | undefined {
   return Number.isSafeInteger(offset) ? toOffset(offset) : undefined;
 }
 
-/** Offsets of the names of this kind, rising. */
+/** Returns the offsets in the file names of this kind, in ascending order. */
 export function offsetsOfKind(names: readonly string[], kind: FileKind): Offset[] {
   const offsets = names.map((name) => offsetOfName(name, kind)).filter((offset) => offset !== undefined);
   return offsets.sort((a, b) => a - b);
@@ -55,7 +55,10 @@ export function sealEnvelope(writer: WireWriter, checksum: Checksum): Uint8Array
   return writer.fixed32(checksum.crc32(writer.finish())).finish().slice();
 }
 
-/** Reads a whole file with `read`, which must use up the payload. Undefined when the file is absent or damaged in any way. */
+/**
+ * Decodes a file with `read`, which must consume the whole payload. Returns undefined if the file is missing or corrupt
+ * in any way.
+ */
 export function openEnvelope<Value>(
   bytes: Uint8Array | undefined,
   magic: string,
@@ -73,18 +76,18 @@ export function openEnvelope<Value>(
     const value = read(reader);
     return reader.done ? value : undefined;
   } catch (error) {
-    // A payload that passes its checksum and still cannot be read was written by another version: the same as damage.
+    // An unreadable payload with a valid checksum was written by another version. Treat it as corrupt.
     if (isDomainError(error)) return undefined;
     throw error;
   }
 }
 
-/** There is no room on the disk, or for one more open file: nothing is damaged, and what was begun can be undone. */
+/** Whether the disk is full or too many files are open. Nothing is then corrupt, and the operation can be undone. */
 export function isOutOfRoom(error: DomainError): boolean {
   return error.code === 'DISK_FULL' || error.code === 'LIMIT_EXCEEDED';
 }
 
-/** CORRUPT_LOG: `path` and the byte where what was stored stops making sense. */
+/** Creates a CORRUPT_LOG error that names the file and the byte position at which its content becomes invalid. */
 export function corruptLog(path: string, position: number, what: string): DomainError {
   return new DomainError('CORRUPT_LOG', `${path} at byte ${position}: ${what}`);
 }

@@ -10,19 +10,22 @@ import { frameTime } from './scan.ts';
 
 export interface ReceivedFrame {
   readonly frame: PendingFrame;
-  /** Undefined when it has neither a producer id nor an idempotency key. */
+  /** Undefined if the batch has neither a producer ID nor an idempotency key. */
   readonly batch: IdentifiedBatch | undefined;
 }
 
 export interface FollowerEnd {
   /** The offset that the first frame must have. */
   readonly offset: number;
-  /** The epoch that no frame may be below. */
+  /** The lowest leader epoch that a frame may have. */
   readonly leaderEpoch: number;
   readonly maxFrameBytes: number;
 }
 
-/** Every frame of `bytes`, whose memory is that of `lease`. CORRUPT_BATCH, OFFSET_OUT_OF_RANGE, STALE_EPOCH or RECORD_TOO_LARGE at the first that does not fit. */
+/**
+ * Returns every frame in `bytes`, whose memory belongs to `lease`. Throws CORRUPT_BATCH, OFFSET_OUT_OF_RANGE,
+ * STALE_EPOCH or RECORD_TOO_LARGE for the first frame that cannot be appended.
+ */
 export function takeFrames(bytes: Uint8Array, end: FollowerEnd, checksum: Checksum, lease?: Lease): ReceivedFrame[] {
   const received: ReceivedFrame[] = [];
   const cursor = new FrameCursor(bytes);
@@ -40,7 +43,10 @@ export function takeFrames(bytes: Uint8Array, end: FollowerEnd, checksum: Checks
   return received;
 }
 
-/** The part at and above `offset` of a gap that begins below: this log has what the leader has compacted away. */
+/**
+ * If the frame is a gap that spans `offset`, returns the part from `offset` onward. This happens when the follower
+ * still has records that the leader has compacted away.
+ */
 function clippedGap(cursor: FrameCursor, offset: number, checksum: Checksum): ReceivedFrame | undefined {
   const { trailer } = cursor;
   if (trailer.recordCount > 0 || trailer.baseOffset >= offset || trailer.endOffset <= offset || !isGap(cursor)) return;

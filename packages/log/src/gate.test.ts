@@ -6,7 +6,7 @@ import { OpenSegments } from './open-segments.ts';
 import { batch, epoch, openTestLog, recordsOf } from './testing/batches.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 
-/** A promise and its key. */
+/** Returns a promise and the function that resolves it. */
 function latch(): { readonly opened: Promise<void>; open: () => void } {
   let open: () => void = () => undefined;
   const opened = new Promise<void>((resolve) => {
@@ -79,7 +79,7 @@ test('reads beside appends, truncation and deletion see whole records of some mo
       try {
         const { bytes } = await log.read({ from, upTo: log.endOffset, maxBytes: 500 });
         const records = recordsOf(bytes).map((record) => record.split(':').map(Number));
-        // Each value is the offset that it was given; offsets follow one another.
+        // Each value equals its record's offset, and the offsets are consecutive.
         records.forEach(([offset, value], i) => {
           assert.equal(offset, value);
           assert.ok(i === 0 || offset === records[i - 1]![0]! + 1);

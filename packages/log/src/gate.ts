@@ -20,7 +20,7 @@ export class Gate {
     }
   }
 
-  /** Runs `change` once no reader is inside. Changes do not overlap: the caller sees to that. */
+  /** Runs `change` once all current readers have finished. The caller must ensure that changes do not overlap. */
   async change<Result>(change: () => Promise<Result>): Promise<Result> {
     let done: () => void = () => undefined;
     this.#change = new Promise((resolve) => {
@@ -41,7 +41,7 @@ export class Gate {
   }
 }
 
-/** Runs asynchronous jobs one after the other. A job that fails does not stop the next. */
+/** Runs asynchronous jobs one at a time, in order. A failed job does not stop the next. */
 export class Serial {
   #last: Promise<unknown> = Promise.resolve();
 

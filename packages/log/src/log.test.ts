@@ -368,7 +368,8 @@ test('after a crash the tail is read once, for its end, epochs, producers and in
     return undefined;
   };
   const again = await openTestLog(next, { segmentBytes: 4 << 20 });
-  // 6 MiB in two segments, in pieces of a mebibyte; and once more the 2 MiB that may be the last write, which is written anew.
+  // Recovery reads 6 MiB from two segments in 1 MiB chunks. It then rereads the 2 MiB that may have been the last
+  // write, in order to rewrite them.
   assert.ok(reads >= 6 && reads <= 11, `${reads} reads`);
   assert.deepEqual([again.endOffset, again.lastEpoch], [96, 3]);
   const { baseOffset } = await again.read({ from: toOffset(70), upTo: toOffset(96), maxBytes: 1 });
@@ -388,7 +389,7 @@ test('an index that had to be made from the frames is written, for the next life
   const again = await openTestLog(disk, config);
   assert.equal((await contentOf(again)).length, 30);
   await again.close();
-  // That of the newest segment is written when there is more in it.
+  // The newest segment's index is written only when that segment has grown.
   assert.deepEqual(
     indexes.slice(0, -1).map((path) => disk.peek(path)),
     before.slice(0, -1),

@@ -22,14 +22,17 @@ export interface LogParts {
   readonly gate: Gate;
 }
 
-/** A frame border: the log is cut here. */
+/** The frame boundary at which the log is truncated. */
 export interface CutPoint {
   readonly segment: Segment;
   readonly position: number;
   readonly offset: Offset;
 }
 
-/** Records the durable end, so that a restart has less to scan. What an unsafe flush policy left unsynced is synced first. */
+/**
+ * Checkpoints the durable end, so that a restart has less to scan. Anything that an unsafe flush policy left unsynced
+ * is synced first.
+ */
 export async function recordDurableEnd(parts: LogParts, clean: boolean): Promise<void> {
   const { segments, books } = parts;
   const recovery = books.durablePoint();
@@ -40,7 +43,10 @@ export async function recordDurableEnd(parts: LogParts, clean: boolean): Promise
   await books.record({ recovery, clean });
 }
 
-/** The last frame border at or below `offset`, which is inside of the log. CORRUPT_LOG when a frame before it is damaged. */
+/**
+ * Finds the last frame boundary at or below `offset`, which must be inside the log. Throws CORRUPT_LOG if it meets a
+ * corrupt frame on the way.
+ */
 export async function findCut(segments: Segments, offset: Offset): Promise<CutPoint> {
   const segment = segments.find(offset);
   assert(segment !== undefined, `no segment holds offset ${offset}`);
@@ -52,18 +58,21 @@ export async function findCut(segments: Segments, offset: Offset): Promise<CutPo
       segments.folder.checksum,
       ({ trailer }) => trailer.endOffset <= offset,
     );
-    // P13: a frame that cannot be read is no reason to cut there.
+    // An unreadable frame is not a reason to truncate there (P13).
     if (scanned.fault !== undefined) throw corruptLog(segment.path, scanned.position, scanned.fault);
     return { segment, position: scanned.position, offset: toOffset(scanned.offset) };
   });
 }
 
-/** Cuts the log. DISK_FULL and LIMIT_EXCEEDED have changed nothing; after any other error the parts no longer agree. */
+/**
+ * Truncates the log. After DISK_FULL or LIMIT_EXCEEDED, nothing has changed. After any other error, the log's parts may
+ * be inconsistent.
+ */
 export async function cutAt(parts: LogParts, cut: CutPoint): Promise<void> {
   const { segments, epochs, producers, books, gate } = parts;
   const { disk, path } = segments.folder;
   await gate.change(async () => {
-    // Each of the steps opens the folder, and must end: where that is not possible now, none is begun.
+    // The steps below open the directory and must all complete, so do not start if it cannot be opened now.
     await syncOrFail(() => disk.syncFolder(path), path);
     if (books.recorded.recovery.offset > cut.offset) {
       const recovery = { segment: cut.segment.baseOffset, position: cut.position, offset: cut.offset };
@@ -79,7 +88,10 @@ export async function cutAt(parts: LogParts, cut: CutPoint): Promise<void> {
   });
 }
 
-/** Drops everything: the log is empty at `offset`, and knows of producers what `seed` does. DISK_FULL has changed nothing. */
+/**
+ * Discards everything, leaving an empty log at `offset` with the producer state `seed`. After DISK_FULL, nothing has
+ * changed.
+ */
 export async function reset(parts: LogParts, offset: Offset, seed?: ProducerMemory): Promise<void> {
   const { segments, epochs, producers, books, gate } = parts;
   await gate.change(async () => {
@@ -102,8 +114,9 @@ export async function reset(parts: LogParts, offset: Offset, seed?: ProducerMemo
 }
 
 /**
- * Writes down what was known of producers where `segment` begins, if nothing says it yet: what lies before is about to go.
- * A frame there that is damaged, or that the disk cannot read, is no reason to keep it: then what is known now has to do.
+ * Snapshots the producer state at the start of `segment`, unless that snapshot exists, because the frames before it are
+ * about to be removed. A corrupt or unreadable frame must not prevent their removal, so in that case the snapshot is
+ * derived from the current state instead.
  */
 export async function saveProducersBefore({ producers, books }: LogParts, segment: Segment): Promise<void> {
   const { baseOffset } = segment;
@@ -124,9 +137,10 @@ export interface DeletedFront {
 }
 
 /**
- * Moves the log start to `startOffset` and removes the segments before `kept`, which lie below it; `onStart` is called when the new start is
- * durable, before a file goes. `kept` is, or was, the active segment if all lie below. The last record that goes ends at `deletedEnd`. DISK_FULL
- * has changed nothing.
+ * Advances the log start to `startOffset` and removes the segments before `kept`, which are all below it. If every
+ * segment is below it, `kept` is the active segment, or the one that was active. `deletedEnd` is the offset after the
+ * last deleted record. `onStart` is called once the new start is durable and before any file is removed. After
+ * DISK_FULL, nothing has changed.
  */
 export async function deleteFront(
   parts: LogParts,
@@ -144,7 +158,7 @@ export async function deleteFront(
   onStart();
   epochs.trimTo(startOffset);
   const dropped = segments.dropFirst(kept === undefined ? 0 : segments.list.indexOf(kept));
-  // Reads that began before have the old files open.
+  // Wait for earlier reads, which have the old files open.
   await gate.change(async () => undefined);
   await segments.removeFiles(dropped);
   return { segments: dropped.length, bytes: dropped.reduce((total, { size }) => total + size, 0) };

@@ -10,7 +10,7 @@ import { TailMemory } from './tail-memory.ts';
 import { batch, contentOf, epoch, folder, openTestLog, recordsOf } from './testing/batches.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 
-/** The slow, plain log that the real one is compared with. */
+/** The simple, slow model that the real log is compared with. */
 class ModelLog {
   start = 0;
   end = 0;
@@ -100,7 +100,7 @@ const command = fc.oneof(
   },
 );
 
-/** Nothing stays in memory, a few frames do, all do. */
+/** Tail cache sizes that hold no frames, a few, and all of them. */
 const tailBytes = fc.constantFrom(0, 2_000, 1_000_000);
 
 const config = {
@@ -164,7 +164,7 @@ test('a log does what the plain model does, whatever the order of commands', asy
       await log.close();
       await compare(await openTestLog(disk, config, { openSegments: new OpenSegments(2) }), model);
     }),
-    // Without the limit a failure would be shrunk until the file's time is over, and never be told.
+    // Without this limit, shrinking a failure could exhaust the file's timeout, and it would never be reported.
     { numRuns: 120, interruptAfterTimeLimit: 60_000 },
   );
 });
@@ -203,7 +203,7 @@ async function compare(log: PartitionLog, model: ModelLog): Promise<void> {
   }
 }
 
-/** Each index on disk is what its segment says. */
+/** Checks that each index on disk matches its segment. */
 async function compareIndexes(disk: MemoryDisk): Promise<void> {
   for (const path of disk.paths().filter((name) => name.endsWith('.index'))) {
     const base = toOffset(Number(path.slice(-26, -6)));

@@ -25,7 +25,7 @@ test('disk full: the appends are undone, the log parses, and goes on when there 
   assert.deepEqual(disk.peek(path), before);
   assert.deepEqual([log.endOffset, log.durableEndOffset, log.lastEpoch, log.failure], [1, 1, 1, undefined]);
   assert.deepEqual(await contentOf(log), ['0:a']);
-  // What was reported as not written does not come back with the power.
+  // An append that was reported as failed must not reappear after a restart.
   const survivor = await openTestLog(disk.clone());
   assert.deepEqual(await contentOf(survivor), ['0:a']);
 
@@ -152,7 +152,7 @@ test('on a full disk old segments can be deleted all the same, and make room', a
     const log = await openTestLog(disk, { segmentBytes: 300, retentionMs: -1, retentionBytes: 1000 });
     for (let i = 0; i < 40; i++) log.appendAsLeader(batch([`${i}`], { producerId: 1n, baseSequence: i }), at(i));
     await log.flush();
-    // What was begun in the background is done.
+    // Wait for the background work to finish.
     await log.advanceStartOffset(toOffset(1));
     disk.capacityBytes = disk.paths().reduce((total, path) => total + disk.peek(path)!.length, 0);
     if (by === 'request') await log.advanceStartOffset(toOffset(30));
@@ -319,7 +319,7 @@ test('a batch that was undone is not answered as a duplicate while the log still
   await assert.rejects(log.flush(), { code: 'DISK_FULL' });
   assert.deepEqual(seen, [true, 'DISK_FULL']);
   disk.capacityBytes = Number.POSITIVE_INFINITY;
-  // Changes have their turn after the restoring.
+  // Changes to a log are serialized, so this waits for the producer state to be restored.
   await log.advanceStartOffset(toOffset(0));
   assert.deepEqual([log.isRestoring, append()], [false, 'appended']);
 });

@@ -39,7 +39,7 @@ test('retention opens an old segment once, not each time that it looks', async (
     return undefined;
   };
   for (let look = 0; look < 3; look++) {
-    // Now the file of another segment is the one that is open.
+    // This read makes a different segment the open one.
     await log.read({ from: toOffset(10), upTo: toOffset(20), maxBytes: 1 });
     const before = opens;
     await log.applyRetention({ nowMs: 1000, highWatermark: toOffset(20) });

@@ -8,7 +8,7 @@ import type { Segment } from './segment.ts';
 
 export class OpenSegments {
   max: number;
-  /** Least recently used first. */
+  /** The segments, least recently used first. */
   readonly #held = new Set<Segment>();
 
   constructor(max: number) {
@@ -19,12 +19,14 @@ export class OpenSegments {
     return this.#held.size;
   }
 
-  /** The segment is no longer held, or no longer sealed; its owner closes it. */
+  /**
+   * Stops tracking a segment that is no longer held open or no longer sealed. Its owner is responsible for closing it.
+   */
   forget(segment: Segment): void {
     this.#held.delete(segment);
   }
 
-  /** A sealed segment was used. Closes what is too much. */
+  /** Records a use of a sealed segment, and closes the least recently used segments above the limit. */
   async noteUse(segment: Segment): Promise<void> {
     this.#held.delete(segment);
     this.#held.add(segment);

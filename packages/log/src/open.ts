@@ -31,12 +31,12 @@ import { type DurableSegments, missingCheckpoint, openDurable, readTail } from '
 import type { LogFolder } from './segment.ts';
 import { Segments } from './segments.ts';
 
-/** When it has no others to share with. */
+/** The limit on open sealed segments for a log that does not share a cache with others. */
 const openSegmentsOfOneLog = 8;
 
 /**
- * Errors: INVALID_CONFIG; CORRUPT_LOG (file and byte in the message); DISK_FULL, when a new log cannot be made; LIMIT_EXCEEDED (too
- * many open files); STORAGE_FAILED. It leaves no file open then.
+ * Throws INVALID_CONFIG, CORRUPT_LOG (naming the file and byte), DISK_FULL if a new log cannot be created,
+ * LIMIT_EXCEEDED if too many files are open, or STORAGE_FAILED. No file is left open after an error.
  */
 export async function openLog(options: LogOptions): Promise<PartitionLog> {
   const config = logConfig(options.config ?? {});
@@ -68,7 +68,7 @@ interface FoundFiles extends Pick<DurableSegments, 'above'> {
   readonly names: readonly string[];
 }
 
-/** What the files say of epochs and producers, and what lies above the recovery point. */
+/** Loads the epochs and producer state, and recovers the frames above the recovery point. */
 async function openState(options: LogOptions, config: LogConfig, found: FoundFiles): Promise<Log> {
   const { segments, above, stored, names } = found;
   const { folder } = segments;
@@ -89,13 +89,13 @@ async function openState(options: LogOptions, config: LogConfig, found: FoundFil
     },
   });
   epochs.trimTo(stored.startOffset);
-  // What was not believed is gone, durably. What is written from now on is to be believed by the next life.
+  // The untrusted tail has been durably removed. Clear `failed`, so that the next restart trusts new writes.
   const checkpoint = stored.failed ? await writeCheckpoint(folder, { ...stored, failed: false }) : stored;
   const compaction = await loadCompaction(folder, tail.endOffset);
-  // The last snapshot may have some whose records were deleted or compacted away since.
+  // The last snapshot may list transactions whose records have since been deleted or compacted away.
   producers.transactions.forgetBelow(Math.max(stored.startOffset, compaction.cleanedTo));
   const books = new Bookkeeper({ folder, segments, epochs }, { checkpoint, compaction }, snapshots);
-  // A crash came before the reset that it was for.
+  // A leftover seed file belongs to a reset that is no longer pending, for example because a crash preceded it.
   if (names.includes(seedName)) await books.saveSeed(undefined);
   await books.dropSnapshotsAbove(tail.endOffset);
   return new Log(options, {
@@ -132,7 +132,7 @@ async function readOrMakeCheckpoint(folder: LogFolder, options: LogOptions): Pro
   });
 }
 
-/** A crash came inside `resetTo`: what it had not removed goes now. */
+/** Completes a `resetTo` that a crash interrupted, by removing the remaining files. */
 async function finishReset(folder: LogFolder, checkpoint: Checkpoint, names: readonly string[]): Promise<Checkpoint> {
   const { disk, path } = folder;
   const seed = await readSeed(folder, checkpoint.startOffset);
@@ -145,7 +145,10 @@ async function finishReset(folder: LogFolder, checkpoint: Checkpoint, names: rea
   return writeCheckpoint(folder, { ...checkpoint, discard: false });
 }
 
-/** What the reset to `offset` begins with; undefined for nothing. CORRUPT_LOG when that cannot be read. */
+/**
+ * Returns the producer state that the reset to `offset` starts with, or undefined if there is none. Throws CORRUPT_LOG
+ * if it cannot be read.
+ */
 async function readSeed({ disk, path, checksum }: LogFolder, offset: Offset): Promise<Uint8Array | undefined> {
   const bytes = await disk.readFile(`${path}/${seedName}`);
   if (bytes === undefined) return undefined;
@@ -159,7 +162,10 @@ async function writeCheckpoint(folder: LogFolder, checkpoint: Checkpoint): Promi
   return checkpoint;
 }
 
-/** The stored entries below the recovery point; from the frames where none are stored. What is above comes with the tail. */
+/**
+ * Loads the stored epochs below the recovery point, or rebuilds them from the frames if none are stored. Later epochs
+ * are added when the tail is read.
+ */
 async function loadEpochs(segments: Segments, { recovery }: Checkpoint): Promise<EpochCache> {
   const { disk, path, checksum } = segments.folder;
   const stored = decodeEpochs(await disk.readFile(`${path}/${epochsName}`), checksum);

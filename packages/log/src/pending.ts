@@ -20,35 +20,41 @@ export interface PendingFrame extends IndexedFrame {
   readonly leaderEpoch: LeaderEpoch;
   /** The frame's bytes, in order. */
   readonly pieces: readonly Uint8Array[];
-  /** A use of the memory of `pieces`, let go with the durable frame. A frame that is dropped before lets go of nothing. */
+  /**
+   * The lease on the memory of `pieces`. It is released when the frame leaves memory after becoming durable. If the
+   * frame is dropped before it is durable, the lease is never released.
+   */
   readonly lease?: Lease | undefined;
-  /** Others will read it soon: it is a leader's. */
+  /** Whether the frame is likely to be read soon, which is the case on a leader. */
   readonly isWanted: boolean;
 }
 
-/** Empty slots at the front are given back once there are so many of them. */
+/** The array is compacted once it has this many empty slots at the front. */
 const compactAt = 1024;
 
 export class PendingFrames implements TailKeeper {
   readonly #memory: TailMemory | undefined;
-  /** Slots before `#head` are empty: a frame that is gone must not keep its memory. */
+  /** The slots before `#head` are cleared, so that dropped frames do not retain their memory. */
   #frames: (PendingFrame | undefined)[] = [];
-  /** The first frame that is in memory. */
+  /** The index of the first frame that is still in memory. */
   #head = 0;
-  /** The first one that is not durable. */
+  /** The index of the first frame that is not durable. */
   #next = 0;
-  /** Frames that `#memory` still counts and this no longer has. */
+  /** The number of frames that have been dropped here but that `#memory` still counts. */
   #forgotten = 0;
-  /** The result of the latest large read, while it is in use. All followers usually read the same frames at the same time. */
+  /**
+   * The result of the latest large read, while it is in use. All followers usually read the same frames at the same
+   * time.
+   */
   #sharedCopy: { readonly first: PendingFrame; readonly last: PendingFrame; readonly lease: Lease } | undefined;
-  /** Of frames that are not durable. */
+  /** The total size of the frames that are not durable. */
   bytes = 0;
 
   constructor(memory?: TailMemory) {
     this.#memory = memory;
   }
 
-  /** Frames that are not durable. */
+  /** The number of frames that are not durable. */
   get count(): number {
     return this.#frames.length - this.#next;
   }
@@ -63,20 +69,23 @@ export class PendingFrames implements TailKeeper {
     return this.#frames[this.#next];
   }
 
-  /** The frames for one write: as many from the first as `fits` takes, and at least that one. They stay in the queue. */
+  /**
+   * Returns the frames for one write: the first non-durable frame, and those after it for as long as `fits` accepts
+   * them. They remain in the queue.
+   */
   front(fits: (frame: PendingFrame) => boolean): PendingFrame[] {
     let end = this.#next + 1;
     while (end < this.#frames.length && fits(this.#frames[end] as PendingFrame)) end++;
     return this.#frames.slice(this.#next, end) as PendingFrame[];
   }
 
-  /** The first `count` frames that were not durable are so now. */
+  /** Marks the next `count` frames as durable. */
   release(count: number): void {
     for (let i = 0; i < count; i++) {
       const frame = this.#frames[this.#next] as PendingFrame;
       this.bytes -= frame.byteLength;
       const isKept = frame.isWanted && this.#memory?.keep(this, heldBytes(frame)) === true;
-      // What is kept has no holes.
+      // The cached frames must be contiguous, so a frame that is not cached evicts all the earlier ones.
       if (!isKept) this.forgetDurable();
       this.#next++;
       if (!isKept) this.#drop();
@@ -84,27 +93,27 @@ export class PendingFrames implements TailKeeper {
     this.#compact();
   }
 
-  /** Called by the memory when it is full. */
+  /** Called by `TailMemory` when it is full. */
   dropOldest(): void {
     if (this.#forgotten > 0) this.#forgotten--;
     else this.#drop();
     this.#compact();
   }
 
-  /** Durable frames are read from the disk from now on. */
+  /** Drops the cached durable frames, which are read from disk from now on. */
   forgetDurable(): void {
     this.#forgotten += this.#next - this.#head;
     while (this.#head < this.#next) this.#drop();
   }
 
-  /** Drops what is not durable. */
+  /** Drops the frames that are not durable. */
   clear(): void {
     this.#frames.length = this.#next;
     this.#sharedCopy = undefined;
     this.bytes = 0;
   }
 
-  /** As a read of the disk would answer; undefined when the queue does not hold `from`. */
+  /** Returns the same result as a read from disk would, or undefined if `from` is not in memory. */
   read(request: ReadRequest, buffers?: BufferPool): ReadAnswer | undefined {
     const start = this.#find(request.from);
     const first = this.#frames[start];
@@ -131,7 +140,7 @@ export class PendingFrames implements TailKeeper {
     return { bytes, ...range, lease };
   }
 
-  /** The first frame that is not durable and whose time is `timeMs` or later. */
+  /** Returns the first non-durable frame whose timestamp is `timeMs` or later. */
   firstOfTime(timeMs: number, upTo: Offset): PendingFrame | undefined {
     for (let i = this.#next; i < this.#frames.length; i++) {
       const frame = this.#frames[i] as PendingFrame;
@@ -173,7 +182,7 @@ export class PendingFrames implements TailKeeper {
     }
   }
 
-  /** Index of the frame that holds `offset`; the length of the array when none does. */
+  /** Returns the index of the frame that contains `offset`, or the array's length if there is none. */
   #find(offset: number): number {
     let low = this.#head;
     let high = this.#frames.length;
@@ -187,7 +196,7 @@ export class PendingFrames implements TailKeeper {
   }
 }
 
-/** The memory that does not become free while the frame is here. */
+/** Returns the amount of memory that cannot be freed while the frame is cached. */
 function heldBytes({ byteLength, pieces, lease }: PendingFrame): number {
   if (lease !== undefined) return lease.bytes.buffer.byteLength;
   return pieces.reduce((most, { buffer }) => Math.max(most, buffer.byteLength), byteLength);

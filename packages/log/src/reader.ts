@@ -10,26 +10,26 @@ import type { Segments } from './segments.ts';
 import type { FramePosition, SparseIndex } from './sparse-index.ts';
 
 export interface ReadRequest {
-  /** The first frame of the answer contains this offset. */
+  /** The first frame of the result contains this offset. */
   readonly from: Offset;
-  /** No frame of the answer ends above this offset. */
+  /** No frame of the result ends above this offset. */
   readonly upTo: Offset;
-  /** The answer is not longer, unless its first frame alone is. */
+  /** The maximum size of the result, unless its first frame alone is larger. */
   readonly maxBytes: number;
-  /** Rather nothing than a first frame that is longer: then it is not read either. Default false. */
+  /** Returns nothing if the first frame exceeds `maxBytes`, and avoids reading that frame. Default false. */
   readonly mustFit?: boolean | undefined;
-  /** What is durable is read from the disk, though it is in memory: for who looks for damage. Default false. */
+  /** Reads durable frames from disk even if they are cached, in order to detect corruption. Default false. */
   readonly fromDisk?: boolean;
 }
 
 export interface ReadAnswer {
-  /** Whole frames: the body of a fetch answer. Owned by the caller. */
+  /** Complete frames, which form the body of a fetch response. The caller owns them. */
   readonly bytes: Uint8Array;
-  /** Offset of the first record in `bytes`; `from` when there is none. */
+  /** The offset of the first record in `bytes`, or `from` if it is empty. */
   readonly baseOffset: Offset;
-  /** Offset after the last record in `bytes`; `from` when there is none. */
+  /** The offset after the last record in `bytes`, or `from` if it is empty. */
   readonly nextOffset: Offset;
-  /** The caller's use of the memory of `bytes`, to be let go when they are no longer needed; it may be dropped instead. */
+  /** The caller's lease on `bytes`. Release it once they are no longer needed; simply dropping it is also safe. */
   readonly lease?: Lease | undefined;
 }
 
@@ -38,12 +38,15 @@ export function emptyAnswer(offset: Offset): ReadAnswer {
 }
 
 export interface ReadMeans {
-  /** Of the index. */
+  /** The distance between index entries. */
   readonly intervalBytes: number;
   readonly buffers: BufferPool | undefined;
 }
 
-/** The frames of `segment`, which holds `from`. CORRUPT_LOG when one of them is damaged. */
+/**
+ * Reads frames from `segment`, which must contain `from`. The result ends before a corrupt frame. Throws CORRUPT_LOG if
+ * it meets one before it has any frame to return.
+ */
 export function readSegment(
   segments: Segments,
   segment: Segment,
@@ -65,7 +68,7 @@ interface Source extends ReadMeans {
 
 async function readFrames(source: Source, request: ReadRequest): Promise<ReadAnswer> {
   const place = source.index.placeOf(request.from);
-  // So far apart are indexed frames only if the last one of them is longer than the answer may be.
+  // Index entries are this far apart only if the last frame between them is larger than `maxBytes`.
   const isTooLong = place.nextPosition - place.position > request.maxBytes + source.intervalBytes;
   if (request.mustFit && isTooLong) return emptyAnswer(request.from);
   let wanted = Math.min(request.maxBytes + source.intervalBytes, source.segment.size - place.position);
@@ -87,7 +90,7 @@ async function readFrames(source: Source, request: ReadRequest): Promise<ReadAns
   }
 }
 
-/** The answer, or the number of bytes that must be read because the first frame is longer than what was. */
+/** Returns the result or, if `bytes` does not contain the whole first frame, the number of bytes to read instead. */
 function collect(bytes: Uint8Array, place: FramePosition, source: Source, request: ReadRequest): ReadAnswer | number {
   const cursor = new FrameCursor(bytes);
   const { trailer } = cursor;
@@ -100,7 +103,7 @@ function collect(bytes: Uint8Array, place: FramePosition, source: Source, reques
     const status = cursor.next();
     if (status === 'end' || status === 'partial') {
       if (start >= 0) break;
-      // Nothing found yet: more has to be read, up to the end of a frame whose length is known.
+      // No frame has been found yet, so read more, up to the end of the partial frame if its length is known.
       return status === 'partial' ? cursor.end : bytes.length;
     }
     if (status === 'bad' || !cursor.hasValidChecksum(source.checksum) || trailer.baseOffset !== expected) {
@@ -113,7 +116,8 @@ function collect(bytes: Uint8Array, place: FramePosition, source: Source, reques
     if (start < 0) {
       start = cursor.start;
       baseOffset = toOffset(trailer.baseOffset);
-      // The border at `from` may have gone with the batches there; a replica that ends there goes on there.
+      // Compaction may have merged away the frame boundary at `from`. Clip the gap, so that a replica whose log ends
+      // there can still resume from it.
       if (trailer.recordCount === 0 && baseOffset < request.from && isGap(cursor)) {
         clipGap(bytes, cursor.end, request.from, source.checksum);
         baseOffset = request.from;

@@ -17,15 +17,15 @@ import { isTornTail } from './tail.ts';
 
 const copyBytes = 1024 * 1024;
 
-/** What was durable when the checkpoint was written. */
+/** The segments that were durable when the checkpoint was written. */
 export interface DurableSegments {
-  /** The last one holds the recovery point, and ends there for now. Empty: the log has no segment yet. */
+  /** The last segment contains the recovery point and, for now, ends there. The list is empty if the log has none. */
   readonly segments: readonly Segment[];
-  /** Bases of the segments that begin above it. */
+  /** The base offsets of the segments after the one that contains the recovery point. */
   readonly above: readonly Offset[];
 }
 
-/** The segments of the log that `checkpoint` belongs to, up to its recovery point: what lies above is not looked at. */
+/** Opens the log's segments up to the recovery point in `checkpoint`, without examining anything above it. */
 export async function openDurable(
   folder: LogFolder,
   checkpoint: Checkpoint,
@@ -50,25 +50,28 @@ export async function openDurable(
 }
 
 export interface TailOptions extends Pick<DurableSegments, 'above'> {
-  /** Of `openDurable`: they get what the tail has. */
+  /** The segments from `openDurable`, which are extended with the tail's frames. */
   readonly segments: Segments;
   readonly checkpoint: Checkpoint;
   readonly indexIntervalBytes: number;
-  /** What one write may have had, unless it was a single frame. */
+  /** The maximum size of one write, unless it was a single frame. */
   readonly maxWriteBytes: number;
-  /** Gets each good frame above the recovery point, in their order; the cursor is its own only for the call. */
+  /** Receives each valid frame above the recovery point, in order. The cursor is valid only during the call. */
   readonly visit: (cursor: FrameCursor) => void;
 }
 
 export interface TailEnd {
   readonly endOffset: Offset;
-  /** Bytes of a torn tail that were cut. */
+  /** The number of bytes truncated from a torn tail. */
   readonly cutBytes: number;
-  /** Bytes above the recovery point that were read and are good. */
+  /** The number of valid bytes read above the recovery point. */
   readonly scannedBytes: number;
 }
 
-/** Reads what lies above the recovery point, once: every frame is verified, and cut is where that is right. The active segment is synced. */
+/**
+ * Reads everything above the recovery point in one pass. It verifies each frame, truncates a torn tail and syncs the
+ * active segment.
+ */
 export async function readTail(options: TailOptions): Promise<TailEnd> {
   const { segments, above, checkpoint } = options;
   let endOffset = checkpoint.recovery.offset;
@@ -84,13 +87,18 @@ export async function readTail(options: TailOptions): Promise<TailEnd> {
   return { endOffset, cutBytes, scannedBytes };
 }
 
-/** Removes what an interrupted deletion left in front, and what came after a failure. Returns the bases that stay. */
+/**
+ * Removes the old segments that an interrupted deletion left, and any segments created after a failure. Returns the
+ * base offsets of those that remain.
+ */
 async function removeLeftovers(folder: LogFolder, checkpoint: Checkpoint, names: readonly string[]): Promise<Offset[]> {
   const { startOffset, clean, failed, recovery } = checkpoint;
   const bases = offsetsOfKind(names, 'log');
-  // The recovery point may be the end of a segment that has nothing above the log start: its successor was begun since.
+  // The recovery point may be at the end of a segment that is entirely below the log start, if the next segment was
+  // created after the checkpoint.
   let first = bases.filter((base) => base <= Math.min(startOffset, recovery.segment)).length - 1;
-  // A deletion begins with a snapshot of the producers there. Without one, what lies before is all that tells of them.
+  // A deletion first snapshots the producers at the segment that it keeps. Without that snapshot, the earlier segments
+  // are the only source of producer state.
   const snapshots = new Set(offsetsOfKind(names, 'producers'));
   while (first > 0 && !snapshots.has(bases[first] as Offset)) first--;
   if (first < 0 && bases.length > 0) {
@@ -106,12 +114,14 @@ async function removeLeftovers(folder: LogFolder, checkpoint: Checkpoint, names:
     await folder.disk.remove(`${folder.path}/${fileName(base, 'index')}`);
     await folder.disk.remove(pathOf(folder, base));
   }
-  // What a killed process has made or removed may still be undone by a power cut: a removed segment would come back.
+  // A power failure could still undo a killed process's directory changes, and bring a removed segment back.
   if (!clean || kept.length < bases.length) await syncOrFail(() => folder.disk.syncFolder(folder.path), folder.path);
   return kept;
 }
 
-/** A segment below the recovery point: not read, but its last trailer must lead to the next segment. */
+/**
+ * Opens a segment below the recovery point. It checks only that the last trailer ends where the next segment starts.
+ */
 async function openSealed(folder: LogFolder, baseOffset: Offset, nextBase: Offset): Promise<Segment> {
   const segment = new Segment(folder, { baseOffset, size: 0, endOffset: nextBase });
   try {
@@ -123,7 +133,7 @@ async function openSealed(folder: LogFolder, baseOffset: Offset, nextBase: Offse
   }
 }
 
-/** The frame that ends at `position` must end the offsets at `endOffset`. */
+/** Checks that the frame that ends at byte `position` has the end offset `endOffset`. */
 async function checkEnd(segment: Segment, position: number, endOffset: Offset): Promise<void> {
   const at = Math.max(0, position - trailerBytes);
   const bytes = await (await segment.file()).read(at, position - at);
@@ -137,7 +147,7 @@ async function checkEnd(segment: Segment, position: number, endOffset: Offset): 
   }
 }
 
-/** The segment of the recovery point, up to there. */
+/** Opens the segment that contains the recovery point, up to that point. */
 async function openToPoint(folder: LogFolder, { recovery }: Checkpoint): Promise<Segment> {
   const { segment: baseOffset, position, offset } = recovery;
   const segment = new Segment(folder, { baseOffset, size: position, endOffset: offset });
@@ -161,7 +171,10 @@ function emptySegment(folder: LogFolder, baseOffset: Offset): Segment {
   return segment;
 }
 
-/** Reads a segment from where it ends so far, and lets it and its index grow by what is good. `nextBase` undefined: it is the last. */
+/**
+ * Scans a segment from its current end, and extends it and its index with the valid frames. `nextBase` is undefined for
+ * the last segment.
+ */
 async function readOn(
   segment: Segment,
   nextBase: Offset | undefined,
@@ -192,7 +205,7 @@ async function readOn(
   segment.size = scanned.position;
   segment.endOffset = toOffset(scanned.offset);
   if (scanned.position < size) await file.truncate(scanned.position);
-  // What a killed process wrote may be in memory only; after a clean close there is nothing to do.
+  // A killed process's writes may exist only in the page cache. After a clean close, there is nothing to do.
   if (nextBase === undefined && !(clean && size === position)) {
     const lastWrite = Math.max(position, Math.min(lastFrame, scanned.position - maxWriteBytes));
     await writeAnew(file, lastWrite, scanned.position);
@@ -202,8 +215,9 @@ async function readOn(
 }
 
 /**
- * The sync of the last write may have failed when the process could not say so any more. Then its pages count as written, and no further
- * sync would keep them (P21), unless they are written once more.
+ * Rewrites a range of the file. The sync of the last write may have failed without the process being able to record
+ * that. The kernel then treats those pages as clean, and no later sync persists them (P21) unless they are written
+ * again.
  */
 async function writeAnew(file: DiskFile, from: number, end: number): Promise<void> {
   for (let position = from; position < end; position += copyBytes) {
@@ -215,7 +229,7 @@ function pathOf(folder: LogFolder, baseOffset: Offset): string {
   return `${folder.path}/${fileName(baseOffset, 'log')}`;
 }
 
-/** CORRUPT_LOG for a folder that has segments and no checkpoint that could be believed. */
+/** Creates the CORRUPT_LOG error for an existing log that has no valid checkpoint. */
 export function missingCheckpoint(folder: LogFolder): Error {
   return corruptLog(`${folder.path}/${checkpointName}`, 0, 'missing or corrupt, so the durable end is unknown');
 }

@@ -8,32 +8,32 @@ import type { Checksum, DiskFile } from '@fleetmq/shared';
 import type { IndexedFrame } from './sparse-index.ts';
 
 export interface ScanRange {
-  /** Byte to begin at: the start of a frame. */
+  /** The byte position to start at, which must be the start of a frame. */
   readonly position: number;
-  /** Byte to end at: the file is not read beyond it. */
+  /** The byte position to stop at. Nothing beyond it is read. */
   readonly end: number;
-  /** Offset of the first frame. */
+  /** The offset that the first frame must have. */
   readonly offset: number;
   /** No frame may have a lower leader epoch. Default 0. */
   readonly leaderEpoch?: number;
 }
 
 export interface ScanEnd {
-  /** The first byte behind the last good frame; `end` of the range when all was good. */
+  /** The byte position after the last valid frame, which is the range's `end` if every frame was valid. */
   readonly position: number;
-  /** The offset after the last good frame. */
+  /** The offset after the last valid frame. */
   readonly offset: number;
   readonly leaderEpoch: number;
-  /** Why the scan stopped before the end of its range; undefined when it did not. */
+  /** The fault that stopped the scan before the end of its range, or undefined if there was none. */
   readonly fault: string | undefined;
 }
 
-/** Called for each good frame, with the cursor on it and its position in the file. False ends the scan before that frame. */
+/** Receives the cursor and file position of each valid frame. Returning false ends the scan before that frame. */
 export type FrameVisitor = (cursor: FrameCursor, position: number) => boolean;
 
 const chunkBytes = 1024 * 1024;
 
-/** Walks the frames of `range`. Errors are those of the disk alone: what is wrong with the bytes is in the result. */
+/** Scans the frames in `range`. It throws only disk errors, and reports invalid bytes in its result. */
 export async function scanFrames(
   file: DiskFile,
   range: ScanRange,
@@ -47,19 +47,19 @@ export async function scanFrames(
     if (bytes.length === 0) return { ...walk.place, fault: 'the file has shrunk' };
     const outcome = walk.through(bytes);
     if (outcome.fault !== undefined) return { ...walk.place, fault: outcome.fault };
-    // Less than was wanted: the range ends there, or the file, which somebody has made shorter.
+    // A short read means that the range ends here, or that the file has been truncated externally.
     if (outcome.partialBytes > 0 && bytes.length < wanted) return { ...walk.place, fault: 'incomplete frame' };
     wanted = Math.max(chunkBytes, outcome.frameBytes);
   }
   return { ...walk.place, fault: undefined };
 }
 
-/** What is left at the end of a chunk. */
+/** Describes how a chunk ended. */
 interface ChunkEnd {
   readonly fault: string | undefined;
-  /** Bytes of a frame that the chunk holds only in part. */
+  /** The number of bytes that the chunk holds of an incomplete last frame. */
   readonly partialBytes: number;
-  /** The length that this frame claims; 0 when unknown. */
+  /** That frame's declared length, or 0 if it is unknown. */
   readonly frameBytes: number;
 }
 
@@ -85,7 +85,7 @@ class Walk {
     return { position: this.position, offset: this.#offset, leaderEpoch: this.#leaderEpoch };
   }
 
-  /** Takes the frames of a chunk that begins at `position`, and moves `position` behind the last whole one. */
+  /** Visits the frames of a chunk that starts at `position`, and advances `position` past the last complete one. */
   through(bytes: Uint8Array): ChunkEnd {
     const cursor = new FrameCursor(bytes);
     const base = this.position;
@@ -109,7 +109,7 @@ class Walk {
   }
 }
 
-/** Why the frame under the cursor is not the one that follows `expected`; undefined when it is. */
+/** Returns why the cursor's current frame is invalid or does not match `expected`, or undefined if it is valid. */
 function frameFault(
   cursor: FrameCursor,
   expected: { readonly offset: number; readonly leaderEpoch: number },
@@ -122,7 +122,7 @@ function frameFault(
   return undefined;
 }
 
-/** The index entry of the frame under the cursor. */
+/** Returns the fields that the index needs from the cursor's current frame. */
 export function indexedFrame(cursor: FrameCursor): IndexedFrame {
   const { trailer, start, end } = cursor;
   const { maxTimestampMs } = readBatchHeader(cursor.bytes, cursor.batchStart, end);
@@ -135,7 +135,7 @@ export function indexedFrame(cursor: FrameCursor): IndexedFrame {
   };
 }
 
-/** The time of a frame for the time index: of its records where they say one, else when it was appended. */
+/** Returns a frame's timestamp for the index: its records' highest timestamp, or its append time if they have none. */
 export function frameTime(maxTimestampMs: number, appendTimeMs: number): number {
   return maxTimestampMs > 0 ? maxTimestampMs : appendTimeMs;
 }

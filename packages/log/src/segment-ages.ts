@@ -5,7 +5,7 @@ import type { SegmentAge, SegmentTimes } from './retention.ts';
 import type { Segment } from './segment.ts';
 import type { Segments } from './segments.ts';
 
-/** Oldest first. */
+/** Returns the ages, oldest segment first. */
 export function agesOf(segments: Segments): readonly SegmentAge[] {
   return segments.list.map((segment) => ({
     size: segment.size,
@@ -14,7 +14,10 @@ export function agesOf(segments: Segments): readonly SegmentAge[] {
   }));
 }
 
-/** One that cannot be read is no newer than what came after it, and goes with that: else nothing behind it would ever go. */
+/**
+ * An unreadable segment takes the last append time of the next one, since it cannot be newer than that. Otherwise it
+ * would block the deletion of every segment after it.
+ */
 async function timesOf(segments: Segments, segment: Segment): Promise<SegmentTimes> {
   if (segment.times !== undefined) return segment.times;
   const isSealed = segment !== segments.active;

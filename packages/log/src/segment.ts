@@ -17,19 +17,19 @@ import type { SegmentTimes } from './retention.ts';
 import { indexedFrame, scanFrames } from './scan.ts';
 import { SparseIndex } from './sparse-index.ts';
 
-/** So long after there were too many open files steps that must end go on. */
+/** How long `mustFinish` waits before retrying when too many files are open. */
 const openRetryMs = 200;
 
-/** What every part of a log works with. */
+/** The log's directory and the ports that all of its parts share. */
 export interface LogFolder {
   readonly disk: Disk;
-  /** Path of the folder on the disk. */
+  /** The directory's path on the disk. */
   readonly path: string;
   readonly checksum: Checksum;
   readonly timers: Pick<Timers, 'after'>;
-  /** The log takes no more calls, and waits for nothing that may take long. */
+  /** Once this is set, the log accepts no more calls and starts no potentially long wait. */
   isClosed: boolean;
-  /** Files that are opened from now on make each write durable, where the disk can. */
+  /** Whether files opened from now on make each write durable by itself, if the disk supports that. */
   durableWrites: boolean;
 }
 
@@ -45,20 +45,23 @@ export class Segment {
   readonly indexPath: string;
   size: number;
   endOffset: Offset;
-  /** In memory; kept up to date for the active segment. */
+  /** The index, if it is loaded. It is kept up to date for the active segment. */
   index: SparseIndex | undefined;
-  /** The index was computed from the frames in this life, so a misleading entry is not its fault. */
+  /** Whether this process built the index from the frames, in which case a failed lookup is not the index's fault. */
   indexIsProven = false;
-  /** The index says more than its file, if there is one. */
+  /** Whether the in-memory index covers more than its file does, or has no file. */
   indexIsUnsaved = false;
-  /** Of a sealed segment, once somebody has asked: retention looks at all logs again and again, and is not to keep their files open. */
+  /**
+   * A sealed segment's times, cached on first use. Retention checks every log repeatedly, and must not keep their files
+   * open.
+   */
   times: SegmentTimes | undefined;
-  /** Writes that no sync of theirs follows, as an unsafe flush policy has it, and how many of them another one has made durable. */
+  /** These count the writes that an unsafe flush policy left unsynced, and how many of them a later sync covered. */
   #unsynced = 0;
   #synced = 0;
-  /** Reads under way: the file stays open. */
+  /** The number of reads in progress. The file stays open while there are any. */
   users = 0;
-  /** No longer part of the log. */
+  /** Whether the segment has been removed from the log. */
   isRemoved = false;
   readonly #folder: LogFolder;
   #file: Promise<DiskFile> | undefined;
@@ -72,27 +75,30 @@ export class Segment {
     this.indexPath = `${folder.path}/${fileName(extent.baseOffset, 'index')}`;
   }
 
-  /** The file, opened if it is not. `create` makes it; its name is not durable yet. */
+  /** Returns the file, opening it if necessary. `create` creates it, but does not make its directory entry durable. */
   file(mode: 'read-write' | 'create' = 'read-write'): Promise<DiskFile> {
     this.#file ??= this.#open(mode);
     return this.#file;
   }
 
-  /** Makes the file durable. A failure is STORAGE_FAILED, of a full disk too: after a failed sync nothing is known (P21). */
+  /**
+   * Makes the file durable. Even a full disk is reported as STORAGE_FAILED, because the file's state is unknown after a
+   * failed sync (P21).
+   */
   async sync(): Promise<void> {
     const unsynced = this.#unsynced;
     await syncOrFail(async () => (await this.file()).sync(), this.path);
     this.#synced = Math.max(this.#synced, unsynced);
   }
 
-  /** Something was written that `syncRest` has to make durable. */
+  /** Records a write that `syncRest` must make durable. */
   noteUnsynced(): void {
     this.#unsynced++;
   }
 
   /**
-   * Makes durable what no write has made so itself. Beside a write that does, there must be no other sync: the kernel tells a failure once, and
-   * if that one hears of it the write counts as durable (P21).
+   * Syncs the file only if it has unsynced writes. No other sync may run concurrently with a synchronous write, because
+   * the kernel reports a failure only once. If the other sync received it, the write would count as durable (P21).
    */
   async syncRest(): Promise<void> {
     if (this.#synced < this.#unsynced) await this.sync();
@@ -104,7 +110,9 @@ export class Segment {
     await (await file)?.close();
   }
 
-  /** The index, from memory, from its file, or computed anew. CORRUPT_LOG when it has to be computed and a frame is bad. */
+  /**
+   * Returns the index from memory or from its file, or rebuilds it. Throws CORRUPT_LOG if a rebuild finds a bad frame.
+   */
   async loadIndex(intervalBytes: number): Promise<SparseIndex> {
     if (this.index !== undefined) return this.index;
     const { disk, checksum } = this.#folder;
@@ -115,9 +123,9 @@ export class Segment {
     return this.index;
   }
 
-  /** An index from disk with what came after it; undefined when it does not belong to these frames. */
+  /** Extends a stored index to the end of the segment. Returns undefined if it does not match the frames. */
   async #complete(stored: SparseIndex, intervalBytes: number): Promise<SparseIndex | undefined> {
-    // It was written while the log grew on beyond what is read of it now.
+    // The index may have been saved when the segment was longer than the part recovered so far.
     if (stored.coveredPosition > this.size) stored.rewind(this.size);
     try {
       await this.extendIndex(stored, this.size, intervalBytes);
@@ -128,11 +136,14 @@ export class Segment {
     return stored.coveredOffset === this.endOffset ? stored : undefined;
   }
 
-  /** Computes the index from the frames. CORRUPT_LOG at the first bad one; the index in memory is then the old one, and not to blame. */
+  /**
+   * Rebuilds the index from the frames. At the first bad frame, it throws CORRUPT_LOG and keeps the old index, which is
+   * then known not to be at fault.
+   */
   async rebuildIndex(intervalBytes: number): Promise<SparseIndex> {
     const index = new SparseIndex(this.baseOffset);
     try {
-      // What the writer adds meanwhile it notes in the old one.
+      // The writer adds new frames to the old index in the meantime, so repeat until this one has caught up.
       do await this.extendIndex(index, this.size, intervalBytes);
       while (index.coveredPosition < this.size);
       this.index = index;
@@ -142,7 +153,7 @@ export class Segment {
     }
   }
 
-  /** Notes the frames between what `index` covers and `end`. CORRUPT_LOG at a bad one. */
+  /** Adds the frames between the end of `index` and byte `end`. Throws CORRUPT_LOG at a bad frame. */
   async extendIndex(index: SparseIndex, end: number, intervalBytes: number): Promise<void> {
     const range = { position: index.coveredPosition, end, offset: index.coveredOffset };
     const scanned = await scanFrames(await this.file(), range, this.#folder.checksum, (cursor) => {
@@ -164,7 +175,10 @@ export class Segment {
   }
 }
 
-/** Runs a sync of `path`, whose failures all mean the same, but for too many open files (LIMIT_EXCEEDED): then it was not begun. */
+/**
+ * Runs a sync of `path` and reports any failure as STORAGE_FAILED. The exception is LIMIT_EXCEEDED (too many open
+ * files), which means that the sync never started.
+ */
 export async function syncOrFail(sync: () => Promise<void>, path: string): Promise<void> {
   try {
     await sync();
@@ -175,14 +189,14 @@ export async function syncOrFail(sync: () => Promise<void>, path: string): Promi
 }
 
 /**
- * Steps behind the point of no return: whatever stops them leaves the log unusable, a full disk too. Only for too many open files they wait, and
- * are done again from the first: those that were done must be as good done twice.
+ * Runs steps that are past the point of no return, so any failure, even a full disk, leaves the log unusable. Only if
+ * too many files are open does it wait and retry from the first step. The steps must therefore be idempotent.
  */
 export async function mustFinish(folder: LogFolder, steps: () => Promise<void>): Promise<void> {
   const { disk, path, timers } = folder;
   for (let attempt = 1; ; attempt++) {
     try {
-      // What was removed must not come back behind what is removed next.
+      // Make the earlier removals durable first, so that a crash cannot undo them while keeping the later ones.
       if (attempt > 1) await syncOrFail(() => disk.syncFolder(path), path);
       return await steps();
     } catch (error) {

@@ -17,10 +17,10 @@ import { SparseIndex } from './sparse-index.ts';
 export class Segments {
   readonly folder: LogFolder;
   #list: Segment[];
-  /** Those of other logs may be among them. */
+  /** The cache of open segments, which may be shared with other logs. */
   readonly #held: OpenSegments;
   #config: LogConfig;
-  /** Told, once each time, of a sealed segment whose index is to be saved. */
+  /** Called once each time that a sealed segment's index needs to be saved. */
   onUnsavedIndex: ((segment: Segment) => void) | undefined;
 
   constructor(folder: LogFolder, config: LogConfig, list: readonly Segment[], held: OpenSegments) {
@@ -49,7 +49,7 @@ export class Segments {
     return total;
   }
 
-  /** The segment that holds `offset`; undefined when none does. */
+  /** Returns the segment that contains `offset`, or undefined if there is none. */
   find(offset: number): Segment | undefined {
     let low = 0;
     let high = this.#list.length;
@@ -63,13 +63,13 @@ export class Segments {
   }
 
   /**
-   * Walks the frames from the one that holds `from` up to offset `upTo`, all verified. CORRUPT_LOG at a bad one. The cursor
-   * is the visitor's only for the call.
+   * Verifies and visits the frames from the one that contains `from` up to offset `upTo`. Throws CORRUPT_LOG at a bad
+   * frame. The cursor is valid only during each call to `visit`.
    */
   async scan(from: number, upTo: number, visit: (cursor: FrameCursor) => void): Promise<void> {
     for (const segment of [...this.#list]) {
       if (segment.endOffset <= from || segment.baseOffset >= upTo) continue;
-      // Where an index has misled the walk goes on from here, so that each frame is visited once.
+      // If a wrong index causes a retry, the scan resumes here, so that each frame is visited only once.
       let next = Math.max(from, segment.baseOffset);
       await this.with(segment, async (file, index) => {
         const range = { ...index.placeOf(next), end: segment.size };
@@ -87,8 +87,9 @@ export class Segments {
   }
 
   /**
-   * Runs `use` with the segment's file open and its index loaded. When that says CORRUPT_LOG, either the log is damaged or an index from
-   * disk has misled: `use` runs once more, with one made from the frames. CORRUPT_LOG when the index cannot be made.
+   * Runs `use` with the segment's file open and its index loaded. If `use` throws CORRUPT_LOG, either the log is
+   * corrupt or an index loaded from disk is wrong, so it is retried once with an index rebuilt from the frames. Throws
+   * CORRUPT_LOG if the index cannot be rebuilt.
    */
   async with<Result>(segment: Segment, use: (file: DiskFile, index: SparseIndex) => Promise<Result>): Promise<Result> {
     const { indexIntervalBytes } = this.#config;
@@ -96,7 +97,7 @@ export class Segments {
     try {
       const index = await segment.loadIndex(indexIntervalBytes);
       const file = await segment.file();
-      // Another reader may have it made anew meanwhile.
+      // Check this before the call, because another reader may rebuild the index in the meantime.
       const isProven = segment.indexIsProven && segment.index === index;
       try {
         return await use(file, index);
@@ -110,7 +111,10 @@ export class Segments {
     }
   }
 
-  /** Makes a new active segment at `baseOffset`, the end of the old one. DISK_FULL and LIMIT_EXCEEDED leave the old one active. */
+  /**
+   * Creates a new active segment at `baseOffset`, which must be the end of the old one. After DISK_FULL or
+   * LIMIT_EXCEEDED, the old one is still active.
+   */
   async roll(baseOffset: Offset): Promise<Segment> {
     const old = this.active;
     assert(old === undefined || (old.endOffset === baseOffset && old.size > 0), `roll at ${baseOffset}`);
@@ -124,39 +128,42 @@ export class Segments {
     return segment;
   }
 
-  /** Takes in a segment that is there already and begins where the active one ends; it is the active one from now on. */
+  /** Makes an existing segment the active one. It must start where the current active segment ends. */
   async adopt(segment: Segment): Promise<void> {
     const old = this.active;
     this.#list.push(segment);
     if (old !== undefined) await this.#noteSealed(old);
   }
 
-  /** An empty file must not stay behind when this fails: the old segment may grow beyond where it would begin. */
+  /**
+   * Creates the segment's file. A failure must not leave an empty file, because the old segment may then grow past that
+   * file's base offset.
+   */
   async #create(segment: Segment): Promise<void> {
     const { disk, path } = this.folder;
-    // Where this fails it has made nothing.
+    // If this fails, it has created nothing.
     await segment.file('create');
     try {
-      // A crash may have brought back the index of a removed segment of this name.
+      // A crash may have brought back the index of a removed segment with the same name.
       await disk.remove(segment.indexPath);
       await syncOrFail(() => disk.syncFolder(path), path);
     } catch (error) {
       await segment.close();
       await disk.remove(segment.path);
-      // A log without segments begins at the same place again.
+      // A log without segments needs no sync, because its first segment will have the same base offset again.
       if (this.active !== undefined) await mustFinish(this.folder, () => disk.syncFolder(path));
       throw error;
     }
   }
 
-  /** Forgets the first `count` segments; the caller removes their files with `removeFiles` once no read is under way. */
+  /** Drops the first `count` segments from the list. The caller calls `removeFiles` once no read is in progress. */
   dropFirst(count: number): Segment[] {
     const dropped = this.#list.splice(0, count);
     for (const segment of dropped) segment.isRemoved = true;
     return dropped;
   }
 
-  /** Closes the files of sealed segments; whoever needs one opens it anew. */
+  /** Closes the files of sealed segments. They are reopened on demand. */
   async closeFiles(segments: readonly Segment[]): Promise<void> {
     for (const segment of segments) {
       this.#held.forget(segment);
@@ -164,7 +171,7 @@ export class Segments {
     }
   }
 
-  /** `segment` takes the place of sealed ones that follow one another. Their files are the caller's business. */
+  /** Replaces consecutive sealed segments with `segment` in the list. The caller is responsible for their files. */
   replace(sources: readonly Segment[], segment: Segment): void {
     const at = this.#list.indexOf(sources[0] as Segment);
     assert(at >= 0 && sources.every((source, i) => this.#list[at + i] === source), 'segments must be contiguous');
@@ -190,7 +197,10 @@ export class Segments {
     }
   }
 
-  /** Removes the newest segments down to `segment` and cuts that one at `size`; each step is durable before the next. */
+  /**
+   * Removes the segments after `segment`, newest first, and truncates it to `size`. Each step is durable before the
+   * next one starts.
+   */
   async truncate(segment: Segment, size: number, endOffset: Offset): Promise<void> {
     while (this.active !== segment) {
       const newest = this.#list.pop();
@@ -201,7 +211,7 @@ export class Segments {
     this.#held.forget(segment);
     const index = await this.#indexUpTo(segment, size);
     await this.folder.disk.remove(segment.indexPath);
-    // A power cut must not bring the old index back: the segment may grow to the same size with other frames.
+    // A power failure must not restore the old index, because the segment may regrow to that size with other frames.
     await syncOrFail(() => this.folder.disk.syncFolder(this.folder.path), this.folder.path);
     await (await segment.file()).truncate(size);
     await segment.sync();
@@ -211,7 +221,7 @@ export class Segments {
     segment.endOffset = endOffset;
   }
 
-  /** Writes the index of a sealed segment to its file, for the next life. */
+  /** Saves a segment's index to its file, for use after a restart. */
   async saveIndex(segment: Segment): Promise<void> {
     const { disk, checksum } = this.folder;
     await this.with(segment, async (_, index) => {
@@ -235,7 +245,7 @@ export class Segments {
     });
   }
 
-  /** What came to it since its index was written is in memory alone. */
+  /** Marks the index as unsaved, since the entries added after it was last written exist only in memory. */
   #noteSealed(segment: Segment): Promise<void> {
     segment.indexIsUnsaved = true;
     return this.#noteUse(segment);

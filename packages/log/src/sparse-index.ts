@@ -10,26 +10,26 @@
 import { type Checksum, DomainError, type Offset, toOffset } from '@fleetmq/shared';
 import { newEnvelope, openEnvelope, sealEnvelope } from './files.ts';
 
-/** What the index needs of a frame. */
+/** The fields of a frame that the index needs. */
 export interface IndexedFrame {
   readonly baseOffset: number;
   readonly endOffset: number;
   readonly byteLength: number;
-  /** `max_timestamp` of the batch, or its append time where that is missing. */
+  /** The batch's `max_timestamp`, or its append time if that is missing. */
   readonly timeMs: number;
   readonly appendTimeMs: number;
 }
 
-/** A place that a frame starts at. */
+/** The offset and byte position at which a frame starts. */
 export interface FramePosition {
   readonly offset: number;
   readonly position: number;
-  /** Where the next indexed frame starts, or the indexed ones end. */
+  /** The position of the next index entry, or the end of the indexed frames if there is none. */
   readonly nextPosition: number;
 }
 
 const magic = 'FMQI';
-/** Few: most logs of a broker with many are small. */
+/** The initial capacity is small, because on a broker with many logs, most of them are small. */
 const initialEntries = 4;
 
 export class SparseIndex {
@@ -38,10 +38,10 @@ export class SparseIndex {
   #offsets = new Float64Array(initialEntries);
   #positions = new Float64Array(initialEntries);
   #times = new Float64Array(initialEntries);
-  /** The frames below this place are indexed. */
+  /** The index covers the frames below this byte position. */
   coveredPosition = 0;
   coveredOffset: number;
-  /** Append times of the first and the last frame, and the highest frame time; 0 when there is no frame. */
+  /** The append times of the first and last frames, and the highest frame timestamp. All are 0 without frames. */
   firstAppendMs = 0;
   lastAppendMs = 0;
   maxTimeMs = 0;
@@ -51,7 +51,7 @@ export class SparseIndex {
     this.coveredOffset = baseOffset;
   }
 
-  /** Takes note of the frame at `coveredPosition`. */
+  /** Adds the frame that starts at `coveredPosition`. */
   note(frame: IndexedFrame, intervalBytes: number): void {
     const last = this.count === 0 ? Number.NEGATIVE_INFINITY : (this.#positions[this.count - 1] as number);
     if (this.coveredPosition - last >= intervalBytes)
@@ -63,19 +63,19 @@ export class SparseIndex {
     this.maxTimeMs = Math.max(this.maxTimeMs, frame.timeMs);
   }
 
-  /** The last indexed frame that begins at or below `offset`. */
+  /** Returns the last index entry at or below `offset`. */
   placeOf(offset: number): FramePosition {
     return this.#place(this.#countWhere((i) => (this.#offsets[i] as number) <= offset));
   }
 
-  /** Every frame before this place has a time below `timeMs`. */
+  /** Returns a position before which every frame has a timestamp below `timeMs`. */
   placeOfTime(timeMs: number): FramePosition {
     return this.#place(this.#countWhere((i) => (this.#times[i] as number) < timeMs));
   }
 
   /**
-   * Forgets everything from the last indexed frame below `position` on. The frames from `coveredPosition` up to `position`
-   * must be noted again; until then the append times and the highest time are not right.
+   * Discards everything from the last index entry below `position` onward. The caller must add the frames from
+   * `coveredPosition` up to `position` again. Until then, the append times and the highest timestamp are wrong.
    */
   rewind(position: number): void {
     const below = this.#countWhere((i) => (this.#positions[i] as number) < position);
@@ -101,7 +101,7 @@ export class SparseIndex {
     return sealEnvelope(writer, checksum);
   }
 
-  /** Undefined when the bytes are absent, damaged, or of another segment. */
+  /** Returns undefined if the bytes are missing or corrupt, or belong to another segment. */
   static decode(bytes: Uint8Array | undefined, baseOffset: Offset, checksum: Checksum): SparseIndex | undefined {
     return openEnvelope(bytes, magic, checksum, (reader) => {
       if (reader.varint() !== baseOffset) throw new DomainError('CORRUPT_LOG', 'the index belongs to another segment');
@@ -132,7 +132,7 @@ export class SparseIndex {
     return { offset, position, nextPosition };
   }
 
-  /** Number of leading entries for which `holds`, which is true for a prefix. */
+  /** Returns the number of entries that satisfy `holds`, which must be true for a prefix of them. */
   #countWhere(holds: (entry: number) => boolean): number {
     let low = 0;
     let high = this.count;

@@ -13,18 +13,18 @@ import type { LogOptions, RecoveryReport } from './partition-log.ts';
 import { type PendingFrame, PendingFrames } from './pending.ts';
 import { DurabilityWaiters } from './waiters.ts';
 
-/** What opening has found or made. */
+/** The state that opening the log has recovered or created. */
 export interface OpenState {
   readonly parts: LogParts;
   readonly config: LogConfig;
   readonly startOffset: Offset;
   readonly endOffset: Offset;
-  /** What a crash right after opening would have to scan again. */
+  /** The number of bytes that recovery would rescan after a crash immediately after opening. */
   readonly unrecordedBytes: number;
   readonly recovery: RecoveryReport;
 }
 
-/** How long a producer waits before it asks a full queue again. */
+/** How long a producer is told to wait before retrying when the queue is full. */
 const fullQueueRetryMs = 50;
 
 export class LogState {
@@ -36,14 +36,14 @@ export class LogState {
   start: Offset;
   end: Offset;
   durable: Offset;
-  /** The log takes no more writes, for ever. */
+  /** Set once the log has permanently stopped accepting writes. */
   failure: DomainError | undefined;
   isTruncating = false;
-  /** Appends were undone, and the producers still hold them. */
+  /** Set while the producer state still includes appends that were rolled back. */
   undone: DomainError | undefined;
-  /** The end of what was read before it was durable: replicas may hold it. */
+  /** The highest end offset served from memory, possibly before it was durable. Replicas may hold frames up to here. */
   servedEnd = 0;
-  /** Offsets that replicas may hold were undone in this epoch, so it may not give them out again. */
+  /** Offsets that replicas may hold were rolled back in this epoch, so it must not assign them again. */
   spoiledEpoch = -1;
 
   constructor(options: LogOptions, opened: OpenState) {
@@ -59,7 +59,7 @@ export class LogState {
   /** See `PartitionLog.deletedEndOffset`. */
   get deletedEnd(): Offset {
     const { startOffset, voidOffsets } = this.parts.books.recorded;
-    // What is recorded may be ahead of the start for a moment.
+    // The checkpoint may briefly be ahead of `start`.
     return Math.min(this.start, startOffset - voidOffsets) as Offset;
   }
 
@@ -71,7 +71,7 @@ export class LogState {
     if (this.isClosed) throw new DomainError('SHUTTING_DOWN', 'the log is closed');
   }
 
-  /** Open, and not failed. */
+  /** Throws if the log is closed or has failed. */
   checkAlive(): void {
     this.checkOpen();
     if (this.failure !== undefined) throw this.failure;
@@ -83,7 +83,7 @@ export class LogState {
     if (this.undone !== undefined) throw this.undone;
   }
 
-  /** A leader must not give an offset to two batches in one epoch, not even when the first one was undone. */
+  /** A leader must not assign one offset to two batches in the same epoch, even if the first was rolled back. */
   checkLeaderEpoch(leaderEpoch: number): void {
     const { last } = this.parts.epochs;
     if (leaderEpoch < last) {
@@ -126,14 +126,14 @@ export class LogState {
     this.end = frame.endOffset;
   }
 
-  /** Back to the durable end. What is done about the producers, and who is told, is the caller's. */
+  /** Rolls back to the durable end. The caller must restore the producer state and notify the waiters. */
   dropQueue(): void {
     this.pending.clear();
     this.end = this.durable;
     this.parts.epochs.truncateTo(this.durable);
   }
 
-  /** The log ends here now, durably. */
+  /** Records that the log now ends at `offset`, and that this is durable. */
   setEnd(offset: Offset): void {
     this.pending.forgetDurable();
     this.end = offset;

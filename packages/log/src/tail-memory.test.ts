@@ -6,14 +6,14 @@ import { TailMemory } from './tail-memory.ts';
 import { batch, contentOf, epoch, openTestLog } from './testing/batches.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 
-/** Appends one batch of so many bytes, in memory of its own, and waits until it is durable. */
+/** Appends a batch of the given size, in its own memory, and waits until it is durable. */
 async function append(log: PartitionLog, text: string, bytes = 1000): Promise<void> {
   const made = batch([text.padEnd(bytes, '.')]);
   log.appendAsLeader({ ...made, bytes: made.bytes.slice() }, { leaderEpoch: epoch(1), appendTimeMs: 1 });
   await log.flush();
 }
 
-/** A disk that counts the reads of segments. */
+/** Returns a disk that counts segment reads. */
 function countingDisk(): { readonly disk: MemoryDisk; readonly count: () => number } {
   const disk = new MemoryDisk();
   let reads = 0;

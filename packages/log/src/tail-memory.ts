@@ -7,9 +7,9 @@
  */
 import { assert, Ring } from '@fleetmq/shared';
 
-/** Who keeps frames. */
+/** An owner of cached frames. */
 export interface TailKeeper {
-  /** Lets go of the oldest frame that it keeps. */
+  /** Evicts this owner's oldest frame. */
   dropOldest(): void;
 }
 
@@ -18,7 +18,7 @@ interface Kept {
   readonly bytes: number;
 }
 
-/** More frames are not kept, however short they are. */
+/** The maximum number of cached frames, however small they are. */
 const framesMax = 16_384;
 
 export class TailMemory {
@@ -26,7 +26,7 @@ export class TailMemory {
   readonly #kept: Ring<Kept> = new Ring(framesMax);
   #bytes = 0;
 
-  /** 0: nothing is kept. */
+  /** A `bytesMax` of 0 disables the cache. */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
@@ -35,7 +35,10 @@ export class TailMemory {
     return this.#bytes;
   }
 
-  /** Takes note of one frame more, and has older ones dropped for it. False when it would fill more than a quarter of the memory. */
+  /**
+   * Accounts for a new frame, evicting older ones as needed. Returns false if the frame alone would take more than a
+   * quarter of the limit.
+   */
   keep(keeper: TailKeeper, bytes: number): boolean {
     if (bytes > this.#bytesMax / 4) return false;
     while (this.#kept.size === framesMax || this.#bytes + bytes > this.#bytesMax) this.#dropOldest();

@@ -48,7 +48,7 @@ test('of the first sector only what lies behind the good frames can be lost', ()
 });
 
 test('a tail that was made to be slow is not cut', (t) => {
-  // Thousands of heads that all claim the same trailer: each would be a checksum over the whole tail.
+  // Thousands of frame heads all point to the same trailer, and each would need a checksum over the whole tail.
   const trailer = frame(11, 'y').subarray(-43);
   const heads: number[] = [];
   const total = 2 ** 16;

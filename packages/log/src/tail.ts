@@ -8,21 +8,21 @@
 import { FrameCursor, frameTag, gapBytes } from '@fleetmq/record';
 import type { Checksum } from '@fleetmq/shared';
 
-/** The unit that a disk writes or loses as a whole. */
+/** The unit that a disk writes or loses atomically. */
 export const sectorBytes = 512;
-/** So many candidates are verified; a tail that holds more was made to be slow, and is not cut. */
+/** The limit on candidate frames to verify. A tail with more was crafted to slow recovery, and is not truncated. */
 const candidatesMax = 1000;
 
 export interface TailPosition {
-  /** Position in the file of the first of the bytes. */
+  /** The file position of the tail's first byte. */
   readonly position: number;
   /** The offset that the next frame would have. */
   readonly offset: number;
-  /** The epoch of the last good frame. */
+  /** The epoch of the last valid frame. */
   readonly leaderEpoch: number;
 }
 
-/** Whether the bytes from the first bad frame to the end of the file are a write that did not arrive whole. */
+/** Whether the bytes from the first bad frame to the end of the file are an incomplete write. */
 export function isTornTail(bytes: Uint8Array, place: TailPosition, checksum: Checksum): boolean {
   let candidates = 0;
   for (let at = bytes.indexOf(frameTag); at >= 0; at = bytes.indexOf(frameTag, at + 1)) {
@@ -36,8 +36,9 @@ export function isTornTail(bytes: Uint8Array, place: TailPosition, checksum: Che
 }
 
 /**
- * Between the last good frame and this one lie only so many bytes, and a record takes at least two of them; but where there is room
- * for a frame, it may have been a gap of any length.
+ * Whether this frame could be a later frame of the log. A record takes at least two bytes, so the distance from the
+ * last valid frame limits how many offsets can be missing. If there is space for a gap frame in between, however, any
+ * number can be.
  */
 function couldFollow(cursor: FrameCursor, place: TailPosition): boolean {
   const { baseOffset, leaderEpoch } = cursor.trailer;
@@ -47,8 +48,8 @@ function couldFollow(cursor: FrameCursor, place: TailPosition): boolean {
 }
 
 /**
- * Whether an aligned sector of zeros lies in the bytes, which begin at `position` of the file. Of the first sector only the
- * part behind the last good frame counts: what was there before the lost write is still there.
+ * Whether `bytes`, which start at file position `position`, contain an aligned sector of zeros. In the first sector,
+ * only the part after the last valid frame counts, because a lost write leaves the sector's earlier content intact.
  */
 function hasLostSector(bytes: Uint8Array, position: number): boolean {
   const first = (sectorBytes - (position % sectorBytes)) % sectorBytes;

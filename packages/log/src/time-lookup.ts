@@ -13,15 +13,15 @@ import type { Segments } from './segments.ts';
 
 export interface TimeQuery {
   readonly timestampMs: number;
-  /** Records below it are not looked at. */
+  /** Records below this offset are ignored. */
   readonly from: Offset;
-  /** Frames that end above it are not looked at. */
+  /** Frames that end above this offset are ignored. */
   readonly upTo: Offset;
-  /** To look into compressed batches. */
+  /** Used to search inside compressed batches. */
   readonly codecs: Codecs;
 }
 
-/** Undefined when there is none on disk. CORRUPT_LOG when a frame on the way is damaged. */
+/** Searches the frames on disk, and returns undefined if none matches. Throws CORRUPT_LOG if it meets a corrupt one. */
 export async function findByTime(segments: Segments, query: TimeQuery): Promise<TimeAnswer | undefined> {
   for (const segment of [...segments.list]) {
     if (segment.endOffset <= query.from || segment.size === 0) continue;
@@ -32,7 +32,7 @@ export async function findByTime(segments: Segments, query: TimeQuery): Promise<
   return undefined;
 }
 
-/** The first record of a batch at or after the time, and at or above `from`. */
+/** Finds the batch's first record that is at or after both the timestamp and the offset `from`. */
 export function findInBatch(
   batch: Uint8Array,
   frame: { readonly baseOffset: number; readonly timeMs: number },

@@ -11,11 +11,14 @@ interface Waiter {
 }
 
 export class DurabilityWaiters {
-  /** Rising by `end`; settled ones before `#head` are given back in bulk. */
+  /** The waiters in ascending order of `end`. Those before `#head` have settled, and are removed in bulk. */
   #waiters: Waiter[] = [];
   #head = 0;
 
-  /** Resolves at `release(end)` or later. LIMIT_EXCEEDED above `waitersMax`; rejects with the signal's reason when it fires. */
+  /**
+   * Resolves when `release` is called with `end` or more. Rejects with LIMIT_EXCEEDED if there are already `waitersMax`
+   * waiters, or with the signal's reason if it aborts.
+   */
   add(end: Offset, waitersMax: number, signal?: AbortSignal): Promise<void> {
     if (this.#waiters.length - this.#head >= waitersMax) {
       return Promise.reject(
@@ -44,7 +47,7 @@ export class DurabilityWaiters {
     });
   }
 
-  /** Answers those who wait for `end` or less. */
+  /** Resolves the waiters for offsets up to `end`. */
   release(end: number): void {
     while (this.#head < this.#waiters.length && (this.#waiters[this.#head] as Waiter).end <= end) {
       (this.#waiters[this.#head++] as Waiter).resolve();
@@ -54,7 +57,7 @@ export class DurabilityWaiters {
     this.#head = 0;
   }
 
-  /** Answers all that are left with `error`. */
+  /** Rejects all the remaining waiters with `error`. */
   fail(error: unknown): void {
     const waiters = this.#waiters.slice(this.#head);
     this.#waiters = [];
@@ -62,7 +65,7 @@ export class DurabilityWaiters {
     for (const waiter of waiters) waiter.reject(error);
   }
 
-  /** Mostly at the end: callers wait for what they have just appended. */
+  /** Searches from the end, because callers usually wait for what they have just appended. */
   #insert(waiter: Waiter): void {
     let at = this.#waiters.length;
     while (at > this.#head && (this.#waiters[at - 1] as Waiter).end > waiter.end) at--;

@@ -40,13 +40,13 @@ export class CleanedFile {
     return this.index.coveredPosition;
   }
 
-  /** Whole frames one behind the other; their memory must not change before the next `flush`. */
+  /** Adds a run of complete frames. Their memory must not change until the next `flush`. */
   add(frames: Uint8Array): void {
     this.#closeGap();
     this.#append(frames);
   }
 
-  /** Nothing is left of these offsets. */
+  /** Adds a range of offsets whose records have all been removed. */
   addGap(gap: Gap): void {
     const open = this.#gap;
     const isOne = open?.leaderEpoch === gap.leaderEpoch && gap.endOffset - open.baseOffset <= gapOffsetsMax;
@@ -54,7 +54,7 @@ export class CleanedFile {
     this.#gap = { ...gap, baseOffset: isOne ? open.baseOffset : gap.baseOffset };
   }
 
-  /** Writes what was added. */
+  /** Writes the buffered frames to the file. */
   async flush(): Promise<void> {
     const pieces = this.#pieces.splice(0);
     if (pieces.length === 0) return;
@@ -62,7 +62,7 @@ export class CleanedFile {
     this.#writtenBytes = this.size;
   }
 
-  /** Whole and durable up to `endOffset`. */
+  /** Completes the file, which must end at `endOffset`, and makes it durable. */
   async finish(endOffset: Offset): Promise<void> {
     this.#closeGap();
     await this.flush();
@@ -71,7 +71,7 @@ export class CleanedFile {
     await this.#close();
   }
 
-  /** It is not needed. What cannot be removed is removed when the log is opened next. */
+  /** Deletes the unneeded file. If that fails, the file is removed the next time the log is opened. */
   async discard(): Promise<void> {
     try {
       await this.#close();

@@ -1,4 +1,7 @@
-/** A compaction that loses its power, is killed, or meets a full or failing disk, at every operation: the log is as before or as after. */
+/**
+ * Interrupts a compaction at every disk operation with a power failure, a kill, or a full or failing disk. The log must
+ * end up in its old state, its new state, or between the two.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError, seededRandom } from '@fleetmq/shared';
@@ -26,7 +29,7 @@ function fill(log: PartitionLog, from: number, count: number): void {
   }
 }
 
-/** A log that was compacted, has grown, and is to be compacted again: then several small segments become one. */
+/** Builds a log that was compacted and has grown since, so that the next compaction merges several small segments. */
 async function grownLog(): Promise<MemoryDisk> {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, config);
@@ -54,7 +57,10 @@ async function viewOf(log: PartitionLog): Promise<View> {
   };
 }
 
-/** Between before and after: nothing that stays is missing, nothing is there that was gone, nothing has changed. */
+/**
+ * Checks for a state between `before` and `after`: no surviving record is missing, no removed record has reappeared,
+ * and no record has changed.
+ */
 function checkBetween(found: View, before: View, after: View, label: string): void {
   assert.deepEqual(found.facts, before.facts, label);
   for (const [offset, text] of found.texts) assert.equal(text, before.texts.get(offset), `${label}, offset ${offset}`);
@@ -63,7 +69,7 @@ function checkBetween(found: View, before: View, after: View, label: string): vo
 
 type Ending = 'power' | 'full' | 'failing';
 
-/** Compacts until operation `stopAt`; returns whether it came to its end, and the log, which may be dead. */
+/** Compacts until operation `stopAt`. Returns whether the compaction finished, and the log, which may have failed. */
 async function compactUntil(disk: MemoryDisk, stopAt: number, ending: Ending, part: number) {
   let operations = 0;
   const log = await openTestLog(disk, config);

@@ -30,7 +30,7 @@ test('tombstones go when what they delete has been gone for the grace period, th
   assert.deepEqual(steps, [0, 10, 10, 20, 20]);
   state = afterPass(state, pass(30, 1200, 20));
   assert.deepEqual([endAt(state, 1299), endAt(state, 1300)], [0, 30]);
-  // A clock that goes back makes them stay.
+  // If the clock goes back, tombstones are kept for longer.
   state = afterPass(state, pass(30, 500, 20));
   assert.deepEqual([endAt(state, 599), endAt(state, 600)], [0, 30]);
 });

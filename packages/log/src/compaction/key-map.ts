@@ -3,7 +3,7 @@
  * alone, because a collision would delete a live record.
  */
 
-/** What an entry takes beside its key, about; a key may take two bytes for each of its own. */
+/** The approximate overhead of an entry, in addition to its key, which may take two bytes per key byte. */
 const entryBytes = 64;
 
 /** Maps each byte to one character, so that different keys are different strings. */
@@ -26,7 +26,7 @@ export class KeyMap {
     return this.#offsets.size;
   }
 
-  /** Notes that `key` was written at `offset`; offsets rise from call to call. */
+  /** Records that `key` was written at `offset`. Offsets must increase from call to call. */
   note(key: Uint8Array, offset: number): void {
     const name = text.decode(key);
     const count = this.#offsets.size;
@@ -34,7 +34,7 @@ export class KeyMap {
     if (this.#offsets.size > count) this.#bytes += entryBytes + 2 * key.length;
   }
 
-  /** The newest offset that was noted; undefined for none. */
+  /** Returns the key's newest offset, or undefined if the key is not in the map. */
   newest(key: Uint8Array): number | undefined {
     return this.#offsets.get(text.decode(key));
   }

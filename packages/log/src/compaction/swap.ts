@@ -12,7 +12,7 @@ import { type LogFolder, mustFinish, Segment, syncOrFail } from '../segment.ts';
 import type { Segments } from '../segments.ts';
 import type { SparseIndex } from '../sparse-index.ts';
 
-/** A file that is whole and durable, beside the log. */
+/** A complete, durable file that is not yet part of the log. */
 export interface CleanedSegment {
   readonly path: string;
   readonly size: number;
@@ -27,9 +27,7 @@ interface SwapNote {
 
 const magic = 'FMQS';
 
-/**
- * Replaces `sources`, which follow one another. What is begun has to end before the log changes again.
- */
+/** Replaces the consecutive segments `sources`. Once started, the swap must finish before the log changes again. */
 export async function swapSegments(
   { segments, gate }: { readonly segments: Segments; readonly gate: Gate },
   sources: readonly Segment[],
@@ -44,7 +42,7 @@ export async function swapSegments(
   if (sources.length > 1) await writeNote(folder, { baseOffset: first.baseOffset, endOffset, size: cleaned.size });
   await folder.disk.remove(first.indexPath);
   await sync(folder);
-  // Reads that began before have the old files open; those that come after find the new one.
+  // Wait for earlier reads, which have the old files open. Later reads will find the new file.
   await gate.change(async () => {
     await segments.closeFiles(sources);
     await folder.disk.rename(cleaned.path, first.path);
@@ -59,8 +57,8 @@ export async function swapSegments(
 }
 
 /**
- * Ends a swap that a crash has interrupted, either way, and removes what a compaction has left unused. To be called before anything
- * else looks at the segments. CORRUPT_LOG when the note of a swap cannot be read.
+ * Completes or rolls back a swap that a crash interrupted, and removes unused compaction output. Call this before
+ * anything else looks at the segments. Throws CORRUPT_LOG if the swap's note cannot be read.
  */
 export async function finishSwap(folder: LogFolder, names: readonly string[]): Promise<void> {
   const { disk, path, checksum } = folder;
@@ -68,7 +66,8 @@ export async function finishSwap(folder: LogFolder, names: readonly string[]): P
     const note = decodeNote(await disk.readFile(`${path}/${swapName}`), checksum);
     if (note === undefined) throw corruptLog(`${path}/${swapName}`, 0, 'the segment swap note is corrupt');
     const bases = offsetsOfKind(names, 'log');
-    // A swap that never began leaves its note when there were too many open files, and the segment may have been deleted since.
+    // A swap that failed to start because too many files were open leaves its note, and its first segment may have been
+    // deleted since.
     if (bases.includes(note.baseOffset) && (await isSwapped(folder, note))) {
       const replaced = bases.filter((base) => base > note.baseOffset && base < note.endOffset);
       for (const base of replaced) await removeSegment(folder, base);
@@ -103,7 +102,7 @@ async function writeNote({ disk, path, checksum }: LogFolder, note: SwapNote): P
   await disk.writeFileAtomic(`${path}/${swapName}`, sealEnvelope(writer, checksum));
 }
 
-/** Only once what it says is done, durably. */
+/** Removes the note, but only after the changes that it describes are durable. */
 async function removeNote(folder: LogFolder): Promise<void> {
   await sync(folder);
   await folder.disk.remove(`${folder.path}/${swapName}`);

@@ -30,25 +30,25 @@ export interface ThinningRules {
   readonly nowMs: number;
   readonly idempotencyWindowMs: number;
   readonly maxFrameBytes: number;
-  /** Base offsets of the batches that the producers are known by. */
+  /** The base offsets of the batches that the producer table remembers for deduplication. */
   readonly identities: ReadonlySet<number>;
   readonly producers: Pick<ProducerMemory, 'table' | 'transactions'>;
-  /** Below it tombstones go, and markers of which nothing is left. */
+  /** Below this offset, tombstones are removed, as are markers whose transaction has no batches left. */
   readonly tombstonesEnd: number;
 }
 
-/** The frame as it is, who sent it, nothing, or another frame. */
+/** What remains of a frame: all of it, only its producer's identity, nothing, or a thinned replacement frame. */
 export type Left = 'all' | 'identity' | 'nothing' | Uint8Array;
 
 export class Thinning {
   readonly #rules: ThinningRules;
   droppedRecords = 0;
-  /** Every record could be looked at. */
+  /** Whether every record so far could be examined. */
   isComplete = true;
   hasTombstones = false;
-  /** Producers of whose transaction this pass has found something, and whether anything of that is left. */
+  /** For each producer whose current transaction this pass has seen, whether any of its batches remain. */
   readonly #transactions = new Map<bigint, boolean>();
-  /** All that ended where compaction looks: below the last stable offset nothing is added to them. */
+  /** The aborted transactions. This copy stays complete, because compaction stops at the last stable offset. */
   readonly #aborted: AbortedRanges;
 
   constructor(rules: ThinningRules) {
@@ -56,14 +56,14 @@ export class Thinning {
     this.#aborted = rules.producers.transactions.abortedRanges();
   }
 
-  /** Notes the keys of the frame under the cursor. */
+  /** Adds the keys of the cursor's current frame to the key map. */
   async mapFrame(cursor: FrameCursor, header: BatchHeader): Promise<void> {
     const batch = this.#isAborted(header, cursor.trailer) ? undefined : await this.#open(cursor);
     if (batch === undefined) return;
     for (const { key, offset } of viewRecords(batch)) if (key !== undefined) this.#rules.keys.note(key, offset);
   }
 
-  /** What is left of the frame under the cursor. */
+  /** Decides what remains of the cursor's current frame. */
   async whatIsLeft(cursor: FrameCursor, header: BatchHeader): Promise<Left> {
     const { trailer } = cursor;
     if (isGap(cursor)) return 'nothing';
@@ -100,9 +100,9 @@ export class Thinning {
   }
 
   /**
-   * A marker stays while there is anything that it ends, while readers may look for it, and while it is what its producer is known by. All
-   * that it ends lies before it, and was looked at in the same pass. What goes in this one a new replica may have copied just before: it needs
-   * the marker, too.
+   * A marker is kept while any batch of its transaction remains, while readers may still look for it, and while it is
+   * the only record of its producer's epoch. The transaction's batches all precede it, so this pass has already seen
+   * them. If this pass removed them, a new replica may have copied them just before, and still needs the marker.
    */
   #needsMarker({ producerId, producerEpoch }: BatchHeader, { baseOffset }: Trailer): boolean {
     const isLeft = this.#transactions.get(producerId);
@@ -110,7 +110,7 @@ export class Thinning {
     if (isLeft === true) return true;
     const known = this.#rules.producers.table.get(producerId);
     if (known?.producerEpoch === producerEpoch && known.batches.length === 0) return true;
-    // It goes as a tombstone does: a pass of its own is worth it.
+    // A marker expires like a tombstone, so count it as one. Its removal then triggers a pass of its own.
     const isInGrace = isLeft === false || baseOffset >= this.#rules.tombstonesEnd;
     this.hasTombstones ||= isInGrace;
     return isInGrace;
@@ -130,13 +130,13 @@ export class Thinning {
       this.droppedRecords += batch.recordCount - kept;
       return thinned;
     } catch (error) {
-      // A codec that can only inflate.
+      // The codec can only decompress, or its output would exceed the decompression limits.
       if (isDomainError(error) && error.code === 'UNSUPPORTED_CODEC') return this.#leftAlone();
       throw error;
     }
   }
 
-  /** It may hold records that are void, so nothing may rely on their absence. */
+  /** Keeps a batch intact. It may still hold superseded records, so nothing may rely on their removal. */
   #leftAlone(): 'all' {
     this.isComplete = false;
     return 'all';
@@ -159,12 +159,12 @@ export class Thinning {
     return value !== undefined || offset >= this.#rules.tombstonesEnd;
   }
 
-  /** Its idempotency key may still be asked for, with all of its records. */
+  /** Whether the batch's idempotency key is still in the window. A retry is compared with all of its records. */
   isKeyed({ idempotencyKey }: BatchHeader, { appendTimeMs }: Trailer): boolean {
     return idempotencyKey !== '' && appendTimeMs + this.#rules.idempotencyWindowMs > this.#rules.nowMs;
   }
 
-  /** The batch under the cursor; undefined when it has no records, or its records cannot be looked at. */
+  /** Opens the cursor's current batch. Returns undefined if it has no records or they cannot be decoded. */
   async #open(cursor: FrameCursor): Promise<OpenBatch | undefined> {
     if (cursor.trailer.recordCount === 0) return;
     try {
@@ -180,7 +180,10 @@ export class Thinning {
   }
 }
 
-/** Whether all records of a batch with gaps can be walked: offsets that a producer claims inside of a compressed batch may make no sense. */
+/**
+ * Whether all the records of a batch with gaps can be iterated. Offsets that a producer put inside a compressed batch
+ * may be invalid.
+ */
 function isWellFormed(batch: OpenBatch): boolean {
   if (batch.endOffset - batch.baseOffset === batch.recordCount) return true;
   let count = 0;

@@ -9,7 +9,7 @@
 import { DomainError } from '@fleetmq/shared';
 import { type Aging, assertRoom, forgetOld, isExpired, type LeaderTime } from './aging.ts';
 
-/** Where the batch of a key was appended. */
+/** The content and location of the batch that was appended with a key. */
 export interface KeyedBatch {
   readonly crc: number;
   readonly recordCount: number;
@@ -19,13 +19,13 @@ export interface KeyedBatch {
 
 export interface WindowBounds {
   readonly idempotencyWindowMs: number;
-  /** A key is remembered for so long, however many there are. */
+  /** A key is remembered for at least this long, however many keys there are. */
   readonly idempotencyWindowMinMs: number;
   readonly idempotencyKeysMax: number;
 }
 
 export class IdempotencyWindow {
-  /** Oldest first. */
+  /** The batches by key, oldest first. */
   readonly #batches = new Map<string, KeyedBatch>();
   #aging: Aging<KeyedBatch>;
 
@@ -41,7 +41,7 @@ export class IdempotencyWindow {
     return this.#batches.entries();
   }
 
-  /** Where the batch of this key was appended before; undefined when it is new. Changes nothing. */
+  /** Returns the batch previously appended with this key, or undefined if the key is new. It changes nothing. */
   check(
     key: string,
     content: { readonly crc: number; readonly recordCount: number },
@@ -60,7 +60,7 @@ export class IdempotencyWindow {
     );
   }
 
-  /** Takes note of a keyed batch in the log. `ledMs`: as in `LeaderTime`, when it was appended. */
+  /** Records a batch in the log that has a key. `ledMs` is its `LeaderTime.ledMs` at the time of the append. */
   record(key: string, batch: KeyedBatch, ledMs = Number.POSITIVE_INFINITY): void {
     if (key === '') return;
     this.#batches.delete(key);

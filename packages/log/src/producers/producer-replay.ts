@@ -6,11 +6,11 @@ import { decodeProducers, noteFrame, type ProducerMemory } from './producer-snap
 
 export interface ProducerSources {
   readonly segments: Segments;
-  /** Offsets of the snapshots on disk, rising. */
+  /** The offsets of the snapshots on disk, in ascending order. */
   readonly snapshots: readonly Offset[];
 }
 
-/** Fills `memory` with what the log knows of producers below `upTo`. CORRUPT_LOG when frames that it needs are damaged. */
+/** Fills `memory` with the producer state as of `upTo`. Throws CORRUPT_LOG if a frame that it needs is corrupt. */
 export async function replayProducers(
   { segments, snapshots }: ProducerSources,
   memory: ProducerMemory,

@@ -1,4 +1,4 @@
-/** What a log knows of producers outlives the records that said it: deleted, cut, or never sent to this replica. */
+/** Checks that producer state outlives its records, whether they were deleted, truncated or never sent to a replica. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError, tableChecksum, toOffset } from '@fleetmq/shared';
@@ -15,7 +15,7 @@ const quiet = batch(['q'], { producerId: 7n });
 const keyed = batch(['k'], { idempotencyKey: 'order-7' });
 const busy = (i: number) => batch([`${i}`], { producerId: 6n, baseSequence: i });
 
-/** A log of the offsets 8 to 14 that began at 0: the quiet producer's and the keyed batch are deleted. */
+/** Builds a log with offsets 8 to 14, from which the quiet producer's batch and the keyed batch have been deleted. */
 async function leaderLog(): Promise<PartitionLog> {
   const log = await openTestLog(new MemoryDisk(), config);
   for (const one of [quiet, keyed]) log.appendAsLeader(one, at(1));
@@ -24,7 +24,9 @@ async function leaderLog(): Promise<PartitionLog> {
   return log;
 }
 
-/** Retries of what was deleted, and the next batch of who wrote last: as the leader would answer. */
+/**
+ * Checks that the log responds as the leader would to retries of deleted batches and to the last writer's next batch.
+ */
 function checkKnown(log: PartitionLog, label: string): void {
   const answers = [quiet, keyed].map((one) => log.appendAsLeader(one, at(50)));
   assert.deepEqual(
@@ -209,7 +211,7 @@ test('whatever was written and deleted, a replica that was reset and has caught 
   await fc.assert(fc.asyncProperty(fc.array(anyStep, { maxLength: 40 }), run), { numRuns: 200 });
 });
 
-/** A replica that began anew where the log of this leader begins, and has all of it. */
+/** Returns a replica that was reset to this leader's log start and has then caught up. */
 async function successorOf(leader: PartitionLog): Promise<PartitionLog> {
   const { startOffset, endOffset } = leader;
   const { baseOffset } = await leader.read({ from: startOffset, upTo: endOffset, maxBytes: 1 });

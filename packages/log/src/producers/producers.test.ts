@@ -14,7 +14,7 @@ const produced = (baseSequence: number, recordCount = 1, producerEpoch = 0, prod
   return { producerId, producerEpoch, baseSequence, recordCount, attributes: 0 };
 };
 
-/** What the table says to a batch, in a word. */
+/** Summarizes the table's response to a batch. */
 function verdict(table: ProducerTable, batch: ProducedBatch, nowMs = 0): string {
   try {
     const first = table.check(batch, at(nowMs));

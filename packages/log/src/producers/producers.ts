@@ -16,7 +16,7 @@ import { attribute, sequenceModulus } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
 import { type Aging, assertRoom, forgetOld, isExpired, type LeaderTime } from './aging.ts';
 
-/** Where a batch was appended first. */
+/** Where a batch was first appended. */
 export interface StoredBatch {
   readonly baseSequence: number;
   readonly recordCount: number;
@@ -24,7 +24,7 @@ export interface StoredBatch {
   readonly appendTimeMs: number;
 }
 
-/** What the table needs of a batch. */
+/** The fields of a batch that the table needs. */
 export interface ProducedBatch {
   readonly producerId: bigint;
   readonly producerEpoch: number;
@@ -35,7 +35,7 @@ export interface ProducedBatch {
 
 export interface ProducerState {
   readonly producerEpoch: number;
-  /** Oldest first, 1 to 5; none after a control batch that raised the epoch. */
+  /** The last 1 to 5 batches, oldest first. It is empty after a control batch has increased the epoch. */
   readonly batches: readonly StoredBatch[];
   readonly lastAppendTimeMs: number;
 }
@@ -43,7 +43,10 @@ export interface ProducerState {
 export interface ProducerBounds {
   readonly producerIdsMax: number;
   readonly producerExpiryMs: number;
-  /** After so long without a batch an id makes room for another one. For so long a new leader lets none expire. */
+  /**
+   * An ID can be evicted from a full table after this long without a batch. A new leader also lets no ID expire for
+   * this long.
+   */
   readonly producerIdleMs: number;
 }
 
@@ -51,7 +54,7 @@ const batchesKept = 5;
 export const noProducer = 0n;
 
 export class ProducerTable {
-  /** Least recently used first. */
+  /** The producers, least recently used first. */
   readonly #states = new Map<bigint, ProducerState>();
   #aging: Aging<ProducerState>;
 
@@ -67,14 +70,16 @@ export class ProducerTable {
     return this.#states.entries();
   }
 
-  /** Of the batches that are remembered. */
+  /** Returns the base offsets of all the remembered batches. */
   baseOffsets(): Set<number> {
     const offsets = new Set<number>();
     for (const { batches } of this.#states.values()) for (const { baseOffset } of batches) offsets.add(baseOffset);
     return offsets;
   }
 
-  /** What was known at `offset` of the batches that are still remembered, least recently used first. */
+  /**
+   * Returns each producer's state as of `offset`, as far as the remembered batches show it, least recently used first.
+   */
   entriesBelow(offset: number): [bigint, ProducerState][] {
     const entries: [bigint, ProducerState][] = [];
     for (const [producerId, state] of this.#states) {
@@ -90,7 +95,7 @@ export class ProducerTable {
     return this.#states.get(producerId);
   }
 
-  /** Where this batch was appended before; undefined when it is new and may be appended. Changes nothing. */
+  /** Returns where this batch was previously appended, or undefined if it is new and valid. It changes nothing. */
   check(batch: ProducedBatch, now: LeaderTime): StoredBatch | undefined {
     if (batch.producerId === noProducer) return undefined;
     const state = this.#states.get(batch.producerId);
@@ -111,12 +116,12 @@ export class ProducerTable {
     return findDuplicate(batch, state);
   }
 
-  /** LIMIT_EXCEEDED when the id is not known, and none of the others may make room for it yet. */
+  /** Throws LIMIT_EXCEEDED if the ID is new, the table is full and no other ID can be evicted yet. */
   assertRoom(producerId: bigint, nowMs: number): void {
     if (!this.#states.has(producerId)) assertRoom(this.#states, nowMs, this.#aging, 'producer IDs');
   }
 
-  /** Takes note of a batch in the log. It does not judge: what is in the log has happened. */
+  /** Records a batch without validating it, because it is already in the log. */
   record(batch: ProducedBatch, baseOffset: number, at: LeaderTime): void {
     if (batch.producerId === noProducer) return;
     const { appendTimeMs } = at;
@@ -133,7 +138,7 @@ export class ProducerTable {
     forgetOld(this.#states, at, this.#aging);
   }
 
-  /** Puts an entry of a snapshot back, behind those that are there. */
+  /** Restores an entry from a snapshot, after the existing entries. */
   restore(producerId: bigint, state: ProducerState): void {
     this.#states.set(producerId, state);
   }
@@ -146,7 +151,10 @@ export class ProducerTable {
     this.#aging = agingOf(bounds);
   }
 
-  /** None where the producer begins anew. Whether its leader took an old id for expired shows by the sequence, the same on every replica. */
+  /**
+   * Returns the earlier batches to keep, which is none if the producer is starting over. The sequence number shows
+   * whether the leader treated an old ID as expired, so every replica reaches the same result.
+   */
   #batchesBefore(batch: ProducedBatch, appendTimeMs: number): readonly StoredBatch[] {
     const state = this.#states.get(batch.producerId);
     if (state?.producerEpoch !== batch.producerEpoch) return [];

@@ -1,4 +1,4 @@
-/** Transactions in a log: what is stable and what was aborted, against a plain list of what happened, through all that changes a log. */
+/** Compares a log's last stable offset and aborted transactions with a simple history, across every kind of change. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { attribute, FrameCursor, readBatchHeader } from '@fleetmq/record';
@@ -12,7 +12,7 @@ import { AbortedRanges } from './transactions.ts';
 
 const at = { leaderEpoch: epoch(1), appendTimeMs: 1 };
 
-/** What one producer did, in the order of the log. */
+/** One action of a producer. The history lists them in log order. */
 interface Happened {
   readonly offset: number;
   readonly producerId: bigint;
@@ -39,7 +39,7 @@ class Producers {
   }
 }
 
-/** [producer, first, marker] of each aborted transaction, and the last stable offset. */
+/** Returns [producer, first offset, marker offset] for each aborted transaction, and the last stable offset. */
 function expected(happened: readonly Happened[], highWatermark: number) {
   const open = new Map<bigint, number>();
   const aborted: string[] = [];
@@ -97,7 +97,7 @@ describe('transactions in a log', () => {
     const next = batch(['x'], { producerId: 7n, producerEpoch: 1, baseSequence: 1, transactional: true });
     assert.equal(log.opensTransaction(next, 1), false);
     assert.equal(log.lastStableOffset(log.endOffset), 2);
-    // What still comes of the transaction that was ended is refused, also where it had written nothing.
+    // A late batch from an ended transaction is rejected, even if the transaction had written nothing to this log.
     const old = batch(['late'], { producerId: 7n, baseSequence: 1, transactional: true });
     assert.throws(() => log.appendAsLeader(old, at), { code: 'PRODUCER_FENCED' });
     log.endTransaction({ producerId: 8n, producerEpoch: 4, isAborted: true }, at);
@@ -167,7 +167,7 @@ describe('transactions in a log', () => {
     producers.write(leader, 1n);
     await leader.flush();
     await leader.advanceStartOffset(toOffset(1));
-    // The replica begins anew while the marker is on its way, which it is never sent.
+    // The replica is reset while the marker is in flight, and never receives it.
     producers.end(leader, 1n, true);
     const replica = await openTestLog(new MemoryDisk());
     await replica.resetTo(leader.startOffset, leader.exportProducers().bytes);
@@ -211,7 +211,7 @@ describe('transactions in a log', () => {
     const grace = { deleteRetentionMs: 500 };
     await compact(log, { ...grace, nowMs: 1_000 });
     const texts = recordsIn(await readAll(log)).map(({ text }) => text);
-    // Of `a` the record that does not belong to the aborted transaction, and behind the open one everything.
+    // Key `a` keeps its record from outside the aborted transaction, and everything after the open one is kept.
     assert.deepEqual(texts.slice(0, 3), ['a=1', 'b=1', 'c=1']);
     assert.equal(texts.filter((text) => text === 'last=19').length, 1);
     assert.equal(texts.filter((text) => text === 'open=1').length, 2);
@@ -243,7 +243,7 @@ describe('transactions in a log', () => {
     replica.appendAsFollower(await readAll(log, toOffset(0), toOffset(1)));
     log.appendAsLeader(keyedBatch(['a=2']), at);
     await fill('last');
-    // The record that the marker stands behind goes only now.
+    // Only now is the record that precedes the marker removed.
     await compact(log, { ...grace, nowMs: 2_000, dirtyRatioMin: 0 });
     replica.appendAsFollower(await readAll(log, toOffset(1)));
     assert.equal(replica.lastStableOffset(log.endOffset), log.endOffset);
@@ -255,7 +255,7 @@ describe('transactions in a log', () => {
     const config = { segmentBytes: 400, idempotencyWindowMs: 0 };
     const before = await openTestLog(disk, config);
     before.appendAsLeader(keyedBatch(['a=1'], { producerId: 1n, transactional: true }), at);
-    // The last snapshot of the producers for a while.
+    // Closing writes the last producer snapshot for a while.
     await before.close();
     const log = await openTestLog(disk, config);
     log.endTransaction({ producerId: 1n, producerEpoch: 1, isAborted: true }, at);
@@ -289,7 +289,7 @@ describe('transactions in a log', () => {
     };
     producers.end(log, 2n, false);
     await assert.rejects(log.flush(), { code: 'DISK_FULL' });
-    // Changes of a log come one after the other: all is read.
+    // Changes to a log are serialized, so this waits until the producer state has been rebuilt.
     await log.advanceStartOffset(toOffset(0));
     assert.ok(seen.length > 0);
     for (const each of seen) assert.deepEqual(each, before);
@@ -331,7 +331,7 @@ test('a batch is in the aborted transaction of its own producer that is next to 
   const offsetsOf = (producerId: bigint): number[] => {
     return Array.from({ length: 12 }, (_, offset) => offset).filter((offset) => ranges.has(producerId, offset));
   };
-  // No batch lies where a marker does.
+  // The markers' own offsets are included, which is harmless because no batch is stored there.
   assert.deepEqual(offsetsOf(1n), [0, 1, 2, 3, 8, 9, 10]);
   assert.deepEqual(offsetsOf(2n), [1, 2, 3, 4, 5]);
   assert.deepEqual(offsetsOf(3n), []);
@@ -339,7 +339,7 @@ test('a batch is in the aborted transaction of its own producer that is next to 
 
 async function runSteps(list: readonly Step[], points: readonly number[]): Promise<void> {
   const disk = new MemoryDisk();
-  // Small segments and checkpoints: what is known comes from snapshots and frames alike.
+  // With small segments and frequent checkpoints, the state comes from both snapshots and frames.
   const config = { segmentBytes: 700, checkpointBytes: 400 };
   let log = await openTestLog(disk, config);
   let producers = new Producers();
@@ -365,7 +365,7 @@ async function runSteps(list: readonly Step[], points: readonly number[]): Promi
         kind === 'write' ? producers.write(log, producerId) : producers.end(log, producerId, kind === 'abort');
       happened.push({ offset, producerId, what: kind });
     }
-    // The high watermark never falls.
+    // The high watermark never decreases.
     const highWatermark = log.endOffset;
     assert.deepEqual(found(log, highWatermark), expected(happened, highWatermark));
   }
@@ -377,5 +377,5 @@ async function runSteps(list: readonly Step[], points: readonly number[]): Promi
   await Promise.all([log.close(), replica.close()]);
 }
 
-/** Takes markers and keeps nothing: producers move on in their epochs. */
+/** A stub log that discards markers, which is used to advance the producers' epochs. */
 const idle = { endTransaction: () => ({ baseOffset: 0 }) } as unknown as PartitionLog;

@@ -14,13 +14,12 @@ import { DomainError, type WireReader, type WireWriter } from '@fleetmq/shared';
 
 export interface OpenTransaction {
   readonly producerId: bigint;
-  /** Of its batches; the marker has a higher one. */
+  /** The epoch of the transaction's batches. Its marker has a higher one. */
   readonly producerEpoch: number;
   readonly firstOffset: number;
 }
 
 export interface EndedTransaction extends OpenTransaction {
-  /** Of its marker. */
   readonly markerOffset: number;
 }
 
@@ -31,18 +30,20 @@ interface TransactionalBatch {
 }
 
 export class TransactionIndex {
-  /** In the order of their first offsets. */
+  /** The open transactions, ordered by first offset. */
   readonly #open = new Map<bigint, OpenTransaction>();
-  /** In the order of their markers, like `#unsettled`. */
+  /** The aborted transactions. Like `#unsettled`, they are ordered by marker offset. */
   #aborted: EndedTransaction[] = [];
-  /** Those whose marker may be above the high watermark, committed or aborted. */
+  /** The committed or aborted transactions whose marker may still be above the high watermark. */
   #unsettled: EndedTransaction[] = [];
 
   get isEmpty(): boolean {
     return this.#open.size + this.#aborted.length + this.#unsettled.length === 0;
   }
 
-  /** What it holds for ever, or until the log is cut or shortened. */
+  /**
+   * The number of open and aborted transactions, which can remain until the log is truncated or records are deleted.
+   */
   get size(): number {
     return this.#open.size + this.#aborted.length;
   }
@@ -55,7 +56,7 @@ export class TransactionIndex {
     return this.#open.get(producerId);
   }
 
-  /** LIMIT_EXCEEDED when the batch begins a transaction and there is no room for it. */
+  /** Throws LIMIT_EXCEEDED if the batch starts a transaction and the index is full. */
   check({ producerId, attributes }: TransactionalBatch, transactionsMax: number): void {
     if ((attributes & attribute.transactional) === 0 || this.size < transactionsMax) return;
     if (this.#open.has(producerId)) return;
@@ -65,7 +66,7 @@ export class TransactionIndex {
     throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 1_000 });
   }
 
-  /** Takes note of a batch in the log. */
+  /** Records a batch that is in the log. */
   note({ producerId, producerEpoch, attributes }: TransactionalBatch, baseOffset: number): void {
     if ((attributes & attribute.transactional) === 0) return;
     const open = this.#open.get(producerId);
@@ -80,11 +81,11 @@ export class TransactionIndex {
     if ((attributes & attribute.aborted) !== 0) this.#aborted.push(ended);
   }
 
-  /** Below it every transaction is decided, and its marker committed. */
+  /** Returns the offset below which every transaction has ended and has its marker below the high watermark. */
   lastStableOffset(highWatermark: number): number {
     if (this.#open.size === 0 && this.#unsettled.length === 0) return highWatermark;
     const settled = this.#unsettled.findIndex(({ markerOffset }) => markerOffset >= highWatermark);
-    // The high watermark never falls: what is settled stays so.
+    // The high watermark never decreases, so a settled transaction stays settled.
     this.#unsettled.splice(0, settled < 0 ? this.#unsettled.length : settled);
     let stable = highWatermark;
     for (const { firstOffset } of this.#unsettled) stable = Math.min(stable, firstOffset);
@@ -92,7 +93,7 @@ export class TransactionIndex {
     return stable;
   }
 
-  /** Aborted transactions with anything in [from, to), in the order of their markers. */
+  /** Returns the aborted transactions that overlap [from, to), in the order of their markers. */
   abortedIn(from: number, to: number): readonly EndedTransaction[] {
     if (this.#aborted.length === 0) return this.#aborted;
     const first = firstEndedAt(this.#aborted, from);
@@ -104,17 +105,17 @@ export class TransactionIndex {
     return found;
   }
 
-  /** Of all aborted transactions, as they are now. */
+  /** Returns a snapshot of all the aborted transactions. */
   abortedRanges(): AbortedRanges {
     return new AbortedRanges(this.#aborted);
   }
 
-  /** The log has no records of aborted transactions before this offset any more. */
+  /** Forgets the aborted transactions that ended before `offset`, once the log no longer has their records. */
   forgetBelow(offset: number): void {
     if (this.#aborted.length > 0) this.#aborted.splice(0, firstEndedAt(this.#aborted, offset));
   }
 
-  /** Becomes what `other` was when the log ended at `offset`. */
+  /** Replaces this index with the state that `other` had when the log ended at `offset`. */
   copyBelow(other: TransactionIndex, offset: number): void {
     this.clear();
     const ended = new Set([...other.#aborted, ...other.#unsettled]);
@@ -133,7 +134,7 @@ export class TransactionIndex {
     this.#unsettled = [];
   }
 
-  /** Three lists, each with its length before it: open, aborted, unsettled. */
+  /** Writes three length-prefixed lists: the open, aborted and unsettled transactions. */
   write(writer: WireWriter): void {
     writer.varint(this.#open.size);
     for (const transaction of this.#open.values()) writeOpen(writer, transaction);
@@ -151,18 +152,18 @@ export class TransactionIndex {
 }
 
 /**
- * Which batches belong to aborted transactions. There may be as many of these as batches, so that none is compared with all: a producer has one
- * transaction after the other, and among its own the one that counts is found by halving.
+ * Determines which batches belong to aborted transactions. There can be as many transactions as batches, so a linear
+ * search would be too slow. One producer's transactions never overlap, which allows a binary search among them.
  */
 export class AbortedRanges {
   readonly #byProducer: ReadonlyMap<bigint, readonly EndedTransaction[]>;
 
-  /** In the order of their markers. */
+  /** `aborted` must be ordered by marker offset. */
   constructor(aborted: readonly EndedTransaction[]) {
     this.#byProducer = Map.groupBy(aborted, ({ producerId }) => producerId);
   }
 
-  /** Whether the transactional batch of this producer at this offset is in one. */
+  /** Whether this producer's transactional batch at `offset` belongs to an aborted transaction. */
   has(producerId: bigint, offset: number): boolean {
     const ended = this.#byProducer.get(producerId);
     const next = ended?.[firstEndedAt(ended, offset)];
@@ -170,7 +171,7 @@ export class AbortedRanges {
   }
 }
 
-/** Index of the first one whose marker is at `offset` or later. */
+/** Returns the index of the first transaction whose marker is at `offset` or later. */
 function firstEndedAt(ended: readonly EndedTransaction[], offset: number): number {
   let low = 0;
   let high = ended.length;

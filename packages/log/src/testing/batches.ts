@@ -1,4 +1,4 @@
-/** Batches, and the reading back of records, for the tests of this package. Nothing here is part of the product. */
+/** Helpers with which this package's tests build batches and read records back. They are not part of the product. */
 import {
   BatchBuilder,
   type BuildOptions,
@@ -18,7 +18,7 @@ import type { MemoryDisk } from './memory-disk.ts';
 
 const text = new TextEncoder();
 
-/** A batch of these values; `timestampMs` is the time of every record. */
+/** Builds a batch of these values. Every record has the timestamp `timestampMs`. */
 export function batch(
   values: readonly string[],
   options: BuildOptions & { timestampMs?: number } = {},
@@ -33,12 +33,11 @@ export function epoch(number: number): LeaderEpoch {
   return number as LeaderEpoch;
 }
 
-/** What a leader stamps a batch with. */
 export function at(appendTimeMs: number, leaderEpoch = 1): LeaderStamp {
   return { leaderEpoch: epoch(leaderEpoch), appendTimeMs };
 }
 
-/** Nothing that they are set for ever takes place. */
+/** Timers that never fire. */
 const neverTimers = { after: () => ({ cancel: () => undefined }) };
 
 export const folder = 'topics/t-0';
@@ -51,7 +50,7 @@ export function openTestLog(
   return openLog({ disk, folder, checksum: tableChecksum, timers: neverTimers, config, ...options });
 }
 
-/** `offset:value` of every record in frames. */
+/** Returns `offset:value` for every record in the frames. */
 export function recordsOf(frames: Uint8Array): string[] {
   const decoder = new TextDecoder();
   return splitFrames(frames, tableChecksum)
@@ -59,7 +58,7 @@ export function recordsOf(frames: Uint8Array): string[] {
     .map(({ offset, value }) => `${offset}:${decoder.decode(value)}`);
 }
 
-/** All frames from `from` to `upTo`, read in pieces of `maxBytes`. */
+/** Returns all the frames from `from` to `upTo`, reading `maxBytes` at a time. */
 export async function readAll(
   log: PartitionLog,
   from: Offset = log.startOffset,
@@ -76,7 +75,7 @@ export async function readAll(
   return Uint8Array.from(pieces);
 }
 
-/** `offset:value` of every record of a log. */
+/** Returns `offset:value` for every record in a log. */
 export async function contentOf(log: PartitionLog): Promise<string[]> {
   return recordsOf(await readAll(log));
 }

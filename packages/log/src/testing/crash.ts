@@ -1,4 +1,4 @@
-/** Small logs for the tests of crashes and of damage: what is in them can be told from the records alone. */
+/** Small logs for the crash and corruption tests. Their expected state can be derived from the records alone. */
 import type { ValidatedBatch } from '@fleetmq/record';
 import { assert, type DomainError } from '@fleetmq/shared';
 import type { LogConfig, PartitionLog } from '../index.ts';
@@ -14,7 +14,10 @@ export const config: Partial<LogConfig> = {
 
 const batches = new Map<number, ValidatedBatch>();
 
-/** One or two records whose values say where they were meant to be. Batches never change, so each is made once. */
+/**
+ * Returns a batch of one or two records, whose values encode their intended position. Batches are immutable, so each is
+ * built only once.
+ */
 function batchOf(number: number): ValidatedBatch {
   const values = Array.from({ length: 1 + (number % 2) }, (_, i) => `${number}/${i}${'.'.repeat((number * 7) % 40)}`);
   const producer = { producerId: BigInt(1 + (number % 3)), producerEpoch: number, idempotencyKey: `key-${number}` };

@@ -1,4 +1,4 @@
-/** Records with keys, written as texts: `key=value`, `key=` for a tombstone, `=value` for a record without a key. */
+/** Keyed records, written as `key=value`, as `key=` for a tombstone, or as `=value` for a record without a key. */
 import {
   BatchBuilder,
   type BuildOptions,
@@ -27,7 +27,7 @@ type KeyedOptions = Omit<BuildOptions, 'codec'> & {
 export function keyedBatch(texts: readonly string[], options: KeyedOptions = {}): ValidatedBatch {
   const builder = new BatchBuilder();
   const { timestampMs, codec, ...build } = options;
-  // What does not get shorter is not compressed.
+  // Add compressible padding, because a batch that does not shrink is left uncompressed.
   const headers = codec === undefined ? [] : [{ key: '', value: new Uint8Array(100) }];
   for (const text of texts) {
     const at = text.indexOf('=');
@@ -57,7 +57,7 @@ export const compactRequest: Omit<CompactionRequest, 'highWatermark'> = {
   codecs: nodeCodecs,
 };
 
-/** One pass over all that is durable, unless `request` says otherwise. */
+/** Runs one compaction pass over all durable records, unless `request` says otherwise. */
 export function compact(log: PartitionLog, request: Partial<CompactionRequest> = {}): Promise<CompactionReport> {
   return log.compact({ highWatermark: toOffset(log.durableEndOffset), ...compactRequest, ...request });
 }

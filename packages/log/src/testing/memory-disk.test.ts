@@ -10,7 +10,7 @@ import { MemoryDisk } from './memory-disk.ts';
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
 const plain = (found: Uint8Array | undefined): number[] | undefined => (found === undefined ? undefined : [...found]);
 
-/** What the port promises, whoever implements it. */
+/** Tests the guarantees that every implementation of the port must provide. */
 function conformance(name: string, run: (check: (disk: Disk) => Promise<void>) => Promise<void>): void {
   const port = (what: string, check: (disk: Disk) => Promise<void>): void => {
     test(`${name}: ${what}`, () => run(check));
@@ -101,7 +101,7 @@ test('power loss keeps what was synced, and of the rest what the choice says', a
   assert.deepEqual(plain(lost), new Array(1000).fill(1));
   const all = await disk.afterPowerLoss(() => true).readFile('f/a');
   assert.equal(all?.filter((byte) => byte === 2).length, 1500);
-  // Pieces are aligned: 24 bytes to 1024, then 512, 512, 452; the second is lost and reads as zeros.
+  // The aligned pieces are 24 bytes (up to 1024), then 512, 512 and 452. The second is lost and reads as zeros.
   let piece = 0;
   const some = await disk.afterPowerLoss(({ what }) => what !== 'data' || ++piece !== 2).readFile('f/a');
   assert.equal(some?.length, 2500);

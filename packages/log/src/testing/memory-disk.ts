@@ -1,10 +1,11 @@
 /**
- * A Disk in memory that can lose power, fill up and fail. It keeps apart what was written and what was synced, for file
- * contents and for folder entries alike: after `afterPowerLoss` each unsynced piece (512 bytes of a write, a change of size,
- * a created, renamed or removed name) is there or not, as the caller's choice says. It is as bad as the port allows a disk
- * to be, and never worse.
+ * An in-memory Disk that can lose power, fill up and fail. It tracks written and synced state separately, for both file
+ * contents and directory entries. In `afterPowerLoss`, the caller chooses whether each unsynced piece survives: 512
+ * bytes of a write, a size change, or a created, renamed or removed name. It behaves as badly as the port allows, and
+ * never worse.
  *
- * Deterministic: no clock, no randomness of its own. Each call of the port is one or more operations that `intercept` sees.
+ * It is deterministic, with no clock or randomness of its own. Each call to the port consists of one or more
+ * operations, which `intercept` sees.
  */
 import { type Disk, type DiskFile, DomainError, type OpenMode, type OpenOptions } from '@fleetmq/shared';
 import { type Admission, type DiskOperation, MemoryFile } from './memory-file.ts';
@@ -13,25 +14,25 @@ import { Inode, type Survives } from './memory-inode.ts';
 export type { DiskOperation, OperationKind } from './memory-file.ts';
 export type { Survives } from './memory-inode.ts';
 
-/** What goes wrong with an operation. */
+/** A failure injected into an operation. */
 export interface DiskFault {
   readonly error: DomainError;
-  /** Of a write: so many bytes are written before it fails. Default 0. Other operations have no effect. */
+  /** The number of bytes that a write stores before it fails. Default 0. Other failed operations have no effect. */
   readonly writtenBytes?: number;
 }
 
 export interface MemoryDiskOptions {
-  /** Bytes of all files together; a write beyond it is cut short and fails with DISK_FULL. Default: no bound. */
+  /** The total capacity for all files. A write that exceeds it is cut short with DISK_FULL. Default: no limit. */
   readonly capacityBytes?: number;
-  /** Whether it has files whose writes are durable. Default false. */
+  /** Whether the disk supports files whose writes are synchronous. Default false. */
   readonly hasDurableWrites?: boolean;
-  /** Sees each operation before it takes place, and may make it fail. */
+  /** Called before each operation, and may make it fail. */
   readonly intercept?: (operation: DiskOperation) => DiskFault | undefined;
 }
 
 const temporarySuffix = '~';
 
-/** A change of names: the file at `source`, if any, goes to `target`, if any. */
+/** A directory change that moves a file from `source` to `target`. A creation or removal has only one of them. */
 interface NameChange {
   readonly folder: string;
   readonly source: string | undefined;
@@ -41,7 +42,7 @@ interface NameChange {
 
 export class MemoryDisk implements Disk {
   readonly #options: MemoryDiskOptions;
-  /** Replaces the option, so that a test can begin to interfere later. */
+  /** Overrides the option of the same name, so that a test can start injecting faults later. */
   intercept: MemoryDiskOptions['intercept'];
   capacityBytes: number;
   readonly hasDurableWrites: boolean;
@@ -63,7 +64,7 @@ export class MemoryDisk implements Disk {
     this.#isOff = true;
   }
 
-  /** The disk as the next life finds it. This one is off. */
+  /** Powers this disk off and returns the disk as it is found after the restart. */
   afterPowerLoss(survives: Survives): MemoryDisk {
     this.powerOff();
     const next = new MemoryDisk(this.#options);
@@ -83,7 +84,10 @@ export class MemoryDisk implements Disk {
     return next;
   }
 
-  /** The disk as the next process finds it when this one was killed: all that was written is there, and no more durable than before. */
+  /**
+   * Returns the disk as the next process finds it after this one is killed. All writes are visible, but the unsynced
+   * ones are still not durable.
+   */
   afterKill(): MemoryDisk {
     this.powerOff();
     const next = new MemoryDisk(this.#options);
@@ -95,7 +99,7 @@ export class MemoryDisk implements Disk {
     return next;
   }
 
-  /** A copy of what readers see now, all of it durable; for tests that damage files. */
+  /** Returns a fully durable copy of what readers see now, for tests that corrupt files. */
   clone(): MemoryDisk {
     const copy = new MemoryDisk(this.#options);
     for (const folder of this.#folders) copy.#folders.add(folder);
@@ -103,7 +107,7 @@ export class MemoryDisk implements Disk {
     return copy;
   }
 
-  /** Puts a durable file there, past all faults. */
+  /** Stores a durable file, bypassing fault injection. */
   put(path: string, bytes: Uint8Array): void {
     const inode = new Inode();
     inode.content = bytes;
@@ -112,37 +116,37 @@ export class MemoryDisk implements Disk {
     this.#durableNames.set(path, inode);
   }
 
-  /** What readers see of a file, past all faults. */
+  /** Returns a file's content as readers see it, bypassing fault injection. */
   peek(path: string): Uint8Array | undefined {
     return this.#names.get(path)?.content;
   }
 
-  /** What of a file would be there after a power loss that takes all it can, past all faults. */
+  /** Returns what would remain of a file if a power failure lost everything unsynced, bypassing fault injection. */
   peekDurable(path: string): Uint8Array | undefined {
     return this.#durableNames.get(path)?.durable;
   }
 
   /**
-   * Bit rot: what is durable of a file, and what readers see, becomes what `change` makes of it; open files see it, too. `change`
-   * is called with different bytes of the same file, which it must not change in place.
+   * Simulates bit rot by applying `change` to both the durable and the visible content of a file, which open files see
+   * too. `change` is called once for each, and must not modify its argument.
    */
   damage(path: string, change: (bytes: Uint8Array) => Uint8Array): void {
     this.#names.get(path)?.damage(change);
   }
 
-  /** A sync has failed: as on Linux, what it was to keep counts as written from now on, and is gone with the power. */
+  /** Simulates a failed sync on Linux: the unsynced data now counts as written, but a power failure loses it. */
   giveUpUnsynced(path: string): void {
     this.#names.get(path)?.giveUpUnsynced();
   }
 
-  /** The file is gone, as if it had never been. */
+  /** Removes a file as if it had never existed. */
   lose(path: string): void {
     this.#names.delete(path);
     this.#durableNames.delete(path);
     this.#nameChanges = this.#nameChanges.filter(({ target }) => target !== path);
   }
 
-  /** Paths of all files, sorted. */
+  /** Returns the paths of all files, sorted. */
   paths(): string[] {
     return [...this.#names.keys()].sort();
   }
@@ -222,7 +226,10 @@ export class MemoryDisk implements Disk {
     return Math.max(0, this.capacityBytes - this.#usedBytes());
   }
 
-  /** For files: sees to faults and to the bound. Returns how many bytes of a write get through, and what ends it. */
+  /**
+   * Applies injected faults and the capacity limit to a file's operation. Returns how many bytes of a write succeed,
+   * and the error that ends it.
+   */
   admit(operation: DiskOperation, growth: number): Admission {
     if (this.#isOff) throw powerIsOff();
     const fault = this.intercept?.(operation);
@@ -239,7 +246,10 @@ export class MemoryDisk implements Disk {
     if (error !== undefined) throw error;
   }
 
-  /** Durable at once, with all that it holds: where it is not, another folder under the old name is another folder still. */
+  /**
+   * Renames a directory and its contents, which is durable immediately. Even on a disk where it is not, a new directory
+   * with the old name would still be a different directory.
+   */
   #renameFolder(source: string, target: string): void {
     const moved = <Path extends string | undefined>(path: Path): Path =>
       path === source || path?.startsWith(`${source}/`) ? (`${target}${path.slice(source.length)}` as Path) : path;

@@ -1,4 +1,4 @@
-/** An open file of the disk in memory. */
+/** An open file on the in-memory disk. */
 import { concatBytes, type DiskFile, DomainError } from '@fleetmq/shared';
 import type { Inode } from './memory-inode.ts';
 
@@ -7,17 +7,17 @@ export type OperationKind = 'open' | 'write' | 'read' | 'sync' | 'truncate' | 'r
 export interface DiskOperation {
   readonly kind: OperationKind;
   readonly path: string;
-  /** Bytes of a write. */
+  /** The size of a write. */
   readonly bytes: number;
 }
 
-/** What of an operation gets through, and what ends it. */
+/** How many bytes of an operation succeed, and the error that ends it. */
 export interface Admission {
   readonly bytes: number;
   readonly error: DomainError | undefined;
 }
 
-/** Sees to faults and to the bound of the disk. */
+/** Applies the disk's injected faults and capacity limit. */
 interface Gate {
   admit(operation: DiskOperation, growth: number): Admission;
 }

@@ -1,6 +1,6 @@
-/** The contents of a file of the disk in memory, apart from its names: as readers see them, and as they are without power. */
+/** The content of a file on the in-memory disk, both as readers see it and as it would survive a power failure. */
 
-/** Says whether an unsynced piece survives. Asked once per piece, in order. */
+/** Decides whether an unsynced piece survives. It is called once per piece, in order. */
 export type Survives = (piece: { readonly path: string; readonly what: 'data' | 'size' | 'name' }) => boolean;
 
 const pieceBytes = 512;
@@ -13,17 +13,17 @@ interface Write {
 type Change = Write | { readonly size: number };
 
 /**
- * A file apart from its names. What anybody has seen of its bytes is never overwritten: a change makes new ones, unless it
- * adds to their end, where there is room for it.
+ * A file's content, independent of its names. Bytes that a reader has seen are never overwritten. A change allocates a
+ * new array, unless it is an append that fits in the spare capacity.
  */
 export class Inode {
-  /** As readers see it: what is durable, and all changes; and what was given up. */
+  /** The content as readers see it: the durable bytes plus all changes, including those that a failed sync dropped. */
   content: Uint8Array = new Uint8Array(0);
   durable: Uint8Array = new Uint8Array(0);
-  /** Not synced, in order. */
+  /** The unsynced changes, in order. */
   changes: Change[] = [];
   #hasGivenUp = false;
-  /** Where `content` may grow, and how much of it has been used. */
+  /** The buffer in which `content` can grow, and how much of it is in use. */
   #room: ArrayBuffer = new ArrayBuffer(0);
   #usedBytes = 0;
 
@@ -39,13 +39,13 @@ export class Inode {
     this.changes = [];
   }
 
-  /** Readers see on what was not synced, but no sync will keep it. */
+  /** Drops the unsynced changes. Readers still see them, but no later sync makes them durable. */
   giveUpUnsynced(): void {
     this.#hasGivenUp ||= this.changes.length > 0;
     this.changes = [];
   }
 
-  /** What the medium has becomes another. */
+  /** Corrupts the bytes on the storage medium. */
   damage(change: (bytes: Uint8Array) => Uint8Array): void {
     this.content = change(this.content);
     this.durable = change(this.durable);
@@ -64,7 +64,7 @@ export class Inode {
     return appended;
   }
 
-  /** What is left of it without power. */
+  /** Returns what remains of the file after a power failure. */
   survivor(path: string, survives: Survives): Inode {
     let bytes = this.durable;
     for (const change of this.changes) {
@@ -95,7 +95,7 @@ function applied(content: Uint8Array, change: Change): Uint8Array {
   return resized;
 }
 
-/** A write in the aligned pieces that a disk takes or loses as a whole. */
+/** Splits a write into the aligned pieces that a disk stores or loses atomically. */
 function piecesOf(write: Write): Write[] {
   const pieces: Write[] = [];
   const end = write.position + write.bytes.length;

@@ -1,4 +1,4 @@
-/** Classes of the log that planted bugs patch from the outside. For `@fleetmq/simulator` alone. */
+/** The log's classes that mutants patch. Only `@fleetmq/simulator` may use these exports. */
 export { Bookkeeper } from '../bookkeeper.ts';
 export { KeyMap } from '../compaction/key-map.ts';
 export { EpochCache } from '../epochs.ts';
