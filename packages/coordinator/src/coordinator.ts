@@ -213,19 +213,19 @@ export class GroupCoordinator {
    * name what goes: members by their ids, offsets by their partitions.
    */
   *expire(moment: CallMoment): Generator<Decision<readonly string[]>, void> {
-    const { nowMs, wallMs } = moment;
+    const { nowMs } = moment;
     const isSweep = nowMs >= this.#nextSweepMs;
     if (isSweep) this.#nextSweepMs = nowMs + sweepMs;
     for (const group of this.groups.values()) {
       const overdue = this.#sessions.overdue(group, nowMs);
       if (overdue.length > 0) yield { answer: overdue, records: withoutMembers(group, overdue, moment) };
-      if (isSweep) yield* this.#sweep(group, wallMs);
+      if (isSweep) yield* this.#sweep(group, moment);
     }
   }
 
-  *#sweep(group: Group, wallMs: number): Generator<Decision<readonly string[]>, void> {
+  *#sweep(group: Group, { wallMs, earliestMs = wallMs }: CallMoment): Generator<Decision<readonly string[]>, void> {
     const { offsetsRetentionMs: retentionMs } = this.#limits;
-    const outdated = outdatedOffsets(group, wallMs - retentionMs);
+    const outdated = outdatedOffsets(group, earliestMs - retentionMs);
     if (outdated.length > 0) yield withoutOffsets(group, outdated);
     const renewed = renewedOffsets(group, { wallMs, retentionMs });
     if (renewed.length > 0) yield { answer: [], records: renewed };

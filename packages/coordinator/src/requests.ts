@@ -7,8 +7,10 @@ import type { Assignor, GroupRecord, TopicsView } from './values.ts';
 /** The world at the time of a call. */
 export interface CallMoment {
   readonly nowMs: number;
-  /** Since 1970-01-01 UTC; may jump. For what is kept for days. */
+  /** The time to store, in milliseconds since 1970-01-01 UTC. It may jump, but is never earlier than the true time. */
   readonly wallMs: number;
+  /** The time that decides what has expired, which is never later than the true time. Defaults to `wallMs`. */
+  readonly earliestMs?: number;
   readonly topics: TopicsView;
   /** Topics whose name matches, in order. INVALID_REQUEST for what is no pattern. */
   readonly matching: (topicPattern: string) => readonly string[];

@@ -11,6 +11,7 @@ import type { LeaderTime } from './producers/aging.ts';
 import type { ProducedBatch, ProducerState } from './producers/producers.ts';
 import type { EndedTransaction, OpenTransaction } from './producers/transactions.ts';
 import type { ReadAnswer, ReadRequest } from './reader.ts';
+import type { MaintenanceTime } from './retention.ts';
 import type { TailMemory } from './tail-memory.ts';
 
 export interface LogOptions {
@@ -171,7 +172,7 @@ export interface PartitionLog {
   /** DeleteRecords: nothing below `offset` is served any more. Durable when it resolves. OFFSET_OUT_OF_RANGE above the end. */
   advanceStartOffset(offset: Offset): Promise<void>;
   /** Deletes whole segments, oldest first, that are too old or too much, and never a record at or above `highWatermark`. */
-  applyRetention(at: { readonly nowMs: number; readonly highWatermark: Offset }): Promise<RetentionReport>;
+  applyRetention(at: MaintenanceTime): Promise<RetentionReport>;
   /**
    * Key compaction, one pass: of the records of one key below `highWatermark` the newest stays, in its place; see compaction.ts. Takes
    * place beside appends and reads; one at a time, a second call gets the first's answer.
@@ -187,10 +188,9 @@ export interface PartitionLog {
   close(): Promise<void>;
 }
 
-export interface CompactionRequest {
-  readonly nowMs: number;
-  /** Nothing at or above it is looked at. */
-  readonly highWatermark: Offset;
+export interface CompactionRequest extends MaintenanceTime {
+  /** The latest that the true time can be, from which the retention of tombstones counts. Defaults to `nowMs`. */
+  readonly latestMs?: number;
   /** How long a tombstone stays after the records that it deletes are gone; infinity: for good. */
   readonly deleteRetentionMs: number;
   /** Records stay for so long after their append, whatever comes after them. */

@@ -5,7 +5,18 @@
  * keep a segment forever with a future timestamp. Timestamps come from producers and `nowMs` from the caller, and
  * neither affects anything except when old data is deleted.
  */
+import type { Offset } from '@fleetmq/shared';
 import type { LogConfig } from './config.ts';
+
+/** What retention and compaction know about the time and about the log's progress. */
+export interface MaintenanceTime {
+  /** The earliest that the true time can be, in milliseconds since 1970-01-01 UTC. It decides what is old enough. */
+  readonly nowMs: number;
+  /** Records at or above this offset are left alone. */
+  readonly highWatermark: Offset;
+  /** Records below this offset are known to be past `retentionMs` or `minLagMs`, whatever their times say. Default 0. */
+  readonly agedOffset?: Offset;
+}
 
 /** Highest frame time and last append time of a segment. */
 export interface SegmentTimes {
@@ -26,7 +37,7 @@ export interface SegmentAge {
  */
 export async function countExpired(
   segments: readonly SegmentAge[],
-  at: { readonly nowMs: number; readonly highWatermark: number; readonly startOffset: number },
+  at: MaintenanceTime & { readonly startOffset: number },
   config: Pick<LogConfig, 'retentionBytes' | 'retentionMs'>,
 ): Promise<number> {
   let excess = segments.reduce((total, { size }) => total + size, 0) - config.retentionBytes;
@@ -35,15 +46,20 @@ export async function countExpired(
     if (segment.endOffset > at.highWatermark || segment.size === 0) break;
     const tooMuch = config.retentionBytes >= 0 && excess >= segment.size;
     const isBelowStart = segment.endOffset <= at.startOffset;
-    if (!isBelowStart && !tooMuch && !(await isOld(segment, at.nowMs, config.retentionMs))) break;
+    if (!isBelowStart && !tooMuch && !(await isOld(segment, at, config.retentionMs))) break;
     excess -= segment.size;
     count++;
   }
   return count;
 }
 
-async function isOld(segment: SegmentAge, nowMs: number, retentionMs: number): Promise<boolean> {
+async function isOld(
+  segment: SegmentAge,
+  { nowMs, agedOffset }: MaintenanceTime,
+  retentionMs: number,
+): Promise<boolean> {
   if (retentionMs < 0) return false;
+  if (segment.endOffset <= (agedOffset ?? 0)) return true;
   const { maxTimeMs, lastAppendMs } = await segment.times();
   return nowMs - Math.min(maxTimeMs, lastAppendMs) > retentionMs;
 }

@@ -13,7 +13,7 @@ import { Serial } from './gate.ts';
 import { cutAt, deleteFront, findCut, recordDurableEnd, reset, saveProducersBefore } from './maintain.ts';
 import type { CompactionReport, CompactionRequest, RetentionReport } from './partition-log.ts';
 import { decodeProducers, type ProducerMemory } from './producers/producer-snapshot.ts';
-import { countExpired } from './retention.ts';
+import { countExpired, type MaintenanceTime } from './retention.ts';
 import { agesOf } from './segment-ages.ts';
 import type { LogState } from './state.ts';
 import { deadLog, Writer } from './writer.ts';
@@ -109,7 +109,7 @@ export class Upkeep {
   }
 
   /** See `PartitionLog.applyRetention`. */
-  applyRetention(at: { readonly nowMs: number; readonly highWatermark: Offset }): Promise<RetentionReport> {
+  applyRetention(at: MaintenanceTime): Promise<RetentionReport> {
     return this.#change(async () => {
       const state = this.#state;
       // Of transactions that are decided for good a log would else remember those that nobody has read, as a follower's.

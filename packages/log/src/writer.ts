@@ -129,7 +129,8 @@ export class Writer {
 
   #isFull(active: Segment, frame: PendingFrame): boolean {
     const { segmentBytes, segmentMs } = this.#config;
-    const age = frame.appendTimeMs - (active.index?.firstAppendMs ?? frame.appendTimeMs);
+    // The difference is negative if the segment was started while the clock was ahead.
+    const age = Math.abs(frame.appendTimeMs - (active.index?.firstAppendMs ?? frame.appendTimeMs));
     return active.size + frame.byteLength > segmentBytes || age > segmentMs;
   }
 
@@ -140,7 +141,7 @@ export class Writer {
     return this.#pending.front((frame) => {
       bytes += frame.byteLength;
       const fits = bytes <= this.#config.maxWriteBytes && segment.size + bytes <= this.#config.segmentBytes;
-      return fits && frame.appendTimeMs - firstAppendMs <= this.#config.segmentMs;
+      return fits && Math.abs(frame.appendTimeMs - firstAppendMs) <= this.#config.segmentMs;
     });
   }
 

@@ -75,6 +75,27 @@ test('records stay for the lag, and a log that has little that is new is left al
   assert.ok((await compact(log, { nowMs: 2100, dirtyRatioMin: 0.1 })).removedRecords > 0);
 });
 
+test('append times in the future delay compaction by no more than the lag', async () => {
+  const removed = async (request) => {
+    const log = await logOf(many(30, (i) => `k=v${i}`));
+    return (await compact(log, { nowMs: 1, ...request })).removedRecords;
+  };
+  const all = await removed({ nowMs: 1e9 });
+  assert.ok(all > 0);
+  assert.equal(await removed({ minLagMs: 0 }), all);
+  assert.equal(await removed({ minLagMs: 1000 }), 0);
+  assert.equal(await removed({ minLagMs: 1000, agedOffset: 30 }), all);
+});
+
+test('after a clock jump, a tombstone is retained from the later of the two readings', async () => {
+  const log = await logOf(['a=1', 'a=', ...many(20, (i) => `filler=${i}`)]);
+  await compact(log, { deleteRetentionMs: 500, nowMs: 5000, latestMs: 1_000_000 });
+  await compact(log, { deleteRetentionMs: 500, nowMs: 1_000_499 });
+  assert.ok((await served(log)).includes('a='));
+  await compact(log, { deleteRetentionMs: 500, nowMs: 1_000_500 });
+  assert.ok(!(await served(log)).includes('a='));
+});
+
 test('a tombstone deletes what is before it at once, and goes itself when its grace period is over', async () => {
   const log = await logOf(['a=1', 'b=1', 'a=', ...many(20, (i) => `filler=${i}`)]);
   const grace = { deleteRetentionMs: 500 };

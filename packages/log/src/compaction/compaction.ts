@@ -84,7 +84,7 @@ export class Compaction {
     state.pending.forgetDurable();
     const pass = {
       cleanedTo: toOffset(Math.max(cleanedTo, this.#mapEnd)),
-      nowMs: this.#request.nowMs,
+      nowMs: this.#request.latestMs ?? this.#request.nowMs,
       isComplete: this.#thinning.isComplete,
       hasTombstones: this.#thinning.hasTombstones,
       droppedTo: this.#tombstonesEnd,
@@ -98,13 +98,13 @@ export class Compaction {
   /** Sealed segments below the high watermark, those that are new and still too young excepted, oldest first. */
   async #cleanable(): Promise<Segment[]> {
     const { parts, durable } = this.#access.state;
-    const { nowMs, minLagMs } = this.#request;
+    const { nowMs, minLagMs, agedOffset = 0 } = this.#request;
     const { cleanedTo } = parts.books.compaction;
     const stableEnd = parts.producers.transactions.lastStableOffset(Math.min(this.#request.highWatermark, durable));
     const cleanable: Segment[] = [];
     for (const segment of parts.segments.list.slice(0, -1)) {
       if (segment.endOffset > stableEnd) break;
-      if (segment.endOffset > cleanedTo) {
+      if (minLagMs > 0 && segment.endOffset > Math.max(cleanedTo, agedOffset)) {
         const lastAppendMs = await this.#reading(segment, () =>
           parts.segments.with(segment, async (_, index) => index.lastAppendMs),
         );

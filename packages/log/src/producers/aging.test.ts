@@ -54,3 +54,21 @@ test('what is old leaves the table when the batches of one leader span long enou
   log.appendAsLeader(numbered(2, 6n), later(producerIdleMs + 1));
   assert.equal(log.producerState(5n), undefined);
 });
+
+test('a jump of the leader’s clock makes no replica forget what a producer may still retry', async () => {
+  const log = await openTestLog(new MemoryDisk());
+  for (let atMs = 0; atMs <= 2 * producerIdleMs; atMs += 30_000) log.appendAsLeader(batch(['x']), at(atMs));
+  const first = [numbered(0), keyed('a')].map((each) => log.appendAsLeader(each, at(2 * producerIdleMs)).baseOffset);
+  for (const each of [numbered(0, 6n), keyed('b')]) log.appendAsLeader(each, later(0, 1));
+  assert.deepEqual(
+    [numbered(0), keyed('a')].map((each) => log.appendAsLeader(each, later(0, 2)).baseOffset),
+    first,
+  );
+});
+
+test('entries from a clock that was ahead do not block a full table after the clock is corrected', async () => {
+  const log = await openTestLog(new MemoryDisk(), { idempotencyKeysMax: 1, producerIdsMax: 1 });
+  for (const each of [numbered(0), keyed('a')]) log.appendAsLeader(each, at(aheadMs));
+  for (const each of [numbered(0, 6n), keyed('b')]) assert.equal(log.appendAsLeader(each, at(0)).kind, 'appended');
+  assert.throws(() => log.appendAsLeader(keyed('c'), at(1)), { code: 'LIMIT_EXCEEDED' });
+});

@@ -2,8 +2,8 @@
  * Expiry for the tables that a log keeps temporarily, which are ordered by append time, oldest first. An entry is kept
  * for `longMs`. When a table is full, its oldest entries can be evicted after `shortMs`.
  *
- * An age that spans a leader change is the difference between two brokers' clocks, and can be wrong by days. That is
- * also when batches are retried, so nothing expires until the new leader has led for `graceMs` by its own clock (P23).
+ * An age that spans a leader change or a clock jump can be wrong by days. That is also when batches are retried, so
+ * nothing expires until the leader's clock has run without interruption for `graceMs` (P23).
  */
 import { DomainError } from '@fleetmq/shared';
 
@@ -19,7 +19,7 @@ export interface Aging<Entry> {
 export interface LeaderTime {
   /** Milliseconds since 1970-01-01 UTC. A whole number. */
   readonly appendTimeMs: number;
-  /** For how long it has led in its leader epoch, at least. Default: for longer than matters. */
+  /** A lower bound on the time since the last leader change or clock jump. Default: infinity. */
   readonly ledMs?: number;
 }
 
@@ -32,7 +32,7 @@ export function isExpired<Entry>(entry: Entry, now: LeaderTime, aging: Aging<Ent
 /** To be called with each new entry, once it is in the table. */
 export function forgetOld<Key, Entry>(entries: Map<Key, Entry>, now: LeaderTime, aging: Aging<Entry>): void {
   for (const [key, entry] of entries) {
-    const makesRoom = entries.size > aging.max && now.appendTimeMs - aging.timeOf(entry) > shortestOf(aging);
+    const makesRoom = entries.size > aging.max && untilEvictable(entry, now.appendTimeMs, aging) <= 0;
     if (!makesRoom && !isExpired(entry, now, aging)) return;
     entries.delete(key);
   }
@@ -47,13 +47,33 @@ export function assertRoom<Entry>(
 ): void {
   const [oldest] = entries.values();
   if (entries.size < aging.max || oldest === undefined) return;
-  const retryAfterMs = aging.timeOf(oldest) + shortestOf(aging) - nowMs + 1;
+  const retryAfterMs = untilEvictable(oldest, nowMs, aging);
   if (retryAfterMs <= 0) return;
   throw new DomainError('LIMIT_EXCEEDED', `the log already tracks the maximum of ${entries.size} ${what}`, {
     retryAfterMs,
   });
 }
 
-function shortestOf({ longMs, shortMs }: Aging<never>): number {
-  return Math.min(longMs, shortMs);
+/** An entry from far in the future was stamped by a wrong clock, and must not keep a full table blocked. */
+function untilEvictable<Entry>(entry: Entry, nowMs: number, { longMs, shortMs, timeOf }: Aging<Entry>): number {
+  const ageMs = nowMs - timeOf(entry);
+  return -ageMs > Math.min(longMs, shortMs) ? 0 : Math.min(longMs, shortMs) - ageMs + 1;
+}
+
+/**
+ * Derives `ledMs` from the frames of a log, for every replica alike. A clock jump looks like a pause between two frames,
+ * so any pause of more than a tenth of the expiry time restarts the count. Counting too little only keeps entries longer.
+ */
+export class UninterruptedTime {
+  #leaderEpoch = -1;
+  #sinceMs = 0;
+  #lastMs = 0;
+
+  advance(leaderEpoch: number, appendTimeMs: number, expiryMs: number): number {
+    const isInterrupted = leaderEpoch !== this.#leaderEpoch || Math.abs(appendTimeMs - this.#lastMs) > expiryMs / 10;
+    if (isInterrupted) this.#sinceMs = appendTimeMs;
+    this.#leaderEpoch = leaderEpoch;
+    this.#lastMs = appendTimeMs;
+    return appendTimeMs - this.#sinceMs;
+  }
 }

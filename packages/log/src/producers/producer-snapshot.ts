@@ -13,7 +13,7 @@ import { type BatchHeader, readBatchHeader, recordsChecksum, type Trailer } from
 import { type Checksum, DomainError, type Offset, toOffset, type WireReader, type WireWriter } from '@fleetmq/shared';
 import type { LogConfig } from '../config.ts';
 import { newEnvelope, openEnvelope, sealEnvelope } from '../files.ts';
-import type { LeaderTime } from './aging.ts';
+import { type LeaderTime, UninterruptedTime } from './aging.ts';
 import { IdempotencyWindow } from './idempotency.ts';
 import { noProducer, type ProducedBatch, ProducerTable, type StoredBatch } from './producers.ts';
 import { TransactionIndex } from './transactions.ts';
@@ -42,8 +42,9 @@ export class ProducerMemory {
   readonly keys: IdempotencyWindow;
   readonly transactions: TransactionIndex = new TransactionIndex();
   #config: LogConfig;
-  /** Of the first batch that was noted in the newest leader epoch. In no snapshot: to count from a later one only keeps entries for longer. */
-  #epochBegan: FrameStamp | undefined;
+  /** Snapshots omit these two, so both counts restart after recovery. */
+  #producersTime = new UninterruptedTime();
+  #keysTime = new UninterruptedTime();
 
   constructor(config: LogConfig) {
     this.#config = config;
@@ -75,11 +76,11 @@ export class ProducerMemory {
   }
 
   note(batch: IdentifiedBatch, baseOffset: number, { leaderEpoch, appendTimeMs }: FrameStamp): void {
-    if (this.#epochBegan?.leaderEpoch !== leaderEpoch) this.#epochBegan = { leaderEpoch, appendTimeMs };
-    const ledMs = appendTimeMs - this.#epochBegan.appendTimeMs;
+    const ledMs = this.#producersTime.advance(leaderEpoch, appendTimeMs, this.#config.producerExpiryMs);
+    const keysLedMs = this.#keysTime.advance(leaderEpoch, appendTimeMs, this.#config.idempotencyWindowMs);
     const { crc, recordCount } = batch;
     this.table.record(batch, baseOffset, { appendTimeMs, ledMs });
-    this.keys.record(batch.idempotencyKey, { crc, recordCount, baseOffset, appendTimeMs }, ledMs);
+    this.keys.record(batch.idempotencyKey, { crc, recordCount, baseOffset, appendTimeMs }, keysLedMs);
     this.transactions.note(batch, baseOffset);
   }
 
@@ -87,7 +88,8 @@ export class ProducerMemory {
     this.table.clear();
     this.keys.clear();
     this.transactions.clear();
-    this.#epochBegan = undefined;
+    this.#producersTime = new UninterruptedTime();
+    this.#keysTime = new UninterruptedTime();
   }
 
   get isEmpty(): boolean {

@@ -16,7 +16,7 @@ function worst(minutes: number, offsetAt: (minute: number) => number): { ahead: 
   for (let i = 1; i <= minutes; i++) {
     now.monotonicMs = i * minute;
     now.wallMs = origin + i * minute + offsetAt(i);
-    const error = wall.nowMs() - (origin + i * minute);
+    const error = wall.earliestMs() - (origin + i * minute);
     ahead = Math.max(ahead, error);
     behind = error;
   }
@@ -49,19 +49,22 @@ test('a jump that stays, because the clock was wrong before, is taken over in th
   assert.equal(behind, -0);
 });
 
-test('P23: whatever the wall clock does, between two steady readings lies what has passed, within a twentieth', () => {
+test('P23: whatever the wall clock does, no age is overestimated by more than a twentieth', () => {
   const step = fc.record({ elapsedMs: fc.nat(hour), offsetMs: fc.integer({ min: -1_000 * hour, max: 1_000 * hour }) });
   fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 20 }), (steps) => {
       const now = { monotonicMs: 0, offsetMs: 0 };
       const wallMs = (): number => 1_700_000_000_000 + now.monotonicMs + now.offsetMs;
       const wall = new BoundedWall({ monotonicMs: () => now.monotonicMs, wallMs });
-      const first = wall.steadyMs();
+      const stamps = [{ atMs: 0, stampMs: wall.latestMs() }];
       for (const { elapsedMs, offsetMs } of steps) {
         now.monotonicMs += elapsedMs;
         now.offsetMs = offsetMs;
-        const error = Math.abs(wall.steadyMs() - first - now.monotonicMs);
-        assert.ok(error <= now.monotonicMs / 20 + 1, `${error} ms wrong after ${now.monotonicMs} ms`);
+        for (const { atMs, stampMs } of stamps) {
+          assert.ok(wall.earliestMs() - stampMs <= (now.monotonicMs - atMs) * 1.05 + 1);
+        }
+        assert.ok(wall.latestMs() >= wallMs() && wall.earliestMs() <= wallMs());
+        stamps.push({ atMs: now.monotonicMs, stampMs: wall.latestMs() });
       }
     }),
   );

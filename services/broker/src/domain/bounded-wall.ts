@@ -1,49 +1,63 @@
 /**
- * A wall clock with bounded jumps, for measuring ages (P23). It advances with the monotonic clock and follows any jump
- * of the system clock slowly, at no more than 5% of the elapsed time.
+ * Bounds the true time when the wall clock may have jumped (P23). A broker cannot tell a correct jump, such as the one
+ * after a suspend, from a wrong one. It therefore also keeps a steady clock, which advances with the monotonic clock and
+ * follows a jump at no more than 5% of the elapsed time, and assumes that the true time is between the two.
  *
- * It has two readings:
- * - `nowMs` decides what is old enough to delete. It follows a backward jump, or a system clock that lags, immediately,
- *   because deleting late is always safe.
- * - `steadyMs` is the append time of batches, by which idempotency keys and producers expire. Both ends of such an age
- *   come from this reading, so it ignores all jumps. A forward jump would expire them immediately, and a backward jump
- *   would make new batches look too old once the clock was corrected.
+ * Store `latestMs`, and decide what is old enough to delete by `earliestMs`. An age is then never overestimated, even
+ * when it is measured after a restart or on another broker.
  *
  * The first reading is trusted, because a starting broker has nothing to compare it with.
  */
 import type { Clock } from '@fleetmq/shared';
 
 const slewRatio = 0.05;
+/** A smaller step is treated as drift. */
+const jumpMinMs = 1_000;
 
+/** All times are whole milliseconds since 1970-01-01 UTC. */
 export class BoundedWall {
   readonly #clock: Clock;
   #readAtMs: number;
-  #trustedMs: number;
+  #wallMs: number;
+  #steadyMs: number;
+  #jumpedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock) {
     this.#clock = clock;
     this.#readAtMs = clock.monotonicMs();
-    this.#trustedMs = clock.wallMs();
+    this.#wallMs = clock.wallMs();
+    this.#steadyMs = this.#wallMs;
   }
 
-  /** Milliseconds since 1970-01-01 UTC, whole. */
-  nowMs(): number {
-    const wallMs = this.#clock.wallMs();
-    return Math.floor(Math.min(wallMs, this.#advance(wallMs)));
+  earliestMs(): number {
+    this.#read();
+    return Math.floor(Math.min(this.#wallMs, this.#steadyMs));
   }
 
-  /** Milliseconds since 1970-01-01 UTC, whole. Never falls; between two readings lies what has passed, within a twentieth. */
+  latestMs(): number {
+    this.#read();
+    return Math.floor(Math.max(this.#wallMs, this.#steadyMs));
+  }
+
   steadyMs(): number {
-    return Math.floor(this.#advance(this.#clock.wallMs()));
+    this.#read();
+    return Math.floor(this.#steadyMs);
   }
 
-  #advance(wallMs: number): number {
+  /** The monotonic time of the last reading at which the wall clock had jumped forward. */
+  get jumpedAtMs(): number {
+    return this.#jumpedAtMs;
+  }
+
+  #read(): void {
     const monotonicMs = this.#clock.monotonicMs();
+    const wallMs = this.#clock.wallMs();
     const elapsedMs = monotonicMs - this.#readAtMs;
+    if (wallMs - this.#wallMs - elapsedMs > jumpMinMs) this.#jumpedAtMs = monotonicMs;
     const slewMs = elapsedMs * slewRatio;
-    const expectedMs = this.#trustedMs + elapsedMs;
+    const expectedMs = this.#steadyMs + elapsedMs;
     this.#readAtMs = monotonicMs;
-    this.#trustedMs = Math.min(Math.max(wallMs, expectedMs - slewMs), expectedMs + slewMs);
-    return this.#trustedMs;
+    this.#wallMs = wallMs;
+    this.#steadyMs = Math.min(Math.max(wallMs, expectedMs - slewMs), expectedMs + slewMs);
   }
 }

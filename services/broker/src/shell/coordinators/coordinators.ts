@@ -192,7 +192,8 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     const { clock, watch, matcher } = this.#options;
     return {
       nowMs: clock.monotonicMs(),
-      wallMs: this.#wall.nowMs(),
+      wallMs: this.#wall.latestMs(),
+      earliestMs: this.#wall.earliestMs(),
       topics: (name) => watch.image.topicByName(name),
       matching: (topicPattern) => matcher.matching(topicPattern),
       rackOf: ({ topic, partition }) => preferredRack(watch.image, topic, partition),

@@ -6,6 +6,7 @@
  */
 import { FrameCursor } from '@fleetmq/record';
 import { type Checksum, type Clock, isDomainError, type Offset } from '@fleetmq/shared';
+import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { hideAborted } from '../../domain/committed.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { Semaphore } from '../semaphore.ts';
@@ -18,14 +19,14 @@ const readBytes = 256 * 1_024;
 const cachedMax = 50_000;
 
 export class RecordAges {
-  readonly #clock: Clock;
+  readonly #wall: BoundedWall;
   readonly #checksum: Checksum;
   readonly #lookups = new Semaphore(concurrentLookupsMax);
   /** A group that has stopped is looked up at the same offsets again and again, and its records are rarely in memory. */
   readonly #appendTimes = new Map<string, number>();
 
   constructor(clock: Clock, checksum: Checksum) {
-    this.#clock = clock;
+    this.#wall = new BoundedWall(clock);
     this.#checksum = checksum;
   }
 
@@ -47,7 +48,7 @@ export class RecordAges {
   }
 
   #since(appendTimeMs: number): number {
-    return Math.max(0, this.#clock.wallMs() - appendTimeMs);
+    return Math.max(0, this.#wall.latestMs() - appendTimeMs);
   }
 
   #lookUp(replica: Replica, offset: number, signal: AbortSignal): Promise<number | undefined> {

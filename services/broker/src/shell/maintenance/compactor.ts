@@ -5,12 +5,12 @@
  */
 import type { CompactionReport, PartitionLog } from '@fleetmq/log';
 import type { Codecs } from '@fleetmq/record';
-import { type Clock, DomainError, isDomainError, type Logger, type Offset, type Timers } from '@fleetmq/shared';
+import { type Clock, DomainError, isDomainError, type Logger, type Timers } from '@fleetmq/shared';
 import type { BrokerConfig } from '../../config.ts';
-import { BoundedWall } from '../../domain/bounded-wall.ts';
 import type { BrokerMetrics } from '../metrics.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
+import { LogAges } from './log-ages.ts';
 import { PeriodicTask } from './periodic-task.ts';
 
 export interface CompactorOptions {
@@ -25,14 +25,14 @@ export interface CompactorOptions {
 
 export class Compactor {
   readonly #options: CompactorOptions;
-  readonly #wall: BoundedWall;
+  readonly #ages: LogAges;
   readonly #task: PeriodicTask = new PeriodicTask(() => this.#round());
   /** Ends the pause between two chunks. */
   #resume: () => void = () => undefined;
 
   constructor(options: CompactorOptions) {
     this.#options = options;
-    this.#wall = new BoundedWall(options.clock);
+    this.#ages = new LogAges(options.clock);
   }
 
   /** To be called periodically. */
@@ -74,10 +74,9 @@ export class Compactor {
 
   #pass(replica: Replica, log: PartitionLog): Promise<CompactionReport> {
     const { codecs } = this.#options;
-    const { state, config } = replica;
+    const { config } = replica;
     return log.compact({
-      nowMs: this.#wall.nowMs(),
-      highWatermark: Math.min(state.highWatermark, log.endOffset) as Offset,
+      ...this.#ages.of(replica, log, config.minCompactionLagMs),
       deleteRetentionMs: tombstonesStayMs(replica),
       minLagMs: config.minCompactionLagMs,
       keyBytesMax: this.#options.config.broker['compaction-key-bytes'],

@@ -1,12 +1,11 @@
 /**
  * Deletes old segments, one partition at a time, so that retention has at most one disk request in flight. Nothing at
- * or above the high watermark is deleted. Ages come from record timestamps, which the log bounds, and from a wall clock
- * that follows jumps only slowly (P23).
+ * or above the high watermark is deleted.
  */
-import { type Clock, isDomainError, type Logger, type Offset } from '@fleetmq/shared';
-import { BoundedWall } from '../../domain/bounded-wall.ts';
+import { type Clock, isDomainError, type Logger } from '@fleetmq/shared';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
+import { LogAges } from './log-ages.ts';
 import { PeriodicTask } from './periodic-task.ts';
 
 export interface RetentionOptions {
@@ -17,12 +16,12 @@ export interface RetentionOptions {
 
 export class Retention {
   readonly #options: RetentionOptions;
-  readonly #wall: BoundedWall;
+  readonly #ages: LogAges;
   readonly #task: PeriodicTask = new PeriodicTask(() => this.#round());
 
   constructor(options: RetentionOptions) {
     this.#options = options;
-    this.#wall = new BoundedWall(options.clock);
+    this.#ages = new LogAges(options.clock);
   }
 
   /** To be called periodically. */
@@ -52,9 +51,7 @@ export class Retention {
   async #apply(replica: Replica): Promise<void> {
     const { log, failure, isBusy } = replica;
     if (log === undefined || failure !== undefined || isBusy) return;
-    const nowMs = this.#wall.nowMs();
-    const highWatermark = Math.min(replica.state.highWatermark, log.endOffset) as Offset;
-    const report = await log.applyRetention({ nowMs, highWatermark });
+    const report = await log.applyRetention(this.#ages.of(replica, log, log.config.retentionMs));
     if (report.deletedSegments > 0) {
       replica.onLogStartMoved();
       this.#options.logger.info({ partition: replica.name, ...report }, 'retention deleted old segments');

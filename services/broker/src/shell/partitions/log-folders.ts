@@ -58,7 +58,7 @@ export class LogFolders {
     // What somebody else has removed leaves an empty one.
     await disk.makeFolder(path);
     await disk.makeFolder(straysFolder);
-    await disk.rename(path, `${straysFolder}/${folder}.${this.#wall.nowMs()}`);
+    await disk.rename(path, `${straysFolder}/${folder}.${this.#wall.latestMs()}`);
     await disk.syncFolder(logsFolder);
     await disk.syncFolder(straysFolder);
   }
@@ -101,7 +101,7 @@ export class LogFolders {
     }
     for (const name of (await this.run(straysFolder, () => disk.list(straysFolder))) ?? []) {
       const since = Number(name.slice(name.lastIndexOf('.') + 1));
-      if (this.#wall.nowMs() - since < strayRetentionMs) continue;
+      if (this.#wall.earliestMs() - since < strayRetentionMs) continue;
       await this.run(name, () => disk.remove(`${straysFolder}/${name}`));
     }
   }
