@@ -16,7 +16,9 @@ export type FlushPolicy = (typeof flushPolicies)[number];
 export interface LogConfig {
   /** A segment is rolled before it would exceed this size. Default 128 MiB, at most 1 GiB. */
   readonly segmentBytes: number;
-  /** A segment is rolled when a batch's append time is more than this after its first batch's. Default 7 days. */
+  /**
+   * A segment is rolled when a batch's append time differs from its first batch's by more than this. Default 7 days.
+   */
   readonly segmentMs: number;
   /**
    * The distance between index entries, which take 24 bytes of memory each. Default 32 KiB, which costs 192 KiB per 256

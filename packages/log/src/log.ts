@@ -128,7 +128,7 @@ export class Log implements PartitionLog {
     }
     this.#state.checkRoom(byteLength);
     const { leaderEpoch, appendTimeMs } = at;
-    // A marker has no records, and an offset all the same.
+    // A marker has no records, but still occupies one offset.
     const lastOffsetDelta = Math.max(0, batch.recordCount - 1);
     const endOffset = toOffset(baseOffset + lastOffsetDelta + 1);
     const { bytes, recordCount, bytesCrc } = batch;
@@ -220,7 +220,7 @@ export class Log implements PartitionLog {
       this.#state.checkOpen();
       const { start: from, options } = this.#state;
       const query = { timestampMs, from, upTo, codecs: options.codecs ?? noCodecs };
-      // The queue first: its frames move to the disk while the disk is searched.
+      // Search the queue first, because its frames move to the disk while the disk is being searched.
       const queued = this.#findPendingByTime(query);
       return (await findByTime(segments, query)) ?? queued;
     });
@@ -301,7 +301,7 @@ export class Log implements PartitionLog {
   }
 }
 
-/** The first answer again. */
+/** Returns the original append's result for a duplicate batch. */
 function repeated(earlier: EarlierAppend): AppendOutcome {
   const { baseOffset, recordCount, appendTimeMs } = earlier;
   const endOffset = toOffset(baseOffset + recordCount);

@@ -16,199 +16,243 @@ import type { TailMemory } from './tail-memory.ts';
 
 export interface LogOptions {
   readonly disk: Disk;
-  /** Folder of this log alone, relative to the disk's root; made if it is absent. */
+  /** This log's own directory, relative to the disk's root. It is created if it does not exist. */
   readonly folder: string;
   readonly checksum: Checksum;
-  /** To find times in compressed batches. Default none: then the first record of such a batch stands for all. */
+  /**
+   * Used to look up timestamps inside compressed batches. By default there are none, and such a lookup returns the
+   * batch's first offset.
+   */
   readonly codecs?: Codecs | undefined;
-  /** For the syncs of `flushPolicy` `unsafe-interval` alone. */
+  /** Schedules checkpoints, retries and the syncs of the `unsafe-interval` flush policy. */
   readonly timers: Pick<Timers, 'after'>;
   /** Settings that differ from `defaultLogConfig`. */
   readonly config?: Partial<LogConfig>;
-  /** Where a log begins that does not exist yet. Default 0. */
+  /** The start offset of a newly created log. Default 0. */
   readonly startOffset?: Offset;
-  /** It has been there before: when it is gone, that is damage, and no new one is made. Default false. */
+  /** The log has existed before, so if it is missing, report corruption instead of creating it. Default false. */
   readonly mustExist?: boolean | undefined;
-  /** Where answers of reads are put. Default: memory of their own. */
+  /** The pool that provides memory for read results. By default, each read allocates its own. */
   readonly buffers?: BufferPool | undefined;
-  /** Bounds the open files of sealed segments, together with those of other logs that share it. Default: 8 of its own. */
+  /** Limits the open sealed segments across all the logs that share it. By default, this log has its own limit of 8. */
   readonly openSegments?: OpenSegments | undefined;
-  /** Where the newest frames of a leader stay for those who keep up, shared with other logs. Default: none, all reads go to the disk. */
+  /**
+   * A cache of a leader's newest frames for readers that are caught up, shared with other logs. By default there is
+   * none, and durable frames are always read from disk.
+   */
   readonly tailMemory?: TailMemory | undefined;
   /** Called once per group commit, with the new durable end. It must not throw. */
   readonly onDurable?: (end: Offset) => void;
-  /** Called once, when the log takes no more writes for ever (P21). It must not throw. */
+  /** Called once, when the log permanently stops accepting writes (P21). It must not throw. */
   readonly onFailure?: (error: DomainError) => void;
-  /** Called when appends were undone because the disk is full (P22), or too many files are open: the log ends at `end` again. It must not throw. */
+  /**
+   * Called when appends have been rolled back because the disk is full (P22) or too many files are open. The log now
+   * ends at `end`. It must not throw.
+   */
   readonly onRollback?: (end: Offset, error: DomainError) => void;
 }
 
 export interface AppendOutcome {
-  /** `duplicate`: the batch was in the log already, and the other fields say where. */
+  /** `duplicate` means that the batch was already in the log, and the other fields describe the original append. */
   readonly kind: 'appended' | 'duplicate';
   readonly baseOffset: Offset;
-  /** The offset after the batch's last record: durable once `whenDurable(endOffset)` resolves. */
+  /** The offset after the batch's last record. The batch is durable once `whenDurable(endOffset)` resolves. */
   readonly endOffset: Offset;
   readonly appendTimeMs: number;
 }
 
 export interface LeaderStamp extends LeaderTime {
-  /** Not below `lastEpoch`. */
+  /** This must not be below the log's `lastEpoch`. */
   readonly leaderEpoch: LeaderEpoch;
 }
 
 export interface RecoveryReport {
-  /** The log had been closed in order. */
+  /** Whether the log had been closed cleanly. */
   readonly wasClean: boolean;
-  /** Bytes of a torn tail that were cut. */
+  /** The number of bytes truncated from a torn tail. */
   readonly cutBytes: number;
-  /** The end that was recorded as durable before; the log that was found is not shorter. */
+  /** The end offset that the checkpoint recorded as durable. The recovered log is at least this long. */
   readonly recordedEnd: Offset;
 }
 
 export interface TimeAnswer {
-  /** Of the first record at or after the time; of the first record of its batch where that is compressed. */
+  /**
+   * The offset of the first record at or after the timestamp, or of the first record in its batch if the batch cannot
+   * be decompressed.
+   */
   readonly offset: Offset;
   readonly timestampMs: number;
 }
 
 export interface PartitionLog {
-  /** The first offset that is served. Only grows, but for `resetTo`. */
+  /** The first offset that can be read. Only `resetTo` can decrease it. */
   readonly startOffset: Offset;
   /**
-   * The offset after the last record that was deleted. From there to the log start there was none, only the end of a transaction, say: who is to go on
-   * there goes on at the log start. The log start itself where that is not known.
+   * The offset after the last deleted record. The offsets from here to the log start held no records, only entries such
+   * as transaction markers, so a consumer positioned among them can resume at the log start. If this offset is unknown,
+   * it equals the log start.
    */
   readonly deletedEndOffset: Offset;
   /** The offset after the last appended record. */
   readonly endOffset: Offset;
   /** The offset after the last durable record. */
   readonly durableEndOffset: Offset;
-  /** The leader epoch of the last frame; 0 when the log is empty. */
+  /** The leader epoch of the last frame, or 0 if the log is empty. */
   readonly lastEpoch: LeaderEpoch;
-  /** Appends of leader epochs up to this one are refused: somebody had read what was undone in it. -1: of none. */
+  /**
+   * Appends in leader epochs up to this one are rejected, because batches were rolled back in it after they had been
+   * read. It is -1 if that has not happened.
+   */
   readonly spoiledEpoch: number;
-  /** Appends were undone, and `producerState` may still name them. No append is taken or answered meanwhile. */
+  /**
+   * Whether appends were rolled back and `producerState` may still include them. Until it is rebuilt, the log neither
+   * accepts appends nor reports duplicates.
+   */
   readonly isRestoring: boolean;
-  /** Every leader epoch of the log with its first offset, rising. */
+  /** Every leader epoch in the log with its first offset, in ascending order. */
   readonly epochs: readonly EpochEntry[];
-  /** Bytes of the segments. */
+  /** The total size of the segments. */
   readonly sizeBytes: number;
-  /** Bytes that are appended and not yet durable. */
+  /** The number of bytes appended but not yet durable. */
   readonly pendingBytes: number;
-  /** Why the log takes no more writes; what was durable can still be read. */
+  /** The error that made the log stop accepting writes. Durable records can still be read. */
   readonly failure: DomainError | undefined;
   readonly config: LogConfig;
-  /** What was found when the log was opened. */
+  /** What recovery found when the log was opened. */
   readonly recovery: RecoveryReport;
 
   /**
-   * Appends a producer's batch as the leader of the partition: checks its sequence, gives it offsets, queues the write.
-   * `lease` is of the memory that the batch lies in: the log is one of its users until the batch is durable.
-   * Errors: OUT_OF_ORDER_SEQUENCE, PRODUCER_FENCED, UNKNOWN_PRODUCER, DUPLICATE_REQUEST; STALE_EPOCH (`leaderEpoch` below
-   * `lastEpoch`); RECORD_TOO_LARGE; LIMIT_EXCEEDED (queue or tables full, or too many open files); DISK_FULL (after a roll back of batches that
-   * replicas may hold, until a newer leader epoch); NOT_AVAILABLE (being truncated); STORAGE_FAILED; SHUTTING_DOWN.
+   * Appends a producer's batch as the partition's leader: checks its sequence number, assigns its offsets and queues
+   * the write. `lease` covers the batch's memory, and the log retains it until the batch is durable. It throws:
+   * - OUT_OF_ORDER_SEQUENCE, PRODUCER_FENCED, UNKNOWN_PRODUCER or DUPLICATE_REQUEST from the producer checks.
+   * - STALE_EPOCH if `leaderEpoch` is below `lastEpoch`.
+   * - LIMIT_EXCEEDED if the queue or a table is full, or too many files are open.
+   * - DISK_FULL after a rollback of batches that replicas may hold, until there is a newer leader epoch.
+   * - NOT_AVAILABLE while the log is being truncated.
+   * - RECORD_TOO_LARGE, STORAGE_FAILED or SHUTTING_DOWN.
    */
   appendAsLeader(batch: ValidatedBatch, at: LeaderStamp, lease?: Lease): AppendOutcome;
   /**
-   * Appends frames as the leader sent them: all or none. Returns the new end. `lease`: as in `appendAsLeader`.
-   * Errors: CORRUPT_BATCH (damaged), OFFSET_OUT_OF_RANGE (not at the end of this log), STALE_EPOCH (epochs fall),
-   * RECORD_TOO_LARGE, LIMIT_EXCEEDED, DISK_FULL, NOT_AVAILABLE, STORAGE_FAILED, SHUTTING_DOWN.
+   * Appends frames exactly as the leader sent them, either all or none, and returns the new end offset. `lease` works
+   * as in `appendAsLeader`. Throws CORRUPT_BATCH, OFFSET_OUT_OF_RANGE (the frames do not start at this log's end),
+   * STALE_EPOCH (an epoch decreases), RECORD_TOO_LARGE, LIMIT_EXCEEDED, DISK_FULL, NOT_AVAILABLE, STORAGE_FAILED or
+   * SHUTTING_DOWN.
    */
   appendAsFollower(frames: Uint8Array, lease?: Lease): Offset;
   /**
-   * Resolves once everything below `end` is durable. Rejects with STORAGE_FAILED (outcome unknown), DISK_FULL (undone),
-   * OFFSET_OUT_OF_RANGE (`end` is above the log), LIMIT_EXCEEDED (too many open files: undone; or too many waiters), the signal's reason.
+   * Resolves once everything below `end` is durable. It rejects with:
+   * - STORAGE_FAILED if the outcome is unknown.
+   * - DISK_FULL if the appends were rolled back.
+   * - LIMIT_EXCEEDED if they were rolled back because too many files are open, or if there are too many waiters.
+   * - OFFSET_OUT_OF_RANGE if `end` is past the end of the log.
+   * - The signal's reason if it aborts.
    */
   whenDurable(end: Offset, signal?: AbortSignal): Promise<void>;
   /**
-   * Whole frames from the one that contains `from`, at least one of them even if it is longer than `maxBytes`, none that ends
-   * above `upTo`; from one segment, so an answer may be shorter than there is. Empty at `from == upTo`. Frames that are not yet
-   * durable are served from memory when `upTo` allows it, so that a leader replicates while its own sync runs.
-   * Errors: OFFSET_OUT_OF_RANGE (below the start, above the end), CORRUPT_LOG, LIMIT_EXCEEDED (too many open files), STORAGE_FAILED
-   * (the disk fails to read).
+   * Reads complete frames, starting with the one that contains `from`. The first is returned even if it exceeds
+   * `maxBytes` (unless `mustFit` is set), and none ends above `upTo`. A read covers only one segment, so it may return
+   * less than is available. It is empty if `from == upTo`. Frames that are not yet durable are served from memory if
+   * `upTo` allows, so that a leader can replicate while its own sync is running.
+   *
+   * Rejects with OFFSET_OUT_OF_RANGE (below the start or past the end), CORRUPT_LOG, LIMIT_EXCEEDED (too many open
+   * files) or STORAGE_FAILED (a disk read failed).
    */
   read(request: ReadRequest): Promise<ReadAnswer>;
-  /** KIP-101: the largest leader epoch that is not above `epoch`, and its end; epoch 0 and the log start when there is none. */
+  /**
+   * Returns the largest leader epoch that is not above `epoch`, and its end offset (KIP-101). If there is none, it
+   * returns epoch 0 and the log start.
+   */
   endOffsetForEpoch(epoch: LeaderEpoch): EpochEnd;
-  /** The first record, of those below `upTo`, whose time is `timestampMs` or later. */
+  /** Finds the first record below `upTo` whose timestamp is `timestampMs` or later. */
   offsetForTime(timestampMs: number, upTo: Offset): Promise<TimeAnswer | undefined>;
-  /** What is known of a producer id. */
   producerState(producerId: bigint): ProducerState | undefined;
 
   /**
-   * Ends the open transaction of a producer, as the leader of the partition. What has the producer's epoch already was ended before: then
-   * nothing is appended, and the answer is `duplicate` with the end of the log. Errors: those of `appendAsLeader` that are not the producer's.
+   * Ends a producer's open transaction, as the partition's leader. If the producer already has this epoch, the
+   * transaction has already ended, so nothing is appended and the result is `duplicate` with the log's end offset.
+   * Throws the errors of `appendAsLeader`, except for those of the producer checks.
    */
   endTransaction(end: EndOfTransaction, at: LeaderStamp): AppendOutcome;
-  /** Open transactions, the oldest first. */
+  /** Returns the open transactions, oldest first. */
   openTransactions(): Iterable<OpenTransaction>;
   /**
-   * Whether the batch would be the first of its transaction here. LIMIT_EXCEEDED when the log has no room for another one: who took part all the
-   * same would leave a marker, which always gets in.
+   * Whether the batch would be its transaction's first in this log. Throws LIMIT_EXCEEDED if the log cannot track
+   * another transaction. If the partition joined the transaction anyway, it would receive a marker, and markers bypass
+   * the limits.
    */
   opensTransaction(batch: ProducedBatch, nowMs: number): boolean;
-  /** Below it, all transactions are decided for good, as far as `highWatermark` says: what READ_COMMITTED may see. Never above `highWatermark`. */
+  /**
+   * Returns the offset below which every transaction's outcome is final, given `highWatermark`. READ_COMMITTED readers
+   * stop there. It never exceeds `highWatermark`.
+   */
   lastStableOffset(highWatermark: number): number;
-  /** The aborted transactions that have anything in [from, to), by the offsets of their markers. */
+  /** Returns the aborted transactions that overlap [from, to), in the order of their markers. */
   abortedTransactions(from: number, to: number): readonly EndedTransaction[];
 
   /**
-   * Cuts the log at the last frame border at or below `offset`; durable when it resolves, and nothing happens at or above the
-   * end. Appends are NOT_AVAILABLE meanwhile. OFFSET_OUT_OF_RANGE below the log start.
+   * Truncates the log at the last frame boundary at or below `offset`, and resolves once that is durable. It does
+   * nothing if `offset` is at or past the end, and rejects with OFFSET_OUT_OF_RANGE if it is below the log start.
+   * Appends fail with NOT_AVAILABLE in the meantime.
    */
   truncateTo(offset: Offset): Promise<void>;
   /**
-   * What is known of producers and of idempotency keys from batches that begin below the log start: what a replica cannot
-   * learn from the records that are left. For `resetTo` of that replica.
+   * Exports the producer state and idempotency keys of the batches that start below the log start, which another
+   * replica cannot learn from the remaining records. That replica passes the result to `resetTo`.
    */
   exportProducers(): ProducerExport;
   /**
-   * Drops everything; the log is empty and starts at `offset`. Durable when it resolves. It then knows of producers what
-   * `producers`, exported by another replica, says of batches below `offset`; nothing without it.
-   * INVALID_REQUEST, with nothing changed, when `producers` is no such export.
+   * Discards everything, leaving an empty log that starts at `offset`, and resolves once that is durable. The producer
+   * state is taken from the batches below `offset` in `producers`, which is another replica's export, and is empty if
+   * that is omitted. Rejects with INVALID_REQUEST, changing nothing, if `producers` is not a valid export.
    */
   resetTo(offset: Offset, producers?: Uint8Array): Promise<void>;
-  /** DeleteRecords: nothing below `offset` is served any more. Durable when it resolves. OFFSET_OUT_OF_RANGE above the end. */
+  /**
+   * Implements DeleteRecords: nothing below `offset` can be read any longer. It resolves once that is durable, and
+   * rejects with OFFSET_OUT_OF_RANGE if `offset` is past the end.
+   */
   advanceStartOffset(offset: Offset): Promise<void>;
-  /** Deletes whole segments, oldest first, that are too old or too much, and never a record at or above `highWatermark`. */
+  /**
+   * Deletes whole segments, oldest first, that exceed the age or size limit. It never deletes a record at or above
+   * `highWatermark`.
+   */
   applyRetention(at: MaintenanceTime): Promise<RetentionReport>;
   /**
-   * Key compaction, one pass: of the records of one key below `highWatermark` the newest stays, in its place; see compaction.ts. Takes
-   * place beside appends and reads; one at a time, a second call gets the first's answer.
-   * Errors, after any of which the log holds what it has to: NOT_AVAILABLE (cut meanwhile), CORRUPT_LOG (a damaged frame), DISK_FULL (no
-   * room for the compacted file), STORAGE_FAILED, SHUTTING_DOWN.
+   * Runs one compaction pass (compaction.ts), which keeps only each key's newest record below `highWatermark`, at its
+   * original offset. It runs concurrently with appends and reads. A call made during a pass returns that pass's result.
+   *
+   * Rejects with NOT_AVAILABLE (truncated meanwhile), CORRUPT_LOG (a corrupt frame), DISK_FULL (no space for the
+   * compacted file), STORAGE_FAILED or SHUTTING_DOWN. None of these loses a record that the log must keep.
    */
   compact(request: CompactionRequest): Promise<CompactionReport>;
-  /** Takes new settings. INVALID_CONFIG leaves the old ones. */
+  /** Applies new settings. If it throws INVALID_CONFIG, the old settings remain. */
   configure(settings: Partial<LogConfig>): void;
   /** Resolves once everything that was appended before the call is durable. */
   flush(): Promise<void>;
-  /** Makes everything durable, records that the log is clean, closes its files. Idempotent. */
+  /** Makes everything durable, records a clean shutdown and closes the files. It is idempotent. */
   close(): Promise<void>;
 }
 
 export interface CompactionRequest extends MaintenanceTime {
   /** The latest that the true time can be, from which the retention of tombstones counts. Defaults to `nowMs`. */
   readonly latestMs?: number;
-  /** How long a tombstone stays after the records that it deletes are gone; infinity: for good. */
+  /** How long a tombstone is kept after the records that it deletes are gone. Infinity keeps it forever. */
   readonly deleteRetentionMs: number;
-  /** Records stay for so long after their append, whatever comes after them. */
+  /** Records are kept for at least this long after their append, even if they are superseded. */
   readonly minLagMs: number;
-  /** Only when so much of what may be compacted, 0 to 1, is new since the last pass. Default 0.5. */
+  /** A pass runs only if this fraction (0 to 1) of the compactable bytes is new since the last one. Default 0.5. */
   readonly dirtyRatioMin?: number;
-  /** Memory of the map of keys. Default and least 16 MiB, which always takes the keys of one batch. */
+  /** The key map's memory limit. The default and minimum is 16 MiB, which always holds one batch's keys. */
   readonly keyBytesMax?: number;
-  /** Default: none, compressed batches stay as they are. */
+  /** By default there are none, and compressed batches are left unchanged. */
   readonly codecs?: Codecs;
-  /** Called after each chunk with its bytes; goes on when it resolves. Default: at once. */
+  /** Called after each chunk with its size. Compaction continues when it resolves, or by default immediately. */
   readonly pace?: (bytes: number) => Promise<void>;
 }
 
 export interface CompactionReport {
-  /** Below it every key has one record at most. */
+  /** Each key has at most one record below this offset. */
   readonly cleanedTo: Offset;
-  /** More is to be compacted than there was memory for: go on at once. */
+  /** Whether the key map filled up before the end of the compactable range. If so, run another pass immediately. */
   readonly hasMore: boolean;
   readonly readBytes: number;
   readonly removedRecords: number;
@@ -217,9 +261,15 @@ export interface CompactionReport {
 
 /** See `PartitionLog.exportProducers`. */
 export interface ProducerExport {
-  /** The log start that it stands for: a replica that is reset to another offset lacks what lies between. */
+  /**
+   * The log start at the time of the export. A replica that is reset to a different offset lacks the state of the
+   * batches in between.
+   */
   readonly offset: Offset;
-  /** At most 140 bytes for each producer id, 30 for each idempotency key beside the key itself, and 30 for each open transaction. */
+  /**
+   * The encoded state, which takes at most 140 bytes per producer ID, 30 per idempotency key plus the key itself, and
+   * 30 per open transaction.
+   */
   readonly bytes: Uint8Array;
 }
 

@@ -14,11 +14,13 @@ export interface MaintenanceTime {
   readonly nowMs: number;
   /** Records at or above this offset are left alone. */
   readonly highWatermark: Offset;
-  /** Records below this offset are known to be past `retentionMs` or `minLagMs`, whatever their times say. Default 0. */
+  /**
+   * Records below this offset are known to be past `retentionMs` or `minLagMs`, whatever their times say. Default 0.
+   */
   readonly agedOffset?: Offset;
 }
 
-/** Highest frame time and last append time of a segment. */
+/** A segment's highest frame timestamp and last append time. */
 export interface SegmentTimes {
   readonly maxTimeMs: number;
   readonly lastAppendMs: number;
@@ -27,13 +29,13 @@ export interface SegmentTimes {
 export interface SegmentAge {
   readonly size: number;
   readonly endOffset: number;
-  /** Asked only where an age matters. */
+  /** Called only if the segment's age matters. */
   times(): Promise<SegmentTimes>;
 }
 
 /**
- * How many of `segments`, oldest first, are to be deleted: those below the log start, those over `retentionBytes`, those older
- * than `retentionMs`, as long as all their records are below the high watermark.
+ * Returns how many of `segments`, oldest first, to delete. A segment is deleted if it is below the log start, in excess
+ * of `retentionBytes` or older than `retentionMs`, but only if all its records are below the high watermark.
  */
 export async function countExpired(
   segments: readonly SegmentAge[],

@@ -18,16 +18,16 @@ import { agesOf } from './segment-ages.ts';
 import type { LogState } from './state.ts';
 import { deadLog, Writer } from './writer.ts';
 
-/** A producer snapshot is written once the log has grown by so many times its size. */
+/** A producer snapshot is written once the log has grown by this many times the last snapshot's size. */
 const snapshotCostRatio = 16;
 
-/** So long after there were too many open files for it, the producers are computed again. */
+/** How long to wait before retrying a rebuild of the producer state that failed because too many files were open. */
 const restoreRetryMs = 1_000;
 
-/** To scan less than this again costs less than a checkpoint. */
+/** Rescanning fewer bytes than this costs less than writing a checkpoint. */
 const worthwhileBytes = 1024 * 1024;
 
-/** A checkpoint writes the index of the active segment, too: so small a part of it is not worth that. */
+/** A checkpoint also writes the active segment's index, which is not worthwhile for less than this fraction of it. */
 const worthwhilePart = 1 / 16;
 
 export class Upkeep {
@@ -37,14 +37,14 @@ export class Upkeep {
   #bytesSinceCheckpoint: number;
   #bytesSinceSnapshot: number;
   #compacting: Promise<CompactionReport> | undefined;
-  /** Set from a write until its sync begins. */
+  /** Set from the time of a write until its sync starts. */
   #syncTimer: Timer | undefined;
   #checkpointTimer: Timer | undefined;
   #restoreTimer: Timer | undefined;
-  /** The files are closed, and stay so. */
+  /** Whether the files have been closed permanently. */
   #isOver = false;
 
-  /** `unrecordedBytes`: what a crash right after opening would have to scan again. */
+  /** `unrecordedBytes` is the amount that recovery would rescan after a crash immediately after opening. */
   constructor(state: LogState, unrecordedBytes: number) {
     this.#state = state;
     this.#bytesSinceCheckpoint = unrecordedBytes;
@@ -53,8 +53,8 @@ export class Upkeep {
     const { books, segments } = state.parts;
     segments.onUnsavedIndex = (segment) => {
       this.#inBackground(async () => {
-        // It may have been deleted meanwhile; an index without its segment could pass for that of another one. One that is no longer in
-        // memory is not made for this: a disk that fails to read must not end the log.
+        // The segment may have been deleted meanwhile, and an orphaned index could be mistaken for another segment's.
+        // An index that has left memory is not rebuilt here, because a failed disk read must not fail the log.
         if (!segment.isRemoved && segment.index !== undefined) await segments.saveIndex(segment);
       });
     };
@@ -78,7 +78,8 @@ export class Upkeep {
       if (offset < state.start) state.checkInRange(offset);
       if (offset >= state.end) return;
       const cut = await findCut(state.parts.segments, offset);
-      // A frame that begins below the log start and reaches above `offset` goes whole, so nothing stays but the producers.
+      // A frame that starts below the log start and extends past `offset` is removed entirely, which leaves only the
+      // producer state.
       if (cut.offset < state.start) return this.#reset(state.start, await this.#producersAt(cut.offset));
       await this.#orFail(() => cutAt(state.parts, cut));
       state.setEnd(cut.offset);
@@ -112,14 +113,15 @@ export class Upkeep {
   applyRetention(at: MaintenanceTime): Promise<RetentionReport> {
     return this.#change(async () => {
       const state = this.#state;
-      // Of transactions that are decided for good a log would else remember those that nobody has read, as a follower's.
+      // This call prunes the settled transactions. A log that nobody reads, such as a follower's, would otherwise
+      // remember them forever.
       state.parts.producers.transactions.lastStableOffset(at.highWatermark);
       const ages = agesOf(state.parts.segments);
       const count = await countExpired(ages, { ...at, startOffset: state.start }, state.config);
       const end = ages[count - 1]?.endOffset;
       if (end === undefined) return { deletedSegments: 0, deletedBytes: 0 };
       return this.#makingRoom(toOffset(end), async () => {
-        // The active segment only goes once it is sealed; what came to it meanwhile keeps it.
+        // The active segment must be sealed before it can be deleted. If it has grown in the meantime, it is kept.
         if (count === ages.length) await this.writer.roll();
         return this.#deleteFront(toOffset(Math.max(end, state.start)));
       });
@@ -134,22 +136,22 @@ export class Upkeep {
     return this.#compacting;
   }
 
-  /** Makes everything durable, records a clean end, closes the files. */
+  /** Makes everything durable, records a clean shutdown and closes the files. */
   async close(): Promise<void> {
     const state = this.#state;
-    // A compaction ends at its next chunk, now that the log is closed.
+    // The log is now closed, so a running compaction stops at its next chunk.
     await this.#compacting?.catch(() => undefined);
     await this.writer.idle();
     this.#syncTimer?.cancel();
     this.#checkpointTimer?.cancel();
     this.#restoreTimer?.cancel();
     await this.#changes.run(async () => {
-      // Of a log that nobody has written to since it was closed in order, that is still recorded.
+      // If nothing has been written since the last clean shutdown, the checkpoint is still marked as clean.
       if (state.failure === undefined && !state.parts.books.recorded.clean) {
         try {
           await this.#checkpoint(true);
         } catch (error) {
-          // Without a clean end the next open scans more; it loses nothing.
+          // Without a clean checkpoint, the next open scans more but loses nothing.
           this.#failUnlessFull(error);
         }
       }
@@ -188,7 +190,7 @@ export class Upkeep {
     this.#checkpointWhenDue();
   }
 
-  /** At once after many bytes, and after some time for fewer, also when nothing more comes. */
+  /** Checkpoints immediately after many new bytes, or after a delay for fewer, even if no more arrive. */
   #checkpointWhenDue(): void {
     const { config, options, parts } = this.#state;
     const leastBytes = Math.max(worthwhileBytes, (parts.segments.active?.size ?? 0) * worthwhilePart);
@@ -205,12 +207,12 @@ export class Upkeep {
     this.#inBackground(() => this.#checkpoint(false));
   }
 
-  /** What a policy has called durable on the operating system's word becomes so. */
+  /** Schedules a sync for the writes that the flush policy has already reported as durable. */
   #syncLater(): void {
     const { config, options, parts } = this.#state;
     this.#syncTimer ??= options.timers.after(config.flushIntervalMs, () => {
       this.#inBackground(async () => {
-        // What is written from now on may miss this sync, and gets another one.
+        // Writes from now on may miss this sync, so they schedule another.
         this.#syncTimer = undefined;
         await parts.segments.active?.syncRest();
       });
@@ -228,7 +230,7 @@ export class Upkeep {
     state.options.onRollback?.(state.durable, state.undone);
   }
 
-  /** Appends are refused until the producers stand for the log again. */
+  /** Rebuilds the producer state in the background. Appends are rejected until it matches the log again. */
   #restoreSoon(): void {
     this.#inBackground(async () => {
       try {
@@ -252,12 +254,12 @@ export class Upkeep {
     state.options.onFailure?.(error);
   }
 
-  /** Notes for the next life that nothing above the durable end is to be believed. */
+  /** Records in the checkpoint that the next restart must not trust anything above the durable end. */
   #recordFailure(): void {
     const { books } = this.#state.parts;
     const recovery = books.durablePoint();
     const recorded = this.#changes.run(() => books.record({ recovery, failed: true }));
-    // The disk has just failed: this may fail as well, and then the next open judges by the bytes.
+    // The disk has just failed, so this write may fail too. The next open then relies on the bytes that it finds.
     recorded.catch(() => undefined);
   }
 
@@ -269,8 +271,8 @@ export class Upkeep {
   }
 
   /**
-   * A full disk must not wait for what a deletion frees: indexes can be made again, so those of what is to go, below `offset`, make room for
-   * its notes, and `remove` is run again.
+   * Runs a deletion that must succeed even on a full disk, although it first has to write a few small files. On
+   * DISK_FULL, this frees space by removing the indexes below `offset`, which can be rebuilt, and runs `remove` again.
    */
   async #makingRoom<Result>(offset: Offset, remove: () => Promise<Result>): Promise<Result> {
     try {
@@ -287,7 +289,7 @@ export class Upkeep {
     await this.#restoreProducers();
     const { segments } = state.parts;
     const kept = segments.list.find((segment) => segment.endOffset > offset || segment === segments.active);
-    // What the deleted segments said about producers lives on in a snapshot.
+    // A snapshot preserves the producer state from the deleted segments.
     if (kept !== undefined && kept !== segments.list[0]) await saveProducersBefore(state.parts, kept);
     const found = await endOfRecordsBefore(segments, offset);
     const deletedEnd = found > state.start ? found : state.deletedEnd;
@@ -325,7 +327,7 @@ export class Upkeep {
     return memory;
   }
 
-  /** After appends were undone: computes the producers from the log, and lets appends in again. */
+  /** After a rollback, rebuilds the producer state from the log and accepts appends again. */
   async #restoreProducers(): Promise<void> {
     const { parts, undone, durable } = this.#state;
     if (undone === undefined) return;
@@ -346,7 +348,7 @@ export class Upkeep {
     });
   }
 
-  /** With everything that was appended on disk, and nothing appended meanwhile. */
+  /** Runs a change once all earlier appends are on disk, and rejects new appends until it is done. */
   #changeWithoutAppends(change: () => Promise<void>): Promise<void> {
     return this.#change(async () => {
       const state = this.#state;
@@ -361,18 +363,21 @@ export class Upkeep {
     });
   }
 
-  /** A change that no caller waits for. */
+  /** Runs a change that no caller waits for. */
   #inBackground(job: () => Promise<void>): void {
     const done = this.#changes.run(async () => {
       if (this.#state.failure === undefined && !this.#isOver) await job();
     });
-    // A damaged frame that was met on the way is reported to whoever reads it; it harms no write.
+    // A corrupt frame does not affect writes, and is reported to whichever reader requests it.
     done.catch((error) =>
       isDomainError(error) && error.code === 'CORRUPT_LOG' ? undefined : this.#failUnlessFull(error),
     );
   }
 
-  /** Runs steps that, once begun, must end: only where there was no room before the first of them the log stays alive. */
+  /**
+   * Runs steps that must complete once started. An error fails the log, unless it ran out of disk space or file
+   * descriptors before the first step took effect.
+   */
   async #orFail<Result>(steps: () => Promise<Result>): Promise<Result> {
     try {
       return await steps();

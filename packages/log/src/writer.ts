@@ -19,13 +19,13 @@ import type { Segment } from './segment.ts';
 import type { Segments } from './segments.ts';
 
 export interface WriterEvents {
-  /** Before each group; the first time it records that the log is not clean. */
+  /** Called before each group is written. The first call records that the log is no longer clean. */
   beforeWrite(): Promise<void>;
-  /** Everything below `end` is durable, `bytes` of it since the last call. */
+  /** Reports that everything below `end` is durable, including `bytes` new bytes since the last call. */
   durable(end: Offset, bytes: number): void;
-  /** The queue could not be written and is about to be dropped: put everything back to the durable end. */
+  /** Reports that the queue could not be written. The handler must drop it and roll back to the durable end. */
   rollBack(error: DomainError): void;
-  /** The writer is dead. */
+  /** Reports that the writer has failed permanently. */
   failed(error: DomainError): void;
 }
 
@@ -55,15 +55,15 @@ export class Writer {
     this.#config = config;
   }
 
-  /** Starts the loop if it does not run. Call it after something was queued. */
+  /** Starts the write loop unless it is already running. Call this after queueing a frame. */
   kick(): void {
     if (this.#running || this.#dead) return;
     this.#running = true;
-    // A rejection here is a broken invariant, and ends the process: failures of the disk are handled inside.
+    // Disk failures are handled inside the loop, so a rejection means a broken invariant and ends the process.
     void this.#run();
   }
 
-  /** Seals the active segment, if it holds anything, and begins a new one. */
+  /** Seals the active segment and starts a new one, unless it is empty. */
   roll(): Promise<void> {
     if (this.#dead) return Promise.reject(deadLog());
     const rolled = new Promise<void>((resolve, reject) => {
@@ -73,19 +73,19 @@ export class Writer {
     return rolled;
   }
 
-  /** Resolves once nothing is queued or written; at once when that is so, or when the writer is dead. */
+  /** Resolves once nothing is queued or being written, or once the writer is dead. */
   idle(): Promise<void> {
     if (!this.#running) return Promise.resolve();
     return new Promise((resolve) => this.#idle.push(resolve));
   }
 
-  /** No more writes, for a failure that was seen elsewhere. */
+  /** Stops all further writes, because of a failure detected elsewhere. */
   stop(): void {
     this.#dead = true;
   }
 
   async #run(): Promise<void> {
-    // What is appended in one go of the event loop becomes one group.
+    // Yield once, so that appends made in the same turn of the event loop form one group.
     await Promise.resolve();
     while (!this.#dead && (this.#pending.count > 0 || this.#rolls.length > 0)) {
       try {
@@ -100,7 +100,7 @@ export class Writer {
   }
 
   async #step(): Promise<void> {
-    // A failure seen elsewhere may drop the queue at each await; then nothing counts any more.
+    // A failure elsewhere can drop the queue during any await, so check `#dead` after each.
     await this.#events.beforeWrite();
     if (this.#dead) return;
     const first = this.#pending.first();
@@ -114,7 +114,7 @@ export class Writer {
     if (!this.#dead) this.#account(segment, group);
   }
 
-  /** The active segment, or a new one where the first frame (or a request) asks for it. */
+  /** Returns the active segment, after rolling it if the first frame requires that or a roll was requested. */
   async #segmentFor(first: PendingFrame | undefined): Promise<Segment> {
     const active = this.#segments.active;
     if (active === undefined) {
@@ -168,7 +168,7 @@ export class Writer {
           await this.#cutBack();
           this.#events.rollBack(error);
         }
-        // Nothing is tried again unasked: what waits for the new segment may be the deletion that makes room.
+        // Do not retry a roll automatically, because its caller may be the deletion that would free up space.
         for (const { reject } of this.#rolls.splice(0)) reject(error);
         return;
       } catch (second) {
@@ -180,7 +180,7 @@ export class Writer {
     this.#events.failed(deadLog(cause));
   }
 
-  /** Undoes a write that did not fit. What was written of it must not come back after a crash, hence the sync. */
+  /** Rolls back a write that did not fit. The sync ensures that its partial data cannot reappear after a crash. */
   async #cutBack(): Promise<void> {
     const active = this.#segments.active;
     if (active === undefined) return;
@@ -189,13 +189,13 @@ export class Writer {
   }
 }
 
-/** STORAGE_FAILED, with what came first. */
+/** Creates the STORAGE_FAILED error of a log that has failed, with the original cause. */
 export function deadLog(cause?: DomainError): DomainError {
   const why = cause === undefined ? '' : `: ${cause.message}`;
   return new DomainError('STORAGE_FAILED', `the log no longer accepts writes${why}`, { cause });
 }
 
-/** One buffer for what lies together in memory, as the frames of a follower do. */
+/** Merges pieces that are adjacent in memory, as a follower's frames are, into one buffer. */
 function buffersOf(group: readonly PendingFrame[]): Uint8Array[] {
   const buffers: Uint8Array[] = [];
   for (const frame of group) {

@@ -17,11 +17,11 @@ export interface CleanMark {
 
 export interface CompactionState {
   readonly cleanedTo: Offset;
-  /** There are tombstones below `cleanedTo`. */
+  /** Whether there are tombstones below `cleanedTo`. */
   readonly hasTombstones: boolean;
-  /** Below it tombstones were dropped in the last pass. */
+  /** The last pass dropped the tombstones below this offset. */
   readonly droppedTo: Offset;
-  /** Offsets and times rise. At most `marksMax`. */
+  /** At most `marksMax` marks, in ascending order of offset and time. */
   readonly marks: readonly CleanMark[];
 }
 
@@ -31,13 +31,16 @@ const zero = toOffset(0);
 
 export const nothingCompacted: CompactionState = { cleanedTo: zero, hasTombstones: false, droppedTo: zero, marks: [] };
 
-/** Below it tombstones may go now. */
+/** Returns the offset below which the tombstones' grace period has ended. */
 export function tombstonesEnd(state: CompactionState, at: { nowMs: number; deleteRetentionMs: number }): Offset {
   const due = state.marks.filter(({ sinceMs }) => sinceMs + at.deleteRetentionMs <= at.nowMs);
   return due.reduce((end, { offset }) => toOffset(Math.max(end, offset)), zero);
 }
 
-/** After a pass over everything below `cleanedTo`. When not every record could be read, it proves nothing about tombstones. */
+/**
+ * Returns the state after a pass over everything below `cleanedTo`. A pass that could not read every record adds no
+ * mark, because records that a tombstone deletes may remain.
+ */
 export function afterPass(
   state: CompactionState,
   pass: {
@@ -49,16 +52,16 @@ export function afterPass(
   },
 ): CompactionState {
   const { cleanedTo, nowMs, hasTombstones, droppedTo } = pass;
-  // Those up to `droppedTo` have done their work; one of the future was made by a clock that was wrong.
+  // Marks up to `droppedTo` are no longer needed, and a mark in the future came from an incorrect clock.
   const open = state.marks.filter(({ offset, sinceMs }) => offset > droppedTo && sinceMs <= nowMs);
   const isKnown = open.some(({ offset }) => offset >= cleanedTo);
   if (pass.isComplete && !isKnown) open.push({ offset: cleanedTo, sinceMs: nowMs });
-  // Of too many the last but one goes: its tombstones then stay until those of the last go.
+  // If there are too many marks, drop the second to last. Its tombstones then stay as long as those of the last.
   while (open.length > marksMax) open.splice(-2, 1);
   return { cleanedTo, hasTombstones, droppedTo, marks: open };
 }
 
-/** When the log ends at `offset` at most, or is about to. */
+/** Returns the state for a log that ends at or before `offset`, or is about to be truncated there. */
 export function cutState(state: CompactionState, offset: Offset): CompactionState {
   const lower = (value: Offset): Offset => toOffset(Math.min(value, offset));
   const marks = state.marks.filter((mark) => mark.offset <= offset);
@@ -74,7 +77,7 @@ export function encodeCompaction(state: CompactionState, checksum: Checksum): Ui
   return sealEnvelope(writer, checksum);
 }
 
-/** Undefined when the file is absent or damaged. */
+/** Returns undefined if the file is missing or corrupt. */
 export function decodeCompaction(bytes: Uint8Array | undefined, checksum: Checksum): CompactionState | undefined {
   return openEnvelope(bytes, magic, checksum, (reader) => {
     const cleanedTo = toOffset(reader.varint());

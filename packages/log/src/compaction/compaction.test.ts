@@ -1,4 +1,4 @@
-/** Key compaction: what goes, what stays, and that nothing else of the log can tell the difference. */
+/** Tests what compaction removes and keeps, and that it changes nothing else that can be observed about the log. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gapFrame, openBatch, splitFrames, viewRecords } from '@fleetmq/record';
@@ -16,7 +16,7 @@ const config: Partial<LogConfig> = {
   indexIntervalBytes: 100,
   idempotencyWindowMs: 0,
 };
-/** A log with one record for each of these, `key=value`, `key=` for a tombstone, `=value` for none. */
+/** Builds a log with one record per text: `key=value`, `key=` for a tombstone, or `=value` for no key. */
 async function logOf(texts: readonly string[], settings = config, disk = new MemoryDisk()): Promise<PartitionLog> {
   const log = await openTestLog(disk, settings);
   texts.forEach((text, i) => {
@@ -61,7 +61,7 @@ test('nothing at or above the high watermark is removed, nor counts as newer', a
     assert.ok(offsets.includes(highWatermark));
     const below = offsets.filter((offset) => offset < highWatermark);
     assert.equal(offsets.length - below.length, 30 - highWatermark);
-    // The last of those that are known to be committed, in a segment that is whole below the watermark, stays.
+    // The newest committed record in the segments that are entirely below the high watermark is kept.
     assert.ok(highWatermark === 0 || below.length > 0, `${highWatermark}: ${offsets}`);
   }
 });
@@ -103,7 +103,7 @@ test('a tombstone deletes what is before it at once, and goes itself when its gr
   assert.deepEqual((await served(log)).slice(0, 2), ['b=1', 'a=']);
   await compact(log, { ...grace, nowMs: 5499 });
   assert.deepEqual((await served(log)).slice(0, 2), ['b=1', 'a=']);
-  // Nothing is new, yet it is time.
+  // There are no new records, but the grace period has ended.
   await compact(log, { ...grace, nowMs: 5500 });
   assert.equal((await served(log))[0], 'b=1');
   assert.ok(!(await served(log)).includes('a='));
@@ -129,7 +129,7 @@ test('the newest record of all is a tombstone: the end, the epochs and the next 
   for (let i = 0; i < 12; i++)
     log.appendAsLeader(keyedBatch([i % 3 === 2 ? 'k=' : `k=${i}`]), at(1000 + i, 1 + Math.floor(i / 4)));
   await log.flush();
-  // The active segment is empty after this, so that everything can go.
+  // Roll the active segment, so that all the records so far can be compacted.
   await log.applyRetention({ nowMs: 1000, highWatermark: toOffset(0) });
   log.configure({ segmentMs: 1 });
   log.appendAsLeader(keyedBatch(['other=1']), at(9000, 3));
@@ -294,7 +294,7 @@ test('whatever is appended: only void records go, the log says of itself what it
       checkRecords(recordsIn(await readAll(log)), written, original.endOffset);
       assert.deepEqual(factsOf(log), facts);
       await checkFollowers(log, borders);
-      // From the frames alone: what the log knows is all in there.
+      // The log must be able to rebuild all its state from the frames alone.
       for (const name of ['epochs', 'compaction']) await disk.remove(`topics/t-0/${name}`);
       for (const path of disk.paths()) if (/producers$|index$/.test(path)) await disk.remove(path);
       log = await openTestLog(disk, config);
@@ -311,7 +311,7 @@ function factsOf(log: PartitionLog) {
   return { startOffset, endOffset, epochs, lastEpoch, lasts };
 }
 
-/** Each record is where it was; of each key the last state is what it was. */
+/** Checks that each record has kept its offset, and each key its latest value. */
 function checkRecords(found: readonly KeyedRecord[], written: readonly KeyedRecord[], end: number): void {
   const byOffset = new Map(written.map(({ offset, text }) => [offset, text]));
   for (const { offset, text } of found) assert.equal(text, byOffset.get(offset), `offset ${offset}`);
@@ -322,7 +322,7 @@ function checkRecords(found: readonly KeyedRecord[], written: readonly KeyedReco
   assert.ok(found.every(({ offset }) => offset < end));
 }
 
-/** The value of each key that has one. */
+/** Returns the latest value of each key that has one. */
 function stateOf(records: readonly KeyedRecord[]): Map<string, string> {
   const state = new Map<string, string>();
   for (const { text } of records) {
@@ -333,7 +333,7 @@ function stateOf(records: readonly KeyedRecord[]): Map<string, string> {
   return new Map([...state].sort());
 }
 
-/** A replica that ends at any border of the old batches can go on there, with frames from there or from before. */
+/** Checks that a replica that ends at any original batch boundary can resume, with frames from there or earlier. */
 async function checkFollowers(leader: PartitionLog, borders: readonly number[]): Promise<void> {
   const whole = await readAll(leader);
   for (const border of borders.filter((_, i) => i % 7 === 3)) {

@@ -22,16 +22,19 @@ import { KeyMap } from './key-map.ts';
 import { swapSegments } from './swap.ts';
 import { Thinning } from './thinning.ts';
 
-/** What a compaction may do with the log. */
+/** The operations that compaction may perform on the log. */
 export interface CompactionAccess {
   readonly state: LogState;
-  /** Runs a change of the log, alone. When it fails the log is dead, unless there was no room for it. */
+  /**
+   * Runs a change to the log exclusively. An error fails the log permanently, unless it was only out of disk space or
+   * file descriptors.
+   */
   change<Result>(change: () => Promise<Result>): Promise<Result>;
-  /** Makes the active segment that of the recovery point. */
+  /** Moves the recovery point into the active segment. */
   checkpoint(): Promise<void>;
 }
 
-/** Between two chunks others have their turn. */
+/** Compaction yields to other work after each chunk of this size. */
 const chunkBytes = 128 * 1024;
 const keyBytesMin = 16 * 1024 * 1024;
 
@@ -40,7 +43,7 @@ export class Compaction {
   readonly #request: CompactionRequest;
   readonly #keys: KeyMap;
   readonly #thinning: Thinning;
-  /** Below it tombstones go. */
+  /** Tombstones below this offset are removed. */
   readonly #tombstonesEnd: Offset;
   #mapEnd = toOffset(0);
   #readBytes = 0;
@@ -66,7 +69,7 @@ export class Compaction {
     });
   }
 
-  /** One pass. NOT_AVAILABLE when the log was cut meanwhile; what was swapped before stays so. */
+  /** Runs one pass. Throws NOT_AVAILABLE if the log is truncated meanwhile, keeping the swaps already completed. */
   async run(): Promise<CompactionReport> {
     const { state, checkpoint } = this.#access;
     const { books } = state.parts;
@@ -80,7 +83,7 @@ export class Compaction {
     const rewrittenEnd = sources.at(-1)?.endOffset ?? 0;
     if (this.#tombstonesEnd > 0) await this.#noteProducersAt(rewrittenEnd);
     await this.#rewrite(sources);
-    // What was removed is read from the memory of the tail no longer.
+    // Clear the tail cache, so that it no longer serves the removed records.
     state.pending.forgetDurable();
     const pass = {
       cleanedTo: toOffset(Math.max(cleanedTo, this.#mapEnd)),
@@ -90,12 +93,16 @@ export class Compaction {
       droppedTo: this.#tombstonesEnd,
     };
     await this.#access.change(() => books.saveCompaction(afterPass(books.compaction, pass)));
-    // Of aborted transactions nothing is left there, and whoever has read it before has asked about it by now.
+    // No records of aborted transactions remain in the rewritten range, and any earlier read of them has already looked
+    // up their transactions.
     state.parts.producers.transactions.forgetBelow(rewrittenEnd);
     return this.#report(pass.cleanedTo, this.#mapEnd < end);
   }
 
-  /** Sealed segments below the high watermark, those that are new and still too young excepted, oldest first. */
+  /**
+   * Returns the sealed segments below the last stable offset, oldest first. It stops at the first uncompacted segment
+   * that is younger than `minLagMs` and ends above `agedOffset`.
+   */
   async #cleanable(): Promise<Segment[]> {
     const { parts, durable } = this.#access.state;
     const { nowMs, minLagMs, agedOffset = 0 } = this.#request;
@@ -131,7 +138,9 @@ export class Compaction {
     return dirty > 0 && dirty >= total * (this.#request.dirtyRatioMin ?? 0.5);
   }
 
-  /** Fills the map; sets `#mapEnd`, up to which it holds every key. Returns the end of what may be compacted. */
+  /**
+   * Fills the key map and sets `#mapEnd`, up to which the map has every key. Returns the end of the compactable range.
+   */
   async #mapKeys(cleanable: readonly Segment[]): Promise<Offset> {
     const { cleanedTo } = this.#access.state.parts.books.compaction;
     this.#mapEnd = toOffset(Math.min(cleanedTo, cleanable.at(-1)?.endOffset ?? 0));
@@ -146,13 +155,16 @@ export class Compaction {
         return true;
       });
       if (isOpen) continue;
-      // A batch whose key is still remembered stays as it is, and so does what comes after it.
+      // A batch whose idempotency key is still remembered is left uncompacted, and so is everything after it.
       return this.#keys.isFull ? (cleanable.at(-1) as Segment).endOffset : this.#mapEnd;
     }
     return this.#mapEnd;
   }
 
-  /** Markers may go: an older snapshot has transactions open that nothing behind it would end any more. */
+  /**
+   * Snapshots the producers at `offset` before markers below it are removed. An older snapshot could show a transaction
+   * as open, and no later marker would then end it.
+   */
   #noteProducersAt(offset: number): Promise<void> {
     const { parts } = this.#access.state;
     return this.#access.change(async () => {
@@ -161,13 +173,13 @@ export class Compaction {
     });
   }
 
-  /** Writes the segments anew, several small ones as one, and swaps each file as soon as it is whole. */
+  /** Rewrites the segments, merging small ones, and swaps in each new file as soon as it is complete. */
   async #rewrite(sources: readonly Segment[]): Promise<void> {
     const { config } = this.#access.state;
     let group: Segment[] = [];
     let bytes = 0;
     for (const source of sources) {
-      // As many as fit if nothing can be removed.
+      // Group as many segments as would fit in one even if nothing were removed.
       if (group.length > 0 && bytes + source.size > config.segmentBytes) {
         await this.#rewriteGroup(group);
         group = [];
@@ -220,7 +232,10 @@ export class Compaction {
     await this.#eachFrame(source, source.baseOffset, copy, () => cleaned.flush());
   }
 
-  /** Visits the frames of a sealed segment from `from` on, verified, until `visit` says false; `chunkDone` before their memory goes. */
+  /**
+   * Visits the verified frames of a sealed segment, starting at `from`, until `visit` returns false. `chunkDone` runs
+   * before each chunk's memory is released.
+   */
   async #eachFrame(
     segment: Segment,
     from: Offset,
@@ -249,7 +264,7 @@ export class Compaction {
     return this.#reading(segment, () => readSegment(parts.segments, segment, request, means));
   }
 
-  /** As a reader: no change of the log takes place meanwhile. */
+  /** Runs `read` under the log's read lock, so that no truncation or deletion overlaps it. */
   #reading<Result>(segment: Segment, read: () => Promise<Result>): Promise<Result> {
     const { state } = this.#access;
     return state.parts.gate.read(() => {
@@ -271,7 +286,7 @@ export class Compaction {
   }
 }
 
-/** A sealed segment changes only when the log is cut. */
+/** A sealed segment changes only if it is removed, or if a truncation makes it active again. */
 function isUnchanged(segment: Segment, active: Segment | undefined): boolean {
   return !segment.isRemoved && segment !== active;
 }

@@ -1,4 +1,4 @@
-/** P15, P23: what a log remembers when its leaders do not agree on the time. */
+/** Tests what a log remembers when its leaders' clocks disagree (P15, P23). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defaultLogConfig } from '../config.ts';
@@ -10,7 +10,7 @@ const { idempotencyWindowMs, producerIdleMs, producerExpiryMs } = defaultLogConf
 const aheadMs = 3 * producerExpiryMs;
 const numbered = (baseSequence: number, producerId = 5n) => batch(['n'], { producerId, baseSequence });
 const keyed = (idempotencyKey: string) => batch(['k'], { idempotencyKey });
-/** By a leader whose clock is days ahead of the first one's. */
+/** Returns a stamp from a leader whose clock is days ahead of the first leader's. */
 const later = (ledMs: number, leaderEpoch = 2) => ({ ...at(aheadMs + ledMs, leaderEpoch), ledMs });
 
 async function logOfFirstLeader(disk = new MemoryDisk()): Promise<PartitionLog> {

@@ -15,21 +15,21 @@ export interface Aging<Entry> {
   readonly timeOf: (entry: Entry) => number;
 }
 
-/** A moment by the clock of a leader. */
+/** A point in time on a leader's clock. */
 export interface LeaderTime {
-  /** Milliseconds since 1970-01-01 UTC. A whole number. */
+  /** An integer number of milliseconds since 1970-01-01 UTC. */
   readonly appendTimeMs: number;
   /** A lower bound on the time since the last leader change or clock jump. Default: infinity. */
   readonly ledMs?: number;
 }
 
-/** Whether the entry has been kept for long enough, whatever the clocks of earlier leaders have said. */
+/** Whether the entry has been kept long enough, regardless of what earlier leaders' clocks showed. */
 export function isExpired<Entry>(entry: Entry, now: LeaderTime, aging: Aging<Entry>): boolean {
   const { appendTimeMs, ledMs = Number.POSITIVE_INFINITY } = now;
   return appendTimeMs - aging.timeOf(entry) > aging.longMs && ledMs > aging.graceMs;
 }
 
-/** To be called with each new entry, once it is in the table. */
+/** Evicts old entries. Call this after adding each new entry to the table. */
 export function forgetOld<Key, Entry>(entries: Map<Key, Entry>, now: LeaderTime, aging: Aging<Entry>): void {
   for (const [key, entry] of entries) {
     const makesRoom = entries.size > aging.max && untilEvictable(entry, now.appendTimeMs, aging) <= 0;
@@ -38,7 +38,7 @@ export function forgetOld<Key, Entry>(entries: Map<Key, Entry>, now: LeaderTime,
   }
 }
 
-/** LIMIT_EXCEEDED when nothing may make room for another entry yet. `what` names the entries. */
+/** Throws LIMIT_EXCEEDED if the table is full and no entry can be evicted yet. `what` names the entries. */
 export function assertRoom<Entry>(
   entries: ReadonlyMap<unknown, Entry>,
   nowMs: number,
@@ -61,8 +61,9 @@ function untilEvictable<Entry>(entry: Entry, nowMs: number, { longMs, shortMs, t
 }
 
 /**
- * Derives `ledMs` from the frames of a log, for every replica alike. A clock jump looks like a pause between two frames,
- * so any pause of more than a tenth of the expiry time restarts the count. Counting too little only keeps entries longer.
+ * Derives `ledMs` from the frames of a log, for every replica alike. A clock jump looks like a pause between two
+ * frames, so any pause of more than a tenth of the expiry time restarts the count. Counting too little only keeps
+ * entries longer.
  */
 export class UninterruptedTime {
   #leaderEpoch = -1;

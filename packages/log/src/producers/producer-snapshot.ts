@@ -21,20 +21,20 @@ import { TransactionIndex } from './transactions.ts';
 const magic = 'FMQP';
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** What decides whether a batch was seen before. */
+/** The fields that determine whether a batch is a duplicate. */
 export interface IdentifiedBatch extends ProducedBatch {
   readonly idempotencyKey: string;
   readonly crc: number;
 }
 
-/** Where a batch already lies, for the answer to a repetition. */
+/** Where a batch was first appended, which is what the response to a retry reports. */
 export interface EarlierAppend {
   readonly baseOffset: number;
   readonly recordCount: number;
   readonly appendTimeMs: number;
 }
 
-/** Who appended a frame, and when. */
+/** The leader epoch and time of a frame's append. */
 type FrameStamp = Pick<Trailer, 'leaderEpoch' | 'appendTimeMs'>;
 
 export class ProducerMemory {
@@ -52,22 +52,25 @@ export class ProducerMemory {
     this.keys = new IdempotencyWindow(config);
   }
 
-  /** Where the batch was appended before; undefined when it is new. Throws the errors of the three. */
+  /**
+   * Returns where the batch was previously appended, or undefined if it is new. Throws the errors of the producer
+   * table, the idempotency window and the transaction index.
+   */
   check(batch: IdentifiedBatch, now: LeaderTime): EarlierAppend | undefined {
     const earlier = this.table.check(batch, now) ?? this.keys.check(batch.idempotencyKey, batch, now);
     if (earlier === undefined) this.transactions.check(batch, this.#config.transactionsMax);
     return earlier;
   }
 
-  /** LIMIT_EXCEEDED when there is no place for the producer, or for another transaction. */
+  /** Throws LIMIT_EXCEEDED if the log cannot track this producer or another transaction. */
   assertRoom(batch: ProducedBatch, nowMs: number): void {
     this.table.assertRoom(batch.producerId, nowMs);
     this.transactions.check(batch, this.#config.transactionsMax);
   }
 
   /**
-   * Whether all that the producer did before this epoch is over here. The epoch alone does not say it: a replica that began anew may know it
-   * from a marker that its leader had, and that it was never sent.
+   * Whether all of the producer's transactions before this epoch have ended in this log. The epoch alone does not show
+   * that, because a replica that was reset may have learned it from a marker that its leader had but never sent.
    */
   hasEnded({ producerId, producerEpoch }: Pick<ProducedBatch, 'producerId' | 'producerEpoch'>): boolean {
     const open = this.transactions.openOf(producerId);
@@ -96,12 +99,12 @@ export class ProducerMemory {
     return this.table.size + this.keys.size === 0 && this.transactions.isEmpty;
   }
 
-  /** An empty one with the same bounds. */
+  /** Returns an empty state with the same limits. */
   emptyCopy(): ProducerMemory {
     return new ProducerMemory(this.#config);
   }
 
-  /** What it knows from batches that begin below `offset`. Batches that later ones have pushed out are not among it. */
+  /** Returns the state of the batches that start below `offset`, except those that later batches have evicted. */
   copyBelow(offset: Offset): ProducerMemory {
     const copy = this.emptyCopy();
     for (const [producerId, state] of this.table.entriesBelow(offset)) copy.table.restore(producerId, state);
@@ -110,7 +113,7 @@ export class ProducerMemory {
     return copy;
   }
 
-  /** Becomes equal to `other`. */
+  /** Replaces this state with a copy of `other`. */
   replaceWith(other: ProducerMemory): void {
     this.clear();
     for (const [producerId, state] of other.table.entries()) this.table.restore(producerId, state);
@@ -125,7 +128,7 @@ export class ProducerMemory {
   }
 }
 
-/** The identity of a stored batch; undefined when it has none, which most have not. */
+/** Returns a stored batch's identity, or undefined if it has none, as most batches do not. */
 export function identify(
   bytes: Uint8Array,
   header: BatchHeader,
@@ -135,12 +138,12 @@ export function identify(
   const { producerId, producerEpoch, baseSequence, attributes, idempotencyKey } = header;
   if (producerId === noProducer && idempotencyKey === '') return undefined;
   const crc = idempotencyKey === '' ? 0 : recordsChecksum(bytes, header, checksum);
-  // What the producer had sent: compaction may have left less.
+  // Use the count that the producer sent, since compaction may have left fewer records.
   const recordCount = trailer.lastOffsetDelta + 1;
   return { producerId, producerEpoch, baseSequence, attributes, idempotencyKey, crc, recordCount };
 }
 
-/** Notes the verified frame whose batch is `bytes[start, end)`. */
+/** Updates `memory` with a verified frame, whose batch is `bytes[batchStart, end)`. */
 export function noteFrame(
   memory: ProducerMemory,
   frame: { readonly bytes: Uint8Array; readonly batchStart: number; readonly end: number; readonly trailer: Trailer },
@@ -173,8 +176,8 @@ function writeKey(writer: WireWriter, key: string, batch: EarlierAppend & { read
 }
 
 /**
- * Fills `memory`, which is empty. False, with `memory` empty again, when the file is absent, damaged or of another offset;
- * without an `offset` any will do.
+ * Decodes a snapshot into `memory`, which must be empty. Returns false and leaves it empty if the file is missing,
+ * corrupt or for a different offset. If `offset` is undefined, any offset is accepted.
  */
 export function decodeProducers(
   bytes: Uint8Array | undefined,
