@@ -196,6 +196,19 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.seesRows('Records', columns(4), ['{"name":"Deli","zip":5}', '{"name":"Kiosk","zip":"01067"}']);
   });
 
+  test('an import that fails reports the records that it has stored', async () => {
+    await client.admin.createTopic('partial');
+    await tab.go('topics/partial');
+    await tab.click('Import');
+    const buffer = Buffer.from(`${'{"n":1}\n'.repeat(5_000)}{broken\n`);
+    await tab.field('File').setInputFiles({ name: 'partial.ndjson', mimeType: 'text/plain', buffer });
+    await tab.submit('Import', /^5,000 records stored/);
+    assert.equal((await read('partial')).length, 5_000);
+    await tab.click('Cancel');
+    await tab.go('topics/shops');
+    await client.admin.deleteTopic('partial');
+  });
+
   test('adds partitions, changes a setting, and deletes a topic only after its name is typed', async () => {
     await tab.click('Partitions', 'link');
     await tab.click('Add partitions');
@@ -224,7 +237,7 @@ describe('the console of an open cluster', needsChromium, () => {
     const group = `${markup}/a?b#c%`;
     await client.admin.groups.reset(group, 200, { partitions: [{ topic: 'orders', partition: 0 }] });
     await tab.click('Groups', 'link');
-    await tab.seesRows('Groups', columns(0, 1, 3), [`${group} Empty 101`]);
+    await tab.seesRows('Groups', columns(0, 1, 3, 6), [`${group} Empty 101 No members`]);
     assert.match((await tab.rows('Groups'))[0][4], /^[\d.]+ (s|min)$/);
     await tab.audit();
     await tab.click(group, 'link');
@@ -235,6 +248,7 @@ describe('the console of an open cluster', needsChromium, () => {
     assert.equal((await client.admin.groups.describe(group)).lags[0].committedOffset, 200n);
     await tab.click('Reset offsets');
     await tab.seesRows('Partitions', columns(0, 2, 3, 4), ['orders 250 301 51']);
+    await tab.sees('No members');
 
     const consumer = client.consumer({ group, topic: 'orders', value: codec.string });
     const running = consumer.run({ eachRecord: () => undefined });
@@ -247,11 +261,17 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.submit('Delete group', 'No consumer groups yet');
   });
 
-  test('aborts an open transaction', async () => {
+  test('names the open transaction that hides records, and aborts it', async () => {
     await using transactional = client.transactionalProducer({ transactionalId: 'stuck' });
     const committing = transactional.transaction(async (transaction) => {
       await transaction.send('notes', 'never committed');
-      await tab.click('Transactions', 'link');
+      await producer.send('notes', 'held back');
+      for (const route of ['topics/notes/aggregate', 'topics/notes']) {
+        await tab.go(route);
+        await tab.sees('The open transaction of stuck hides up to 2 records in notes 0.');
+      }
+      await tab.audit();
+      await tab.click('stuck', 'link');
       await tab.submit('Abort stuck', 'notes 0');
       await tab.audit();
       await tab.submit('Abort transaction', 'No transaction is open');
@@ -294,4 +314,14 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.sees(/1 broker is out of service/);
     await tab.seesRows('Brokers', columns(0, 3), ['1 Active', '2 Fenced']);
   });
+
+  for (const service of ['gateway', 'controller']) {
+    test(`the overview does not keep its last verdict when the only ${service} stops`, async () => {
+      await tab.seesRows('Brokers', columns(0, 3), ['1 Active', '2 Fenced']);
+      await fleet.processes.kill(service, 1, 'SIGKILL');
+      await tab.sees('its health is unknown');
+      await tab.seesRows('Brokers', columns(0, 3), ['1 Unknown', '2 Unknown']);
+      if (service === 'gateway') await fleet.processes.restart(service, 1);
+    });
+  }
 });

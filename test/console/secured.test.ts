@@ -103,6 +103,11 @@ describe('the console of a secured cluster', needsChromium, () => {
     await tab.sees('The overview needs DESCRIBE on the cluster');
     await tab.click('Topics', 'link');
     await tab.seesRows('Topics', columns(0), ['orders']);
+    await fleet.client.admin.groups.reset('payroll', 0, { partitions: [{ topic: 'salaries', partition: 0 }] });
+    await tab.click('Groups', 'link');
+    await tab.sees('No consumer groups are visible to you');
+    await tab.click('Transactions', 'link');
+    await tab.sees('No transactions are visible to you');
     await tab.go('topics/salaries');
     await tab.sees('You do not have permission');
     await tab.audit();

@@ -8,6 +8,7 @@ import { OverviewScreen } from './overview/overview-screen.tsx';
 import { LoginScreen } from './session/login-screen.tsx';
 import { endSession, logOut, openSession, session } from './session/session.ts';
 import { ClientContext } from './state/client.ts';
+import { isGatewayLost } from './state/connection.ts';
 import { hasCode, messageOf } from './state/errors.ts';
 import { isDark, toggleTheme } from './state/page.ts';
 import { useResource } from './state/resource.ts';
@@ -125,6 +126,10 @@ function ConnectionNotice() {
   useEffect(() => {
     if (hasEnded) void endSession('Your session has ended. Log in again to continue where you were.');
   }, [hasEnded]);
-  if (error === undefined || hasEnded) return null;
-  return <Notice tone="warning">The gateway is not responding. Reconnecting…</Notice>;
+  const isLost = error !== undefined && !hasEnded;
+  useEffect(() => {
+    isGatewayLost.value = isLost;
+  }, [isLost]);
+  if (!isLost) return null;
+  return <Notice tone="warning">The gateway is not responding, so this page may be out of date. Reconnecting…</Notice>;
 }

@@ -406,7 +406,12 @@ export class Admin {
     position: Position,
     given: ListOffsetsOptions = {},
   ): Promise<readonly PartitionListing[]> {
-    const { sizes = false, ...options } = checkCall('listOffsets()', given, { sizes: is.boolean }, readSettings);
+    const rules = { sizes: is.boolean, isolation: is.oneOf('committed', 'uncommitted') };
+    const {
+      sizes = false,
+      isolation = 'uncommitted',
+      ...options
+    } = checkCall('listOffsets()', given, rules, readSettings);
     const bounds = this.#calls.bounds(options);
     const partitions: readonly PartitionRef[] =
       typeof target === 'string'
@@ -416,7 +421,7 @@ export class Admin {
           }))
         : checkPartitions('listOffsets()', target, {});
     const questions = partitions.map((ref) => ({ ...ref, position }));
-    return await listOffsets(this.#metadata, this.#clientId, questions, { ...bounds, sizes });
+    return await listOffsets(this.#metadata, this.#clientId, questions, { ...bounds, sizes, isolation });
   }
 
   /**

@@ -1,12 +1,13 @@
 import type { GroupSummary } from '@fleetmq/gen/client/consumer';
 import { useRef } from 'preact/hooks';
 import { formatCount, formatDuration, plural, toMs, unknown } from '../format.ts';
+import { useIsSecured } from '../session/session.ts';
 import { useResource } from '../state/resource.ts';
 import { href } from '../state/route.ts';
 import { Sparkline } from '../ui/chart.tsx';
 import { SearchBox, useSearch } from '../ui/form.tsx';
 import { Card, Page } from '../ui/layout.tsx';
-import { Empty, Loaded, Snippet } from '../ui/states.tsx';
+import { Empty, Loaded, NoneVisible, Snippet } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { catchUpText, GroupState, trendText } from './group-status.tsx';
 import { type LagSample, trendOf, withSample } from './lag-trend.ts';
@@ -61,7 +62,8 @@ const columns: Column<Row>[] = [
     title: 'Catches up',
     width: 9,
     isMinor: true,
-    cell: ({ lag, lagTime, samples }) => (lag === undefined ? unknown : catchUpText(trendOf(samples), toMs(lagTime))),
+    cell: ({ lag, lagTime, memberCount, samples }) =>
+      lag === undefined ? unknown : catchUpText(trendOf(samples), memberCount, toMs(lagTime)),
   },
 ];
 
@@ -72,20 +74,26 @@ export function GroupList() {
     const atMs = Date.now();
     const rows = list.map((group) => ({
       ...group,
-      samples: withSample(history.current.get(group.groupId) ?? [], atMs, group.lag, samplesMax),
+      samples: withSample(history.current.get(group.groupId) ?? [], atMs, group, samplesMax),
     }));
     history.current = new Map(rows.map(({ groupId, samples }) => [groupId, samples]));
     return rows;
   });
   const matches = useSearch();
-  const noGroups = (
+  const isSecured = useIsSecured();
+  const noGroups = isSecured ? (
+    <NoneVisible things="consumer groups" resource="them" />
+  ) : (
     <Empty icon="groups" title="No consumer groups yet">
       <p>A group appears when a consumer joins it:</p>
       <Snippet label="the command" text="fleetmq consume greetings --group readers --from earliest" />
     </Empty>
   );
   return (
-    <Page title="Groups" summary={groups.value && plural(groups.value.length, 'consumer group')}>
+    <Page
+      title="Groups"
+      summary={groups.value && plural(groups.value.length, isSecured ? 'visible group' : 'consumer group')}
+    >
       <SearchBox label="Search groups" />
       <Card>
         <Loaded resource={groups}>

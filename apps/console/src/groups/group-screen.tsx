@@ -3,6 +3,7 @@ import type { GroupDescription } from '@fleetmq/client/web';
 import type { GroupMember } from '@fleetmq/gen/client/consumer';
 import { useRef } from 'preact/hooks';
 import { formatCount, formatDuration, formatPartitions, formatRounded, plural, unknown } from '../format.ts';
+import { useIsSecured } from '../session/session.ts';
 import { useResource } from '../state/resource.ts';
 import { href } from '../state/route.ts';
 import { TimeChart } from '../ui/chart.tsx';
@@ -32,7 +33,12 @@ export function GroupScreen({ groupId }: { groupId: string }) {
     const partitions = description.lags.map(toPartitionLag);
     const isKnown = partitions.length > 0 && partitions.every(({ lag }) => lag !== undefined);
     const lag = isKnown ? partitions.reduce((total, each) => total + (each.lag ?? 0n), 0n) : undefined;
-    samples.current = withSample(samples.current, Date.now(), lag, samplesMax);
+    samples.current = withSample(
+      samples.current,
+      Date.now(),
+      { lag, memberCount: description.members.length },
+      samplesMax,
+    );
     return { ...description, partitions, lag, samples: samples.current };
   });
   const [dialog, open] = useDialog();
@@ -80,6 +86,7 @@ function GroupDetails({ partitions, members, lag, samples }: Group) {
     members.flatMap((member) => member.assignment.map(({ topic, partition }) => [`${topic}/${partition}`, member])),
   );
   const trend = trendOf(samples);
+  const noOffsets = `The group has not committed any offsets${useIsSecured() ? ' in the topics that you may see' : ''}`;
   const columns: Column<PartitionLag>[] = [
     {
       title: 'Topic',
@@ -106,8 +113,8 @@ function GroupDetails({ partitions, members, lag, samples }: Group) {
   const facts = {
     'Lag in records': formatCount(lag),
     'Lag in time': lag === undefined || Number.isNaN(longestMs) ? unknown : formatDuration(longestMs),
-    Trend: trendText(trend),
-    'Catches up': lag === undefined ? unknown : catchUpText(trend, longestMs),
+    Trend: lag === undefined ? unknown : trendText(trend),
+    'Catches up': lag === undefined ? unknown : catchUpText(trend, members.length, longestMs),
   };
   return (
     <>
@@ -133,7 +140,7 @@ function GroupDetails({ partitions, members, lag, samples }: Group) {
           columns={columns}
           rows={partitions}
           keyOf={({ id }) => id}
-          empty={<Empty title="The group has not committed any offsets" />}
+          empty={<Empty title={noOffsets} />}
         />
       </Card>
       <Card title="Members">

@@ -18,8 +18,9 @@ export function trendText(trend: Trend): string {
 /** Consumers commit every few seconds, so one that has read everything still shows about this much lag. */
 const commitLagMs = 10_000;
 
-export function catchUpText(trend: Trend, lagMs = Number.POSITIVE_INFINITY): string {
+export function catchUpText(trend: Trend, memberCount: number, lagMs = Number.POSITIVE_INFINITY): string {
   if (trend.kind === 'caught up') return 'Caught up';
+  if (memberCount === 0) return 'No members';
   if (trend.kind === 'growing') return 'Falling behind';
   if (trend.kind === 'shrinking') return `In ${formatDuration(Math.ceil(trend.catchUpMs / 1000) * 1000)}`;
   if (trend.kind === 'measuring') return 'Measuring…';

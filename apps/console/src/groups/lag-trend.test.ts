@@ -29,6 +29,11 @@ test('only the last minute counts', () => {
   assert.equal(trend(...growing, ...shrinking).kind, 'shrinking');
 });
 
+test('readings from before the last member left do not count', () => {
+  const samples = [900, 700, 500, 300, 300].map((lag, index) => ({ atMs: index * 2_000, lag, hasMembers: index < 4 }));
+  assert.deepEqual([trendOf(samples.slice(0, 4)).kind, trendOf(samples).kind], ['shrinking', 'measuring']);
+});
+
 test('rare readings still give a trend', () => {
   const samples = [0, 1, 2, 3].map((index) => ({ atMs: index * 30_000, lag: index * 60 }));
   assert.deepEqual(trendOf(samples), { kind: 'growing', perSecond: 2 });

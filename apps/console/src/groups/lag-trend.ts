@@ -4,6 +4,7 @@ import { sum } from '../format.ts';
 export interface LagSample {
   readonly atMs: number;
   readonly lag: number;
+  readonly hasMembers: boolean;
 }
 
 export type Trend =
@@ -23,8 +24,10 @@ const enoughSamples = 8;
 export function trendOf(all: readonly LagSample[]): Trend {
   const last = all.at(-1);
   if (last?.lag === 0) return { kind: 'caught up' };
-  const samples = all.filter(
-    ({ atMs }, index) => index >= all.length - enoughSamples || (last as LagSample).atMs - atMs <= trendSpanMs,
+  // How the lag moved while consumers ran says nothing about the time after they left, and the reverse.
+  const alike = all.slice(all.findLastIndex(({ hasMembers }) => hasMembers !== last?.hasMembers) + 1);
+  const samples = alike.filter(
+    ({ atMs }, index) => index >= alike.length - enoughSamples || (last as LagSample).atMs - atMs <= trendSpanMs,
   );
   if (last === undefined || samples.length < 4) return { kind: 'measuring' };
   const centered = (values: number[]): number[] => {
@@ -46,8 +49,10 @@ export function trendOf(all: readonly LagSample[]): Trend {
 export function withSample(
   samples: readonly LagSample[],
   atMs: number,
-  lag: bigint | undefined,
+  { lag, memberCount }: { readonly lag?: bigint | undefined; readonly memberCount: number },
   countMax: number,
 ): readonly LagSample[] {
-  return lag === undefined ? samples : [...samples.slice(1 - countMax), { atMs, lag: Number(lag) }];
+  return lag === undefined
+    ? samples
+    : [...samples.slice(1 - countMax), { atMs, lag: Number(lag), hasMembers: memberCount > 0 }];
 }

@@ -7,6 +7,12 @@ export interface Health {
   readonly sentence: string;
 }
 
+/** For a cluster that has stopped responding, whatever it reported last. */
+export const unknownHealth: Health = {
+  tone: 'danger',
+  sentence: 'The cluster is not responding, so its health is unknown.',
+};
+
 /** Describes the cluster's health in one sentence, with the worst problem first. */
 export function healthOf({
   brokers,

@@ -3,6 +3,7 @@ import type { ClusterDescription } from '@fleetmq/client/web';
 import { type BrokerMetadata, BrokerState } from '@fleetmq/gen/common/metadata';
 import type { ControllerStatus, ReassignmentProgress } from '@fleetmq/gen/controller/admin';
 import { formatBytes, formatCount, formatTime, sum, toMs, unknown } from '../format.ts';
+import { isGatewayLost } from '../state/connection.ts';
 import { hasCode } from '../state/errors.ts';
 import { useResource } from '../state/resource.ts';
 import { href } from '../state/route.ts';
@@ -12,12 +13,13 @@ import { Badge, Card, Facts, Page } from '../ui/layout.tsx';
 import { Empty, Loaded } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { ClusterEvents } from './cluster-events.tsx';
-import { healthOf } from './health.ts';
+import { healthOf, unknownHealth } from './health.ts';
 import { Throughput } from './throughput.tsx';
 
 export function OverviewScreen() {
   const cluster = useResource('cluster', ({ admin }, signal) => admin.describeCluster({ signal }));
   const about = useResource('about', (client, signal) => client.ping({ signal }), 30_000).value;
+  const isStale = isGatewayLost.use() || cluster.error !== undefined;
   return (
     <Page title="Overview" summary={about && `FleetMQ ${about.serverVersion} · ${about.clusterId}`}>
       {hasCode(cluster.error, 'UNAUTHORIZED') ? (
@@ -30,7 +32,7 @@ export function OverviewScreen() {
           </Empty>
         </Card>
       ) : (
-        <Loaded resource={cluster}>{(value) => <Cluster {...value} />}</Loaded>
+        <Loaded resource={cluster}>{(value) => <Cluster cluster={value} isStale={isStale} />}</Loaded>
       )}
     </Page>
   );
@@ -76,16 +78,25 @@ function addressOf(node: { host: string; port: number } | undefined): string {
   return `${node.host.includes(':') ? `[${node.host}]` : node.host}:${node.port}`;
 }
 
-function Cluster(cluster: ClusterDescription) {
+/** Replaces the last column, which has the node's state. */
+function withUnknownState<Row>(columns: Column<Row>[]): Column<Row>[] {
+  return columns.map((column) =>
+    column === columns.at(-1) ? { ...column, cell: () => <Badge>Unknown</Badge> } : column,
+  );
+}
+
+/** `isStale` is true if the description is from before the cluster stopped responding. */
+function Cluster({ cluster, isStale }: { cluster: ClusterDescription; isStale: boolean }) {
   const { brokers, controllers } = cluster;
   // The cluster's own totals include internal topics, which the list of topics hides.
   const topics = useResource('topics', ({ admin }, signal) => admin.listTopics({ signal }), 5_000).value;
-  const { tone, sentence } = healthOf(cluster);
+  const { tone, sentence } = isStale ? unknownHealth : healthOf(cluster);
+  const activeCount = brokers.filter(({ state }) => state === BrokerState.ACTIVE).length;
   const facts = {
-    'Active brokers': `${brokers.filter(({ state }) => state === BrokerState.ACTIVE).length} of ${brokers.length}`,
+    'Active brokers': isStale ? unknown : `${activeCount} of ${brokers.length}`,
     Topics: formatCount(topics?.length),
     Partitions: formatCount(topics && sum(topics.map(({ partitionCount }) => partitionCount))),
-    'Under-replicated': formatCount(cluster.underReplicatedPartitionCount),
+    'Under-replicated': isStale ? unknown : formatCount(cluster.underReplicatedPartitionCount),
   };
   return (
     <>
@@ -108,7 +119,7 @@ function Cluster(cluster: ClusterDescription) {
         <Card title="Brokers">
           <Table
             label="Brokers"
-            columns={brokerColumns}
+            columns={isStale ? withUnknownState(brokerColumns) : brokerColumns}
             rows={brokers}
             keyOf={({ broker }) => broker?.id ?? ''}
             empty={<Empty title="No brokers" />}
@@ -117,7 +128,7 @@ function Cluster(cluster: ClusterDescription) {
         <Card title="Controllers">
           <Table
             label="Controllers"
-            columns={controllerColumns}
+            columns={isStale ? withUnknownState(controllerColumns) : controllerColumns}
             rows={controllers}
             keyOf={({ controllerId }) => controllerId}
           />

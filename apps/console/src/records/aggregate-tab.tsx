@@ -12,6 +12,7 @@ import { AggregateChart } from './aggregate-chart.tsx';
 import { cellText, escapeControls } from './content.ts';
 import { csvHeader, csvRowLine, download } from './export.ts';
 import { useExpressionCheck } from './expression-check.tsx';
+import { HeldBackNotice, useHeldBack } from './held-back.tsx';
 import { ExpressionFailures } from './record-table.tsx';
 import { refreshRecords, searchRuns } from './search.ts';
 
@@ -59,9 +60,11 @@ export function AggregateTab({ topic }: { topic: string }) {
   const isLive = useParam('live') !== '';
   const names = Object.keys(defaults) as (keyof Spec)[];
   const spec = Object.fromEntries(names.map((name) => [name, params.get(name) ?? defaults[name]])) as Spec;
+  const heldBack = useHeldBack({ topic, partition: '', isUncommitted: false });
   return (
     <>
       <AggregateForm spec={spec} />
+      <HeldBackNotice heldBack={heldBack} />
       {names.some((name) => params.has(name)) ? (
         <Results key={JSON.stringify([spec, isLive, run])} topic={topic} spec={spec} isLive={isLive} />
       ) : (

@@ -25,6 +25,8 @@ class History {
     firstFailure: undefined,
   };
   isComplete = false;
+  /** Whether an open transaction has hidden records at any time since the search began. */
+  isHeldBack = false;
   #bytes = 0;
   #pageToken: string | undefined;
 
@@ -64,7 +66,7 @@ class History {
   }
 }
 
-export function HistoryList({ search }: { search: Search }) {
+export function HistoryList({ search, isHeldBack }: { search: Search; isHeldBack: boolean }) {
   const [history] = useState(() => new History());
   const [wanted, setWanted] = useState(pageSize);
   const [isReading, setIsReading] = useState(true);
@@ -75,6 +77,8 @@ export function HistoryList({ search }: { search: Search }) {
   });
   const { records, progress, isComplete, isFull } = history;
   const isFiltered = search.where !== '';
+  // The list does not grow when the transaction ends, so it remains incomplete until the next search.
+  history.isHeldBack ||= isHeldBack;
   const readMore = (): void => {
     setWanted(records.length + pageSize);
     setIsReading(true);
@@ -98,11 +102,11 @@ export function HistoryList({ search }: { search: Search }) {
       {isFull && <Notice>The list is full. Narrow the search or choose another start to see more.</Notice>}
       <RecordTable
         records={records}
-        empty={isReading ? <Loading /> : <NoRecords search={search} isComplete={isComplete} />}
+        empty={isReading ? <Loading /> : <NoRecords search={search} history={history} />}
       />
       <div class="table-footer">
         <span role="status">
-          {isReading ? 'Searching… ' : isComplete && records.length > 1 ? 'All ' : ''}
+          {isReading ? 'Searching… ' : isComplete && !history.isHeldBack && records.length > 1 ? 'All ' : ''}
           {plural(records.length, 'record')}
           {isFiltered && ` found among ${formatCount(progress.scannedRecords)} read`}
         </span>
@@ -120,7 +124,8 @@ export function HistoryList({ search }: { search: Search }) {
   );
 }
 
-function NoRecords({ search: { topic, where, from, partition }, isComplete }: { search: Search; isComplete: boolean }) {
-  if (!isComplete) return <Empty title="The search was stopped before it found a record" />;
+function NoRecords({ search: { topic, where, from, partition }, history }: { search: Search; history: History }) {
+  if (!history.isComplete) return <Empty title="The search was stopped before it found a record" />;
+  if (history.isHeldBack) return <Empty title="The search found no committed record" />;
   return where + from + partition === '' ? <FirstRecord topic={topic} /> : <Empty title="No record matches" />;
 }

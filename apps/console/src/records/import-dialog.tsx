@@ -1,9 +1,9 @@
 /** Imports a file as a bulk load. The load is named after the file, so importing it again resumes instead of duplicating. */
-import type { LoadProgress } from '@fleetmq/client/web';
+import { LoadError, type LoadProgress } from '@fleetmq/client/web';
 import { useState } from 'preact/hooks';
 import { formatBytes, plural } from '../format.ts';
 import { useClient } from '../state/client.ts';
-import { hasCode, messageOf } from '../state/errors.ts';
+import { hasCode, isTransient, messageOf } from '../state/errors.ts';
 import { type Closable, FormDialog, useCloseSignal } from '../ui/dialog.tsx';
 import { Checkbox, Field, type FormValues, Select } from '../ui/form.tsx';
 import { refreshRecords } from './search.ts';
@@ -18,7 +18,11 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
   const client = useClient();
   const signal = useCloseSignal();
   const [progress, setProgress] = useState<LoadProgress | undefined>(undefined);
+  /** After a lost connection, the last chunk may have been stored without a response. */
+  const [isUncertain, setIsUncertain] = useState(false);
   const load = async (values: FormValues) => {
+    setProgress(undefined);
+    setIsUncertain(false);
     const file = values.file('file');
     const { records, earlierRecords } = await client
       .load(topic, file, {
@@ -29,6 +33,9 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
         onProgress: setProgress,
       })
       .catch((error: unknown) => {
+        // The rows before an invalid one are stored, and only the error reports them.
+        if (error instanceof LoadError) setProgress(error.progress);
+        setIsUncertain(isTransient(error));
         if (!hasCode(error, 'DUPLICATE_REQUEST')) throw error;
         throw new Error(`${messageOf(error)}\nTo import this file separately, select "Start a new import".`);
       })
@@ -55,6 +62,7 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
         <div role="status">
           <progress aria-label="Import progress" value={progress.bytes} max={progress.totalBytes || 1} />
           <p class="hint">
+            {isUncertain && 'At least '}
             {plural(progress.records, 'record')} stored, {formatBytes(progress.bytes)} of{' '}
             {formatBytes(progress.totalBytes)}
           </p>

@@ -4,6 +4,7 @@ import { route, setParams } from '../state/route.ts';
 import type { TopicShape } from '../topics/topic-stats.ts';
 import { Button, Field, Select, useDraft } from '../ui/form.tsx';
 import { useExpressionCheck } from './expression-check.tsx';
+import { HeldBackNotice, useHeldBack } from './held-back.tsx';
 import { HistoryList } from './history-list.tsx';
 import { LiveList } from './live-list.tsx';
 import { refreshRecords, type Search, searchRuns, startKindOf } from './search.ts';
@@ -21,10 +22,16 @@ export function RecordsTab({ topic }: { topic: TopicShape }) {
   };
   const key = JSON.stringify(search);
   const isLive = search.from === 'live';
+  const heldBack = useHeldBack(search);
   return (
     <div class="stack records">
       <SearchForm search={search} partitionCount={topic.partitionCount} />
-      {isLive ? <LiveList key={key} search={search} /> : <HistoryList key={`${key} ${run}`} search={search} />}
+      <HeldBackNotice heldBack={heldBack} />
+      {isLive ? (
+        <LiveList key={key} search={search} />
+      ) : (
+        <HistoryList key={`${key} ${run}`} search={search} isHeldBack={heldBack !== undefined} />
+      )}
     </div>
   );
 }

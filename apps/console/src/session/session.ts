@@ -14,6 +14,12 @@ type Session =
 
 export const session: Store<Session> = new Store<Session>({ step: 'connecting' });
 
+/** On a secured cluster, a list silently leaves out whatever the user may not describe. */
+export function useIsSecured(): boolean {
+  const current = session.use();
+  return current.step === 'ready' && current.identity.method !== 'none';
+}
+
 const tokenKey = 'fleetmq.token';
 const retryAfterMs = 2_000;
 

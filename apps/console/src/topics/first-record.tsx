@@ -1,8 +1,11 @@
+import { useIsSecured } from '../session/session.ts';
 import { gatewayUrl } from '../state/client.ts';
-import { Empty, Snippet } from '../ui/states.tsx';
+import { Empty, NoneVisible, Snippet } from '../ui/states.tsx';
 
 /** Shows how to send a first record to an empty topic or, without `topic`, to an empty cluster. */
 export function FirstRecord({ topic }: { topic?: string }) {
+  const isSecured = useIsSecured();
+  if (isSecured && topic === undefined) return <NoneVisible things="topics" resource="them" />;
   const name = topic ?? 'greetings';
   const commands = [
     `export FLEETMQ_URL=${gatewayUrl}`,

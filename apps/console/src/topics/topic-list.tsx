@@ -1,6 +1,7 @@
 import type { TopicUsage } from '@fleetmq/client/web';
 import type { TopicSummary } from '@fleetmq/gen/client/metadata';
 import { formatBytes, formatCount, formatRate, plural } from '../format.ts';
+import { useIsSecured } from '../session/session.ts';
 import { messageOf } from '../state/errors.ts';
 import { useResource } from '../state/resource.ts';
 import { href, useParam } from '../state/route.ts';
@@ -18,11 +19,12 @@ export function TopicList() {
     admin.listTopics({ includeInternal, signal }),
   );
   const [dialog, open] = useDialog();
+  const noun = useIsSecured() ? 'visible topic' : 'topic';
   const create = () => open((onClose) => <CreateTopicDialog onClose={onClose} />);
   return (
     <Page
       title="Topics"
-      summary={topics.value && plural(topics.value.length, 'topic')}
+      summary={topics.value && plural(topics.value.length, noun)}
       actions={
         <Button kind="primary" icon="plus" onClick={create}>
           Create topic

@@ -1,18 +1,24 @@
 import type { TransactionSummary } from '@fleetmq/gen/client/producer';
 import { formatDuration, formatPartitions, toMs } from '../format.ts';
+import { useIsSecured } from '../session/session.ts';
 import { useClient } from '../state/client.ts';
 import { useResource } from '../state/resource.ts';
 import { useParam } from '../state/route.ts';
 import { type Closable, FormDialog, useDialog } from '../ui/dialog.tsx';
 import { ParamCheckbox, SearchBox, useSearch } from '../ui/form.tsx';
 import { Badge, Card, Facts, Page } from '../ui/layout.tsx';
-import { Empty, Loaded } from '../ui/states.tsx';
+import { Empty, Loaded, NoneVisible } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 
 export function TransactionList() {
   const openOnly = useParam('idle') === '';
   const transactions = useResource(`transactions ${openOnly}`, ({ admin }, signal) =>
     admin.transactions.list({ openOnly, signal }),
+  );
+  const none = useIsSecured() ? (
+    <NoneVisible things="transactions" resource="their IDs" />
+  ) : (
+    <Empty icon="transactions" title="No transaction is open" />
   );
   const matches = useSearch();
   const [dialog, open] = useDialog();
@@ -65,12 +71,7 @@ export function TransactionList() {
               columns={columns}
               rows={rows.filter((row) => matches(row.transactionalId))}
               keyOf={(row) => row.transactionalId}
-              empty={
-                <Empty
-                  icon="transactions"
-                  title={rows.length === 0 ? 'No transaction is open' : 'No transaction matches the search'}
-                />
-              }
+              empty={rows.length === 0 ? none : <Empty icon="transactions" title="No transaction matches the search" />}
             />
           )}
         </Loaded>

@@ -52,6 +52,15 @@ export function Empty({
   );
 }
 
+/** An empty list on a secured cluster, where the console cannot tell whether ACLs have hidden anything. */
+export function NoneVisible({ things, resource }: { things: string; resource: string }) {
+  return (
+    <Empty icon="lock" title={`No ${things} are visible to you`}>
+      <p>Either there are none, or you lack DESCRIBE on {resource}.</p>
+    </Empty>
+  );
+}
+
 export function Failure({ error }: { error: unknown }) {
   const isDenied = hasCode(error, 'UNAUTHORIZED');
   const isMissing = hasCode(error, 'TOPIC_NOT_FOUND', 'GROUP_NOT_FOUND');
