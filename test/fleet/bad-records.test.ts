@@ -1,7 +1,7 @@
-/** A record that a real broker refuses fails alone, and the records batched with it are written once and in order. */
+/** Unusual records against a real broker. One that is refused fails alone, and the others are written once and in order. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { codec } from '@fleetmq/client/node';
+import { codec, connect } from '@fleetmq/client/node';
 import { seededRandom } from '@fleetmq/shared';
 import { startFleet } from '@fleetmq/testkit';
 
@@ -59,3 +59,90 @@ test('a batch whose records share a refused timestamp is not split', async () =>
   await producer.flush();
   assert.deepEqual(reports, [[500, 'INVALID_REQUEST']]);
 });
+
+test('a forwarded record keeps its key, its headers and the changes to it', async () => {
+  await client.admin.createTopic('inbox', { partitions: 2 });
+  await client.admin.createTopic('outbox', { partitions: 1 });
+  const timestamp = Date.now() - 3_600_000;
+  const codecs = { key: codec.string, value: codec.json() };
+  const readAll = (topic) => Array.fromAsync(client.consumer({ topic, from: 'earliest', until: 'end', ...codecs }));
+  await using producer = client.producer(codecs);
+  await producer.send('inbox', { n: 1 }, { key: 'k', headers: { h: '1' }, partition: 1, timestamp });
+  const [record] = await readAll('inbox');
+  record.value.n++;
+  await producer.send({ ...record, topic: 'outbox' });
+  await producer.send([{ ...record, topic: 'outbox', key: null, value: 3 }]);
+  await producer.send('outbox', 4, { ...record, headers: [] });
+  const [match] = await Array.fromAsync(client.query({ topic: 'inbox', ...codecs }));
+  match.value.n = 9;
+  await producer.send({ ...match, topic: 'outbox', partition: 0 });
+  record.value = 5;
+  await producer.sendBatch([
+    { ...record, topic: 'outbox' },
+    { ...record.toJSON(), topic: 'outbox', partition: 0 },
+  ]);
+  await producer.flush();
+  const copies = await readAll('outbox');
+  assert.deepEqual(
+    copies.map(({ key, value, headers }) => [key, value, headers.length]),
+    [
+      ['k', { n: 2 }, 1],
+      [null, 3, 1],
+      ['k', 4, 0],
+      ['k', { n: 9 }, 1],
+      ['k', 5, 1],
+      ['k', 5, 1],
+    ],
+  );
+  assert.ok(copies.every(({ timestampMs }) => timestampMs > timestamp));
+});
+
+test('records without a key cause one warning if their topic only compacts, also by default', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => undefined);
+  await client.admin.clusterConfig.alter({ set: { 'cleanup.policy': 'compact' } });
+  t.after(() => client.admin.clusterConfig.alter({ remove: ['cleanup.policy'] }));
+  await client.admin.createTopic('compacted');
+  await client.admin.createTopic('both', { config: { 'cleanup.policy': 'compact,delete' } });
+  await client.producer().send([
+    { topic: 'compacted', value: 'v', key: 'k' },
+    { topic: 'both', value: 'v' },
+  ]);
+  assert.equal(warn.mock.callCount(), 0);
+  for (const value of ['a', 'b']) await client.producer().send('compacted', value);
+  assert.equal(warn.mock.callCount(), 1);
+  assert.match(warn.mock.calls[0].arguments[0], /topic compacted is compacted/);
+});
+
+for (const [name, compression] of [
+  ['gateway', 'none'],
+  ['brokers', 'lz4'],
+]) {
+  test(`records are placed again, in order, if their partition is gone, through ${name}`, async () => {
+    const topic = `shrunk-${name}`;
+    await client.admin.createTopic(topic, { partitions: 8 });
+    const [
+      {
+        endpoints: [{ host, port }],
+      },
+    ] = await client.admin.brokers();
+    await using app = await connect(name === 'gateway' ? { url: fleet.url } : { brokers: `${host}:${port}` });
+    const contexts = [];
+    const onDelivery = (report) => report.error ?? contexts.push(...report.contexts);
+    const producer = app.producer({ compression, batchRecords: 3, onDelivery });
+    await producer.send(topic, 'old');
+    await client.admin.deleteTopic(topic);
+    await client.admin.createTopic(topic, { partitions: 1 });
+    const pinned = producer.send(topic, 'pinned', { partition: 7 }).catch(({ code }) => code);
+    const records = Array.from({ length: 80 }, (_, n) => ({ topic, key: `k${n % 10}`, value: `${n}`, context: n }));
+    const sent = producer.send(records.slice(0, 40));
+    await producer.sendBatch(records.slice(40));
+    await producer.flush();
+    assert.deepEqual(producer.buffered, { bytes: 0, records: 0 });
+    assert.equal(await pinned, 'PARTITION_NOT_FOUND');
+    const values = (await read(topic)).map(([, value]) => Number(value));
+    const byKey = (numbers) => numbers.toSorted((a, b) => (a % 10) - (b % 10));
+    assert.deepEqual(byKey(values), byKey(records.map((_, n) => n)));
+    assert.deepEqual(contexts, values);
+    for (const [n, { offset }] of (await sent).entries()) assert.equal(values[offset], n);
+  });
+}

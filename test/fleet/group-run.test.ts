@@ -5,14 +5,108 @@ import { createInterface } from 'node:readline';
 import { after, describe, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { codec } from '@fleetmq/client';
+import { codec, NonRetriableError } from '@fleetmq/client';
 import { connect } from '@fleetmq/client/node';
+import { seededRandom } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { partitions, startGroupFleet } from './group-fleet.ts';
 
 const { fleet, make, fill, member } = await startGroupFleet();
 after(() => fleet[Symbol.asyncDispose]());
 const workerFile = fileURLToPath(new URL('./group-worker.ts', import.meta.url));
+
+const readAll = (topic, options = {}) =>
+  Array.fromAsync(fleet.client.consumer({ topic, from: 'earliest', until: 'end', ...options }));
+const headersOf = ({ headers }) =>
+  Object.fromEntries(headers.map(({ key, value }) => [key, codec.string.decode(value)]));
+
+describe('dead letters', () => {
+  /** Sends the records to a new topic, fails each of them, and returns the dead letters. */
+  async function deadLettersOf(topic, records, config = {}, eachRecord = () => assert.fail('x'.repeat(2000))) {
+    const deadLetterTopic = `${topic}-dead`;
+    await fleet.client.admin.createTopic(topic, { partitions: 1 });
+    await fleet.client.admin.createTopic(deadLetterTopic, { partitions: 1, config });
+    await using producer = fleet.client.producer();
+    await producer.send(records.map((record) => ({ topic, ...record })));
+    await member(topic, { until: 'end', value: codec.json() }).run({ eachRecord, deadLetterTopic, byKey: false });
+    return await readAll(deadLetterTopic);
+  }
+
+  test('an old record with an emoji and stale headers gets a current timestamp and one set of headers', async () => {
+    const startedAtMs = Date.now();
+    const headers = { own: '1', 'dead-letter.topic': 'stale', 'dead-letter.part': '1/2' };
+    const config = { 'message.timestamp.before.max.ms': '60000' };
+    const records = [{ value: '👍 thanks', timestamp: startedAtMs - 3_600_000, headers }];
+    const [letter] = await deadLettersOf('emoji', records, config, ({ value }) => value);
+    assert.equal(codec.string.decode(letter.value), '👍 thanks');
+    assert.ok(letter.timestampMs >= startedAtMs);
+    const { 'dead-letter.error': error, ...rest } = headersOf(letter);
+    assert.match(error, /^SyntaxError/);
+    assert.equal(letter.headers.length, 6);
+    assert.deepEqual(rest, {
+      own: '1',
+      'dead-letter.topic': 'emoji',
+      'dead-letter.partition': '0',
+      'dead-letter.offset': '0',
+      'dead-letter.timestamp': String(startedAtMs - 3_600_000),
+    });
+  });
+
+  for (const limit of [1024, 16_384]) {
+    test(`a value of any size is kept in full by a topic that takes ${limit} bytes`, async () => {
+      const random = seededRandom(3);
+      const records = [
+        { value: new Uint8Array(40_000) },
+        { value: random.bytes(limit - 400) },
+        { value: random.bytes(40_000), key: 'k' },
+        { value: random.bytes(10), key: random.bytes(20_000), headers: { large: random.bytes(20_000) } },
+        { value: random.bytes(10), headers: Array.from({ length: 1000 }, () => ['h', '']) },
+      ];
+      const letters = await deadLettersOf(`sizes-${limit}`, records, { 'max.message.bytes': limit });
+      const byOffset = Map.groupBy(letters, (letter) => Number(headersOf(letter)['dead-letter.offset']));
+      for (const [offset, { value }] of records.entries()) {
+        assert.deepEqual(Buffer.concat(byOffset.get(offset).map((part) => part.value)), Buffer.from(value));
+      }
+      const firsts = records.map((_, offset) => headersOf(byOffset.get(offset)[0]));
+      assert.deepEqual(
+        firsts.map((headers) => headers['dead-letter.part']),
+        [undefined, undefined, `1/${byOffset.get(2).length}`, undefined, undefined],
+      );
+      assert.deepEqual(
+        firsts.map((headers) => headers['dead-letter.omitted']),
+        [undefined, undefined, undefined, 'key,headers', 'headers'],
+      );
+    });
+  }
+
+  test('a missing topic causes a warning, a retry sees the original, and NonRetriableError ends retries', async (t) => {
+    await fleet.client.admin.createTopic('judged', { partitions: 1 });
+    await using producer = fleet.client.producer();
+    await producer.send('judged', '{"n":0}');
+    const warn = t.mock.method(console, 'warn', () => undefined);
+    const failures = [];
+    const run = () =>
+      member('judged', { until: 'end', value: codec.json() }).run({
+        eachRecord: ({ value }, { attempt }) => {
+          throw new (attempt === 1 ? Error : NonRetriableError)(`n is ${++value.n}`);
+        },
+        retry: { attempts: 5, baseMs: 1 },
+        deadLetterTopic: 'judged-dead',
+        onFailure: ({ record, error, attempt, outcome }) =>
+          failures.push([record.offset, String(error), attempt, outcome]),
+      });
+    await assert.rejects(run(), { code: 'TOPIC_NOT_FOUND', message: /dead-letter topic judged-dead/ });
+    assert.equal(failures.splice(0).at(-1).at(-1), 'fail');
+    await fleet.client.admin.createTopic('judged-dead');
+    await run();
+    assert.equal(warn.mock.callCount(), 1);
+    assert.match(warn.mock.calls[0].arguments[0], /cannot use the dead-letter topic judged-dead/);
+    assert.deepEqual(failures, [
+      [0, 'Error: n is 1', 1, 'retry'],
+      [0, 'NonRetriableError: n is 1', 2, 'dead-letter'],
+    ]);
+  });
+});
 
 describe('group consumer at work', () => {
   test('work that fails is tried again, then goes to the dead-letter topic, and nothing waits for it but its key', async () => {

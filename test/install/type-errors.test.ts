@@ -14,14 +14,21 @@ const mistakes = {
   header: "client.producer().send('t', 'v', { header: {} })",
 };
 
-test('a type error names the mistaken key', async (t) => {
+const forwarding = `for await (const record of client.consumer({ topic: 't', value: codec.json<{ n: number }>() })) {
+  record.value = { n: 1 };
+  await client.producer({ value: codec.json<{ n: number }>() }).send({ ...record, topic: 'u' });
+  await client.producer().send([{ ...record, topic: 'u', value: 'v' }]);
+}`;
+
+test('a type error names the mistaken key, and a forwarded record causes none', async (t) => {
   const folder = mkdtempSync(join(root, 'test/node_modules/.type-errors-'));
   t.after(() => rmSync(folder, { recursive: true }));
-  const head = "import type { Client } from '@fleetmq/client';\ndeclare const client: Client;\n";
-  writeFileSync(join(folder, 'program.mts'), head + Object.values(mistakes).join(';\n'));
+  const head = "import { type Client, codec } from '@fleetmq/client';\ndeclare const client: Client;\n";
+  writeFileSync(join(folder, 'program.mts'), head + [...Object.values(mistakes), forwarding].join(';\n'));
   const options =
     '--ignoreConfig --noEmit --strict --skipLibCheck --allowImportingTsExtensions --module nodenext --target esnext';
   const { output } = await runTool('tsc', [...options.split(' '), 'program.mts'], { folder });
   const named = [...output.matchAll(/'(\w+)' does not exist in type/g)].map(([, key]) => key);
   assert.deepEqual(named, Object.keys(mistakes), output);
+  assert.equal(output.match(/^program\.mts.*error/gm).length, named.length, output);
 });

@@ -65,7 +65,13 @@ export type { CommitResult, GroupMemberRef, PartitionOffset } from './consumer/g
 export type { GroupEvents, GroupListener, PartitionLag } from './consumer/group/events.ts';
 export { GroupConsumer } from './consumer/group/group-consumer.ts';
 export type { GroupConsumerOptions } from './consumer/group/options.ts';
-export type { RecordContext, RetryPolicy, RunOptions } from './consumer/group/run.ts';
+export {
+  NonRetriableError,
+  type RecordContext,
+  type RecordFailure,
+  type RetryPolicy,
+  type RunOptions,
+} from './consumer/group/run.ts';
 export type { TransactedPosition } from './consumer/group/transacted.ts';
 export type { ConsumerOptions } from './consumer/options.ts';
 export type { Until } from './consumer/progress.ts';
@@ -77,7 +83,7 @@ export type { CompressionName, DeliveryReport, ProducerOptions, RetryReport } fr
 export type { Partitioner } from './producer/partitioner.ts';
 export { Producer } from './producer/producer.ts';
 export type { Receipt } from './producer/receipts.ts';
-export type { HeaderInput, ProducerRecord, SendOptions } from './producer/record.ts';
+export type { ForwardedRecord, HeaderInput, ProducerRecord, SendOptions } from './producer/record.ts';
 export type { TransactionalOptions, TransactionOptions } from './producer/transaction-options.ts';
 export { type Transaction, TransactionalProducer } from './producer/transactional.ts';
 export type { Acks } from './producer/wire.ts';

@@ -51,6 +51,8 @@ export interface TopicView {
   readonly partitions: readonly PartitionView[];
   /** Longer batches are refused. Infinity: not known. */
   readonly batchBytesMax: number;
+  /** The topic's `cleanup.policy`. */
+  readonly cleanupPolicy: string;
 }
 
 /** Limits how long one call may take. */
@@ -137,11 +139,14 @@ export class Metadata {
     return withDeadline(running, `metadata of topic ${name}`, this.ports.timers, bounds);
   }
 
-  /** Asks in the background, if what is known is older than that. */
+  /** The time since the topic's last refresh ended, successfully or not. Infinity if there was none. */
+  ageMs(name: string): number {
+    return this.ports.clock.monotonicMs() - (this.#refreshedAt.get(name) ?? Number.NEGATIVE_INFINITY);
+  }
+
+  /** Starts a refresh in the background if the topic's metadata is at least this old. */
   refreshIfOlder(name: string, ageMs: number): void {
-    const refreshedAtMs = this.#refreshedAt.get(name);
-    if (refreshedAtMs !== undefined && this.ports.clock.monotonicMs() - refreshedAtMs < ageMs) return;
-    this.refresh(name).catch(() => undefined); // What is known stays in use.
+    if (this.ageMs(name) >= ageMs) this.refresh(name).catch(() => undefined); // The cached metadata stays in use.
   }
 
   /** Where calls for the partition go; undefined while it has no leader that could be reached. */
@@ -259,6 +264,8 @@ export class Metadata {
         .toSorted((a, b) => a.partition - b.partition)
         .map(({ partition, leaderId, leaderEpoch }) => ({ partition, leaderId, leaderEpoch })),
       batchBytesMax: result.topic.maxMessageBytes || Number.POSITIVE_INFINITY,
+      // Brokers of 0.2.0 report only a policy that is set on the topic itself.
+      cleanupPolicy: result.topic.cleanupPolicy || (result.topic.config['cleanup.policy'] ?? 'delete'),
     };
     this.#remember(view);
     return view;

@@ -29,13 +29,15 @@ export function checkVersion(version: Pick<ApiVersion, 'major'> | undefined): vo
 }
 
 export function topicToProto(image: MetadataImage, topic: TopicImage): TopicMetadata {
+  const { maxMessageBytes, compacts, deletes } = effectiveTopicConfig(topic, image.cluster, 1);
   return create(TopicMetadataSchema, {
     name: topic.name,
     topicId: topic.topicId,
     partitions: image.partitions(topic.topicId).map(partitionToProto),
     internal: topic.internal,
     config: Object.fromEntries(topic.config),
-    maxMessageBytes: effectiveTopicConfig(topic, image.cluster, 1).maxMessageBytes,
+    maxMessageBytes,
+    cleanupPolicy: [...(compacts ? ['compact'] : []), ...(deletes ? ['delete'] : [])].join(','),
   });
 }
 

@@ -1,5 +1,5 @@
 /**
- * Records and batches as the application sees them. A record's fields are decoded each time they are read, and never before.
+ * Records and batches as the application sees them. A record's fields are decoded when they are first read, and never before.
  * Keys and values without a codec are views of the batch's memory.
  */
 import {
@@ -13,6 +13,7 @@ import {
   recordField,
 } from '@fleetmq/record';
 import type { DomainError, Offset } from '@fleetmq/shared';
+import { original } from '../producer/forwarding.ts';
 import type { Serde } from '../serde.ts';
 import type { PartitionProgress } from './progress.ts';
 
@@ -32,15 +33,31 @@ interface Origin<Key, Value> {
 /** https://nodejs.org/api/util.html#utilinspectcustom */
 const inspect = Symbol.for('nodejs.util.inspect.custom');
 
+/** The fields that were decoded or assigned. Undefined means neither. */
+interface Fields<Key, Value> {
+  key: Key | null | undefined;
+  value: Value | null | undefined;
+  headers: readonly RecordHeader[] | undefined;
+}
+
 /**
- * A record that a consumer delivered. Its fields are getters that decode on every access, because a fast consumer creates
- * millions of records a second. Use `toJSON()` rather than spread syntax to copy them. Kafka: `ConsumerRecord`.
+ * A record that a consumer delivered. Its fields are getters that decode on first access, because a fast consumer creates
+ * millions of records a second. You can change its key, value and headers, and forward it with
+ * `producer.send({ ...record, topic })`. For any other copy, use `toJSON()`. Kafka: `ConsumerRecord`.
  */
 export class ConsumedRecord<Key, Value> {
+  /** The only property that spread syntax copies. */
+  readonly [original]: ConsumedRecord<Key, Value> = this;
   readonly #origin: Origin<Key, Value>;
   readonly #start: number;
   readonly #end: number;
   readonly #offset: number;
+  #fields: Fields<Key, Value> | undefined;
+
+  /** Restores a record to what was received. `run` calls it, so that a retry does not see a failed attempt's changes. */
+  static discardChanges(record: ConsumedRecord<unknown, unknown>): void {
+    record.#fields = undefined;
+  }
 
   constructor(origin: Origin<Key, Value>, { start, end, offset }: RecordCursor) {
     this.#origin = origin;
@@ -63,14 +80,30 @@ export class ConsumedRecord<Key, Value> {
 
   /** The decoded key, or null if the record has none. Throws whatever the `key` codec throws. */
   get key(): Key | null {
+    const known = this.#fields?.key;
+    if (known !== undefined) return known;
     const bytes = this.keyBytes;
-    return bytes === undefined ? null : this.#origin.serdes.key.decode(bytes);
+    const key = bytes === undefined ? null : this.#origin.serdes.key.decode(bytes);
+    if (isWorthKeeping(key, bytes)) this.key = key;
+    return key;
+  }
+
+  set key(key: Key | null) {
+    this.#changeable().key = key ?? null;
   }
 
   /** The decoded value, or null for a tombstone. Throws whatever the `value` codec throws. */
   get value(): Value | null {
+    const known = this.#fields?.value;
+    if (known !== undefined) return known;
     const bytes = this.valueBytes;
-    return bytes === undefined ? null : this.#origin.serdes.value.decode(bytes);
+    const value = bytes === undefined ? null : this.#origin.serdes.value.decode(bytes);
+    if (isWorthKeeping(value, bytes)) this.value = value;
+    return value;
+  }
+
+  set value(value: Value | null) {
+    this.#changeable().value = value;
   }
 
   /** The undecoded key, if there is one. It is a view of the response: copy it with `slice()` to keep it. */
@@ -85,8 +118,16 @@ export class ConsumedRecord<Key, Value> {
 
   /** The headers in the order in which they were sent, including repeated keys. */
   get headers(): readonly RecordHeader[] {
+    const known = this.#fields?.headers;
+    if (known !== undefined) return known;
     const hasHeaders = recordBytesField(this.#origin.batch, this.#start, this.#end, recordField.headers) !== undefined;
-    return hasHeaders ? this.#view().headers : [];
+    const headers = hasHeaders ? this.#view().headers : [];
+    this.headers = headers;
+    return headers;
+  }
+
+  set headers(headers: readonly RecordHeader[]) {
+    this.#changeable().headers = headers;
   }
 
   /** The producer's timestamp, or the broker's append time if there is none, in milliseconds since the Unix epoch. */
@@ -110,9 +151,19 @@ export class ConsumedRecord<Key, Value> {
     }
   }
 
+  #changeable(): Fields<Key, Value> {
+    this.#fields ??= { key: undefined, value: undefined, headers: undefined };
+    return this.#fields;
+  }
+
   #view(): RecordView {
     return new RecordView(this.#origin.batch, { start: this.#start, end: this.#end, offset: this.#offset });
   }
+}
+
+/** Only a decoded object has to be kept for a change to last: a string cannot change, and bytes are a view of the batch. */
+function isWorthKeeping(decoded: unknown, bytes: Uint8Array | undefined): boolean {
+  return decoded !== bytes && typeof decoded === 'object' && decoded !== null;
 }
 
 /** A batch that is buffered: still as it was received. */

@@ -1,7 +1,7 @@
 /** A topic to which somebody else adds partitions, while this client knows it as it was. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { codec, connect } from '../node.ts';
+import { codec, connect, partitionOfKey } from '../node.ts';
 import { turn } from '../testing/background.ts';
 import { fill } from '../testing/consumer.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
@@ -63,4 +63,24 @@ test('a partition that is added, and has no leader for a while, is read once', a
   await fill(other, 't', ['new'], 1);
   assert.equal((await records.next()).value?.value, 'new');
   await records.return?.();
+});
+
+test('an idle producer refreshes the partition count before it places a record', async () => {
+  await using cluster = await FakeCluster.start();
+  let skippedMs = 0;
+  const clock = { wallMs: Date.now, monotonicMs: () => performance.now() + skippedMs };
+  await using client = await connect({ url: cluster.url, clock });
+  const producer = client.producer();
+  await producer.send('t', 'first');
+  cluster.topics.get('t')?.push(emptyPartition(1), emptyPartition(1));
+  cluster.version++;
+  skippedMs = 30_000;
+  const { looks } = cluster;
+  const keys = Array.from({ length: 20 }, (_, n) => codec.string.encode(`k${n}`));
+  const receipts = await producer.send(keys.map((key) => ({ topic: 't', key, value: 'v' })));
+  assert.deepEqual(
+    receipts.map(({ partition }) => partition),
+    keys.map((key) => partitionOfKey(key, 3)),
+  );
+  assert.equal(cluster.looks, looks + 1);
 });

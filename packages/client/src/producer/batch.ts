@@ -4,7 +4,7 @@
  *
  * The producer identity is appended to the packed bytes on each attempt, so a batch can be resent under another
  * identity without being rebuilt (protobuf takes the last value of a scalar). A refused batch can be split: its halves
- * replace it and settle separately.
+ * replace it and settle separately. If its partition is gone, its records are moved to other batches instead.
  */
 import type { BatchBuilder, BuiltBatch, ClosedRecords, RecordHeader } from '@fleetmq/record';
 import { batchField, looseRecords } from '@fleetmq/record';
@@ -24,6 +24,19 @@ export interface Halves {
   readonly second: ProducerBatch;
 }
 
+/** A record's slot in a batch. */
+export interface Placed {
+  readonly batch: ProducerBatch;
+  readonly index: number;
+}
+
+/** For each record of a batch whose partition is gone: its new slot, or the reason why it has none. */
+export interface Moved {
+  readonly places: readonly (Placed | DomainError)[];
+}
+
+type Outcome = BatchPosition | Halves | Moved;
+
 export interface PackedHalf {
   readonly built: BuiltBatch;
   readonly recordCount: number;
@@ -35,6 +48,8 @@ export interface OutgoingRecord {
   readonly headers: readonly RecordHeader[] | undefined;
   readonly headerBytes: number;
   readonly timestampMs: number;
+  /** Present if the caller chose the partition. */
+  readonly partition?: number | undefined;
   /** What it took of the budget. */
   readonly cost: number;
   /** What the caller gave along for the delivery report. */
@@ -55,9 +70,11 @@ export class ProducerBatch {
   #recordCount = 0;
   #cost = 0;
   #contexts: unknown[] | undefined;
-  #settling: PromiseWithResolvers<BatchPosition | Halves> | undefined;
+  #settling: PromiseWithResolvers<Outcome> | undefined;
   /** The indexes of the records whose callers hold a promise. */
   #awaited: number[] = [];
+  /** The indexes of the records whose callers chose the partition. */
+  #pinned: number[] | undefined;
 
   constructor(
     at: { topic: string; partition: number; nowMs: number; deliveryTimeoutMs: number },
@@ -117,6 +134,10 @@ export class ProducerBatch {
     this.#builder.append(record.key, record.value, record.headers, record.timestampMs);
     this.#cost += record.cost;
     if (isAwaited) this.#awaited.push(this.#recordCount);
+    if (record.partition !== undefined) {
+      this.#pinned ??= [];
+      this.#pinned.push(this.#recordCount);
+    }
     if (record.context !== undefined) {
       this.#contexts ??= [];
       this.#contexts[this.#recordCount] = record.context;
@@ -189,8 +210,30 @@ export class ProducerBatch {
     part.#recordCount = recordCount;
     part.#cost = cost;
     part.#contexts = this.#contexts?.slice(from, from + recordCount);
-    part.#awaited = this.#awaited.map((index) => index - from).filter((index) => index >= 0 && index < recordCount);
+    const within = (indexes: number[]): number[] =>
+      indexes.map((index) => index - from).filter((index) => index >= 0 && index < recordCount);
+    part.#awaited = within(this.#awaited);
+    part.#pinned = this.#pinned && within(this.#pinned);
     return part;
+  }
+
+  /** Moves its records, given in order, to other batches. Each takes its context and its share of the cost along. */
+  move(
+    records: readonly Pick<OutgoingRecord, 'key' | 'value' | 'headers' | 'headerBytes' | 'timestampMs'>[],
+    place: (record: OutgoingRecord, isAwaited: boolean) => ProducerBatch | DomainError,
+  ): void {
+    const [awaited, pinned] = [new Set(this.#awaited), new Set(this.#pinned)];
+    const costBefore = (index: number): number => Math.floor((this.#cost * index) / this.#recordCount);
+    const places = records.map((record, index) => {
+      const partition = pinned.has(index) ? this.partition : undefined;
+      const cost = costBefore(index + 1) - costBefore(index);
+      const batch = place({ ...record, partition, cost, context: this.#contexts?.[index] }, awaited.has(index));
+      if (!(batch instanceof ProducerBatch)) return batch;
+      batch.settled(); // Callers look at it later, when it may have settled.
+      return { batch, index: batch.recordCount - 1 };
+    });
+    this.#release();
+    this.#settling?.resolve({ places });
   }
 
   /**
@@ -203,8 +246,8 @@ export class ProducerBatch {
     this.#release();
   }
 
-  /** Settles with the batch, or when it is halved. */
-  settled(): Promise<BatchPosition | Halves> {
+  /** Settles with the batch, or when it is halved or moved. */
+  settled(): Promise<Outcome> {
     if (this.#settling === undefined) {
       this.#settling = Promise.withResolvers();
       this.#settling.promise.catch(() => undefined); // Each derived promise reports for itself.
@@ -215,9 +258,12 @@ export class ProducerBatch {
   /** Resolves when none of its records is on its way any more. */
   async ended(): Promise<void> {
     const settled = await this.settled().catch(() => undefined);
-    if (settled !== undefined && 'first' in settled) {
-      await Promise.all([settled.first.ended(), settled.second.ended()]);
-    }
+    if (settled === undefined || 'baseOffset' in settled) return;
+    const successors =
+      'first' in settled
+        ? [settled.first, settled.second]
+        : new Set(settled.places.flatMap((place) => ('batch' in place ? place.batch : [])));
+    await Promise.all(Array.from(successors, (batch) => batch.ended()));
   }
 
   resolve(place: BatchPosition): void {

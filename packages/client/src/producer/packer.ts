@@ -9,7 +9,15 @@
  * At most `jobsMax` jobs run at once across all partitions. The rest wait in order, limited by the producer's budget. A
  * job that outlives its batch holds memory beyond that budget.
  */
-import { type BuildOptions, type ClosedRecords, codecsOf, halveBatch, openBatch, viewRecords } from '@fleetmq/record';
+import {
+  type BuildOptions,
+  type ClosedRecords,
+  codecsOf,
+  halveBatch,
+  openBatch,
+  type RecordView,
+  viewRecords,
+} from '@fleetmq/record';
 import { type Checksum, DomainError, isDomainError, Ring } from '@fleetmq/shared';
 import type { Halves, PackedHalf, ProducerBatch } from './batch.ts';
 
@@ -69,13 +77,11 @@ export class Packer {
     }
   }
 
-  /** The timestamp of a packed batch's records, if they all have the same one and the codec does not fail. */
-  commonTimestampMs(batch: ProducerBatch): number | undefined {
+  /** The records of a packed batch, or undefined if packing it failed or the codec fails now. */
+  unpack(batch: ProducerBatch): RecordView[] | undefined {
     const { codec } = this.#options.build;
     try {
-      const records = viewRecords(openBatch(batch.bytes, { codecs: codec ? codecsOf(codec) : codecsOf() }));
-      const times = new Set(Array.from(records, ({ timestampMs }) => timestampMs));
-      return times.size === 1 ? [...times][0] : undefined;
+      return [...viewRecords(openBatch(batch.bytes, { codecs: codec ? codecsOf(codec) : codecsOf() }))];
     } catch {
       return undefined;
     }

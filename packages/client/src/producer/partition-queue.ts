@@ -197,9 +197,12 @@ export class PartitionQueue {
    */
   halve(entry: WindowEntry<ProducerBatch>, refusal: DomainError): boolean {
     const { packer } = this.#options;
-    // A producer with a wrong clock has every record refused, and should not spend two requests on each to learn that.
-    const timestampMs = refusal.code === 'INVALID_REQUEST' ? packer.commonTimestampMs(entry.batch) : undefined;
-    if (timestampMs !== undefined && refusal.message.includes(`timestamp ${timestampMs} `)) return false;
+    // A timestamp is the only fault of a single record that brokers refuse with this code, so equal timestamps mean that
+    // every record would be refused. A producer with a wrong clock should not spend two requests on each to learn that.
+    if (refusal.code === 'INVALID_REQUEST') {
+      const times = new Set(packer.unpack(entry.batch)?.map(({ timestampMs }) => timestampMs));
+      if (times.size === 1) return false;
+    }
     const halves = packer.halve(entry.batch);
     if (halves === undefined) return false;
     // What their callers hear if the time is over before they are sent.
@@ -207,6 +210,13 @@ export class PartitionQueue {
     const unsent = new DomainError('NOT_AVAILABLE', text, { cause: refusal });
     this.window.halve(entry, [halves.first, halves.second], halves.first.recordCount, unsent);
     return true;
+  }
+
+  /** Closes the open batch, and returns whether all batches are packed and none is in flight. */
+  seal(): boolean {
+    if (this.#open !== undefined) this.#closeOpen();
+    const isInFlight = this.window.entries.some(({ state }) => state === 'sent');
+    return !isInFlight && [...this.unsent()].every(({ isPacked }) => isPacked);
   }
 
   /** Gives up everything that no request carries. */

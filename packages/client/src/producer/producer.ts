@@ -19,6 +19,7 @@ import { type Plain, plainSerde, type Serde } from '../serde.ts';
 import type { SendTrace } from '../tracing/hooks.ts';
 import { Budget, type Later } from './budget.ts';
 import { DeliveryReports } from './delivery-reports.ts';
+import { completeSpread } from './forwarding.ts';
 import { type Identities, IdentitySource } from './identity.ts';
 import { type CheckedOptions, checkProducerOptions, type ProducerOptions, withDefaults } from './options.ts';
 import { Packer } from './packer.ts';
@@ -28,6 +29,7 @@ import {
   acceptRecord,
   keepRecord,
   type ProducerRecord,
+  type RecordInput,
   type SendOptions,
   withContext,
 } from './record.ts';
@@ -52,6 +54,8 @@ export interface ProducerDeps {
 const recordsPerTime = 63;
 
 const noOptions = {};
+const optionNames = ['key', 'headers'] as const;
+const contentNames = ['key', 'value', 'headers'] as const;
 const recordsRule = is.rule(
   'a list of { topic, value }',
   (value) => typeof value === 'object' && Symbol.iterator in Object(value),
@@ -107,6 +111,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
         isPressed: () => this.#budget.hasWaiters,
         onSettled: this.#reports.settle,
         onRetry: options.onRetry,
+        relocate: (queue) => this.#queues.relocate(queue),
       },
     );
     const build = { ...this.#options.build, transactional: transaction !== undefined };
@@ -139,25 +144,32 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
    */
   send(topic: string, value: Value | null, options?: SendOptions<Key>): Promise<Receipt>;
   /**
+   * Sends a record that is given as one object, such as a consumed record that is forwarded.
+   *
+   * @example
+   * await producer.send({ ...record, topic: 'archive' });
+   */
+  send(record: RecordInput<Key, Value>): Promise<Receipt>;
+  /**
    * Sends several records, and resolves with their receipts in the same order. If the client finds one invalid, none is
    * sent. The write is not atomic: if only some fail later, the error names their indexes and the rest are written.
    *
    * @example
    * await producer.send(orders.map((order) => ({ topic: 'orders', key: order.customer, value: order })));
    */
-  send(records: readonly ProducerRecord<Key, Value>[]): Promise<Receipt[]>;
+  send(records: readonly RecordInput<Key, Value>[]): Promise<Receipt[]>;
   send(
-    target: string | readonly ProducerRecord<Key, Value>[],
+    target: string | RecordInput<Key, Value> | readonly RecordInput<Key, Value>[],
     value?: Value | null,
     options: SendOptions<Key> = noOptions,
   ): Promise<Receipt | Receipt[]> {
     const trace = this.#deps.ports.tracing?.startSend(target);
     let sent: Promise<Receipt | Receipt[]>;
     try {
-      sent =
-        typeof target === 'string'
-          ? this.#sendOne(this.#accept(target, value as Value | null, options, trace))
-          : this.#sendMany(this.#acceptList(target, value, trace));
+      if (typeof target === 'string')
+        sent = this.#sendOne(this.#accept(target, value as Value | null, completeSpread(options, optionNames), trace));
+      else if (Array.isArray(target)) sent = this.#sendMany(this.#acceptList(target, value, trace));
+      else sent = this.#sendOne(this.#acceptObject(target as RecordInput<Key, Value>, value, trace));
     } catch (error) {
       sent = Promise.reject(error);
     }
@@ -173,7 +185,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   trySend(topic: string, value: Value | null, options: SendOptions<Key> = noOptions): boolean {
     // If the record is not buffered, the span never ends and is therefore never exported.
     const trace = this.#deps.ports.tracing?.startSend(topic);
-    const record = this.#accept(topic, value, options, trace);
+    const record = this.#accept(topic, value, completeSpread(options, optionNames), trace);
     if (!this.#budget.tryTake(record.cost)) {
       this.#sender.wake();
       return false;
@@ -195,14 +207,14 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
    * await producer.sendBatch(lines.map((value) => ({ topic: 'logs', value })));
    * await producer.flush();
    */
-  sendBatch(records: Iterable<ProducerRecord<Key, Value>>, options: CallBounds = noOptions): Promise<void> {
+  sendBatch(records: Iterable<RecordInput<Key, Value>>, options: CallBounds = noOptions): Promise<void> {
     const trace = this.#deps.ports.tracing?.startSend(records);
     const buffered = this.#bufferAll(records, options, trace);
     return trace?.follow(buffered) ?? buffered;
   }
 
   async #bufferAll(
-    records: Iterable<ProducerRecord<Key, Value>>,
+    records: Iterable<RecordInput<Key, Value>>,
     options: CallBounds,
     trace: SendTrace | undefined,
   ): Promise<void> {
@@ -285,21 +297,24 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     return trace === undefined ? record : trace.attach(record);
   }
 
-  #acceptList(
-    records: readonly ProducerRecord<Key, Value>[],
-    extra: unknown,
-    trace: SendTrace | undefined,
-  ): Accepted[] {
-    if (!Array.isArray(records)) {
-      const text = `send() was given ${show(records)}, expected a topic and a value, or a list of { topic, value }`;
-      throw new DomainError('INVALID_REQUEST', text);
-    }
+  #acceptList(records: readonly RecordInput<Key, Value>[], extra: unknown, trace: SendTrace | undefined): Accepted[] {
     if (extra !== undefined) checkListOptions(extra);
     return Array.from(records, (record, index) => this.#acceptAt(index, record, trace, this.#wallMs()));
   }
 
-  #acceptAt(index: number, record: ProducerRecord<Key, Value>, trace: SendTrace | undefined, nowMs: number): Accepted {
+  #acceptObject(input: RecordInput<Key, Value>, extra: unknown, trace: SendTrace | undefined): Accepted {
+    const record = completeSpread(input, contentNames) as ProducerRecord<Key, Value>;
+    if (!('value' in Object(record))) {
+      const text = `send() was given ${show(record)}, expected a topic and a value, { topic, value }, or a list of those`;
+      throw new DomainError('INVALID_REQUEST', text);
+    }
+    checkListOptions(extra);
+    return this.#accept(record.topic, record.value, record, trace);
+  }
+
+  #acceptAt(index: number, input: RecordInput<Key, Value>, trace: SendTrace | undefined, nowMs: number): Accepted {
     try {
+      const record = completeSpread(input, contentNames) as ProducerRecord<Key, Value>;
       return this.#accept(record?.topic, record?.value, record, trace, nowMs);
     } catch (error) {
       throw withContext(`records[${index}]`, error);

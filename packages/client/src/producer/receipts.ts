@@ -1,7 +1,7 @@
-/** The promises that `send` returns. A record's receipt follows its batch, and the right half of it if the batch is split. */
+/** The promises that `send` returns. A record's receipt follows its batch, and the record itself if the batch is split or moved. */
 import { DomainError, isDomainError, type Offset, toOffset } from '@fleetmq/shared';
 import { toClientError } from '../rpc/errors.ts';
-import type { Halves, ProducerBatch } from './batch.ts';
+import type { Halves, Placed } from './batch.ts';
 
 /** Where a record was written. With `acks: 'none'` the record may still be lost. Kafka: `RecordMetadata`. */
 export interface Receipt {
@@ -10,11 +10,6 @@ export interface Receipt {
   readonly offset: Offset;
   /** The leader's append time, in milliseconds since 1970-01-01 UTC. */
   readonly timestampMs: number;
-}
-
-export interface Placed {
-  readonly batch: ProducerBatch;
-  readonly index: number;
 }
 
 /** Called once, with the record's slot in a batch or the reason why it got none. */
@@ -42,6 +37,10 @@ export function receiptOf({ batch, index }: Placed): Promise<Receipt> {
   const { topic, partition } = batch;
   return batch.settled().then((settled) => {
     if ('first' in settled) return receiptOf(placeIn(settled, index));
+    if ('places' in settled) {
+      const place = settled.places[index] as Placed | DomainError;
+      return isDomainError(place) ? Promise.reject(place) : receiptOf(place);
+    }
     const { baseOffset, timestampMs } = settled;
     return { topic, partition, offset: toOffset(baseOffset + index), timestampMs };
   });

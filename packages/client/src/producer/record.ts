@@ -7,6 +7,7 @@ import { show } from '../check-options.ts';
 import { isBytes, type Plain, type Serde } from '../serde.ts';
 import type { SendTrace } from '../tracing/hooks.ts';
 import type { OutgoingRecord } from './batch.ts';
+import type { Forwarded } from './forwarding.ts';
 import { toHeaders, toPartition, toTimestampMs } from './record-fields.ts';
 
 /** An object, `[name, value]` pairs (a list, a Map or `Headers`), or the `headers` of a consumed record. */
@@ -33,6 +34,18 @@ export interface ProducerRecord<Key = Plain, Value = Plain> extends SendOptions<
   /** `null` is a tombstone, which deletes the key from a compacted topic. */
   readonly value: Value | null;
 }
+
+/**
+ * `{ ...record, topic }`, where `record` was consumed. It keeps the record's key, value and headers unless you replace
+ * them. Its partition is chosen again, and its timestamp defaults to now.
+ */
+export type ForwardedRecord<Key = Plain, Value = Plain> = SendOptions<Key> & { readonly topic: string } & (
+    | Forwarded<Key, Value>
+    | (Forwarded<unknown, Value> & { readonly key: Key | null })
+  );
+
+/** What a producer's methods accept as a whole record. */
+export type RecordInput<Key, Value> = ProducerRecord<Key, Value> | ForwardedRecord<Key, Value>;
 
 /** A record with its room in the budget. */
 export interface Accepted extends OutgoingRecord {

@@ -45,6 +45,8 @@ export interface SenderDeps {
   readonly isPressed: () => boolean;
   readonly onSettled: (batch: ProducerBatch, result: BatchPosition | DomainError) => void;
   readonly onRetry: ((report: RetryReport) => void) | undefined;
+  /** Called on each visit. Returns true if the queue's partition is gone, so that its batches must not be sent. */
+  readonly relocate: (queue: PartitionQueue) => boolean;
 }
 
 interface Request extends CarriedRequest {
@@ -54,8 +56,12 @@ interface Request extends CarriedRequest {
 
 /** Entries that one request takes. */
 const partsMax = 1000;
-/** A broker may not have heard yet of a topic that the metadata names; after this long it is believed. */
-const newTopicGraceMs = 5000;
+/**
+ * A missing partition is retried for this long, and at least this often: the broker may not know a new topic yet, or the
+ * refreshed metadata may show that the records belong in other partitions.
+ */
+const goneGraceMs = 5000;
+const goneAttemptsMin = 3;
 /** What an attempt should have after a refusal, or a tenth of the delivery timeout if that is less. */
 const lastAttemptMs = 1000;
 
@@ -141,6 +147,7 @@ export class Sender {
   /** Sends what the queue may send now; answers when to look again without an event. */
   #drainQueue(queue: PartitionQueue, nowMs: number, requests: Request[]): number {
     this.#expire(queue, nowMs);
+    if (this.#deps.relocate(queue)) return expiryMs(queue);
     if (queue.isIdle) return Number.POSITIVE_INFINITY;
     const { window } = queue;
     if (window.needsIdentity) {
@@ -213,8 +220,11 @@ export class Sender {
   #failed({ queue, entry }: Part, error: DomainError): void {
     const { metadata, ports } = this.#deps;
     const nowMs = ports.clock.monotonicMs();
-    const isNewTopic = isGone(error) && nowMs - entry.batch.createdAtMs < newTopicGraceMs;
-    const judged = isNewTopic ? new DomainError(error.code, error.message, { retriable: true, cause: error }) : error;
+    const isInGrace = nowMs - entry.batch.createdAtMs < goneGraceMs || entry.attempts <= goneAttemptsMin;
+    const judged =
+      isGone(error) && isInGrace
+        ? new DomainError(error.code, error.message, { retriable: true, cause: error })
+        : error;
     const hintTaken = metadata.applyHint(queue.topic, queue.partition, error.leaderHint);
     if (!hintTaken && staleMetadataCodes.has(error.code)) this.#refresh(queue.topic);
     if (this.#isWorthSplitting(error) && queue.halve(entry, error)) {

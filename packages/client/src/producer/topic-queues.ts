@@ -1,22 +1,27 @@
 /**
  * The queues of all the partitions that a producer writes to. It chooses each record's partition and notifies the
- * sender when there is work. Records whose topic metadata is missing wait for it in order.
+ * sender when there is work. Records whose topic metadata is missing or expired wait for it in order.
+ *
+ * A topic that is recreated can have fewer partitions. The unwritten records of those that are gone are placed again,
+ * and later records wait until then, so that the records of a key stay in order.
  *
  * Every refused record is reported. Every record that arrives here already has its space in the producer's budget.
  */
 import { BufferPool, DomainError, isDomainError, type Random } from '@fleetmq/shared';
-import type { Metadata, TopicView } from '../metadata.ts';
+import type { CallBounds, Metadata, TopicView } from '../metadata.ts';
 import type { ClientPorts } from '../ports.ts';
 import { toClientError } from '../rpc/errors.ts';
 import { withRetries } from '../rpc/retry.ts';
+import type { ProducerBatch } from './batch.ts';
 import type { Budget } from './budget.ts';
 import type { DeliveryReports } from './delivery-reports.ts';
+import { warnOfKeylessRecord } from './keyless-warning.ts';
 import type { CheckedOptions } from './options.ts';
 import type { Packer } from './packer.ts';
 import { PartitionQueue } from './partition-queue.ts';
 import { fixedPartition, type Partitioner, StickyChoice } from './partitioner.ts';
 import type { TellPlaced } from './receipts.ts';
-import { type Accepted, keepRecord, recordBytesMax } from './record.ts';
+import { type Accepted, keepRecord, recordBytesMax, sizeOfHeaders } from './record.ts';
 import type { Sender } from './sender.ts';
 
 export interface TopicQueuesDeps {
@@ -35,6 +40,16 @@ interface TopicState {
   view: TopicView;
   readonly queues: (PartitionQueue | undefined)[];
   readonly sticky: StickyChoice;
+  /** The queue that received the last record. */
+  lastQueue: PartitionQueue | undefined;
+  relocation: Relocation | undefined;
+}
+
+interface Relocation {
+  /** The queues of partitions that are gone, while they have batches. */
+  readonly queues: Set<PartitionQueue>;
+  readonly held: Waiting[];
+  readonly ended: PromiseWithResolvers<void>;
 }
 
 /** A record that waits for the metadata of its topic. */
@@ -43,8 +58,10 @@ interface Waiting {
   readonly onPlaced: TellPlaced | undefined;
 }
 
-/** So often a topic in use is looked at for new partitions. */
+/** A partition count of this age is refreshed before it places a record. Kafka: `metadata.max.age.ms`. */
 const metadataAgeMaxMs = 30_000;
+/** A topic in use is refreshed in the background at this age, so that a busy producer never waits. */
+const refreshAgeMs = 20_000;
 
 export class TopicQueues {
   readonly #options: CheckedOptions;
@@ -81,13 +98,36 @@ export class TopicQueues {
     } else if (view === undefined || (record.partition ?? 0) >= view.partitions.length) {
       this.#awaitTopic(record.topic, { record: keepRecord(record), onPlaced });
     } else {
-      this.#place(this.#stateOf(view), record, onPlaced);
+      const state = this.#stateOf(view);
+      if (this.#isExpired(state)) this.#awaitTopic(record.topic, { record: keepRecord(record), onPlaced }, true);
+      else this.#place(state, record, onPlaced);
     }
+  }
+
+  /** Places the queue's records again once that is possible, if its partition is gone. Returns whether it is gone. */
+  relocate(queue: PartitionQueue): boolean {
+    const view = this.#deps.metadata.cachedTopic(queue.topic);
+    const state = view === undefined ? (this.#topics.get(queue.topic) as TopicState) : this.#stateOf(view);
+    const { relocation } = state;
+    if (relocation?.queues.has(queue) !== true) return false;
+    if (!queue.seal()) return true;
+    const gone = new DomainError(
+      'PARTITION_NOT_FOUND',
+      `topic ${queue.topic} no longer has partition ${queue.partition}`,
+    );
+    // A batch that may have been written gets another error, and must not be sent again.
+    queue.abandon(gone, (batch, error) => {
+      if (error !== gone || !this.#move(state, batch)) this.#deps.reports.settle(batch, error);
+    });
+    relocation.queues.delete(queue);
+    if (relocation.queues.size === 0) this.#endRelocation(state);
+    return true;
   }
 
   /** Sends out what waits for others, and resolves when everything that came before is settled. */
   async flush(): Promise<void> {
     await Promise.all([...this.#waiting.values()].map(({ done }) => done));
+    for (const { relocation } of this.#topics.values()) if (relocation !== undefined) await relocation.ended.promise;
     const settling: Promise<void>[] = [];
     for (const { queues } of this.#topics.values()) {
       for (const queue of queues) {
@@ -106,26 +146,71 @@ export class TopicQueues {
     this.#ended = error;
     this.#ending.abort(error);
     sender.close();
-    for (const { queues } of this.#topics.values()) for (const queue of queues) queue?.abandon(error, reports.settle);
+    for (const state of this.#topics.values()) {
+      for (const queue of [...state.queues, ...(state.relocation?.queues ?? [])]) queue?.abandon(error, reports.settle);
+      this.#endRelocation(state);
+    }
+  }
+
+  /** Reading the clock costs a tenth of a small record, so it is read only between batches. */
+  #isExpired({ view, lastQueue }: TopicState): boolean {
+    return lastQueue?.isBetweenBatches !== false && this.#deps.metadata.ageMs(view.name) >= metadataAgeMaxMs;
+  }
+
+  /** Returns false if the batch cannot be unpacked. */
+  #move(state: TopicState, batch: ProducerBatch): boolean {
+    const records = this.#deps.packer.unpack(batch)?.map(({ key, value, headers, timestampMs }) => {
+      return { key, value, headers, headerBytes: sizeOfHeaders(headers), timestampMs };
+    });
+    if (records === undefined) return false;
+    batch.move(records, (record, isAwaited) => {
+      const moved = { ...record, topic: batch.topic, partition: record.partition, trace: undefined };
+      // The caller's promise follows the old batch to the new slot, so it needs no notice of its own.
+      const placed = this.#append(state, moved, isAwaited ? () => undefined : undefined);
+      if (!isDomainError(placed)) state.lastQueue?.flush();
+      return placed;
+    });
+    return true;
+  }
+
+  #endRelocation(state: TopicState): void {
+    const { relocation } = state;
+    state.relocation = undefined;
+    for (const { record, onPlaced } of relocation?.held ?? []) this.#append(state, record, onPlaced);
+    relocation?.ended.resolve();
   }
 
   /** The topic's state, brought up to date with this metadata. */
   #stateOf(view: TopicView): TopicState {
     const known = this.#topics.get(view.name);
     if (known?.view === view) return known;
-    const state = known ?? { view, queues: [], sticky: new StickyChoice(this.#deps.random) };
+    const state: TopicState = known ?? {
+      view,
+      queues: [],
+      sticky: new StickyChoice(this.#deps.random),
+      lastQueue: undefined,
+      relocation: undefined,
+    };
     state.view = view;
+    for (const queue of state.queues.splice(view.partitions.length)) {
+      if (queue === undefined || queue.isIdle) continue;
+      state.relocation ??= { queues: new Set(), held: [], ended: Promise.withResolvers() };
+      state.relocation.queues.add(queue);
+      this.#deps.sender.notify(queue);
+    }
     for (const queue of state.queues) queue?.limitBatches(this.#batchBytesFor(view));
     this.#topics.set(view.name, state);
     return state;
   }
 
-  #awaitTopic(topic: string, first: Waiting): void {
+  #awaitTopic(topic: string, first: Waiting, isExpired = false): void {
     const records = [first];
     const { metadata, ports, reports } = this.#deps;
     const bounds = { timeoutMs: this.#options.deliveryTimeoutMs, signal: this.#ending.signal };
     // One look at the metadata may give up before the record has to.
-    const looking = withRetries((left) => metadata.topic(topic, left, first.record.partition), bounds, ports);
+    const looking = isExpired
+      ? this.#refreshOrKeep(topic, bounds)
+      : withRetries((left) => metadata.topic(topic, left, first.record.partition), bounds, ports);
     const done = looking.then(
       (view) => {
         const state = this.#stateOf(view);
@@ -141,7 +226,25 @@ export class TopicQueues {
     this.#waiting.set(topic, { records, done });
   }
 
+  /** If no server responds, the expired metadata stays in use, because the leaders may still be reachable. */
+  async #refreshOrKeep(topic: string, bounds: CallBounds): Promise<TopicView> {
+    const { metadata } = this.#deps;
+    try {
+      return await metadata.refresh(topic, bounds);
+    } catch (error) {
+      const known = metadata.cachedTopic(topic);
+      if (known === undefined) throw error;
+      return known;
+    }
+  }
+
   #place(state: TopicState, record: Accepted, onPlaced: TellPlaced | undefined): void {
+    if (state.relocation === undefined) this.#append(state, record, onPlaced);
+    else state.relocation.held.push({ record: keepRecord(record), onPlaced });
+  }
+
+  /** Returns the batch whose last record it now is, or the error with which it was refused. */
+  #append(state: TopicState, record: Accepted, onPlaced: TellPlaced | undefined): ProducerBatch | DomainError {
     const { metadata, partitioner, budget, sender, reports } = this.#deps;
     try {
       if (this.#ended !== undefined) throw this.#ended;
@@ -154,18 +257,23 @@ export class TopicQueues {
         );
       state.queues[number] ??= this.#newQueue(state, number);
       const queue = state.queues[number];
+      state.lastQueue = queue;
+      if (record.key === undefined) warnOfKeylessRecord(metadata, state.view);
       const isFirst = queue.isBetweenBatches;
       const { closedCount } = queue;
-      if (isFirst) metadata.refreshIfOlder(record.topic, metadataAgeMaxMs);
+      if (isFirst) metadata.refreshIfOlder(record.topic, refreshAgeMs);
       const batch = queue.append(record, onPlaced !== undefined);
       record.trace?.placed({ batch, index: batch.recordCount - 1 });
       onPlaced?.({ batch, index: batch.recordCount - 1 });
       const isDue =
         budget.hasWaiters || batch.byteLength >= this.#options.batchBytes || queue.closedCount > closedCount;
       if (isFirst || isDue) sender.notify(queue);
-    } catch (error) {
+      return batch;
+    } catch (thrown) {
       // Also what a caller's partitioner throws: it costs its own record, not those that wait behind it.
-      reports.refuse(record, isDomainError(error) ? error : unplaced(record, error), onPlaced);
+      const error = isDomainError(thrown) ? thrown : unplaced(record, thrown);
+      reports.refuse(record, error, onPlaced);
+      return error;
     }
   }
 

@@ -2,12 +2,17 @@
 import type { RecordEvent } from '@fleetmq/gen/streaming/stream';
 import type { RecordHeader } from '@fleetmq/record';
 import { type Offset, toOffset } from '@fleetmq/shared';
+import { original } from '../producer/forwarding.ts';
 import { durationMs } from '../rpc/errors.ts';
 import { codec, type Serde } from '../serde.ts';
 import type { RecordSelection } from './options.ts';
 
-/** A record that matched a filter. `key` and `value` are getters, so use `toJSON()` rather than spread syntax to copy it. */
+/**
+ * A record that matched a filter. `key` and `value` are getters that decode on first access, so use `toJSON()` to copy it.
+ * Only a producer can read them from `{ ...record }`.
+ */
 export class QueryRecord<Key = Uint8Array, Value = Uint8Array> {
+  readonly [original]: QueryRecord<Key, Value> = this;
   readonly topic: string;
   readonly partition: number;
   readonly offset: Offset;
@@ -20,6 +25,8 @@ export class QueryRecord<Key = Uint8Array, Value = Uint8Array> {
   /** The headers in the order in which they were sent, including repeated keys. */
   readonly headers: readonly RecordHeader[];
   readonly #serdes: Pick<RecordSelection<Key, Value>, 'key' | 'value'>;
+  #key: Key | null | undefined;
+  #value: Value | null | undefined;
 
   constructor({ topicPartition, offset, record }: RecordEvent, serdes: RecordSelection<Key, Value>) {
     this.topic = topicPartition?.topic ?? '';
@@ -34,12 +41,22 @@ export class QueryRecord<Key = Uint8Array, Value = Uint8Array> {
 
   /** The decoded key, or null if the record has none. Throws whatever the `key` codec throws. */
   get key(): Key | null {
-    return decode(this.keyBytes, this.#serdes.key);
+    if (this.#key === undefined) this.#key = decode(this.keyBytes, this.#serdes.key);
+    return this.#key;
+  }
+
+  set key(key: Key | null) {
+    this.#key = key;
   }
 
   /** The decoded value, or null for a tombstone. Throws whatever the `value` codec throws. */
   get value(): Value | null {
-    return decode(this.valueBytes, this.#serdes.value);
+    if (this.#value === undefined) this.#value = decode(this.valueBytes, this.#serdes.value);
+    return this.#value;
+  }
+
+  set value(value: Value | null) {
+    this.#value = value;
   }
 
   /** The record as a plain object. `JSON.stringify` calls this. Throws whatever the codecs throw. */

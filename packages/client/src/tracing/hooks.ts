@@ -5,8 +5,7 @@
 import type { DescMethod } from '@bufbuild/protobuf';
 import type { RecordHeader } from '@fleetmq/record';
 import type { TraceHeaders } from '@fleetmq/shared';
-import type { OutgoingRecord, ProducerBatch } from '../producer/batch.ts';
-import type { Placed } from '../producer/receipts.ts';
+import type { OutgoingRecord, Placed, ProducerBatch } from '../producer/batch.ts';
 import type { Channel } from '../rpc/channel.ts';
 
 /** What tracing reads of a consumed record. */

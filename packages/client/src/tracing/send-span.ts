@@ -5,8 +5,8 @@
 import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
 import { traceHeadersOf } from '@fleetmq/shared';
 import type { Span } from '@opentelemetry/api';
-import type { OutgoingRecord, ProducerBatch } from '../producer/batch.ts';
-import { allReceipts, type Placed, type Receipt, receiptOf } from '../producer/receipts.ts';
+import type { OutgoingRecord, Placed, ProducerBatch } from '../producer/batch.ts';
+import { allReceipts, type Receipt, receiptOf } from '../producer/receipts.ts';
 import { sizeOfHeaders } from '../producer/record.ts';
 import { toHeaders } from '../producer/record-fields.ts';
 import type { SendTrace } from './hooks.ts';
@@ -87,10 +87,10 @@ export class SendSpan implements SendTrace {
     }
   }
 
-  /** Records share their batch's outcome unless it is split, so one receipt usually stands for all of them. */
+  /** Records share their batch's outcome unless it is split or moved, so one receipt usually stands for all of them. */
   async #awaitOutcome(batch: ProducerBatch, indexes: readonly number[]): Promise<void> {
     try {
-      const isSplit = 'first' in (await batch.settled());
+      const isSplit = !('baseOffset' in (await batch.settled()));
       const receipts = (isSplit ? indexes : indexes.slice(0, 1)).map((index) => receiptOf({ batch, index }));
       [this.#receipt] = await allReceipts(receipts);
     } catch (error) {

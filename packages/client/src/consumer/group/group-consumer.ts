@@ -8,11 +8,12 @@
 
 import { DomainError, whenAborted } from '@fleetmq/shared';
 import type { PartitionRef } from '../../offsets.ts';
-import { Producer, type ProducerDeps } from '../../producer/producer.ts';
+import type { ProducerDeps } from '../../producer/producer.ts';
 import { Consumer, endOfRecords } from '../consumer.ts';
 import { RecordReader } from '../reader.ts';
 import type { ConsumedBatch, ConsumedRecord } from '../record.ts';
 import { checkNextOffsets, type GroupMemberRef, type PartitionOffset } from './calls.ts';
+import { DeadLetters } from './dead-letters.ts';
 import type { GroupEvents, GroupListener } from './events.ts';
 import { GroupPartitions } from './group-partitions.ts';
 import { checkGroupOptions, type GroupConsumerOptions, groupSettingsOf } from './options.ts';
@@ -135,16 +136,13 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     const eachRecord = this.#deps.ports.tracing?.handler(given.eachRecord, this.#group) ?? given.eachRecord;
     const checked = { ...given, eachRecord };
     this.#reader.claim();
-    let deadLetters: Producer | undefined;
-    const openDeadLetters = (): Producer => {
-      deadLetters ??= new Producer({}, { ...this.#deps, onClosed: () => undefined });
-      return deadLetters;
-    };
+    const { deadLetterTopic } = checked;
+    const deadLetters = deadLetterTopic === undefined ? undefined : new DeadLetters(deadLetterTopic, this.#deps);
     const runner = new RecordRunner<ConsumedRecord<Key, Value>>({
       concurrency: Math.floor(checked.concurrency ?? 1),
       signal: this.#reader.signal,
       laneOf: (record) => laneOf(record, checked.byKey ?? true),
-      work: (record, progress) => workOn(record, checked, progress, this.#deps.ports, openDeadLetters),
+      work: (record, progress) => workOn(record, checked, progress, this.#deps.ports, deadLetters),
       onSettled: (progress) =>
         this.#commitsEach ? this.#partitions.commitProcessed([progress]) : this.#reader.yieldIfDue(),
       onFailed: () => {
@@ -156,7 +154,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     // Deferred, because a handler may have caused the change.
     this.#reader.onChange = () => queueMicrotask(() => runner.look());
     // The records that arrived before a fetch error are still processed.
-    const work = this.#feed(runner).finally(() => runner.drainUnpaused());
+    const work = this.#feed(runner, deadLetters).finally(() => runner.drainUnpaused());
     this.#partitions.running = work.catch(() => undefined);
     // Whatever stops the reader, `close` limits the wait for the handlers that are still running.
     const stopped = new Promise<void>((resolve) => whenAborted(this.#reader.signal, resolve));
@@ -170,8 +168,8 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     }
   }
 
-  async #feed(runner: RecordRunner<ConsumedRecord<Key, Value>>): Promise<void> {
-    await this.begin();
+  async #feed(runner: RecordRunner<ConsumedRecord<Key, Value>>, deadLetters: DeadLetters | undefined): Promise<void> {
+    await Promise.all([this.begin(), deadLetters?.check(this.#reader.signal)]);
     for (let batch = await this.#reader.next(); batch !== undefined; batch = await this.#reader.next()) {
       const { records, buffered } = batch;
       const { progress } = buffered;

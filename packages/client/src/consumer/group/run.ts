@@ -2,12 +2,12 @@
 import { DomainError, murmur2 } from '@fleetmq/shared';
 import { checkOptions, checkValue, is, type Rules } from '../../check-options.ts';
 import type { ClientPorts } from '../../ports.ts';
-import type { Producer } from '../../producer/producer.ts';
 import { toClientError } from '../../rpc/errors.ts';
 import { retryDelayMs, sleep } from '../../rpc/retry.ts';
 import { checkArgument, nonEmptyString } from '../arguments.ts';
 import type { PartitionProgress } from '../progress.ts';
-import type { ConsumedRecord } from '../record.ts';
+import { ConsumedRecord } from '../record.ts';
+import type { DeadLetters } from './dead-letters.ts';
 
 /** The second argument of `eachRecord`. */
 export interface RecordContext {
@@ -30,6 +30,29 @@ export interface RetryPolicy {
   readonly maxMs?: number;
 }
 
+/**
+ * Throw it from `eachRecord` if another attempt cannot succeed. The record then goes straight to the dead-letter topic, or
+ * fails `run` if there is none. KafkaJS: `KafkaJSNonRetriableError`.
+ *
+ * @example
+ * if (order.amount < 0) throw new NonRetriableError(`invalid amount ${order.amount}`);
+ */
+export class NonRetriableError extends Error {
+  override name = 'NonRetriableError';
+}
+
+/** A failed attempt of `eachRecord`. */
+export interface RecordFailure<Key, Value> {
+  /** Reading its `key` or `value` throws if decoding was what failed. */
+  readonly record: ConsumedRecord<Key, Value>;
+  /** What the handler threw. */
+  readonly error: unknown;
+  /** The number of the attempt, starting at 1. */
+  readonly attempt: number;
+  /** Whether the record will be retried, has been written to the dead-letter topic, or makes `run` reject. */
+  readonly outcome: 'retry' | 'dead-letter' | 'fail';
+}
+
 export interface RunOptions<Key, Value> {
   /**
    * Processes one record, which counts as processed when this returns or resolves. To end `run` from here, call
@@ -46,10 +69,15 @@ export interface RunOptions<Key, Value> {
   /** Retries a handler that throws. Later records with the same key or partition wait. Default: no retries. */
   readonly retry?: RetryPolicy;
   /**
-   * The topic that receives records whose last attempt has failed. It must exist, and this consumer must not read it.
-   * Without one, the failure ends `run` and the record is redelivered.
+   * The topic that receives records whose last attempt has failed. `run` warns at its start if the topic is missing. This
+   * consumer must not read it. Without one, the failure ends `run` and the record is redelivered.
    */
   readonly deadLetterTopic?: string;
+  /**
+   * Called and awaited after each failed attempt, for logs and metrics. If it throws, `run` rejects and the record is
+   * redelivered.
+   */
+  readonly onFailure?: (failure: RecordFailure<Key, Value>) => unknown;
 }
 
 const runRules: Rules<RunOptions<never, never>> = {
@@ -58,6 +86,7 @@ const runRules: Rules<RunOptions<never, never>> = {
   byKey: is.boolean,
   retry: is.anything,
   deadLetterTopic: nonEmptyString,
+  onFailure: is.function,
 };
 
 /** KafkaJS takes it here, and ignoring `false` would commit what the application means to commit itself. */
@@ -104,10 +133,10 @@ export function laneOf(record: Pick<ConsumedRecord<never, never>, 'keyBytes'>, b
  */
 export async function workOn<Key, Value>(
   record: ConsumedRecord<Key, Value>,
-  { eachRecord, retry = { attempts: 1 }, deadLetterTopic }: RunOptions<Key, Value>,
+  { eachRecord, retry = { attempts: 1 }, onFailure }: RunOptions<Key, Value>,
   { interrupted: signal, stopped }: Pick<PartitionProgress, 'interrupted' | 'stopped'>,
   { random, timers }: ClientPorts,
-  deadLetters: () => Pick<Producer, 'send'>,
+  deadLetters: Pick<DeadLetters, 'write'> | undefined,
 ): Promise<void> {
   const backoff = { baseMs: retry.baseMs ?? 100, maxMs: retry.maxMs ?? 10_000 };
   for (let attempt = 1; ; attempt++) {
@@ -116,38 +145,23 @@ export async function workOn<Key, Value>(
       return;
     } catch (error) {
       if (stopped.aborted) throw error;
-      if (attempt < retry.attempts) {
+      ConsumedRecord.discardChanges(record);
+      const report = (outcome: RecordFailure<Key, Value>['outcome']): unknown =>
+        onFailure?.({ record, error, attempt, outcome });
+      if (attempt < retry.attempts && !(error instanceof NonRetriableError)) {
+        await report('retry');
         await sleep(retryDelayMs(attempt, toClientError(error), random, backoff), timers, stopped);
-      } else if (deadLetterTopic === undefined) {
-        throw error;
-      } else {
-        return await bury(record, error, deadLetterTopic, deadLetters());
+        continue;
       }
+      try {
+        if (deadLetters === undefined) throw error;
+        await deadLetters.write(record, error);
+      } catch (fatal) {
+        await report('fail');
+        throw fatal;
+      }
+      await report('dead-letter');
+      return;
     }
-  }
-}
-
-/** The record as it was, with headers that say where it comes from and what was wrong. */
-async function bury(
-  record: ConsumedRecord<unknown, unknown>,
-  error: unknown,
-  topic: string,
-  producer: Pick<Producer, 'send'>,
-): Promise<void> {
-  const { keyBytes: key = null, valueBytes = null, timestampMs: timestamp } = record;
-  const headers = [
-    ...record.headers.map(({ key: name, value }) => [name, value] as const),
-    ['dead-letter.topic', record.topic] as const,
-    ['dead-letter.partition', String(record.partition)] as const,
-    ['dead-letter.offset', String(record.offset)] as const,
-    ['dead-letter.error', String(error).slice(0, 1000)] as const,
-  ];
-  try {
-    await producer.send(topic, valueBytes, { key, headers, timestamp });
-  } catch (thrown) {
-    const { code, message } = toClientError(thrown);
-    throw new DomainError(code, `cannot write a failed record to the dead-letter topic ${topic}: ${message}`, {
-      cause: error,
-    });
   }
 }
