@@ -8,6 +8,7 @@ import { DomainError } from '@fleetmq/shared';
 import { type Document, isMap, isScalar, LineCounter, parseDocument, visit } from 'yaml';
 import type { Setting } from './config-schema.ts';
 import { type Found, messageOf, type SourceResult, suggestion } from './config-sources.ts';
+import { expandHome } from './home-path.ts';
 
 /** Throws INVALID_CONFIG if the file cannot be read or parsed, since every required setting would then look missing. */
 export function readFileSource(path: string, settings: readonly Setting[]): SourceResult {
@@ -15,7 +16,11 @@ export function readFileSource(path: string, settings: readonly Setting[]): Sour
   let document: Document;
   let root: unknown;
   try {
-    document = parseDocument(decode(readFileSync(path)), { lineCounter: lines, merge: true, logLevel: 'error' });
+    document = parseDocument(decode(readFileSync(expandHome(path))), {
+      lineCounter: lines,
+      merge: true,
+      logLevel: 'error',
+    });
     const [error] = [...document.errors, ...document.warnings];
     if (error !== undefined) throw error;
     root = valuesOf(document) ?? {};

@@ -6,6 +6,7 @@
 import { assert } from '@fleetmq/shared';
 import { parse as parseYaml } from 'yaml';
 import { z } from 'zod';
+import { expandHome } from './home-path.ts';
 
 export type ConfigSchema = z.ZodObject;
 
@@ -42,6 +43,9 @@ export function listSections(schema: ConfigSchema, path: readonly string[] = [])
   });
 }
 
+/** The names of the settings that are paths, such as `folder`, `password-file` and `tls-cert`. */
+const pathName = /^(folder|(.+-)?file|(tls-)?(ca|cert|key))$/;
+
 function* walk(schema: ConfigSchema, path: readonly string[], prefix: string): Generator<Setting> {
   for (const [name, type] of Object.entries(schema.shape)) {
     const here = [...path, name];
@@ -54,7 +58,8 @@ function* walk(schema: ConfigSchema, path: readonly string[], prefix: string): G
         variable: [prefix, ...here.map(toVariablePart)].join('_'),
         secret: isSecret(type as z.ZodType),
         isBoolean: inner instanceof z.ZodBoolean,
-        parse: (value) => parseValue(inner, value),
+        parse: (value) =>
+          parseValue(inner, typeof value === 'string' && pathName.test(name) ? expandHome(value) : value),
       };
     }
   }

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import type { Setting } from './config-schema.ts';
+import { expandHome } from './home-path.ts';
 
 export interface Origin {
   readonly kind: 'default' | 'file' | 'environment' | 'flag';
@@ -96,7 +97,7 @@ export function messageOf(error: unknown): string {
 
 function readText(path: string): { content: string; problem?: undefined } | { content?: undefined; problem: string } {
   try {
-    return { content: readFileSync(path, 'utf8') };
+    return { content: readFileSync(expandHome(path), 'utf8') };
   } catch (error) {
     return { problem: messageOf(error) };
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { z } from 'zod';
@@ -120,4 +120,19 @@ test('the JSON Schema allows units and keeps the range and the default', () => {
     maximum: 7_200_000,
     default: 10_000,
   });
+});
+
+test('a path that starts with ~/ is in the home directory, unless an earlier release created it as written', (t) => {
+  const text = z.string();
+  const paths = z.strictObject({ folder: text, 'password-file': text, 'tls-key': text, ca: text, rack: text });
+  const file = join(directory, 'paths.yaml');
+  writeFileSync(file, 'folder: ~/data\npassword-file: ~/password\nca: ~backup/ca.crt\nrack: ~/a');
+  const load = () => loadConfig({ schema: paths, file, flags: ['--tls-key=~/tls.key'] }).config;
+  const previous = process.cwd();
+  t.after(() => process.chdir(previous));
+  process.chdir(directory);
+  const [folder, password, key] = ['data', 'password', 'tls.key'].map((name) => join(homedir(), name));
+  assert.deepEqual(load(), { folder, 'password-file': password, 'tls-key': key, ca: '~backup/ca.crt', rack: '~/a' });
+  mkdirSync('~/data', { recursive: true });
+  assert.equal(load().folder, '~/data');
 });
