@@ -1,21 +1,37 @@
 /**
  * Enforces quotas on a client listener by delaying calls and stream messages. The delay comes before the work, so a
  * throttled fetch holds no response in memory, and a produce request that times out while it waits has written nothing.
+ * A delay must never look like a dead connection: a response stream keeps sending heartbeats, and a request that could
+ * not wait long enough is rejected with the time at which to retry.
+ *
  * While the cluster has no quotas, calls and messages pass through without an extra promise.
  */
-import { create, type DescMethod, type Message, toBinary } from '@bufbuild/protobuf';
+import { create, type DescMethod, fromBinary, type Message, toBinary } from '@bufbuild/protobuf';
+import { type Duration, DurationSchema, durationMs } from '@bufbuild/protobuf/wkt';
+import { createContextKey } from '@connectrpc/connect';
 import type { QuotaClient, QuotaLimit } from '@fleetmq/security';
 import { DomainError, pause, readBytes, visitFields, WireReader, whenAborted } from '@fleetmq/shared';
 import { messageLength, type RawMessage } from '@fleetmq/shared/runtime';
 import type { AccessGate } from './access-gate.ts';
-import { callerOf, userOf } from './admission.ts';
+import { type CallValues, callerOf, userOf } from './admission.ts';
 import { type Context, type Handler, isRaw, streamsRequests, streamsResponses } from './handlers.ts';
 import { ruleOf } from './rule-table.ts';
 
 const byteLimits = { produce: 'produceBytesPerSecond', consume: 'consumeBytesPerSecond' } as const;
 /** The longest delay of a unary call. It is shorter for produce requests, which hold memory while they wait. */
 const delayMaxMs = { produce: 5_000, other: 30_000 };
+/** The longest that a throttled response stream is silent. A subscription can request less. */
+const heartbeatMs = { max: 5_000, min: 100 };
 const utf8 = new TextDecoder();
+const throttledKey = createContextKey(false, { description: 'throttled' });
+
+/**
+ * Whether a quota is holding up this stream. If the handler is asked for a response meanwhile, it must send a heartbeat
+ * at once instead of reading more records.
+ */
+export function isThrottled({ values }: CallValues): boolean {
+  return values?.get(throttledKey) === true;
+}
 
 export function throttled(gate: AccessGate, method: DescMethod, handler: Handler): Handler {
   const { clients, traffic } = ruleOf(method);
@@ -77,12 +93,27 @@ class Meter {
     const limitMs = Math.min(deadlineMs / 2, traffic === 'produce' ? delayMaxMs.produce : delayMaxMs.other);
     const byteDebtMs = traffic === undefined ? 0 : this.#charge(byteLimits[traffic], 0);
     const debtMs = Math.max(byteDebtMs, this.#charge('requestMsPerSecond', 0));
-    if (debtMs > limitMs) {
-      const text = `user ${this.#client?.user} is over its ${debtMs === byteDebtMs ? traffic : 'request time'} quota`;
-      throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: Math.ceil(debtMs - limitMs) });
-    }
+    this.#requireWithin(limitMs, debtMs, debtMs === byteDebtMs ? traffic : 'request time');
     if (traffic !== 'produce') return debtMs;
     return Math.min(limitMs, Math.max(debtMs, this.#charge(byteLimits.produce, this.#sizeOf(request, 'input'))));
+  }
+
+  /**
+   * Throws LIMIT_EXCEEDED if the request has a timeout that it would miss. The handler then responds to the earlier
+   * requests and ends the stream, so the client knows that the later ones were not written.
+   */
+  #streamedDelayMs(request: unknown): number {
+    const debtMs = this.#charge(byteLimits.produce, 0);
+    const limitMs = (): number => (durationOf(this.#method, request, 'timeout') || Number.POSITIVE_INFINITY) / 2;
+    if (debtMs > 0) this.#requireWithin(limitMs(), debtMs, 'produce');
+    const delayMs = this.#charge(byteLimits.produce, this.#sizeOf(request, 'input'));
+    return delayMs > 0 ? Math.min(limitMs(), delayMs) : 0;
+  }
+
+  #requireWithin(limitMs: number, debtMs: number, quota: string | undefined): void {
+    if (debtMs <= limitMs) return;
+    const text = `user ${this.#client?.user} is over its ${quota} quota`;
+    throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: Math.ceil(debtMs - limitMs) });
   }
 
   #meterRequests(requests: unknown, isProduce: boolean): AsyncIterable<unknown> {
@@ -91,7 +122,7 @@ class Meter {
       if (next.done === true) return next;
       this.#request = next.value;
       this.#client = undefined;
-      if (isProduce) await this.#wait(this.#charge(byteLimits.produce, this.#sizeOf(next.value, 'input')));
+      if (isProduce) await this.#whileThrottled(() => this.#wait(this.#streamedDelayMs(next.value)));
       // A handler that is draining would no longer respond to this request.
       this.#draining.throwIfAborted();
       return next;
@@ -100,11 +131,29 @@ class Meter {
 
   #meterResponses(responses: unknown): AsyncIterable<unknown> {
     return this.#intercept(responses, async (iterator) => {
-      await this.#wait(this.#charge(byteLimits.consume, 0));
+      const debtMs = this.#charge(byteLimits.consume, 0);
+      if (debtMs > 0) {
+        const wantedMs = durationOf(this.#method, this.#request, 'heartbeatInterval') || heartbeatMs.max;
+        const silenceMs = Math.max(heartbeatMs.min, Math.min(heartbeatMs.max, wantedMs));
+        await this.#wait(Math.min(debtMs, silenceMs));
+        // Heartbeats are free, or they alone could keep a client over a small quota.
+        const isOver = debtMs > silenceMs && this.#charge(byteLimits.consume, 0) > 0;
+        if (isOver && !this.#draining.aborted) return this.#whileThrottled(() => iterator.next());
+      }
       const next = await iterator.next();
       if (next.done !== true) this.#charge(byteLimits.consume, this.#sizeOf(next.value, 'output'));
       return next;
     });
+  }
+
+  async #whileThrottled<Result>(work: () => Promise<Result>): Promise<Result> {
+    const { values } = this.#context;
+    values.set(throttledKey, true);
+    try {
+      return await work();
+    } finally {
+      values.delete(throttledKey);
+    }
   }
 
   #intercept(
@@ -168,4 +217,21 @@ function clientIdOf({ input }: DescMethod, request: unknown): string {
     if (field === wanted) clientId = utf8.decode(readBytes(reader, 'client_id'));
   });
   return clientId;
+}
+
+/** Reads a duration in milliseconds without decoding the rest of the request. It is 0 if the field is absent. */
+function durationOf({ input }: DescMethod, request: unknown, name: 'timeout' | 'heartbeatInterval'): number {
+  let duration = (request as Partial<Record<typeof name, Duration>> | undefined)?.[name];
+  if (request instanceof Uint8Array) {
+    visitFields(new WireReader(request), (field, reader) => {
+      if (field !== input.field[name]?.number) return;
+      const bytes = readBytes(reader, name);
+      try {
+        duration = fromBinary(DurationSchema, bytes);
+      } catch (cause) {
+        throw new DomainError('INVALID_REQUEST', `the request's ${name} is not a valid duration`, { cause });
+      }
+    });
+  }
+  return duration === undefined ? 0 : Math.max(0, durationMs(duration));
 }

@@ -93,6 +93,7 @@ export class RequestDispatcher {
   async #stream(request: CarriedRequest, loose: readonly LoosePart[]): Promise<void> {
     const stream = this.#streamTo(request.channel as StreamingChannel);
     const head = this.#headOf(request);
+    const leftMs = this.#leftMs(request);
     await Promise.all(
       request.parts.map(async (part, index) => {
         const trace = this.#options.ports.tracing?.startProduce(produceStreamMethod, request.channel, [
@@ -101,7 +102,7 @@ export class RequestDispatcher {
         const encode = (correlationId: number): RawMessage =>
           encodeProduce(head, loose[index] as LoosePart, correlationId, trace?.headers);
         try {
-          const answer = await stream.send(encode, head.timeoutMs + answerMarginMs);
+          const answer = await stream.send(encode, head.timeoutMs + answerMarginMs, leftMs + answerMarginMs);
           this.#settle(request, part, answer, trace);
         } catch (thrown) {
           trace?.fail(thrown);
@@ -157,10 +158,15 @@ export class RequestDispatcher {
     else onWritten(part, { baseOffset: Number(result.offset), timestampMs: Number(result.logAppendTimeMs) });
   }
 
-  #headOf({ parts }: CarriedRequest): ProduceHead {
-    const { ports, clientId, transactionalId, acks, requestTimeoutMs } = this.#options;
-    const leftMs = Math.max(...parts.map(({ entry }) => entry.batch.deadlineMs)) - ports.clock.monotonicMs();
-    return { clientId, transactionalId, acks, timeoutMs: Math.max(1, Math.min(requestTimeoutMs, leftMs)) };
+  #headOf(request: CarriedRequest): ProduceHead {
+    const { clientId, transactionalId, acks, requestTimeoutMs } = this.#options;
+    return { clientId, transactionalId, acks, timeoutMs: Math.min(requestTimeoutMs, this.#leftMs(request)) };
+  }
+
+  /** The time until the last of the request's delivery timeouts. */
+  #leftMs({ parts }: CarriedRequest): number {
+    const deadlineMs = Math.max(...parts.map(({ entry }) => entry.batch.deadlineMs));
+    return Math.max(1, deadlineMs - this.#options.ports.clock.monotonicMs());
   }
 
   #streamTo(channel: StreamingChannel): ProduceStream {

@@ -4,7 +4,8 @@
  * which is closed when idle and reopened after it breaks.
  *
  * A request is settled once: by its response, by the end of the stream, or at its deadline. The last two leave its
- * outcome unknown. The sender limits the number and size of requests.
+ * outcome unknown. The sender limits the number and size of requests. A server that enforces a quota reads the stream
+ * slowly, so a request's timeout restarts whenever its turn comes closer.
  *
  * A server ends the stream when its token expires or it loses a permission. Requests without a response were then not
  * written. To avoid those retries, the stream stops taking requests well before its token expires, and is replaced once the
@@ -22,7 +23,10 @@ const lookEveryMs = 1000;
 const idleMs = 30_000;
 
 interface Waiter {
-  readonly deadlineMs: number;
+  deadlineMs: number;
+  readonly timeoutMs: number;
+  /** The deadline is never postponed past this. */
+  readonly latestMs: number;
   readonly resolve: (answer: StreamedResult) => void;
   readonly reject: (error: DomainError) => void;
 }
@@ -35,6 +39,9 @@ export class ProduceStream {
   readonly #waiters = new Map<number, Waiter>();
   #call: BidiCall | undefined;
   #nextId = 1;
+  /** The highest ID that has a response, now and at the last check. */
+  #answeredId = 0;
+  #checkedId = 0;
   #usedAtMs = 0;
   #timer: Timer | undefined;
 
@@ -63,7 +70,11 @@ export class ProduceStream {
   }
 
   /** Sends what `encode` makes of a correlation id. Rejects with the stream's end, or TIMEOUT; both leave the outcome unknown. */
-  send(encode: (correlationId: number) => RawMessage, timeoutMs: number): Promise<StreamedResult> {
+  send(
+    encode: (correlationId: number) => RawMessage,
+    timeoutMs: number,
+    timeoutMaxMs: number,
+  ): Promise<StreamedResult> {
     const id = this.#nextId++;
     this.#usedAtMs = this.#ports.clock.monotonicMs();
     return new Promise((resolve, reject) => {
@@ -74,7 +85,8 @@ export class ProduceStream {
         reject(toClientError(thrown));
         return;
       }
-      this.#waiters.set(id, { deadlineMs: this.#usedAtMs + timeoutMs, resolve, reject });
+      const deadlineMs = this.#usedAtMs + timeoutMs;
+      this.#waiters.set(id, { deadlineMs, timeoutMs, latestMs: this.#usedAtMs + timeoutMaxMs, resolve, reject });
       this.#timer ??= this.#lookLater();
     });
   }
@@ -110,6 +122,7 @@ export class ProduceStream {
   /** The answer to a request that was given up already is of no use. */
   #take(answer: StreamedResult): void {
     const id = Number(answer.correlationId);
+    this.#answeredId = Math.max(this.#answeredId, id);
     const waiter = this.#waiters.get(id);
     this.#waiters.delete(id);
     waiter?.resolve(answer);
@@ -119,10 +132,15 @@ export class ProduceStream {
     this.#timer = undefined;
     if (this.#signal.aborted) return;
     const nowMs = this.#ports.clock.monotonicMs();
-    for (const [id, { deadlineMs, reject }] of this.#waiters) {
-      if (deadlineMs > nowMs) continue;
+    const hasAdvanced = this.#answeredId > this.#checkedId;
+    this.#checkedId = this.#answeredId;
+    for (const [id, waiter] of this.#waiters) {
+      if (hasAdvanced && id > this.#answeredId) waiter.deadlineMs = Math.min(waiter.latestMs, nowMs + waiter.timeoutMs);
+      if (waiter.deadlineMs > nowMs) continue;
       this.#waiters.delete(id);
-      reject(new DomainError('TIMEOUT', `${this.#channel.address} did not respond in time`, { outcomeUnknown: true }));
+      waiter.reject(
+        new DomainError('TIMEOUT', `${this.#channel.address} did not respond in time`, { outcomeUnknown: true }),
+      );
     }
     if (this.#waiters.size === 0 && nowMs - this.#usedAtMs > idleMs) this.#end();
     if (this.#call !== undefined) this.#timer = this.#lookLater();

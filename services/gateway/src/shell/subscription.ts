@@ -15,6 +15,7 @@ import {
   SubscribeRequestSchema,
 } from '@fleetmq/gen/client/consumer';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
+import { isThrottled } from '@fleetmq/security/throttle';
 import {
   backoffMs,
   type Checksum,
@@ -130,6 +131,7 @@ export class Subscription {
       // Without a cursor, a reader that started at the end would miss whatever is written until it resumes.
       if (draining.aborted && !this.#hasAnswered && !this.#isMember) return this.#answer([]);
       if (draining.aborted || this.#nowMs() >= this.endAtMs) return undefined;
+      if (isThrottled(this.#context)) return this.#answer([]);
       this.#followLeaders();
       this.#tellOfUnread();
       this.#openMissing();

@@ -6,6 +6,7 @@
 import { type CursorEntry, decodeCursor, encodeCursor, type ListenerName, type MetadataImage } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
+import { isThrottled } from '@fleetmq/security/throttle';
 import {
   assertSameTopic,
   type Checksum,
@@ -133,7 +134,7 @@ export class Reading {
     const signals = [call.signal, call.draining];
     const giveUp = (): void => call.giveUp?.(notTaken());
     const rest = { fetcher, readerAdmission, checksum, clock, timers, signals, onSent, context, giveUp };
-    yield* runSubscription({ ...rest, starts, maxBytes, heartbeatMs, maxAgeMs });
+    yield* runSubscription({ ...rest, starts, maxBytes, heartbeatMs, maxAgeMs, isThrottled: () => isThrottled(call) });
   }
 
   #partitionsOf(topic: string, rights: Rights, failed: PartitionAnswer[]): TopicPartitionName[] {

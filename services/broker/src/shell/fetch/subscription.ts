@@ -50,6 +50,8 @@ export interface SubscriptionOptions {
   readonly context: ReadContext;
   /** The caller's own signal, and that of the server's drain. */
   readonly signals: readonly AbortSignal[];
+  /** While this returns true, only heartbeats are sent. */
+  readonly isThrottled?: () => boolean;
   readonly onSent: (answers: readonly PartitionAnswer[]) => void;
   /** Ends the call of a reader that does not read, when its memory is needed. */
   readonly giveUp: () => void;
@@ -61,7 +63,7 @@ const newcomerAnswers = 2;
 
 /** Yields the subscription's responses. The memory of each is held until the next one is requested. */
 export async function* runSubscription(options: SubscriptionOptions): AsyncGenerator<RawMessage, void, undefined> {
-  const { fetcher, clock, signals, starts } = options;
+  const { fetcher, clock, signals, starts, isThrottled = () => false } = options;
   const leavePlace = await options.readerAdmission.enter(options.context.holder);
   using _admission = { [Symbol.dispose]: leavePlace };
   if (isOver(clock, Number.POSITIVE_INFINITY, signals)) return;
@@ -79,7 +81,7 @@ export async function* runSubscription(options: SubscriptionOptions): AsyncGener
       partitions.wakeAll();
       checkAllAtMs = clock.monotonicMs() + options.heartbeatMs;
     }
-    if (partitions.ready.size > 0) {
+    if (partitions.ready.size > 0 && !isThrottled()) {
       const pass = await readPatiently(reading, partitions.ready, Math.min(options.maxBytes, answerBytes), endMs);
       if (pass === undefined) return;
       if (pass.bytes <= firstBytes || answers === newcomerAnswers) leavePlace();
@@ -102,7 +104,8 @@ export async function* runSubscription(options: SubscriptionOptions): AsyncGener
       partitions.settle(pass);
       if (partitions.isEmpty) return;
     }
-    if (clock.monotonicMs() >= heartbeatAtMs) {
+    if (isThrottled()) leavePlace();
+    if (clock.monotonicMs() >= heartbeatAtMs || isThrottled()) {
       yield encodeFetchAnswer([], cursor.encode());
       heartbeatAtMs = clock.monotonicMs() + options.heartbeatMs;
     } else if (partitions.ready.size === 0) {

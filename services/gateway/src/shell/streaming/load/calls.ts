@@ -1,5 +1,7 @@
 /** Runs LoadChunk and BulkLoad. A fault in the input goes into the response, together with the load's progress. */
+
 import { type BulkLoadRequest, BulkLoadRequestSchema, type LoadChunkRequest } from '@fleetmq/gen/streaming/stream';
+import { isThrottled } from '@fleetmq/security/throttle';
 import { type Checksum, concatBytes, DomainError, gather, pause, type Timer, type Timers } from '@fleetmq/shared';
 import type { RawContext } from '@fleetmq/shared/runtime';
 import type { Chunk } from '../../../domain/load/input.ts';
@@ -94,7 +96,12 @@ async function* requestGroups(
 ): AsyncGenerator<BulkLoadRequest[], undefined> {
   const idle = new AbortController();
   const timeout = new DomainError('TIMEOUT', `the stream was silent for ${idleMs} ms (see load.idle-ms)`);
-  const watch = (): Timer => timers.after(idleMs, () => idle.abort(timeout));
+  const watch = (): Timer =>
+    timers.after(idleMs, () => {
+      // A request that waits for the quota has arrived.
+      if (isThrottled(context)) timer = watch();
+      else idle.abort(timeout);
+    });
   const groups = gather(requests, {
     // Even an empty request takes memory.
     sizeOf: (request) => request.length + 256,
