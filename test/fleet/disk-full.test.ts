@@ -8,9 +8,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { connect } from '@fleetmq/client/node';
 import { isDomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
+import { fleetmq } from '../deploy/testing/command.ts';
 
 const topic = 'full';
 const recordBytes = 64 * 1024;
@@ -93,5 +95,37 @@ describe('a full disk', { skip: disk === undefined ? 'a tmpfs cannot be mounted 
     const after = await readAll();
     assert.deepEqual(after.slice(0, read.length), read);
     assert.equal(after.at(-1), acknowledged.at(-1));
+  });
+
+  test('a single server reports it, starts again, and accepts the commands that free space', async () => {
+    const shared = mountSmallDisk() ?? assert.fail('cannot mount a second tmpfs');
+    using _mounted = { [Symbol.dispose]: shared.unmount };
+    const flags = [`--data.folder=${shared.folder}/data`, '--listen.client.port=0', '--broker.retention-check-ms=100'];
+    const start = () => fleetmq(['server', ...flags, '--limits.disk-reserve-bytes=12MiB']);
+    const value = new Uint8Array(500_000);
+    {
+      await using server = start();
+      const { url } = await server.ready();
+      await using client = await connect({ url });
+      for (const name of ['orders', 'debug']) await client.admin.createTopic(name, { partitions: 1 });
+      await using producer = client.producer({ deliveryTimeoutMs: 3_000 });
+      const fill = async (): Promise<void> => {
+        for (;;) await producer.send('debug', value);
+      };
+      await assert.rejects(fill(), { code: 'DISK_FULL' });
+      const { code, stdout } = await fleetmq(['cluster', 'health', '--url', url]).ended;
+      assert.notEqual(code, 0);
+      assert.match(stdout, /the disk of controller 1 is nearly full .*\n.*the disk of broker 1 is full/);
+      await assert.rejects(client.admin.createTopic('more', { timeoutMs: 500 }), { code: 'DISK_FULL' });
+    }
+    // Another program takes what is left while the server is down.
+    assert.throws(() => writeFileSync(join(shared.folder, 'other'), new Uint8Array(sizeMb * 2 ** 20)), /ENOSPC/);
+    await using server = start();
+    await using client = await connect({ url: (await server.ready()).url });
+    await client.admin.alterTopicConfig('debug', { set: { 'retention.ms': '1000' } });
+    await using producer = client.producer();
+    await producer.send('orders', value);
+    await client.admin.deleteTopic('debug');
+    await waitFor('the report to end', async () => (await client.admin.describeCluster()).fullDisks.length === 0);
   });
 });

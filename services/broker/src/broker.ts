@@ -110,6 +110,7 @@ export async function createBroker(config: BrokerConfig, overrides: Partial<Brok
       inflater,
       metrics: watching.registry,
       allocate,
+      freeBytes: ports.disk === undefined ? () => folder.disk.freeBytes() : undefined,
       listener: watching.service,
     }),
   );

@@ -108,6 +108,8 @@ export const brokerSchema = z.strictObject({
     'tail-bytes': size({ default: '16 MiB', min: 0, max: '4 GiB' }),
     /** Write buffer of all logs. When it is full, produce requests fail with LIMIT_EXCEEDED. */
     'pending-bytes': size({ default: '64 MiB', min: frameSizeMax, max: '4 GiB' }),
+    /** Free disk space below which produce requests fail with DISK_FULL. 0 disables the check. */
+    'disk-headroom-bytes': size({ default: '8 MiB', min: 0 }),
     /** Write buffer of one log. */
     'pending-bytes-per-log': size({ default: '32 MiB', min: frameSizeMax, max: '1 GiB' }),
     /** The most that crash recovery scans to find the end of one log. */

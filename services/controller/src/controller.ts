@@ -16,6 +16,7 @@ import {
   addDiskMetrics,
   addProcessMetrics,
   createHealthState,
+  type DataFolder,
   internalLimits,
   MetricsRegistry,
   nodeChecksum,
@@ -38,6 +39,7 @@ import { type ControllerNode, createNode } from './shell/node.ts';
 import { authorityOf } from './shell/node-members.ts';
 import type { NodeState } from './shell/quorum/member-status.ts';
 import type { Failpoints } from './shell/raft/failpoint.ts';
+import { keepBallast } from './shell/storage/ballast.ts';
 
 export interface ControllerPorts {
   readonly clock: Clock;
@@ -89,15 +91,7 @@ export async function createController(
   const self = { role: 'controller', id: config.node.id, host: peers.get(config.node.id)?.host } as const;
   const security = opened.use(await openTransportSecurity({ settings: config.security, node: self, logger }));
   const transportAt = openPool(config, security, opened);
-  const folder = opened.use(
-    await openDataFolder({
-      path: config.data.folder,
-      role: 'controller',
-      nodeId: config.node.id,
-      random: ports.random,
-      disk: ports.disk,
-    }),
-  );
+  const folder = await openFolder(config, ports, opened);
   const node = opened.use(await createNode(config, folder, peers, { ...ports, checksum: nodeChecksum, transportAt }));
 
   const metrics = new MetricsRegistry();
@@ -163,6 +157,19 @@ export async function createController(
     stop: stopOnce,
     [Symbol.asyncDispose]: () => stopOnce(),
   };
+}
+
+async function openFolder(
+  config: ControllerConfig,
+  ports: ControllerPorts,
+  opened: AsyncDisposableStack,
+): Promise<DataFolder> {
+  const { random, disk } = ports;
+  const options = { path: config.data.folder, role: 'controller', nodeId: config.node.id, random, disk } as const;
+  const folder = opened.use(await openDataFolder(options));
+  // No other program can fill a disk that is in memory.
+  if (disk === undefined) opened.use(await keepBallast({ ...ports, disk: folder.disk }));
+  return folder;
 }
 
 /** Connections to the other controllers. */

@@ -1,7 +1,7 @@
 /** `fleetmq cluster health`: judges a cluster by what its controllers report. */
 import type { ClusterDescription } from '@fleetmq/client';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
-import type { FailedReplica } from '@fleetmq/gen/controller/admin';
+import type { FailedReplica, FullDisk } from '@fleetmq/gen/controller/admin';
 import { isDomainError } from '@fleetmq/shared';
 import { Cancelled, Unhealthy } from '../failure.ts';
 import { printOne } from '../output/print.ts';
@@ -75,6 +75,7 @@ export function reportOf(cluster: ClusterDescription): HealthReport {
   for (const { broker, state } of brokers) {
     if (state !== BrokerState.ACTIVE) problems.push(`broker ${broker?.id} is ${brokerStates[state]}`);
   }
+  problems.push(...cluster.fullDisks.map(describeFull));
   if (offlinePartitionCount > 0) problems.push(`${countOf(offlinePartitionCount, 'partition')} without a leader`);
   if (underReplicatedPartitionCount > 0)
     problems.push(countOf(underReplicatedPartitionCount, 'under-replicated partition'));
@@ -97,6 +98,14 @@ export function reportOf(cluster: ClusterDescription): HealthReport {
     underReplicatedPartitions: underReplicatedPartitionCount,
     failedReplicas: failedReplicas.length,
   };
+}
+
+function describeFull({ role, nodeId, freeBytes }: FullDisk): string {
+  // Whole mebibytes, so that a watch does not print every small change.
+  const free = `less than ${freeBytes / 2n ** 20n + 1n} MiB free`;
+  return role === 'broker'
+    ? `the disk of broker ${nodeId} is full (${free}): it rejects writes`
+    : `the disk of ${role} ${nodeId} is nearly full (${free}): it rejects new topics and partitions`;
 }
 
 export function describeFailed({ topicPartition, brokerId, reason }: FailedReplica): string {

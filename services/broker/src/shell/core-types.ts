@@ -15,6 +15,7 @@ import type { Participants } from './coordinators/participants.ts';
 import type { PeerQuestions } from './coordinators/peer-questions.ts';
 import type { TopicMatcher } from './coordinators/topic-matcher.ts';
 import type { Transactions } from './coordinators/transactions.ts';
+import type { DiskHeadroom } from './disk-headroom.ts';
 import type { Fetcher } from './fetch/fetcher.ts';
 import type { BatchInflater } from './fetch/inflater.ts';
 import type { ReaderAdmission } from './fetch/reader-admission.ts';
@@ -39,6 +40,7 @@ export interface CoreOptions {
   readonly random: Random;
   readonly logger: Logger;
   readonly disk: Disk;
+  readonly freeBytes?: (() => Promise<number>) | undefined;
   readonly checksum: Checksum;
   readonly buffers: BufferPool;
   readonly inflater: BatchInflater;
@@ -119,4 +121,6 @@ export interface Budgets {
   readonly pending: ByteBudget;
   /** Fetch responses that have not been sent yet. */
   readonly answers: AnswerMemory;
+  /** Free space on the disk. */
+  readonly disk: DiskHeadroom;
 }

@@ -6,14 +6,14 @@
 import { endpointOf, type MetadataEvent, type MetadataImage, transactionsTopic } from '@fleetmq/metadata';
 import { authorityOf } from '@fleetmq/metadata/link';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { AnswerMemory, type BrokerId, type Clock, DomainError } from '@fleetmq/shared';
-import type { BrokerConfig } from '../config.ts';
+import { AnswerMemory, type BrokerId, DomainError } from '@fleetmq/shared';
 import { Alarm } from './alarm.ts';
 import { ByteBudget } from './byte-budget.ts';
 import { ControllerLink, type ControllerLinkOptions } from './cluster/controller-link.ts';
 import { Migrations } from './cluster/migrations.ts';
 import { linkLimits, partitionLimits } from './configured-limits.ts';
 import type { Budgets, Core, CoreOptions, Maintenance, ServingChecks } from './core-types.ts';
+import { DiskHeadroom } from './disk-headroom.ts';
 import { createHandlers, type HandlerDependencies } from './handlers.ts';
 import { Compactor } from './maintenance/compactor.ts';
 import { Retention } from './maintenance/retention.ts';
@@ -28,13 +28,14 @@ export function createCore(options: CoreOptions): Core {
   const { config, clock, timers, logger, watch, calls } = options;
   const { image } = watch;
   const localId = config.node.id;
-  const budgets = createBudgets(config, clock);
+  const budgets = createBudgets(options);
   const life = { isStopping: false, ending: new AbortController() };
 
   const link = createLink(options, {
     failures: () => partitions.failures(),
     logEnds: () => partitions.logEnds(),
     moves: () => moves(),
+    freeBytesIfFull: () => budgets.disk.freeBytesIfFull,
   });
   const brokerEpoch = (): number => link.brokerEpoch;
   const clusterId = (): string => image.cluster.clusterId;
@@ -130,7 +131,7 @@ function followMetadata(
 
 function createLink(
   { config, clock, timers, random, logger, watch, calls, link }: CoreOptions,
-  reports: Pick<ControllerLinkOptions, 'failures' | 'logEnds' | 'moves'>,
+  reports: Pick<ControllerLinkOptions, 'failures' | 'logEnds' | 'moves' | 'freeBytesIfFull'>,
 ): ControllerLink {
   return new ControllerLink({
     ...link,
@@ -211,9 +212,16 @@ function createMaintenance(
   return { isrProposer, retention, compactor, scrubber, purgatory, rebuilding };
 }
 
-function createBudgets({ limits }: BrokerConfig, clock: Clock): Budgets {
+function createBudgets({ config: { limits }, clock, logger, freeBytes }: CoreOptions): Budgets {
+  const pending = new ByteBudget('batches waiting for the disk', limits['pending-bytes']);
   return {
-    pending: new ByteBudget('batches waiting for the disk', limits['pending-bytes']),
+    pending,
+    disk: new DiskHeadroom({
+      freeBytes: freeBytes ?? (async () => Number.POSITIVE_INFINITY),
+      pendingBytes: () => pending.bytes,
+      headroomBytes: limits['disk-headroom-bytes'],
+      logger,
+    }),
     answers: new AnswerMemory({ bytesMax: limits['answer-bytes'], patienceMs: limits['answer-patience-ms'], clock }),
   };
 }

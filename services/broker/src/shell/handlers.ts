@@ -51,6 +51,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     checksum,
     clock,
     pendingBudget: budgets.pending,
+    headroom: budgets.disk,
     bounds: defaultProduceBounds,
     batchLimits: defaultBatchLimits,
     assertServing: serving.assertWritable,
@@ -75,6 +76,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     onInflated: (bytes) => metrics.inflatedBytes.add(bytes),
   });
   const receiver = new ReplicationReceiver({
+    headroom: budgets.disk,
     localId,
     partitions,
     logger,

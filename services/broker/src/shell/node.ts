@@ -58,6 +58,8 @@ export interface BrokerNodePorts extends Pick<ClientAccessDeps, 'deriveCredentia
   /** How whoever listens at `http://host:port` is reached: controllers and other brokers. Asked again for each piece of work. */
   readonly transportAt: (url: string) => LaneTransport;
   readonly inflater: BatchInflater;
+  /** Measures the data directory's file system. Without it, as on a disk in memory, no headroom is kept. */
+  readonly freeBytes?: (() => Promise<number>) | undefined;
   /** Where the node adds what it counts. */
   readonly metrics: MetricsRegistry;
   /** Makes memory for messages; its content does not matter. Default: zeroed. */
@@ -99,6 +101,7 @@ export interface BrokerNode extends Omit<Core, 'follow' | 'beginStop'>, ClientAc
 /** The setting is per second. */
 const scrubTickMs = 1_000;
 const freeBuffersMs = 1_000;
+const diskCheckMs = 2_000;
 
 /** Opens what is below the calls. Nothing is sent, and no log opened, before `start`. */
 export async function createBrokerNode(
@@ -132,6 +135,7 @@ export async function createBrokerNode(
   });
   const file = new WatermarkFile({ disk, checksum, logger, watermarks: () => core.partitions.watermarks() });
   const ending = closeInOrder(core, disk, file, opened, previousBrokerEpoch);
+  if (ports.freeBytes !== undefined) await watchDisk(core, timers, opened);
   const subscriptions = { count: 0 };
   observeBroker(ports.metrics, {
     ...core,
@@ -205,6 +209,12 @@ function createBuffers({ limits }: BrokerConfig, ports: BrokerNodePorts, opened:
   const onIdle = (): void => freeing.within(freeBuffersMs);
   const buffers = new BufferPool({ idleBytesMax: limits['idle-buffer-bytes'], allocate, poison, onIdle });
   return buffers;
+}
+
+async function watchDisk({ budgets }: Core, timers: Timers, opened: AsyncDisposableStack): Promise<void> {
+  await budgets.disk.measure();
+  const ticker = timers.every(diskCheckMs, () => void budgets.disk.measure());
+  opened.defer(() => ticker.cancel());
 }
 
 interface Ending {

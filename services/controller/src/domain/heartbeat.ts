@@ -25,6 +25,8 @@ export interface Heartbeat extends BrokerLife {
   readonly logEnds: readonly LogEnd[];
   /** Partitions that it leads and that move. */
   readonly moving: readonly MovingPartition[];
+  /** Set only while the broker's disk is too full for producers. */
+  readonly fullDiskFreeBytes?: number;
 }
 
 export interface HeartbeatAnswer {

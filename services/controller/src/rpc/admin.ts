@@ -37,6 +37,7 @@ import type { TopicAdmin } from '../shell/metadata/topic-admin.ts';
 import type { MemberChanges } from '../shell/quorum/member-changes.ts';
 import type { Quorum } from '../shell/quorum/quorum.ts';
 import type { LinearReads } from '../shell/raft/linear-reads.ts';
+import type { DiskReserve } from '../shell/storage/disk-reserve.ts';
 import {
   clusterChangeFromProto,
   clusterConfigToProto,
@@ -50,6 +51,7 @@ import {
   describeCluster,
   type FailedOnBroker,
   failedReplicasToProto,
+  type NodeDisk,
 } from '../wire/describe-cluster.ts';
 import { featuresToProto } from '../wire/features.ts';
 import { electedLeaderToProto, leaderChoiceFromProto } from '../wire/leaders.ts';
@@ -67,6 +69,7 @@ export interface AdminRoutesOptions extends SecurityCallsOptions {
   readonly reassignments: ReassignmentAdmin;
   readonly features: FeatureAdmin;
   readonly leaders: LeaderAdmin;
+  readonly reserve: Pick<DiskReserve, 'freeBytesIfFull'>;
 }
 
 const noReassignment = { reassignmentId: '' };
@@ -75,6 +78,21 @@ type ControllerCalls = Pick<
   ServiceImpl<typeof AdminService>,
   'listControllers' | 'addController' | 'removeController' | 'transferController' | 'replaceController'
 >;
+
+/** Only the leader responds to DescribeCluster, so the reserve is the leader's. */
+function disksOf({ image, sessions, quorum, reserve }: AdminRoutesOptions): NodeDisk[] {
+  const leaderId = quorum.report().members.find(({ isLeader }) => isLeader)?.controllerId ?? 0;
+  const brokers = image()
+    .brokers()
+    .map(
+      (broker): NodeDisk => ({
+        role: 'broker',
+        nodeId: broker.brokerId,
+        freeBytesIfFull: sessions.freeBytesIfFull(broker),
+      }),
+    );
+  return [{ role: 'controller', nodeId: leaderId, freeBytesIfFull: reserve.freeBytesIfFull }, ...brokers];
+}
 
 export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
   const { image, topics, sessions, reads, quorum } = options;
@@ -118,7 +136,7 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
     },
     async describeCluster(_request, { signal }) {
       await reads.read(signal);
-      return describeCluster(image(), quorum.report(), sessions.failedReplicas());
+      return describeCluster(image(), quorum.report(), sessions.failedReplicas(), disksOf(options));
     },
     ...clusterConfigCalls(options),
     ...brokerCalls(options),

@@ -111,7 +111,7 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
   const known = { controllerId, driver, storage, identity, leadership, addresses, membership, appliedIndex };
   const quorum = new Quorum({ ...known, clock, timers, logger: ports.logger, electionTimeoutMs });
 
-  const proposals = createProposals(start, stateMachine, { driver, leadership, quorum });
+  const { proposals, reserve } = createProposals(start, stateMachine, { driver, leadership, quorum });
   const reads = new LinearReads({ driver, leadership, appliedIndex, timers, timeoutMs: 5_000 });
   opened.defer(() => reads.close());
   const clusterName = createClusterName(start, { stateMachine, proposals, leadership, onFatal });
@@ -125,7 +125,7 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
     forgetLeader,
     ask,
   });
-  const consensus = { driver, leadership, inbox, snapshots, proposals, reads };
+  const consensus = { driver, leadership, inbox, snapshots, proposals, reserve, reads };
   return { ...consensus, ...quorumMembers, identity, quorum, addresses, ask, clusterName };
 }
 
@@ -234,7 +234,7 @@ function createProposals(
     leadership,
     quorum,
   }: { readonly driver: RaftDriver; readonly leadership: LeadershipState; readonly quorum: Quorum },
-): Proposals {
+): { readonly proposals: Proposals; readonly reserve: DiskReserve } {
   const { clock, timers, logger } = ports;
   const reserveBytes = config.limits['disk-reserve-bytes'];
   const handOver = (): Promise<boolean> => quorum.handOver();
@@ -249,10 +249,10 @@ function createProposals(
     pendingMax: config.limits.proposals,
     timeoutMs: 10_000,
     commandBytesMax: 8 * 1024 * 1024,
-    refusal: () => reserve.refusal(),
+    refusal: (command) => reserve.refusal(command),
   });
   opened.defer(() => proposals.close());
-  return proposals;
+  return { proposals, reserve };
 }
 
 function once<Argument>(call: (argument: Argument) => void): (argument: Argument) => void {

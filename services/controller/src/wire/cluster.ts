@@ -55,7 +55,7 @@ export function registrationFromProto(request: RegisterBrokerRequest): RegisterB
 }
 
 export function heartbeatFromProto(request: BrokerHeartbeatRequest): Heartbeat {
-  const { failedPartitions, logEnds, moving } = request;
+  const { failedPartitions, logEnds, moving, fullDiskFreeBytes } = request;
   const most = Math.max(failedPartitions.length, logEnds.length, moving.length);
   if (most > partitionsMax)
     throw new DomainError('INVALID_REQUEST', `too many partitions in one heartbeat: ${most} (limit ${partitionsMax})`);
@@ -71,6 +71,9 @@ export function heartbeatFromProto(request: BrokerHeartbeatRequest): Heartbeat {
     })),
     logEnds: request.logEnds.map(logEndFromProto),
     moving: moving.map(movingFromProto),
+    ...(fullDiskFreeBytes === undefined
+      ? {}
+      : { fullDiskFreeBytes: toSafeInteger<number>(fullDiskFreeBytes, 'free bytes') }),
   };
 }
 

@@ -20,6 +20,7 @@ export function describeCluster(
   image: MetadataImage,
   quorum: QuorumReport,
   failed: readonly FailedOnBroker[],
+  disks: readonly NodeDisk[] = [],
 ): DescribeClusterResponse {
   const { offline, underReplicated } = partitionHealth(image);
   return create(DescribeClusterResponseSchema, {
@@ -34,7 +35,16 @@ export function describeCluster(
     underReplicatedPartitionCount: underReplicated,
     metadataVersion: BigInt(image.version),
     failedReplicas: failedReplicasToProto(image, failed),
+    fullDisks: disks.flatMap(({ role, nodeId, freeBytesIfFull }) =>
+      freeBytesIfFull === undefined ? [] : { role, nodeId, freeBytes: BigInt(freeBytesIfFull) },
+    ),
   });
+}
+
+export interface NodeDisk {
+  readonly role: 'controller' | 'broker';
+  readonly nodeId: number;
+  readonly freeBytesIfFull: number | undefined;
 }
 
 export type FailedOnBroker = FailedReplica & { readonly brokerId: BrokerId };

@@ -49,6 +49,8 @@ export interface ControllerLinkOptions {
   readonly logEnds: () => readonly LogEnd[];
   /** How far the moves are of what this broker leads. */
   readonly moves: () => readonly MoveProgress[];
+  /** Returns a number only while the disk is too full for producers. */
+  readonly freeBytesIfFull?: () => number | undefined;
   /** The broker may not go on: its registration is not the newest any more. */
   readonly onEnded: (error: DomainError) => void;
   readonly onStateChange: (state: LinkState) => void;
@@ -225,6 +227,7 @@ export class ControllerLink implements AsyncDisposable {
 
   async #beat(): Promise<void> {
     const { localId, calls, watch, failures, logEnds, moves, logger } = this.#options;
+    const freeBytes = this.#options.freeBytesIfFull?.();
     try {
       const answer = await calls.unary(
         ControllerBrokerService.method.heartbeatBroker,
@@ -234,6 +237,7 @@ export class ControllerLink implements AsyncDisposable {
           brokerEpoch: BigInt(this.#brokerEpoch),
           metadataVersion: BigInt(watch.version),
           wantShutDown: this.#wantsShutDown,
+          ...(freeBytes === undefined ? {} : { fullDiskFreeBytes: BigInt(freeBytes) }),
           failedPartitions: this.#failures.part(failures()),
           logEnds: this.#logEnds.part(logEnds()),
           moving: this.#moves.part(moves()).map((move) => ({

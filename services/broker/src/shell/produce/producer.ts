@@ -37,6 +37,7 @@ import { assertChangeable } from '../../domain/topics.ts';
 import type { ProduceOutcome, ProduceParams } from '../../wire/produce.ts';
 import type { ByteBudget } from '../byte-budget.ts';
 import type { Enlister } from '../coordinators/enlister.ts';
+import type { DiskHeadroom } from '../disk-headroom.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { traceAppend } from './append-events.ts';
@@ -46,6 +47,7 @@ export interface ProducerOptions {
   readonly localId: number;
   readonly partitions: Partitions;
   readonly pendingBudget: ByteBudget;
+  readonly headroom?: Pick<DiskHeadroom, 'admit'>;
   readonly checksum: Checksum;
   readonly clock: Clock;
   readonly bounds: ProduceBounds;
@@ -198,6 +200,7 @@ export class Producer {
       this.#enlist(replica, ask, batch, tell, lease);
       return;
     }
+    this.#options.headroom?.admit(ask.isOwn === true ? 'internal' : 'producer', batch.bytes.length);
     const ledMs = this.#options.clock.monotonicMs() - leader.sinceMs;
     const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs, ledMs };
     const appended = log.appendAsLeader(batch, stamp, lease);

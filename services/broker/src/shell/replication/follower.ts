@@ -11,16 +11,19 @@
  */
 
 import type { PartitionLog } from '@fleetmq/log';
+import { isInternalTopic } from '@fleetmq/metadata';
 import { assert, DomainError, isDomainError, type Lease, type Logger, type Offset } from '@fleetmq/shared';
 import { requireAddressee } from '../../domain/addressee.ts';
 import { type FollowerStep, followerStep } from '../../domain/follower.ts';
 import type { ReplicateAnswer, ReplicateMessage } from '../../wire/replicate.ts';
+import type { DiskHeadroom } from '../disk-headroom.ts';
 import { followerView } from '../partitions/log-view.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 
 export interface ReceiverOptions {
   readonly localId: number;
+  readonly headroom: Pick<DiskHeadroom, 'admit'>;
   readonly partitions: Partitions;
   readonly logger: Logger;
   readonly clusterId: () => string;
@@ -204,6 +207,7 @@ export class ReplicationReceiver {
       return;
     }
     if (step.batches.length > 0) {
+      this.#options.headroom.admit(isInternalTopic(replica.topic) ? 'internal' : 'follower', step.batches.length);
       log.appendAsFollower(step.batches, lease);
       this.#options.onReceived(step.batches.length);
       replica.onAppended();

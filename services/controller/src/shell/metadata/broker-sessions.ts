@@ -60,6 +60,7 @@ export class BrokerSessions implements Disposable {
     BrokerId,
     { readonly brokerEpoch: BrokerEpoch; readonly replicas: readonly FailedReplica[] }
   >();
+  readonly #fullDisks = new Map<BrokerId, { readonly brokerEpoch: BrokerEpoch; readonly freeBytes: number }>();
   #isElecting = false;
   /** Brokers whose fencing is under way. */
   readonly #fencing = new Set<BrokerId>();
@@ -148,6 +149,12 @@ export class BrokerSessions implements Disposable {
     );
   }
 
+  /** The free bytes of the broker's disk, if its current incarnation last reported that the disk is full. */
+  freeBytesIfFull({ brokerId, brokerEpoch }: BrokerLife): number | undefined {
+    const reported = this.#fullDisks.get(brokerId);
+    return reported?.brokerEpoch === brokerEpoch ? reported.freeBytes : undefined;
+  }
+
   /** Whether the broker, in its present life, could do nothing with the lead of this partition. */
   hasFailed(brokerId: BrokerId, { topicId, partition }: Pick<FailedReplica, 'topicId' | 'partition'>): boolean {
     const told = this.#failures.get(brokerId);
@@ -180,6 +187,7 @@ export class BrokerSessions implements Disposable {
     this.#liveness.restart(nowMs);
     this.#provenLogs.restart();
     this.#failures.clear();
+    this.#fullDisks.clear();
     const last = this.#handingOver;
     if (last === undefined) return;
     if (nowMs - last.atMs < roundSessions * this.#options.sessionTimeoutMs) last.wasInVain = true;
@@ -191,7 +199,9 @@ export class BrokerSessions implements Disposable {
     this.#handingOver = undefined;
   }
 
-  #noteFailures({ brokerId, brokerEpoch, failedPartitions }: Heartbeat): void {
+  #noteFailures({ brokerId, brokerEpoch, failedPartitions, fullDiskFreeBytes }: Heartbeat): void {
+    if (fullDiskFreeBytes === undefined) this.#fullDisks.delete(brokerId);
+    else this.#fullDisks.set(brokerId, { brokerEpoch, freeBytes: fullDiskFreeBytes });
     if (failedPartitions.length === 0) this.#failures.delete(brokerId);
     else this.#failures.set(brokerId, { brokerEpoch, replicas: failedPartitions });
   }

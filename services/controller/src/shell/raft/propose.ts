@@ -33,8 +33,8 @@ export interface ProposalsOptions {
   readonly timeoutMs: number;
   /** Largest command, in bytes. Default 8 MiB. */
   readonly commandBytesMax: number;
-  /** Undefined when the disk has room; otherwise why ordinary commands are refused. */
-  readonly refusal: () => DomainError | undefined;
+  /** Why the disk is too full for this command, if it is. */
+  readonly refusal: (command: MetadataCommand) => DomainError | undefined;
 }
 
 /** They keep partitions led and writable. */
@@ -120,7 +120,7 @@ export class Proposals {
         retryAfterMs: 100,
       });
     }
-    const refused = refusal();
+    const refused = refusal(command);
     if (refused !== undefined) throw refused;
     const bytes = encodeCommand(command);
     if (bytes.length > commandBytesMax) {

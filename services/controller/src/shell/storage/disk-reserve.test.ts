@@ -31,3 +31,23 @@ test('below the reserve commands are refused and the leadership is handed over, 
   await reserve.check();
   assert.equal(handOvers, 3);
 });
+
+test('the reserve is for the commands that keep the cluster running or free space, until it is nearly gone', async () => {
+  let freeBytes = 1_000_000;
+  using reserve = new DiskReserve({
+    disk: { freeBytes: async () => freeBytes },
+    timers: nodeTimers,
+    logger: silentLogger,
+    reserveBytes: 2_000_000,
+    handOver: async () => undefined,
+  });
+  const growing = [{ kind: 'create-topic', internal: false }, { kind: 'add-partitions' }];
+  const kinds = ['delete-topic', 'alter-config', 'register-broker', 'change-isr', 'alter-security'];
+  const commands = [...growing, { kind: 'create-topic', internal: true }, ...kinds.map((kind) => ({ kind }))];
+  const rejected = () => commands.filter((command) => reserve.refusal(command as never) !== undefined);
+  await reserve.check();
+  assert.deepEqual([rejected(), reserve.freeBytesIfFull], [growing, 1_000_000]);
+  freeBytes = 100_000;
+  await reserve.check();
+  assert.deepEqual(rejected(), commands);
+});

@@ -1,10 +1,12 @@
 /**
- * Reserves disk space for what must keep working on a full disk: votes, leadership transfers and other leaders'
- * entries. Ordinary commands are rejected with DISK_FULL before the reserve is used (P22). Free space is measured
- * periodically, off the command path. A leader that is out of space transfers leadership to a controller that may have
- * some, and keeps trying for as long as it is both full and the leader.
+ * Reserves disk space for what must keep working on a full disk: elections, failover, broker restarts and the commands
+ * with which an operator frees space. Commands that add partitions are rejected with DISK_FULL before the reserve is
+ * used (P22), and all commands once it is nearly gone. Free space is measured periodically, off the command path. A
+ * leader that is out of space transfers leadership to a controller that may have some, and keeps trying for as long as
+ * it is both full and the leader.
  */
 import { type Disk, DomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
+import type { MetadataCommand } from '../../domain/commands.ts';
 
 export interface DiskReserveOptions {
   readonly disk: Pick<Disk, 'freeBytes'>;
@@ -20,6 +22,13 @@ export interface DiskReserveOptions {
 
 /** Where nobody has room the leadership must not go round all the time. */
 const checksPerHandOver = 5;
+/** The last part of the reserve is for votes and other leaders' entries, because a failed write stops the controller. */
+const raftReserveBytes = 256 * 1024;
+
+/** A consumer group needs its internal topic even to read, and reads continue on a full disk. */
+function mayUseReserve(command: MetadataCommand): boolean {
+  return command.kind === 'create-topic' ? command.internal : command.kind !== 'add-partitions';
+}
 
 export class DiskReserve implements Disposable {
   readonly #options: DiskReserveOptions;
@@ -38,11 +47,17 @@ export class DiskReserve implements Disposable {
     this.#ticker.cancel();
   }
 
-  /** Why ordinary commands are refused now, if they are. */
-  refusal(): DomainError | undefined {
+  /** The free bytes while they are below the reserve, and otherwise undefined. */
+  get freeBytesIfFull(): number | undefined {
+    return this.#isLow ? this.#freeBytes : undefined;
+  }
+
+  /** Why the command is rejected now, if it is. By default, it is one that may not use the reserve. */
+  refusal(command?: MetadataCommand): DomainError | undefined {
     const { reserveBytes } = this.#options;
     if (!this.#isLow) return undefined;
-    const text = `the controller's disk has ${this.#freeBytes} bytes free, and ${reserveBytes} are reserved`;
+    if (command !== undefined && mayUseReserve(command) && this.#freeBytes >= raftReserveBytes) return undefined;
+    const text = `the controller's disk has ${this.#freeBytes} bytes free, and ${reserveBytes} are reserved (see limits.disk-reserve-bytes)`;
     return new DomainError('DISK_FULL', text, { retryAfterMs: 2_000 });
   }
 
@@ -53,7 +68,10 @@ export class DiskReserve implements Disposable {
       this.#freeBytes = await this.#options.disk.freeBytes();
       this.#lowChecks = this.#isLow ? this.#lowChecks + 1 : 0;
       if (this.#lowChecks % checksPerHandOver !== 1) return;
-      this.#options.logger.warn({ freeBytes: this.#freeBytes }, 'disk nearly full; rejecting ordinary commands');
+      this.#options.logger.warn(
+        { freeBytes: this.#freeBytes },
+        'disk nearly full; rejecting new topics and partitions',
+      );
       await this.#options.handOver();
     } catch (error) {
       this.#options.logger.warn({ error }, 'could not measure free disk space');

@@ -1,0 +1,80 @@
+/**
+ * Rejects batches before they use the last bytes of the broker's disk. Deleting data needs a little space itself, and so
+ * does a controller on the same file system. Free space is measured off the write path, and estimated in between.
+ *
+ * Producers are stopped first. Followers can then still copy what their leaders accepted, and groups and transactions
+ * can commit for longest.
+ */
+import { DomainError, type Logger } from '@fleetmq/shared';
+
+export interface DiskHeadroomOptions {
+  readonly freeBytes: () => Promise<number>;
+  /** Bytes that were admitted and are not on the disk yet. */
+  readonly pendingBytes: () => number;
+  readonly headroomBytes: number;
+  readonly logger: Logger;
+}
+
+/** The share of the headroom that each kind of write must leave free. */
+const shares = { producer: 1, follower: 1 / 2, internal: 1 / 4 };
+
+export class DiskHeadroom {
+  readonly #options: DiskHeadroomOptions;
+  /** The last measurement, less what was pending then and what has been admitted since. */
+  #freeBytes = Number.POSITIVE_INFINITY;
+  #admittedBytes = 0;
+  #measureBelowBytes = 0;
+  #measuring: Promise<void> | undefined;
+  #wasFull = false;
+
+  constructor(options: DiskHeadroomOptions) {
+    this.#options = options;
+  }
+
+  /** The free bytes while producers are rejected, and otherwise undefined. */
+  get freeBytesIfFull(): number | undefined {
+    return this.#freeBytes < this.#options.headroomBytes ? Math.max(0, this.#freeBytes) : undefined;
+  }
+
+  /** Accounts for a write, or throws DISK_FULL. */
+  admit(writer: keyof typeof shares, bytes: number): void {
+    const { headroomBytes } = this.#options;
+    if (headroomBytes === 0) return;
+    if (this.#freeBytes < headroomBytes * shares[writer]) {
+      const text = `the broker's disk is full (${this.freeBytesIfFull} bytes free; see limits.disk-headroom-bytes)`;
+      throw new DomainError('DISK_FULL', text);
+    }
+    this.#admittedBytes += bytes;
+    this.#freeBytes -= bytes;
+    if (this.#freeBytes < this.#measureBelowBytes) void this.measure();
+  }
+
+  /** Call this periodically. It never rejects. */
+  measure(): Promise<void> {
+    this.#measuring ??= this.#measure().finally(() => {
+      this.#measuring = undefined;
+    });
+    return this.#measuring;
+  }
+
+  async #measure(): Promise<void> {
+    const { freeBytes, pendingBytes, headroomBytes, logger } = this.#options;
+    const writtenBytes = this.#admittedBytes - pendingBytes();
+    try {
+      this.#freeBytes = (await freeBytes()) - (this.#admittedBytes - writtenBytes);
+    } catch (error) {
+      // An estimate that only ever falls would end up rejecting every write.
+      this.#freeBytes = Number.POSITIVE_INFINITY;
+      this.#measureBelowBytes = 0;
+      logger.warn({ error }, 'could not measure free disk space');
+      return;
+    }
+    // Other brokers may share the disk, so measurements become more frequent as it fills.
+    this.#measureBelowBytes = this.#freeBytes - Math.max(this.#freeBytes - headroomBytes, headroomBytes) / 8;
+    const isFull = this.freeBytesIfFull !== undefined;
+    if (isFull === this.#wasFull) return;
+    this.#wasFull = isFull;
+    if (isFull) logger.warn({ freeBytes: this.freeBytesIfFull }, 'disk full; rejecting produce requests');
+    else logger.info({ freeBytes: this.#freeBytes }, 'the disk has free space again');
+  }
+}
