@@ -2,8 +2,10 @@
 # The image's entry point runs `fleetmq` with its arguments. As in Node's own image, it also runs a script or another program.
 case ${1-} in
   *.ts | *.js | *.mjs) exec node "$@" ;;
-  # /bin/login must not hide `fleetmq login`.
-  '' | -* | login) ;;
+  # A program or shell built-in of the same name, such as /usr/bin/whoami, must not hide a command.
+  '' | -* | __complete | acl | bench | broker | certs | cluster | completion | consume | context | controller | dev) ;;
+  events | group | help | load | login | logout | partition | produce | query | quota | server | token | topic) ;;
+  txn | user | whoami) ;;
   *) if command -v "$1" >/dev/null; then exec "$@"; fi ;;
 esac
 exec fleetmq "$@"

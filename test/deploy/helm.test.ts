@@ -1,7 +1,7 @@
 /** Checks the Helm chart, and runs a cluster from what it renders. `HELM_FULL_SIZE=1` runs the chart's default eight pods. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -74,6 +74,51 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     }
   });
 
+  test('mounts extra volumes, and runs as another user', () => {
+    const volume = 'gateway.extraVolumes[0].name=public,gateway.extraVolumes[0].secret.secretName=letsencrypt';
+    const mount = 'gateway.extraVolumeMounts[0].name=public,gateway.extraVolumeMounts[0].mountPath=/public';
+    const manifests = render(volume, mount, 'podSecurityContext.runAsUser=2000,podSecurityContext.fsGroup=null');
+    const pods = podsOf(manifests, network).filter((pod) => secretsOf(pod, pod.container).includes('letsencrypt/*'));
+    assert.deepEqual(
+      pods.map(({ container }) => container.name),
+      ['gateway', 'gateway'],
+    );
+    const { securityContext } = find(manifests, 'StatefulSet', 'mq-fleetmq-broker').spec.template.spec;
+    assert.deepEqual(
+      [securityContext.runAsUser, securityContext.fsGroup, securityContext.runAsNonRoot],
+      [2000, undefined, true],
+    );
+  });
+
+  test('updates pods in order, and a pod that awaits its quorum does not block the creation of the others', (t) => {
+    const manifests = render();
+    const brokersOf = (rendered) => find(rendered, 'StatefulSet', 'mq-fleetmq-broker').spec;
+    assert.equal(brokersOf(manifests).podManagementPolicy, 'OrderedReady');
+    assert.deepEqual(brokersOf(render('broker.replicas=5')).template, brokersOf(manifests).template);
+
+    const bin = mkdtempSync(join(tmpdir(), 'fleetmq-probe-'));
+    t.after(() => rmSync(bin, { recursive: true }));
+    writeFileSync(join(bin, 'replicas'), find(manifests, 'ConfigMap', 'mq-fleetmq-controller').data.replicas);
+    writeFileSync(join(bin, 'healthcheck.sh'), '#!/bin/sh\n[ "$1" = 7629 ] && $READY', { mode: 0o755 });
+    writeFileSync(join(bin, 'getent'), '#!/bin/sh\necho "$HOSTS" | grep -qxF "$2"', { mode: 0o755 });
+    const pods = podsOf(manifests, network).filter(({ container }) => container.name === 'controller');
+    for (const [id, isReady, existing, expected] of [
+      [1, false, [1], true],
+      [1, false, [1, 2], true],
+      [1, false, [1, 2, 3], false],
+      [3, false, [2, 3], false],
+      [1, false, [], false],
+      [2, true, [1, 2, 3], true],
+    ]) {
+      const { name, container } = pods[id - 1];
+      const [shell, flag, script] = container.readinessProbe.exec.command;
+      const HOSTS = existing.map((each) => `${pods[each - 1].host}.`).join('\n');
+      const env = { PATH: `${bin}:${process.env.PATH}`, POD_NAME: name, FLEETMQ_NODE_ID: id, READY: isReady, HOSTS };
+      const { status } = spawnSync(shell, [flag, script.replace(/\/app\/deploy|\/etc\/fleetmq/g, bin)], { env });
+      assert.equal(status, expected ? 0 : 1, JSON.stringify({ id, isReady, existing }));
+    }
+  });
+
   test('renders a cluster that starts, passes its probes and stores records', {
     skip: process.platform !== 'linux',
     timeout: 280_000,
@@ -87,7 +132,9 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     await startPods(manifests, pods, directory, stack);
 
     for (const { address, container } of pods) {
-      for (const { httpGet } of [container.startupProbe, container.livenessProbe, container.readinessProbe]) {
+      const probes = [container.startupProbe, container.livenessProbe, container.readinessProbe];
+      // The script that some pods run instead requests /readyz too.
+      for (const { httpGet = { path: '/readyz', port: 'ops' } } of probes) {
         const { containerPort } = container.ports.find(({ name }) => name === httpGet.port);
         const url = `http://${address}:${containerPort}${httpGet.path}`;
         await waitFor(`${url} succeeds`, async () => (await fetch(url)).ok, { timeoutMs: 60_000 });

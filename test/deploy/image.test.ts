@@ -7,15 +7,18 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { MetricsRegistry, Readiness, startOps } from '@fleetmq/shared/runtime';
+import { createProgram } from '../../apps/cli/src/program.ts';
 import { root } from '../../scripts/tools.ts';
 
 test('the entry point runs fleetmq, unless it is given a script or another program', (t) => {
   const bin = mkdtempSync(join(tmpdir(), 'fleetmq-bin-'));
   t.after(() => rmSync(bin, { recursive: true }));
-  for (const name of ['fleetmq', 'node', 'login']) {
+  const commands = ['help', ...createProgram({ env: {} }).commands.flatMap((each) => [each.name(), ...each.aliases()])];
+  for (const name of ['fleetmq', 'node', ...commands]) {
     writeFileSync(join(bin, name), `#!/bin/sh\necho ${name} "$@"`, { mode: 0o755 });
   }
   const cases = {
+    ...Object.fromEntries(commands.map((name) => [name, `fleetmq ${name}`])),
     'server --role broker': 'fleetmq server --role broker',
     '--help': 'fleetmq --help',
     'login --user admin': 'fleetmq login --user admin',

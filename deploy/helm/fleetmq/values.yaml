@@ -19,6 +19,19 @@ security:
 # Environment variables for every service, such as [{ name: OTEL_EXPORTER_OTLP_ENDPOINT, value: 'http://collector:4318' }].
 env: []
 
+# For every pod. On OpenShift, which assigns the IDs itself, set the three that are 1000 to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+
+# With `Parallel`, an update can stop a pod while another one is down. Kubernetes cannot change the policy of an existing
+# StatefulSet, so the chart keeps that of a running one.
+podManagementPolicy: OrderedReady
+
 controller:
   # The first start fixes the quorum. To add controllers later, also set `config.quorum.join` to true.
   replicas: 3
@@ -30,11 +43,16 @@ controller:
   storage: { size: 2Gi, className: '' }
   resources:
     requests: { cpu: 100m, memory: 256Mi }
+  # How long a pod must be ready before the next one is created or updated.
+  minReadySeconds: 20
   # By default, the pods of a role prefer different nodes.
   affinity: {}
   nodeSelector: {}
   tolerations: []
   podAnnotations: {}
+  # For settings that name files, such as `security.oidc.ca`. They are mounted in the service's container.
+  extraVolumes: []
+  extraVolumeMounts: []
 
 broker:
   # Before you lower this, drain and remove the brokers with the highest IDs.
@@ -44,12 +62,14 @@ broker:
   storage: { size: 50Gi, className: '' }
   resources:
     requests: { cpu: 500m, memory: 1Gi }
-  # The pause after each broker of a rolling update, in which its replicas catch up.
-  minReadySeconds: 30
+  # A restarted broker is ready once its replicas are in sync. This pause follows.
+  minReadySeconds: 15
   affinity: {}
   nodeSelector: {}
   tolerations: []
   podAnnotations: {}
+  extraVolumes: []
+  extraVolumeMounts: []
 
 gateway:
   replicas: 2
@@ -64,3 +84,5 @@ gateway:
   nodeSelector: {}
   tolerations: []
   podAnnotations: {}
+  extraVolumes: []
+  extraVolumeMounts: []

@@ -10,6 +10,7 @@
 import type { EndpointImage } from '@fleetmq/metadata';
 import { defaultInflationLimits } from '@fleetmq/record';
 import {
+  type BrokerId,
   type Clock,
   type Disk,
   DomainError,
@@ -118,6 +119,7 @@ export async function createBroker(config: BrokerConfig, overrides: Partial<Brok
   const listeners = { client: placeOf(servers.client), internal: placeOf(servers.internal) };
 
   await node.start(advertisedEndpoints(config, listeners), ports.stopping);
+  watching.service.awaitReplicas(node.watch, config.node.id as BrokerId);
   logger.info({ broker: config.node.id, ...listeners }, 'the broker is in service');
 
   const parts = opened.move();

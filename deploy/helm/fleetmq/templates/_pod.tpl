@@ -21,13 +21,9 @@ spec:
   enableServiceLinks: false
   automountServiceAccountToken: false
   terminationGracePeriodSeconds: 80
-  securityContext:
-    runAsNonRoot: true
-    runAsUser: 1000
-    runAsGroup: 1000
-    fsGroup: 1000
-    fsGroupChangePolicy: OnRootMismatch
-    seccompProfile: { type: RuntimeDefault }
+  {{- /* `helm upgrade --reuse-values` does not supply the defaults of values that the previous chart lacked. */}}
+  {{- $user := dict "runAsNonRoot" true "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000 "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+  securityContext: {{ $all.podSecurityContext | default $user | toJson }}
   imagePullSecrets: {{ toJson $all.image.pullSecrets }}
   nodeSelector: {{ toJson $values.nodeSelector }}
   tolerations: {{ toJson $values.tolerations }}
@@ -101,7 +97,15 @@ spec:
       # Readiness depends on the controllers, so it must never restart a pod.
       startupProbe: { httpGet: { path: /livez, port: ops }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 150 }
       livenessProbe: { httpGet: { path: /livez, port: ops }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
+      {{- if and $hasId (gt (int $values.replicas) 1) (eq (include "fleetmq.podManagementPolicy" .) "OrderedReady") }}
+      readinessProbe:
+        exec: { command: [bash, -c, {{ include "fleetmq.orderedReadiness" . | quote }}] }
+        periodSeconds: 5
+        timeoutSeconds: 5
+        failureThreshold: 1
+      {{- else }}
       readinessProbe: { httpGet: { path: /readyz, port: ops }, periodSeconds: 5, timeoutSeconds: 5 }
+      {{- end }}
       {{- if not $hasId }}
       # Keeps serving until the Service has stopped sending connections here.
       lifecycle: { preStop: { exec: { command: [sleep, '5'] } } }
@@ -120,6 +124,9 @@ spec:
         {{- if $hasPassword }}
         - { name: admin, mountPath: /secrets/admin, readOnly: true }
         {{- end }}
+        {{- range $values.extraVolumeMounts }}
+        - {{ toJson . }}
+        {{- end }}
   volumes:
     - { name: config, configMap: { name: {{ include "fleetmq.name" . }} } }
     {{- if $issues }}
@@ -132,6 +139,31 @@ spec:
     {{- if $hasPassword }}
     - {{ include "fleetmq.secretVolume" (list .root "admin" "admin.password") }}
     {{- end }}
+    {{- range $values.extraVolumes }}
+    - {{ toJson . }}
+    {{- end }}
+{{- end }}
+
+{{/* The policy of a running StatefulSet cannot be changed. */}}
+{{- define "fleetmq.podManagementPolicy" -}}
+{{- $running := lookup "apps/v1" "StatefulSet" .root.Release.Namespace (include "fleetmq.name" .) }}
+{{- dig "spec" "podManagementPolicy" (.root.Values.podManagementPolicy | default "OrderedReady") $running }}
+{{- end }}
+
+{{/*
+OrderedReady creates a pod only when those before it are ready, but no controller is ready without a majority. A pod
+therefore also counts as ready while a later one is missing from DNS. An update needs every pod to exist, so it still waits
+for real readiness. The number of pods comes from the ConfigMap, so that scaling does not change the pod template.
+*/}}
+{{- define "fleetmq.orderedReadiness" -}}
+{{- $domain := include "fleetmq.domain" . -}}
+/app/deploy/healthcheck.sh {{ (include "fleetmq.ports" . | fromYaml).ports.ops }} && exit 0
+getent hosts "$POD_NAME.{{ $domain }}." >/dev/null || exit 1
+read -r replicas </etc/fleetmq/replicas
+for ((id = FLEETMQ_NODE_ID + 1; id <= replicas; id++)); do
+  getent hosts "{{ include "fleetmq.name" . }}-$id.{{ $domain }}." >/dev/null || exit 0
+done
+exit 1
 {{- end }}
 
 {{- define "fleetmq.container" -}}

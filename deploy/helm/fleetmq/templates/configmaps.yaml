@@ -6,6 +6,7 @@ kind: ConfigMap
 metadata:
   {{- include "fleetmq.metadata" $scope | nindent 2 }}
 data:
+  replicas: {{ (index $.Values $role).replicas | quote }}
   {{ $role }}.yaml: |
     {{- include "fleetmq.config" $scope | nindent 4 }}
 {{- end }}

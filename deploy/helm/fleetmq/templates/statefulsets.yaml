@@ -18,8 +18,8 @@ spec:
   replicas: {{ $values.replicas }}
   # A pod's ordinal is its node.id, which starts at 1.
   ordinals: { start: 1 }
-  # No controller is ready until a majority is running.
-  podManagementPolicy: Parallel
+  # Only OrderedReady makes an update wait for every other pod, and for minReadySeconds.
+  podManagementPolicy: {{ include "fleetmq.podManagementPolicy" $scope }}
   minReadySeconds: {{ $values.minReadySeconds | default 0 }}
   selector:
     matchLabels:

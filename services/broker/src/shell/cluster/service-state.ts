@@ -1,12 +1,20 @@
 /**
  * Derives the broker's readiness and grpc.health.v1 status from the state that the controllers have recorded for it.
  */
+import type { MetadataWatch } from '@fleetmq/metadata/link';
+import type { BrokerId } from '@fleetmq/shared';
 import type { HealthState, Readiness } from '@fleetmq/shared/runtime';
+import { isCatchingUp } from '../../domain/rejoin.ts';
 import type { NodeListener } from '../node.ts';
 import type { LinkState } from './controller-link.ts';
 
 /** Conditions of readiness, in the order in which they come true. */
-export const condition = { registered: 'registered', caughtUp: 'metadata caught up', inService: 'in service' } as const;
+export const condition = {
+  registered: 'registered',
+  caughtUp: 'metadata caught up',
+  inService: 'in service',
+  inSync: 'replicas in sync',
+} as const;
 
 export class ServiceState implements NodeListener {
   readonly #readiness: Readiness;
@@ -22,6 +30,18 @@ export class ServiceState implements NodeListener {
   serves(services: readonly string[]): void {
     this.#services = services;
     this.onLinkState('starting');
+  }
+
+  /** Keeps the broker unready until its replicas have rejoined their ISRs. Falling behind later does not count. */
+  awaitReplicas(watch: Pick<MetadataWatch, 'image' | 'onChange'>, brokerId: BrokerId): void {
+    const check = (): void => {
+      if (watch.image.partitionsOfBroker(brokerId).some((partition) => isCatchingUp(partition, brokerId))) return;
+      stopWatching();
+      this.#readiness.pass(condition.inSync);
+    };
+    this.#readiness.fail(condition.inSync, 'catching up');
+    const stopWatching = watch.onChange(check);
+    check();
   }
 
   onStop(): void {
