@@ -38,17 +38,23 @@ export function differenceOf(before: MetadataSnapshotImage, after: MetadataSnaps
   const events: MetadataEvent[] = [];
   if (!equalValues(before.cluster, after.cluster)) events.push({ kind: 'cluster-changed', cluster: after.cluster });
 
+  // A recovered quorum may have lost a topic's newest partitions. No event removes a partition, so the topic is replaced.
   const topicsAfter = byKey(after.topics, (topic) => topic.topicId);
+  const remaining = before.topics.filter(
+    ({ topicId, partitionCount }) => (topicsAfter.get(topicId)?.partitionCount ?? -1) >= partitionCount,
+  );
+  const remainingIds = new Set(remaining.map(({ topicId }) => topicId));
   for (const { topicId } of before.topics) {
-    if (!topicsAfter.has(topicId)) events.push({ kind: 'topic-removed', topicId });
+    if (!remainingIds.has(topicId)) events.push({ kind: 'topic-removed', topicId });
   }
   for (const broker of changed(before.brokers, after.brokers, (each) => each.brokerId)) {
     events.push({ kind: 'broker-changed', broker });
   }
-  for (const topic of changed(before.topics, after.topics, (each) => each.topicId)) {
+  for (const topic of changed(remaining, after.topics, (each) => each.topicId)) {
     events.push({ kind: 'topic-changed', topic });
   }
-  for (const partition of changedPartitions(before.partitions, after.partitions)) {
+  const remainingPartitions = before.partitions.filter(({ topicId }) => remainingIds.has(topicId));
+  for (const partition of changedPartitions(remainingPartitions, after.partitions)) {
     events.push({ kind: 'partition-changed', partition });
   }
   const brokersAfter = byKey(after.brokers, (broker) => broker.brokerId);

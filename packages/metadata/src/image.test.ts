@@ -104,6 +104,20 @@ describe('metadata image', () => {
     );
   });
 
+  test('can have fewer partitions of a topic than the image, after a loss of metadata', () => {
+    fc.assert(
+      fc.property(histories, (steps) => {
+        const image = fold(steps);
+        const before = image.snapshot();
+        const topics = before.topics.map((topic) => ({ ...topic, partitionCount: 1 }));
+        const after = { ...before, topics, partitions: before.partitions.filter(({ partition }) => partition === 0) };
+        image.apply((before.version + 1) as typeof before.version, differenceOf(before, after));
+        assert.deepEqual({ ...image.snapshot(), version: before.version }, after);
+        assertIndexesAgree(image);
+      }),
+    );
+  });
+
   test('travels in parts of bounded size', () => {
     fc.assert(
       fc.property(histories, fc.integer({ min: 1, max: 9 }), (steps, itemsMax) => {

@@ -128,7 +128,7 @@ export const errorCatalogue = {
     30,
     'failed_precondition',
     false,
-    'connect to the right cluster, or use an empty data directory',
+    'check the controller addresses and the data directories of the controllers, and keep all data',
   ),
   WRONG_TARGET: entry(
     31,

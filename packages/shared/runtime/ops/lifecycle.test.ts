@@ -158,7 +158,7 @@ describe('what goes wrong at the start', () => {
     assert.equal(
       ended.stderr,
       'fleetmq fixture: cannot start: the folder is of cluster c1 ' +
-        '(WRONG_CLUSTER; connect to the right cluster, or use an empty data directory)\n',
+        '(WRONG_CLUSTER; check the controller addresses and the data directories of the controllers, and keep all data)\n',
     );
   });
 

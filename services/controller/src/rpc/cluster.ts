@@ -23,6 +23,7 @@ import { checkPrincipal } from '@fleetmq/security';
 import { DomainError, toSafeInteger } from '@fleetmq/shared';
 import { rawServerStream, type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';
+import type { LostMetadata } from '../shell/metadata/lost-metadata.ts';
 import type { ReassignmentAdmin } from '../shell/metadata/reassignment-admin.ts';
 import type { TopicAdmin } from '../shell/metadata/topic-admin.ts';
 import type { ClusterName } from '../shell/quorum/cluster-name.ts';
@@ -45,6 +46,7 @@ import { type WatchMetadataOptions, watchMetadata } from './watch-metadata.ts';
 export interface ClusterRoutesOptions extends WatchMetadataOptions {
   readonly sessions: BrokerSessions;
   readonly proposals: Proposals;
+  readonly lostMetadata: LostMetadata;
   readonly topics: TopicAdmin;
   readonly reassignments: ReassignmentAdmin;
   readonly reads: LinearReads;
@@ -72,7 +74,9 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
       return create(UnregisterBrokerResponseSchema);
     },
     async heartbeatBroker(request, { signal }) {
-      return heartbeatToProto(await sessions.heartbeat(heartbeatFromProto(request), signal));
+      const beat = heartbeatFromProto(request);
+      await options.lostMetadata.check(beat, signal);
+      return heartbeatToProto(await sessions.heartbeat(beat, signal));
     },
     async createPartitions(request, { signal }) {
       const before = image().topicByName(request.topic)?.partitionCount ?? 0;

@@ -9,6 +9,7 @@ import { FeatureAdmin } from './metadata/feature-admin.ts';
 import { GatewayWatches } from './metadata/gateway-watches.ts';
 import { LeaderAdmin } from './metadata/leader-admin.ts';
 import { LeaderView } from './metadata/leader-view.ts';
+import { LostMetadata } from './metadata/lost-metadata.ts';
 import { MetadataFeed } from './metadata/metadata-feed.ts';
 import { ReassignmentAdmin } from './metadata/reassignment-admin.ts';
 import { SecurityMaintenance } from './metadata/security-maintenance.ts';
@@ -26,30 +27,17 @@ export interface ServiceParts {
   readonly removal: BrokerRemoval;
   readonly leaders: LeaderAdmin;
   readonly feed: MetadataFeed;
+  readonly lostMetadata: LostMetadata;
   readonly gateways: GatewayWatches;
 }
 
 export function createServices(start: Start, stateMachine: StateMachine, raft: RaftParts): ServiceParts {
   const { config, ports, opened } = start;
-  const { leadership, proposals, reads, addresses, quorum, ask, memberStatus } = raft;
+  const { leadership, proposals, reads, addresses, quorum, ask } = raft;
   const { clock, timers, random, logger } = ports;
   const { limits } = config;
   const view = (): MetadataImage => stateMachine.image;
-  const feed = new MetadataFeed({
-    view,
-    pages: () => stateMachine.pages,
-    leadership,
-    controllers: () => addresses.addresses(),
-    isMember: () => memberStatus.state === 'member',
-    timers,
-    logger,
-    historyEventsMax: limits['watch-history-events'],
-    partBytesMax: 256 * 1024,
-    answerEventsMax: 1_000,
-    heartbeatMs: 2_000,
-    patienceMs: 5_000,
-    watchersMax: limits.watches,
-  });
+  const feed = createFeed(start, stateMachine, raft);
   const appliedIndex = (): LogIndex => stateMachine.appliedIndex;
   const leader = new LeaderView({ image: view, leadership, reads });
   const common = { leader, appliedIndex, leadership, proposals };
@@ -80,6 +68,7 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
       handOver: () => quorum.handOver(),
     }),
   );
+  const lostMetadata = new LostMetadata({ leader, clock, logger });
   const removal = new BrokerRemoval({ leader, proposals, logger });
   const leaders = opened.use(
     new LeaderAdmin({
@@ -105,7 +94,27 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
     logger,
   });
   maintainSecurity(start, stateMachine, raft);
-  return { leader, feed, gateways, topics, reassignments, features, sessions, removal, leaders };
+  return { leader, feed, lostMetadata, gateways, topics, reassignments, features, sessions, removal, leaders };
+}
+
+function createFeed({ config, ports }: Start, stateMachine: StateMachine, raft: RaftParts): MetadataFeed {
+  const { leadership, addresses, memberStatus } = raft;
+  const { timers, logger } = ports;
+  return new MetadataFeed({
+    view: () => stateMachine.image,
+    pages: () => stateMachine.pages,
+    leadership,
+    controllers: () => addresses.addresses(),
+    isMember: () => memberStatus.state === 'member',
+    timers,
+    logger,
+    historyEventsMax: config.limits['watch-history-events'],
+    partBytesMax: 256 * 1024,
+    answerEventsMax: 1_000,
+    heartbeatMs: 2_000,
+    patienceMs: 5_000,
+    watchersMax: config.limits.watches,
+  });
 }
 
 function maintainSecurity({ config, ports, opened }: Start, stateMachine: StateMachine, raft: RaftParts): void {

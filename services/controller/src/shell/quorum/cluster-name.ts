@@ -56,7 +56,10 @@ export class ClusterName {
   refuseOther(claimed: string): void {
     const { known } = this;
     if (claimed === '' || known === '' || claimed === known) return;
-    throw new DomainError('WRONG_CLUSTER', `this is cluster ${known}, not ${claimed}`);
+    throw new DomainError(
+      'WRONG_CLUSTER',
+      `this controller belongs to cluster ${known}, not ${claimed}: the address is wrong, or the controllers have lost their data directories and formed a new cluster`,
+    );
   }
 
   /** To be called at the start, and when the metadata's cluster values have changed. */
