@@ -15,7 +15,34 @@ async function finalStep(node, name = 'alice', password = 'secret') {
   return await promise;
 }
 
+test('the spellings of a name share a salt and a throttle, whether or not the user exists', async () => {
+  const node = (await TestCluster.start()).addNode();
+  const saltOf = async (name) =>
+    text((await node.call('authenticate', firstStep(`n,,n=${name},r=abc`))).authData).split(',')[1];
+  for (const name of ['alice', 'nobody']) {
+    assert.equal(await saltOf(`${name}\u00AD`), await saltOf(name));
+    for (const count of [1, 2, 3]) await assert.rejects(node.scram(name + '\u00AD'.repeat(count), 'wrong'), refused);
+    await assert.rejects(node.scram(name), { code: 'LIMIT_EXCEEDED' });
+  }
+});
+
 for (const mechanism of ['scram', 'plain']) {
+  test(`${mechanism}: names are compared after SASLprep, and an exact match comes first`, async () => {
+    const cluster = await TestCluster.start();
+    const users = ['Jose\u0301', 'Zo\u00EB', 'IX', '\u2168', '\uFB01n', 'fi\u00ADn'];
+    for (const name of users) await cluster.setUser(name, 'secret');
+    const node = cluster.addNode();
+    const equivalents = [
+      ['Jos\u00E9', 'Jose\u0301'],
+      ['Zoe\u0308', 'Zo\u00EB'],
+      ['I\u00ADX', 'IX'],
+    ];
+    for (const [given, stored] of [...users.map((name) => [name, name]), ...equivalents]) {
+      assert.equal(node.callerOf(await node[mechanism](given)).principal, `User:${stored}`);
+    }
+    await assert.rejects(node[mechanism]('fin'), refused);
+  });
+
   test(`${mechanism}: the right password returns a token, and a wrong one is audited`, async () => {
     const cluster = await TestCluster.start();
     await cluster.setUser('a=b,ü', 'caf\u00E9\u00A0🔑');

@@ -22,6 +22,7 @@ import { type Attempt, refuse } from './refusals.ts';
 import { decodeMessage, parseClientFinal, parseClientFirst, parsePlain, verifyProof } from './sasl.ts';
 import type { TokenKeys } from './token-keys.ts';
 import { issueToken } from './tokens.ts';
+import { resolveUserName } from './user-names.ts';
 
 interface Step {
   readonly message: string;
@@ -67,11 +68,11 @@ export class PasswordLogins {
 
   async #plain({ message, host, signal }: Step): Promise<AuthenticationResponse> {
     const { name, password } = parsePlain(message);
-    const attempt = { method: 'PLAIN', host, principal: `User:${name}` } as const;
-    this.#throttle.check(attempt);
+    this.#throttle.check(this.#attempt('PLAIN', host, name));
     await this.#catchUp(signal);
     return await this.#hashes.run(host, async () => {
       signal.throwIfAborted();
+      const attempt = this.#attempt('PLAIN', host, name);
       // Guesses that were queued earlier may have failed in the meantime.
       this.#throttle.check(attempt);
       const { user, credential } = this.#lookUp(name);
@@ -87,7 +88,7 @@ export class PasswordLogins {
   async #beginScram({ message, host, signal }: Step): Promise<AuthenticationResponse> {
     const { clock, random, watch } = this.#deps;
     const { name, nonce } = parseClientFirst(message);
-    this.#throttle.check({ method: scramMechanism, host, principal: `User:${name}` });
+    this.#throttle.check(this.#attempt(scramMechanism, host, name));
     await this.#catchUp(signal);
     const { salt, iterations } = this.#lookUp(name).credential;
     const serverNonce = randomId(random);
@@ -116,7 +117,7 @@ export class PasswordLogins {
 
     const { serverFirst, serverNonce } = conversation;
     const first = parseClientFirst(conversation.clientFirst);
-    const attempt = { method: scramMechanism, host, principal: `User:${first.name}` } as const;
+    const attempt = this.#attempt(scramMechanism, host, first.name);
     const expiresAtMs = Number(conversation.expiresAtMs);
     if (deps.clock.wallMs() >= expiresAtMs) throw refuse(deps, attempt, 'the conversation has expired');
     if (this.#finished.has(serverNonce)) throw refuse(deps, attempt, 'the final message was replayed');
@@ -130,6 +131,10 @@ export class PasswordLogins {
     const response = this.#conclude(attempt, user, verifyProof(credential, first, serverFirst, final));
     this.#finished.set(serverNonce, expiresAtMs);
     return response;
+  }
+
+  #attempt(method: Attempt['method'], host: string, name: string): PasswordAttempt {
+    return { method, host, principal: `User:${resolveUserName(this.#deps.watch.image.security, name)}` };
   }
 
   /** `serverFinal` is the mechanism's last message, or undefined if the password is wrong. */
@@ -162,8 +167,9 @@ export class PasswordLogins {
   }
 
   /** Throws NOT_AVAILABLE until the token keys exist. */
-  #lookUp(name: string): { readonly user: UserEntry | undefined; readonly credential: ScramCredential } {
+  #lookUp(givenName: string): { readonly user: UserEntry | undefined; readonly credential: ScramCredential } {
     const { security } = this.#deps.watch.image;
+    const name = resolveUserName(security, givenName);
     const users = security.list('user');
     const iterations = this.#usualIterations.get(users) ?? mostCommonIterations(users);
     this.#usualIterations.set(users, iterations);

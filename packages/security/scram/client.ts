@@ -41,12 +41,12 @@ export class ScramClient {
    */
   async login<Response extends ScramResponse>(
     authenticate: (request: ScramRequest) => Promise<Response>,
-    clientNonce: string = base64(crypto.getRandomValues(new Uint8Array(18))),
+    clientNonce: string = newNonce(),
   ): Promise<Response> {
     const send = (message: string, conversationId: Uint8Array): Promise<Response> =>
       authenticate({ mechanism: scramMechanism, authData: utf8(message), conversationId });
 
-    const clientFirst = `n=${this.#username.replaceAll('=', '=3D').replaceAll(',', '=2C')},r=${clientNonce}`;
+    const clientFirst = clientFirstOf(this.#username, clientNonce);
     const challenge = await send(`n,,${clientFirst}`, new Uint8Array());
     const serverFirst = new TextDecoder().decode(challenge.authData);
     const { nonce, salt, iterations } = parseServerFirst(serverFirst, clientNonce);
@@ -65,11 +65,33 @@ export class ScramClient {
   async #keys(salt: string, iterations: number): Promise<ScramKeys> {
     const parameters = `${salt},${iterations}`;
     if (this.#cached?.parameters === parameters) return this.#cached.keys;
-    const saltBytes = Uint8Array.from(atob(salt), (character) => character.charCodeAt(0));
-    const keys = await deriveKeys(this.#password, saltBytes, iterations);
+    const keys = await deriveKeys(this.#password, fromBase64(salt), iterations);
     this.#cached = { parameters, keys };
     return keys;
   }
+}
+
+/**
+ * Returns a user's salt, by beginning a login that is never finished. A server returns a stable salt for an unknown user
+ * too. Throws whatever `authenticate` throws, or UNAUTHENTICATED if the server's message is invalid.
+ */
+export async function fetchSalt(
+  username: string,
+  authenticate: (request: ScramRequest) => Promise<ScramResponse>,
+): Promise<Uint8Array> {
+  const nonce = newNonce();
+  const authData = utf8(`n,,${clientFirstOf(username, nonce)}`);
+  const challenge = await authenticate({ mechanism: scramMechanism, authData, conversationId: new Uint8Array() });
+  return fromBase64(parseServerFirst(new TextDecoder().decode(challenge.authData), nonce).salt);
+}
+
+/** The name is sent as it is. The server applies SASLprep, after it has looked for an exact match. */
+function clientFirstOf(username: string, nonce: string): string {
+  return `n=${username.replaceAll('=', '=3D').replaceAll(',', '=2C')},r=${nonce}`;
+}
+
+function newNonce(): string {
+  return base64(crypto.getRandomValues(new Uint8Array(18)));
 }
 
 function parseServerFirst(message: string, clientNonce: string): { nonce: string; salt: string; iterations: number } {
@@ -91,4 +113,8 @@ function invalidServer(reason: string): DomainError {
 
 function base64(bytes: Uint8Array): string {
   return btoa(String.fromCharCode(...bytes));
+}
+
+function fromBase64(text: string): Uint8Array {
+  return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
 }
