@@ -92,6 +92,34 @@ test('login returns a token to store, and logout revokes a token', async () => {
   await assert.rejects(client.ping(), refused(/missing/));
 });
 
+test('the same password revokes nothing, and a password function outlasts a rotation that reaches it late', async () => {
+  const { username, password: first } = await addUser('rota', ['rota']);
+  const secret = { value: first, reads: 0 };
+  const password = () => {
+    secret.reads++;
+    return secret.value;
+  };
+  await using client = await connect({ url: fleet.url, tls, auth: { username, password } });
+  const { token } = await client.createToken({ scope: [grant('READ', 'topic', 'rota')] });
+  await using browser = await connect({ url: fleet.url, tls, auth: { token } });
+  await using consumer = client.consumer({ group: 'rota', topic: 'rota', from: 'earliest', value: codec.string });
+  const records = consumer[Symbol.asyncIterator]();
+  const producer = client.producer();
+  const roundTrip = async (value) => (await Promise.all([records.next(), producer.send('rota', value)]))[0].value.value;
+
+  await admin.users.set(username, first, { iterations: 4096 });
+  assert.equal((await browser.whoAmI()).principal, 'User:rota');
+  assert.equal(await roundTrip('before'), 'before');
+
+  await admin.users.set(username, 'the second password', { iterations: 4096 });
+  await assert.rejects(browser.whoAmI(), { code: 'UNAUTHENTICATED' });
+  const { reads } = secret;
+  const after = roundTrip('after');
+  await waitFor('the old password has been refused', () => secret.reads > reads + 1);
+  secret.value = 'the second password';
+  assert.equal(await after, 'after');
+});
+
 test('a wrong password is tried once for all calls, and renewals do not repeat PBKDF2', async (t) => {
   const auth = await addUser('cy');
   await fleet.client.ping();

@@ -58,7 +58,7 @@ export type { SetUserOptions, UserListing, Users } from './admin/users.ts';
 export { Admin } from './admin.ts';
 export type { AccessToken, CreateTokenOptions, Identity, LoginMethods, OidcProvider } from './auth/calls.ts';
 export type { Grant, Operation, ResourceType } from './auth/grants.ts';
-export type { Auth, PasswordAuth, TokenAuth, TokenProvider } from './auth/options.ts';
+export type { Auth, PasswordAuth, PasswordProvider, TokenAuth, TokenProvider } from './auth/options.ts';
 export { Client, type ClientDeps, type ClientOptions } from './client.ts';
 export { Consumer } from './consumer/consumer.ts';
 export type { CommitResult, GroupMemberRef, PartitionOffset } from './consumer/group/calls.ts';

@@ -65,7 +65,8 @@ async function authenticate(
   tls: Credentials['tls'],
 ): Promise<Login> {
   const given = await givenAuth(terminal, target);
-  const token = given !== undefined && 'token' in given ? String(given.token) : undefined;
+  const source = given !== undefined && 'token' in given ? given.token : undefined;
+  const token = typeof source === 'function' ? await source({ signal: terminal.interrupted }) : source;
   const credentials = { tls, auth: token === undefined ? undefined : { token } };
   return await withConnection(terminal, options, { target, credentials, logsInLater: true }, async (client) => {
     const { user, tlsCert } = target.settings;

@@ -143,6 +143,18 @@ test('a stored token goes only to the addresses and the CA of its login', async 
   assert.equal((await store.get('prod')).session, undefined);
 });
 
+test('password and token files are read again, and an incomplete one leaves the last secret in use', async (t) => {
+  const { credentials, file } = await loggedIn(t);
+  for (const kind of ['password', 'token']) {
+    const { auth } = await credentials({ [`${kind}File`]: file(kind, 'first\n') });
+    assert.equal(await auth[kind](), 'first');
+    for (const content of ['second\n', '']) {
+      file(kind, content);
+      assert.equal(await auth[kind](), 'second');
+    }
+  }
+});
+
 test('flags override the environment, which overrides the context', async (t) => {
   const { credentials, file, run } = await loggedIn(t);
   await run(`context set prod --password-file ${file('context', 'of-context')}`);
@@ -157,7 +169,9 @@ test('flags override the environment, which overrides the context', async (t) =>
     [{}, { FLEETMQ_TOKEN: 'token-of-env' }, { token: 'token-of-env' }],
     [{ url: 'https://c.test:1' }, {}, undefined],
   ]) {
-    assert.deepEqual((await credentials(options, variables)).auth, expected);
+    const { auth } = await credentials(options, variables);
+    for (const [name, value] of Object.entries(auth ?? {})) if (typeof value === 'function') auth[name] = await value();
+    assert.deepEqual(auth, expected);
   }
   // Neither alice's password nor bob's is tried for carol.
   await assert.rejects(credentials({ user: 'carol' }, bob), /no terminal to ask for the password of carol/);
@@ -173,7 +187,7 @@ test('a password file is one line of UTF-8, whose spaces count', async (t) => {
   await assert.rejects(read('\n'), /it is empty/);
   await assert.rejects(read('a\nb\n'), /more than one line/);
   await assert.rejects(read(Buffer.from('secret', 'utf16le')), /not UTF-8/);
-  await assert.rejects(read('x'.repeat(20_000)), /larger than 16 KiB/);
+  await assert.rejects(read('x'.repeat(70_000)), /larger than 64 KiB/);
   mkdirSync(join(home, 'directory'));
   await assert.rejects(readSecret(testTerminal(), 'token', join(home, 'directory')), /is a directory/);
   await assert.rejects(readSecret(testTerminal(), 'token', join(home, 'absent')), /absent: no such file or directory$/);

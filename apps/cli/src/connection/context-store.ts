@@ -18,7 +18,7 @@ export interface StoredSession {
   readonly expiresAt: string;
   /** The addresses at the time of the login. The token is sent to no others. */
   readonly addresses: string;
-  /** The SHA-256 of the CA file at the time of the login, or empty for the system's CAs. */
+  /** The SHA-256 of the CA file at the time of the login, or empty for Node's default CAs. */
   readonly caDigest: string;
 }
 

@@ -12,7 +12,7 @@ import { CommandError, exitCode, UsageError } from '../failure.ts';
 import { shellWord } from '../output/escape.ts';
 import type { Terminal } from '../terminal.ts';
 import type { StoredSession } from './context-store.ts';
-import { promptHidden, readSecret, reasonOf } from './secrets.ts';
+import { followSecret, promptHidden, reasonOf } from './secrets.ts';
 import { type Settings, spellingOf } from './settings.ts';
 import { addressOf, isWithin, type Target } from './target.ts';
 
@@ -59,9 +59,9 @@ export async function loadTls(settings: Settings): Promise<TlsOptions | undefine
 export async function givenAuth(terminal: Terminal, { settings, password, token }: Target): Promise<Auth | undefined> {
   const { user: username, passwordFile, tokenFile } = settings;
   if (token !== undefined) return { token: token.trim() };
-  if (tokenFile !== undefined) return { token: (await readSecret(terminal, 'token', tokenFile)).trim() };
+  if (tokenFile !== undefined) return { token: await followSecret(terminal, 'token', tokenFile) };
   if (username === undefined) return undefined;
-  if (passwordFile !== undefined) return { username, password: await readSecret(terminal, 'password', passwordFile) };
+  if (passwordFile !== undefined) return { username, password: await followSecret(terminal, 'password', passwordFile) };
   return password === undefined ? undefined : { username, password };
 }
 

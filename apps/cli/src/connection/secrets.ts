@@ -1,5 +1,6 @@
 /** Reads passwords and tokens from files and from a hidden prompt. No argument takes one, because other users can read arguments. */
 import { isUtf8 } from 'node:buffer';
+import { stat } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { Cancelled, UsageError } from '../failure.ts';
@@ -7,7 +8,7 @@ import { openSource } from '../input/source.ts';
 import { escapeText } from '../output/escape.ts';
 import { type Terminal, write } from '../terminal.ts';
 
-const secretBytesMax = 16 * 1024;
+const secretBytesMax = 64 * 1024;
 
 /** Returns the only line of the file, without its line ending or a byte order mark. The path `-` means stdin. */
 export async function readSecret(terminal: Terminal, kind: 'password' | 'token', path: string): Promise<string> {
@@ -21,7 +22,7 @@ export async function readSecret(terminal: Terminal, kind: 'password' | 'token',
     using source = await openSource(path, terminal.stdin);
     for await (const chunk of source.read(terminal.interrupted)) {
       chunks.push(chunk);
-      if (source.bytesRead() > secretBytesMax) throw new Error('it is larger than 16 KiB');
+      if (source.bytesRead() > secretBytesMax) throw new Error('it is larger than 64 KiB');
     }
   } catch (error) {
     if (terminal.interrupted.aborted) throw new Cancelled(`interrupted while reading the ${kind}`);
@@ -33,6 +34,28 @@ export async function readSecret(terminal: Terminal, kind: 'password' | 'token',
   if (secret === '') throw invalid('it is empty');
   if (/[\r\n]/.test(secret)) throw invalid('it has more than one line');
   return secret;
+}
+
+/**
+ * Like `readSecret`, but for a regular file it returns a function that reads the file again, so that a long command
+ * follows a rotation. While the file is missing or incomplete, the function returns the last secret.
+ */
+export async function followSecret(
+  terminal: Terminal,
+  kind: 'password' | 'token',
+  path: string,
+): Promise<string | (() => Promise<string>)> {
+  const read = async (): Promise<string> => {
+    const text = await readSecret(terminal, kind, path);
+    return kind === 'token' ? text.trim() : text;
+  };
+  let secret = await read();
+  // Stdin and pipes can be read only once.
+  if (path === '-' || (await stat(path).catch(() => undefined))?.isFile() !== true) return secret;
+  return async () => {
+    secret = await read().catch(() => secret);
+    return secret;
+  };
 }
 
 /** The message of a file system error, without its code and path. */

@@ -1,9 +1,10 @@
 /** The users who log in with a password. The client derives each credential, so the cluster never sees a password. */
+import { AuthService } from '@fleetmq/gen/client/auth';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
 import { is } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
-import { checkBody } from '../rpc/errors.ts';
+import { checkBody, toClientError } from '../rpc/errors.ts';
 import { countRule } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
 
@@ -31,8 +32,9 @@ export class Users {
   }
 
   /**
-   * Creates a user, or changes a user's password and thereby revokes the user's tokens. A new user can do nothing until an
-   * ACL allows it. Kafka: `alterUserScramCredentials`.
+   * Creates a user, or changes a user's password and thereby revokes the user's tokens. Setting the same password with the
+   * same `iterations` again changes nothing. A new user can do nothing until an ACL allows it.
+   * Kafka: `alterUserScramCredentials`.
    *
    * @throws INVALID_REQUEST for an empty password, or a name that begins with `User:`, `CN=` or `oidc:`.
    * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 6.
@@ -44,7 +46,7 @@ export class Users {
     checkArgument('password', password, is.secret(is.string));
     const { iterations, ...bounds } = checkCall('users.set()', options, { iterations: countRule });
     const { deriveCredential, scramMechanism: mechanism } = await import('@fleetmq/security/scram');
-    const credential = await deriveCredential(password, { iterations });
+    const credential = await deriveCredential(password, { iterations, salt: await this.#saltOf(name, bounds) });
     const request = { clientId: this.#calls.clientId, name, mechanism, ...credential };
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.upsertScramUser, request, call), `set user ${name}`),
@@ -75,5 +77,21 @@ export class Users {
       checkBody(await channel.unary(AdminService.method.listScramUsers, request, call), 'list users'),
     );
     return users.map(({ name, mechanism, iterations }) => ({ name, mechanism, iterations }));
+  }
+
+  /**
+   * A user keeps one salt, so that the same password gives the same credential, which the cluster recognizes. Returns
+   * undefined if the cluster refuses the login, as in open mode, where there are no sessions to keep.
+   */
+  async #saltOf(name: string, bounds: CallBounds): Promise<Uint8Array | undefined> {
+    const { fetchSalt } = await import('@fleetmq/security/scram');
+    return await this.#calls.idempotent(bounds, (channel, call) =>
+      fetchSalt(name, (request) => channel.unary(AuthService.method.authenticate, request, call)).catch((thrown) => {
+        const error = toClientError(thrown);
+        // LIMIT_EXCEEDED means that someone is failing to log in as the user, which must not delay a new password.
+        if (error.retriable && error.code !== 'LIMIT_EXCEEDED') throw error;
+        return undefined;
+      }),
+    );
   }
 }

@@ -6,8 +6,18 @@ import { checkOptions, checkValue, is } from '../check-options.ts';
 export interface PasswordAuth {
   /** The name without `User:`. */
   readonly username: string;
-  readonly password: string;
+  /** Give a function to keep the client running when the password is rotated. */
+  readonly password: string | PasswordProvider;
 }
+
+/**
+ * Returns the current password. The client calls it for every login: the first, each renewal, and after a change of the
+ * password has ended its session. Failures are handled as those of a `TokenProvider`.
+ *
+ * A new password rarely reaches the cluster and the application at the same moment. Once a login has succeeded, a refusal
+ * is therefore retriable for two minutes, during which the client keeps calling the function.
+ */
+export type PasswordProvider = TokenProvider;
 
 /**
  * Returns a token. The client calls it for its first call, again before each token expires, and when the cluster refuses
@@ -27,7 +37,7 @@ export interface TokenAuth {
 export type Auth = PasswordAuth | TokenAuth;
 
 const usernameRule = is.rule('a user name', (value) => is.string.accepts(value) && value !== '');
-const passwordRule = is.secret(is.rule('a string that is not empty', usernameRule.accepts));
+export const passwordRule = is.secret(is.rule('a string that is not empty', usernameRule.accepts));
 export const tokenRule = is.secret(
   is.rule(
     'a token alone, without "Bearer", spaces or line breaks',
@@ -60,7 +70,7 @@ export function checkPasswordAuth(call: string, auth: PasswordAuth): PasswordAut
   checkValue(`the argument of ${call}`, auth, is.secret(is.rule('{ username, password }', authRule.accepts)));
   const { username, password } = checkOptions(call, auth, { username: is.anything, password: is.anything }, { hints });
   checkValue('username', username, usernameRule);
-  checkValue('password', password, passwordRule);
+  if (typeof password !== 'function') checkValue('password', password, passwordRule);
   return { username, password };
 }
 

@@ -130,6 +130,6 @@ test('an invalid or refused result of a provider is named, but not quoted', asyn
   const invalid = await setUp({ provide: () => 'Bearer secret' }).ping();
   assert.match(invalid.message, /^the result of auth\.token\(\) is invalid, expected a token alone, without "Bearer"/);
   const { server, ping } = setUp({ provide: () => 'secret' });
-  assert.equal((await ping()).message, 'the cluster refused the token that auth.token() returned: invalid credentials');
+  assert.equal((await ping()).message, 'the cluster refused the token: invalid credentials');
   assert.equal(server.provided, 2);
 });

@@ -5,9 +5,9 @@ import { DomainError, isDomainError } from '@fleetmq/shared';
 import { checkValue } from '../check-options.ts';
 import type { ClientPorts } from '../ports.ts';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
-import { checkBody, durationMs, toClientError } from '../rpc/errors.ts';
+import { asRetriable, checkBody, durationMs, toClientError } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
-import { type PasswordAuth, type TokenProvider, tokenRule } from './options.ts';
+import { type PasswordAuth, passwordRule, type TokenProvider, tokenRule } from './options.ts';
 
 export interface IssuedToken {
   readonly value: string;
@@ -29,21 +29,63 @@ export interface TokenSource {
   obtain(context: SourceContext): Promise<IssuedToken>;
 }
 
+/** How long a password function may lag behind the cluster. Kubernetes can take over a minute to update a mounted Secret. */
+const rotationGraceMs = 120_000;
+/** The first pause before a refused password is tried again. It doubles, because the cluster throttles wrong passwords. */
+const resendPauseMs = 5_000;
+
+interface Refusal {
+  readonly password: string;
+  readonly error: DomainError;
+  readonly firstAtMs: number;
+  readonly resendAtMs: number;
+}
+
 export class PasswordSource implements TokenSource {
   /** Long, because the cluster delays the logins of a user after repeated wrong passwords. */
   readonly refusalPauseMs = 10_000;
-  readonly #auth: PasswordAuth;
+  readonly #username: string;
+  readonly #password: string | SecretFunction;
   /** Caches the derived keys, so that renewals do not run PBKDF2. */
-  #scram: ScramClient | undefined;
+  #scram: { readonly password: string; readonly client: ScramClient } | undefined;
+  #hasLoggedIn = false;
+  /** The latest refusal since the last successful login, if it may be due to a rotation. */
+  #refusal: Refusal | undefined;
 
-  constructor(auth: PasswordAuth) {
-    this.#auth = auth;
+  constructor({ username, password }: PasswordAuth) {
+    this.#username = username;
+    this.#password = typeof password === 'string' ? password : new SecretFunction('password', password);
   }
 
-  async obtain({ ports, call: callAny }: SourceContext): Promise<IssuedToken> {
-    const { username, password } = this.#auth;
-    this.#scram ??= new (await import('@fleetmq/security/scram')).ScramClient(username, password);
-    const scram = this.#scram;
+  async obtain(context: SourceContext): Promise<IssuedToken> {
+    if (typeof this.#password === 'string') return await this.#logIn(this.#password, context);
+    const { clock } = context.ports;
+    const password = await this.#password.call(context);
+    const last = this.#refusal;
+    if (last?.password === password && clock.monotonicMs() < last.resendAtMs) throw asRetriable(last.error);
+    try {
+      const token = await this.#logIn(password, context);
+      this.#hasLoggedIn = true;
+      this.#refusal = undefined;
+      return token;
+    } catch (error) {
+      if (!this.#hasLoggedIn || !isDomainError(error) || error.code !== 'UNAUTHENTICATED') throw error;
+      const nowMs = clock.monotonicMs();
+      const firstAtMs = last?.firstAtMs ?? nowMs;
+      const graceEndMs = firstAtMs + rotationGraceMs;
+      if (nowMs >= graceEndMs) throw error;
+      const resendAtMs = Math.min(graceEndMs, nowMs + Math.max(resendPauseMs, nowMs - firstAtMs));
+      this.#refusal = { password, error, firstAtMs, resendAtMs };
+      throw asRetriable(error);
+    }
+  }
+
+  async #logIn(password: string, { ports, call: callAny }: SourceContext): Promise<IssuedToken> {
+    const username = this.#username;
+    if (this.#scram?.password !== password) {
+      this.#scram = { password, client: new (await import('@fleetmq/security/scram')).ScramClient(username, password) };
+    }
+    const scram = this.#scram.client;
     let sentAtMs = 0;
     try {
       // A retry restarts the conversation, because a server refuses a final message that it has seen before.
@@ -65,40 +107,52 @@ export class PasswordSource implements TokenSource {
 
 export class ProviderSource implements TokenSource {
   readonly refusalPauseMs = 1000;
-  readonly #provider: TokenProvider;
-  #hasProvided = false;
+  readonly #provider: SecretFunction;
 
   constructor(provider: TokenProvider) {
-    this.#provider = provider;
+    this.#provider = new SecretFunction('token', provider);
   }
 
   async obtain(context: SourceContext): Promise<IssuedToken> {
     // A provider that caches can return a token in its last moment, so it gets a second chance.
     for (let attempt = 1; ; attempt++) {
-      const value = await this.#provide(context);
+      const value = await this.#provider.call(context);
       try {
         return { value, expiresAtMs: await expiryOf(value, context) };
       } catch (cause) {
         if (!isDomainError(cause) || cause.code !== 'UNAUTHENTICATED') throw cause;
         if (attempt === 1) continue;
-        const text = `the cluster refused the token that auth.token() returned: ${cause.message}`;
+        const text = `the cluster refused the token: ${cause.message}`;
         throw new DomainError('UNAUTHENTICATED', text, { cause });
       }
     }
   }
+}
 
-  async #provide({ ports, timeoutMs, signal }: SourceContext): Promise<string> {
+/** Calls the application's `auth.token` or `auth.password`, within a timeout, and checks the result. */
+class SecretFunction {
+  readonly #kind: 'token' | 'password';
+  readonly #provider: TokenProvider;
+  #hasProvided = false;
+
+  constructor(kind: 'token' | 'password', provider: TokenProvider) {
+    this.#kind = kind;
+    this.#provider = provider;
+  }
+
+  async call({ ports, timeoutMs, signal }: SourceContext): Promise<string> {
+    const name = `auth.${this.#kind}()`;
     const abandon = new AbortController();
     const provided = (async () => this.#provider({ signal: abandon.signal }))().catch((cause: unknown) => {
       if (isDomainError(cause)) throw cause;
-      const text = `auth.token() failed: ${(cause as Partial<Error> | undefined)?.message ?? String(cause)}`;
+      const text = `${name} failed: ${(cause as Partial<Error> | undefined)?.message ?? String(cause)}`;
       throw new DomainError('UNAUTHENTICATED', text, { retriable: this.#hasProvided, cause });
     });
     try {
-      const token = await withDeadline(provided, 'auth.token()', ports.timers, { timeoutMs, signal });
-      checkValue('the result of auth.token()', token, tokenRule);
+      const secret = await withDeadline(provided, name, ports.timers, { timeoutMs, signal });
+      checkValue(`the result of ${name}`, secret, this.#kind === 'token' ? tokenRule : passwordRule);
       this.#hasProvided = true;
-      return token;
+      return secret;
     } catch (error) {
       abandon.abort(error);
       throw error;

@@ -1,7 +1,14 @@
 /** The AdminService calls for users, ACLs and quotas. They also work in open mode, so that a cluster can be prepared for secured mode. */
 import type { ServiceImpl } from '@connectrpc/connect';
 import type { AdminService } from '@fleetmq/gen/controller/admin';
-import { compareText, type QuotaEntry, type SecurityEntry, type SecurityId, securityKey } from '@fleetmq/metadata';
+import {
+  compareText,
+  type QuotaEntry,
+  type SecurityEntry,
+  type SecurityId,
+  securityKey,
+  type UserEntry,
+} from '@fleetmq/metadata';
 import { AclIndex, canonicalHost, checkAcl } from '@fleetmq/security';
 import { DomainError } from '@fleetmq/shared';
 import type { LeaderView } from '../shell/metadata/leader-view.ts';
@@ -34,7 +41,14 @@ export function securityCalls({ leader, proposals }: SecurityCallsOptions): Secu
   };
   const confirmed = async (signal: AbortSignal) => (await leader.confirmed(signal)).security;
   return {
-    upsertScramUser: (request, { signal }) => alter([userFromProto(request)], [], signal),
+    async upsertScramUser(request, { signal }) {
+      const user = userFromProto(request);
+      // Storing the same credential again would revoke the user's tokens.
+      const stored = (await confirmed(signal)).get({ kind: 'user', name: user.name });
+      return hasCredential(stored, user)
+        ? { metadataVersion: BigInt(leader.image.version) }
+        : await alter([user], [], signal);
+    },
     async deleteScramUser({ name }, { signal }) {
       const result = await alter([], [{ kind: 'user', name }], signal);
       if (result.deletedCount > 0) return result;
@@ -73,6 +87,13 @@ export function securityCalls({ leader, proposals }: SecurityCallsOptions): Secu
       return { quotas: quotas.map(quotaToProto) };
     },
   };
+}
+
+function hasCredential(stored: UserEntry | undefined, user: UserEntry): boolean {
+  const fields = ['salt', 'storedKey', 'serverKey'] as const;
+  return (
+    stored?.iterations === user.iterations && fields.every((field) => Buffer.compare(stored[field], user[field]) === 0)
+  );
 }
 
 function hasLimit(quota: QuotaEntry): boolean {
