@@ -7,7 +7,7 @@ import { duplexPair } from 'node:stream';
 import * as tls from 'node:tls';
 import { DomainError } from '@fleetmq/shared';
 import { checkHost, reasonOf } from '../lane/client-socket.ts';
-import { describeNode, type NodeIdentity, nodeIdentityOf, nodeUriOf } from '../lane/node-identity.ts';
+import { asTrustAnchors, describeNode, type NodeIdentity, nodeIdentityOf, nodeUriOf } from '../lane/node-identity.ts';
 import type { TlsFiles, TlsMaterial } from './tls.ts';
 
 export interface ExpectedNode extends NodeIdentity {
@@ -54,7 +54,7 @@ function chainProblem(code: string | undefined, { caFile }: TlsFiles): string | 
 
 /** Connects the node to itself in memory, so that OpenSSL verifies the chain exactly as a peer will, in both directions. */
 async function handshakeError({ cert, key, ca }: TlsMaterial): Promise<string | undefined> {
-  const options = { cert, key, ca, rejectUnauthorized: false };
+  const options = { cert, key, ca: ca && asTrustAnchors(ca), rejectUnauthorized: false };
   const [near, far] = duplexPair();
   const server = tls.createServer({ ...options, requestCert: true });
   const client = tls.connect({ ...options, socket: near, checkServerIdentity: () => undefined });

@@ -182,3 +182,26 @@ test('a typed client over TLS', async () => {
     message: /content type "", not gRPC/,
   });
 });
+
+test('an intermediate CA is a trust anchor for servers and clients, and its siblings and its root are not', async () => {
+  const [own, sibling] = ['own', 'sibling'].map((commonName) =>
+    makeTestCertificate({ commonName, issuer: ca, isCa: true }),
+  );
+  const issuedBy = (issuer, chain = '') => {
+    const { cert, key } = makeTestCertificate({ commonName: 'peer', issuer });
+    return { cert: cert + chain, key };
+  };
+  await using server = await startTls({ ...issuedBy(own, own.cert), ca: own.cert, clientCertificate: 'required' });
+  for (const chain of ['', own.cert, own.cert + ca.cert]) {
+    assert.equal(await call(server.url, { ca: own.cert, ...issuedBy(own, chain) }), 'CN=peer');
+  }
+  assert.equal(await call(server.url, { ca: ca.cert, ...issuedBy(own) }), 'CN=peer');
+  for (const outsider of [
+    issuedBy(sibling, sibling.cert + ca.cert),
+    issuedBy(sibling, own.cert),
+    issuedBy(ca, ca.cert),
+  ]) {
+    await assert.rejects(call(server.url, { ca: own.cert, ...outsider }), isUnavailable);
+  }
+  await assert.rejects(call(server.url, { ca: sibling.cert, ...issuedBy(own) }), /not signed by a trusted CA/);
+});

@@ -9,7 +9,7 @@ import { readFile } from 'node:fs/promises';
 import { createSecureContext, type TlsOptions } from 'node:tls';
 import { DomainError, type Logger } from '@fleetmq/shared';
 import { reasonOf } from '../lane/client-socket.ts';
-import { parseCertificates } from '../lane/node-identity.ts';
+import { asTrustAnchors, parseCertificates } from '../lane/node-identity.ts';
 
 /** PEM texts of a node. */
 export interface TlsMaterial {
@@ -55,7 +55,7 @@ export function tlsServerOptions(tls: ServerTls, handshakeTimeoutMs: number): Tl
   return {
     cert,
     key,
-    ...(ca === undefined ? {} : { ca }),
+    ...(ca === undefined ? {} : { ca: asTrustAnchors(ca) }),
     ciphers,
     honorCipherOrder: true,
     minVersion: 'TLSv1.2',

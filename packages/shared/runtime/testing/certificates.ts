@@ -16,6 +16,8 @@ export interface TestCertificateOptions {
   readonly names?: readonly string[];
   /** Whoever signs; absent: it signs itself and is a CA. */
   readonly issuer?: TestCertificate & { readonly commonName: string };
+  /** Makes a certificate with an issuer an intermediate CA. */
+  readonly isCa?: boolean;
 }
 
 export function makeTestCertificate(
@@ -32,7 +34,7 @@ export function makeTestCertificate(
     sequence(time(-3_600_000), time(86_400_000)),
     distinguishedName(commonName),
     publicKey.export({ type: 'spki', format: 'der' }),
-    explicit(3, sequence(basicConstraints(issuer === undefined), subjectAlternativeNames(names))),
+    explicit(3, sequence(basicConstraints(options.isCa ?? issuer === undefined), subjectAlternativeNames(names))),
   );
   const der = sequence(body, signatureAlgorithm, bitString(signWith(signer, body)));
   const lines = der.toString('base64').replace(/(.{64})/g, '$1\n');
