@@ -1,8 +1,10 @@
 /** What the gate has established about a call, and how handlers get at it. */
 
-import { type ContextValues, createContextKey } from '@connectrpc/connect';
+import { type ContextValues, createContextKey, createContextValues } from '@connectrpc/connect';
+import { MetadataImage } from '@fleetmq/metadata';
 import type { TopicAccess } from '@fleetmq/metadata/wire';
-import { type AuditSource, type Caller, encodeSubject, Rights, type Subject } from '@fleetmq/security';
+import { type AuditSource, Authorizer, type Caller, encodeSubject, Rights, type Subject } from '@fleetmq/security';
+import { DomainError } from '@fleetmq/shared';
 
 export interface Admission {
   readonly rights: Rights;
@@ -22,9 +24,28 @@ export const callerHeader = 'fleetmq-caller';
 /** The version of the ACLs by which the forwarding node admitted the caller. */
 export const aclVersionHeader = 'fleetmq-acl-version';
 
-/** The rights of a call's caller. They are unrestricted in open mode. */
+/** For calls in open mode, and for a node's own work. Neither is audited. */
+export const unrestrictedAdmission: Admission = {
+  rights: Rights.unrestricted,
+  source: { principal: 'User:ANONYMOUS', host: '', rpc: '' },
+};
+
+const noMetadata = new MetadataImage();
+/** Its empty scope allows nothing, also at a node that it is forwarded to. */
+const noRights = new Rights({
+  subject: { principal: 'User:ANONYMOUS', groups: [], host: '', scope: [] },
+  authorizer: new Authorizer(() => noMetadata),
+  deny: () => new DomainError('UNAUTHORIZED', 'the call has not passed the access checks of this node'),
+});
+
+/** The values of a context for work that a node does on its own behalf, whatever the ACLs say. */
+export function ownCallValues(): ContextValues {
+  return createContextValues().set(admissionKey, unrestrictedAdmission);
+}
+
+/** The rights of a call's caller. They are unrestricted in open mode. A call that was never admitted has none. */
 export function rightsOf({ values }: CallValues): Rights {
-  return values?.get(admissionKey)?.rights ?? Rights.unrestricted;
+  return values?.get(admissionKey)?.rights ?? noRights;
 }
 
 /** The authenticated caller on a client listener. Undefined in open mode and for calls that need no credentials. */

@@ -13,7 +13,14 @@ import { MetadataImage } from '@fleetmq/metadata';
 import { checkAcl, decodeSubject, encodeSubject } from '@fleetmq/security';
 import { DomainError, silentLogger } from '@fleetmq/shared';
 import { HandClock } from '@fleetmq/shared/testing';
-import { AccessGate, callerHeaders, protectClientRoutes, protectInternalRoutes, rightsOf } from './index.ts';
+import {
+  AccessGate,
+  callerHeaders,
+  ownCallValues,
+  protectClientRoutes,
+  protectInternalRoutes,
+  rightsOf,
+} from './index.ts';
 
 const { produce, produceStream } = ProducerService.method;
 const { fetch, subscribe, describeGroup } = ConsumerService.method;
@@ -268,4 +275,18 @@ test('each request of a typed stream is checked, and its handler is aborted when
   await nextTurn();
   put({ ...acl('READ', 'topic', '*'), allow: false });
   await ended;
+});
+
+test("a context without an admission has no rights, unlike a call in open mode and a node's own work", async () => {
+  for (const values of [undefined, createContextValues()]) {
+    const rights = rightsOf({ values });
+    assert.equal(rights.allows('DESCRIBE', 'topic', 'orders'), false);
+    assert.throws(() => rights.require('READ', 'topic', 'orders'), { code: 'UNAUTHORIZED' });
+    assert.deepEqual(decodeSubject(callerHeaders(rights)['fleetmq-caller']).scope, []);
+  }
+  const mayRead = async (_request, context) => rightsOf(context).allows('READ', 'topic', 'orders');
+  assert.equal(await mayRead(undefined, { values: ownCallValues() }), true);
+  for (const node of [undefined, { role: 'gateway' }]) {
+    assert.equal(await start('open').call(fetch, mayRead, bytesOf(fetch), { node }), true);
+  }
 });

@@ -1,5 +1,5 @@
 export { AccessGate, type AccessGateOptions, type Credentials } from './access-gate.ts';
-export { callerHeaders, callerOf, rightsOf, topicAccessOf } from './admission.ts';
+export { callerHeaders, callerOf, ownCallValues, rightsOf, topicAccessOf } from './admission.ts';
 export { type ClientAccess, type ClientAccessDeps, createClientAccess } from './client-access.ts';
 export { gateCallOf, type Handler, streamsResponses, wrapHandlers } from './handlers.ts';
 export { protectClientRoutes, protectInternalRoutes } from './protect.ts';

@@ -1,13 +1,13 @@
 /**
  * Puts a listener's routes behind the gate. The listener admits each call by its headers, before it reads the request.
  * The wrapped handlers check what the request names, and admit the call themselves if no listener has.
- * In open mode, only quotas apply.
+ * In open mode, every call is admitted and only quotas apply.
  */
 import { type DescMethod, type JsonObject, type Message, ScalarType, toJson } from '@bufbuild/protobuf';
 import { isDomainError } from '@fleetmq/shared';
 import type { Gate, GateCall, ServiceRoutes } from '@fleetmq/shared/runtime';
 import type { AccessGate, Credentials } from './access-gate.ts';
-import { type Admission, admissionKey } from './admission.ts';
+import { type Admission, admissionKey, unrestrictedAdmission } from './admission.ts';
 import {
   type Context,
   decoded,
@@ -42,11 +42,18 @@ export function protectInternalRoutes(gate: AccessGate, routes: readonly Service
 }
 
 function protect(listener: Listener, routes: readonly ServiceRoutes[]): readonly ServiceRoutes[] {
-  if (listener.gate.options.mode === 'open') return routes;
+  if (listener.gate.options.mode === 'open') return routes.map((each) => wrapHandlers(each, admitAll));
   return routes.map((each) => ({
     ...wrapHandlers(each, (method, handler) => guarded(listener, method, handler)),
     gate: listener.admit,
   }));
+}
+
+function admitAll(_method: DescMethod, handler: Handler): Handler {
+  return (input, context) => {
+    context.values.set(admissionKey, unrestrictedAdmission);
+    return handler(input, context);
+  };
 }
 
 function guarded(listener: Listener, method: DescMethod, handler: Handler): Handler {

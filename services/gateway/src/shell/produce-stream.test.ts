@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { createContextValues } from '@connectrpc/connect';
+import { ownCallValues } from '@fleetmq/security/gate';
 import { DomainError, seededRandom } from '@fleetmq/shared';
 import type { RawContext } from '@fleetmq/shared/runtime';
 import { produceStream } from './produce-stream.ts';
@@ -11,7 +11,7 @@ import type { Upstreams } from './upstreams.ts';
 test('however many streams wait for requests, the end of the gateway has one listener, and ends them all', async () => {
   const closing = new AbortController();
   const draining = closing.signal;
-  const context = { draining, signal: new AbortController().signal, values: createContextValues() } as RawContext;
+  const context = { draining, signal: new AbortController().signal, values: ownCallValues() } as RawContext;
   const upstreams = { onChange: () => () => undefined } as unknown as Upstreams;
   const silent: AsyncIterable<Uint8Array> = {
     [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => undefined) }),

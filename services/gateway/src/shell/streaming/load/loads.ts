@@ -2,9 +2,8 @@
  * The loads at a gateway. A call has a session to itself. Between two LoadChunk calls the session waits here with the
  * start of an unfinished row, and still counts against `load.concurrent`.
  */
-import { createContextValues } from '@connectrpc/connect';
 import { isInternalTopic, type TopicImage } from '@fleetmq/metadata';
-import { callerOf, rightsOf } from '@fleetmq/security/gate';
+import { callerOf, ownCallValues, rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
 import { checkSpec } from '../../../domain/load/spec.ts';
 import { type LoadCall, LoadSession, type SessionDeps } from './session.ts';
@@ -40,7 +39,7 @@ export class Loads implements Disposable {
         signal: this.#stopping.signal,
         deadlineMs: brokerCallMs,
         header: () => undefined,
-        values: createContextValues(),
+        values: ownCallValues(),
       },
       // One queue for all loads, so that together they parse one slice per turn.
       nextTurn: () => {

@@ -4,11 +4,11 @@
  * start, because only a member's previous record tells what a new one has changed.
  */
 import { fromBinary } from '@bufbuild/protobuf';
-import { createContextValues } from '@connectrpc/connect';
 import { IsolationLevel } from '@fleetmq/gen/client/consumer';
 import { RecordSchema } from '@fleetmq/gen/common/types';
 import { groupsTopic } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
+import { ownCallValues } from '@fleetmq/security/gate';
 import type { ClusterChange } from '../../../domain/query/cluster-changes.ts';
 import type { FetchContext } from '../../fetch-calls.ts';
 import { MemberChanges } from './member-changes.ts';
@@ -26,7 +26,7 @@ export async function subscribeToGroups(
   // The gateway needs this package for nothing else, so it does not load it at startup.
   const { decodeGroupRecord, memberKeyPrefix } = await import('@fleetmq/coordinator');
   const { upstreams } = deps;
-  const context = { signal, draining, deadlineMs: undefined, header: () => undefined, values: createContextValues() };
+  const context = { signal, draining, deadlineMs: undefined, header: () => undefined, values: ownCallValues() };
   // Most of the log is offset commits, which the evaluator leaves out.
   const query = { filter: `key.startsWith(${JSON.stringify(memberKeyPrefix)})`, select: [], groupBy: [], windowMs: 0 };
   const open = (mode: 'follow' | 'live'): Promise<Scanner> =>
