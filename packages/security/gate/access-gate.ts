@@ -17,6 +17,7 @@ import {
   Rights,
   type SecurityMetadata,
   type Subject,
+  unknownGroups,
 } from '@fleetmq/security';
 import { type Clock, DomainError, isDomainError, type Logger, type Timers } from '@fleetmq/shared';
 import type { GateCall, MetricsRegistry, PeerConnection } from '@fleetmq/shared/runtime';
@@ -137,7 +138,7 @@ export class AccessGate implements Disposable {
       const { operation, resourceType } = access;
       const resourceName = access.resourceName.slice(0, shownNameLengthMax);
       const resource = resourceType === 'cluster' ? 'the cluster' : `${resourceType} ${JSON.stringify(resourceName)}`;
-      const hint = authorizer.isInScope(subject, access) ? '' : ": it is outside the token's scope";
+      const hint = authorizer.isInScope(subject, access) ? groupsHint(subject) : ": it is outside the token's scope";
       return this.#refuse(source, `may not ${operation} ${resource}${hint}`, { operation, resourceType, resourceName });
     };
     return new Rights({ subject, authorizer, deny });
@@ -196,6 +197,11 @@ export class AccessGate implements Disposable {
     this.#forwardedSubjects.set(text, subject);
     return subject;
   }
+}
+
+function groupsHint({ groups }: Subject): string {
+  if (!groups.includes(unknownGroups)) return '';
+  return "; the OIDC provider left the groups out of the token (overage), so all groups' deny rules apply and no group's allow rules";
 }
 
 function sourceOf({ method }: GateCall, { principal, host }: Subject): AuditSource {

@@ -1,23 +1,35 @@
 /** Fetches the documents of an OIDC provider. The global `fetch` is not used because it cannot trust a private CA. */
 import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
+import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
 import { DomainError } from '@fleetmq/shared';
+import { asTrustAnchors } from '@fleetmq/shared/runtime/identity';
 
 const bytesMax = 1024 * 1024;
+/** Kubernetes' API server serves its keys only with the second type. */
+const accept = 'application/json, application/jwk-set+json';
 
-/** Redirects are not followed. Throws INVALID_CONFIG if the CA file cannot be read. */
-export function createJsonFetcher(caFile: string | undefined): (url: string, signal: AbortSignal) => Promise<unknown> {
-  const trust = caFile === undefined ? {} : { ca: readCa(caFile) };
+/**
+ * Redirects are not followed. The token file is read for each request, because Kubernetes rotates it.
+ * Throws INVALID_CONFIG if a file cannot be read.
+ */
+export function createJsonFetcher(
+  caFile: string | undefined,
+  tokenFile?: string,
+): (url: string, signal: AbortSignal) => Promise<unknown> {
+  const ca = caFile === undefined ? undefined : asTrustAnchors(readSetting('ca', caFile));
+  if (tokenFile !== undefined) readSetting('token-file', tokenFile);
+  let secureContext: SecureContext | undefined;
   return async (url, signal) => {
     const { get } = new URL(url).protocol === 'https:' ? https : http;
-    const options = {
-      ...trust,
-      signal,
-      agent: false,
-      headers: { accept: 'application/json', 'user-agent': 'fleetmq' },
-    };
     try {
+      // Node's default is its bundled list, which lacks the CAs that an operator has installed on the machine.
+      secureContext ??= createSecureContext({ ca: ca ?? [...getCACertificates(), ...getCACertificates('system')] });
+      const token = tokenFile === undefined ? undefined : (await readFile(tokenFile, 'utf8')).trim();
+      const headers = { accept, 'user-agent': 'fleetmq', ...(token && { authorization: `Bearer ${token}` }) };
+      const options = { secureContext, signal, agent: false, headers };
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
         get(url, options, resolve).on('error', reject);
       });
@@ -33,7 +45,9 @@ export function createJsonFetcher(caFile: string | undefined): (url: string, sig
 async function readBody(response: IncomingMessage): Promise<string> {
   if (response.statusCode !== 200) {
     response.destroy();
-    throw new Error(`HTTP status ${response.statusCode}`);
+    const needsLogin = response.statusCode === 401 || response.statusCode === 403;
+    const advice = needsLogin ? '; if the provider requires a login, see security.oidc.token-file' : '';
+    throw new Error(`HTTP status ${response.statusCode}${advice}`);
   }
   const chunks: Buffer[] = [];
   let length = 0;
@@ -45,10 +59,12 @@ async function readBody(response: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString();
 }
 
-function readCa(path: string): Buffer {
+function readSetting(name: string, path: string): string {
   try {
-    return readFileSync(path);
+    return readFileSync(path, 'utf8');
   } catch (cause) {
-    throw new DomainError('INVALID_CONFIG', `cannot read security.oidc.ca: ${(cause as Error).message}`, { cause });
+    throw new DomainError('INVALID_CONFIG', `cannot read security.oidc.${name}: ${(cause as Error).message}`, {
+      cause,
+    });
   }
 }

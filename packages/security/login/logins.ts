@@ -22,7 +22,7 @@ export interface Logins {
   readonly routes: ServiceRoutes;
 }
 
-/** Throws INVALID_CONFIG if `security.oidc.ca` cannot be read. */
+/** Throws INVALID_CONFIG if a file of `security.oidc` cannot be read. */
 export function createLogins(deps: LoginDeps): Logins {
   const keys = new TokenKeys(() => deps.watch.image.security);
   const authenticator = new Authenticator(deps, keys);

@@ -29,7 +29,7 @@ export class ProviderKeys {
   constructor(issuer: string, deps: LoginDeps) {
     this.#issuer = issuer;
     this.#deps = deps;
-    this.#fetchJson = deps.fetchJson ?? createJsonFetcher(deps.settings.oidc.ca);
+    this.#fetchJson = deps.fetchJson ?? createJsonFetcher(deps.settings.oidc.ca, deps.settings.oidc['token-file']);
   }
 
   /** Throws NOT_AVAILABLE if the key is unknown and the provider cannot be reached. */

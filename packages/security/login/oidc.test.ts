@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
 import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose';
@@ -65,6 +68,25 @@ test('settings choose the claims and the key URL', async () => {
   assert.deepEqual([oidc.issuer, oidc.audience, oidc.clientId, oidc.scopes], [issuer, 'fleetmq', 'cli', ['openid']]);
 });
 
+test('a token without an audience is accepted for its client ID', async () => {
+  const { node, sign } = start();
+  const { principal } = await node.callerOf(await sign({ aud: undefined, client_id: 'fleetmq' }));
+  assert.equal(principal, `User:oidc:${issuer}#alice`);
+});
+
+test('a token whose groups claim was left out has unknown groups', async () => {
+  for (const [claim, claims, groups] of [
+    ['groups', { _claim_names: { groups: 'src1' } }, ['Group:*']],
+    ['groups', { hasgroups: true }, ['Group:*']],
+    ['realm.roles', { _claim_names: { realm: 'src1' } }, ['Group:*']],
+    ['roles', { _claim_names: { groups: 'src1' }, roles: ['ops'] }, ['Group:ops']],
+    ['groups', { _claim_names: { address: 'src1' } }, []],
+  ]) {
+    const { node, sign } = start({ 'groups-claim': claim });
+    assert.deepEqual((await node.callerOf(await sign(claims))).groups, groups);
+  }
+});
+
 test('invalid tokens are refused, and the audit log has the reason', async () => {
   const { cluster, node, claims, sign } = start();
   const [header, , signature] = (await sign()).split('.');
@@ -75,6 +97,9 @@ test('invalid tokens are refused, and the audit log has the reason', async () =>
     [await sign({}, { ...keyB, kid: 'a' }), /signature/],
     [[header, (await sign({ sub: 'root' })).split('.')[1], signature].join('.'), /signature/],
     [await sign({ aud: 'other' }), /"aud"/],
+    [await sign({ aud: 'other', client_id: 'fleetmq' }), /"aud"/],
+    [await sign({ aud: undefined, client_id: 'other' }), /"aud"/],
+    [await sign({ aud: undefined }), /"aud"/],
     [await sign({ iss: `${issuer}/` }), /the issuer is "https:\/\/login.test\/realm\/"/],
     [await sign({ exp: undefined }), /"exp"/],
     [await sign({ exp: 1 }), /"exp"/],
@@ -169,4 +194,23 @@ test('the fetcher refuses redirects, large and invalid responses, and stops when
   await assert.rejects(get('/large'), /larger than 1048576 bytes/);
   await assert.rejects(get('/html'), /not valid JSON/);
   await assert.rejects(get('/stalled'), /aborted/);
+});
+
+test("the fetcher meets the demands of Kubernetes' API server: the media type of keys, and a rotating token", async () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-oidc-'));
+  const file = join(directory.path, 'token');
+  await using server = createServer(({ headers: { accept, authorization } }, response) => {
+    if (authorization === undefined) response.writeHead(403).end();
+    else if (!accept.includes('application/jwk-set+json')) response.writeHead(406).end();
+    else response.end(JSON.stringify(authorization));
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const [url, { signal }] = [`http://127.0.0.1:${server.address().port}/openid/v1/jwks`, new AbortController()];
+  await assert.rejects(createJsonFetcher(undefined)(url, signal), /403; .* security.oidc.token-file/);
+  assert.throws(() => createJsonFetcher(undefined, file), { code: 'INVALID_CONFIG', message: /oidc.token-file/ });
+  writeFileSync(file, 'first\n');
+  const fetchJson = createJsonFetcher(undefined, file);
+  assert.equal(await fetchJson(url, signal), 'Bearer first');
+  writeFileSync(file, 'second');
+  assert.equal(await fetchJson(url, signal), 'Bearer second');
 });

@@ -1,9 +1,10 @@
 /**
  * Verifies JWT access tokens from an OpenID Connect provider, and maps their claims to a principal and groups. A token
- * whose groups cannot all be used is refused, because dropping one could bypass a rule that denies that group.
+ * whose groups cannot all be used is refused, because dropping one could bypass a rule that denies that group. For the
+ * same reason, a token that says that its groups were left out is not treated as one without groups.
  */
 
-import { checkPrincipal } from '@fleetmq/security';
+import { checkPrincipal, unknownGroups } from '@fleetmq/security';
 import { assert, isDomainError } from '@fleetmq/shared';
 import type { JWTPayload } from 'jose';
 import { decodeJwt } from 'jose/jwt/decode';
@@ -49,11 +50,13 @@ export class OidcVerifier {
   async verify(token: string): Promise<Identity | { readonly reason: string }> {
     try {
       // Checked first, so that tokens from elsewhere cause no requests to the provider.
-      const { iss } = decodeJwt(token);
+      const { iss, aud, client_id: clientId } = decodeJwt(token);
       if (iss !== this.#issuer) return { reason: `the issuer is ${quote(iss)}, not ${quote(this.#issuer)}` };
+      // Amazon Cognito's access tokens have no `aud`, and name the application in `client_id`.
+      const isForClient = aud === undefined && clientId === this.#audience;
       const { payload } = await jwtVerify(token, (header) => this.#keys.find(header), {
         algorithms,
-        audience: this.#audience,
+        ...(!isForClient && { audience: this.#audience }),
         requiredClaims: ['exp'],
         currentDate: new Date(this.#deps.clock.wallMs()),
         clockTolerance: clockToleranceSeconds,
@@ -78,7 +81,10 @@ export class OidcVerifier {
     }
     return {
       principal: checkPrincipal(`User:oidc:${this.#issuer}#${subject}`),
-      groups: groups.map((group) => checkPrincipal(`Group:${group}`)),
+      groups: [
+        ...groups.map((group) => checkPrincipal(`Group:${group}`)),
+        ...(isWithheld(claims, groupsClaim) ? [unknownGroups] : []),
+      ],
       method: 'oidc',
       expiresAtMs: Math.min(Math.floor((claims.exp as number) * 1_000), Date.UTC(9999, 0)),
     };
@@ -89,6 +95,16 @@ export class OidcVerifier {
 function claimAt(claims: JWTPayload, name: string): unknown {
   if (Object.hasOwn(claims, name)) return claims[name];
   return name.split('.').reduce<unknown>((value, key) => (value as JWTPayload | undefined)?.[key], claims);
+}
+
+/**
+ * Whether the provider serves the claim elsewhere (OpenID Connect Core 1.0, section 5.6.2), as Entra ID does for a user
+ * in more than 200 groups. In the implicit flow, Entra ID sends `hasgroups` instead.
+ */
+function isWithheld(claims: JWTPayload, name: string): boolean {
+  const elsewhere = Object.keys(claims['_claim_names'] ?? {});
+  if ([true, 'true'].includes(claims['hasgroups'] as boolean)) elsewhere.push('groups');
+  return elsewhere.some((claim) => name === claim || name.startsWith(`${claim}.`));
 }
 
 function isText(value: unknown): value is string {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AclIndex } from './acl-index.ts';
+import { AclIndex, unknownGroups } from './acl-index.ts';
 import { canonicalHost, checkAcl, peerHost } from './validate.ts';
 
 const rule = (fields) =>
@@ -42,6 +42,26 @@ for (const [what, rules, access, allowed] of [
     false,
   ],
   ['an internal topic by name', [{ resourceName: '__groups' }], { resourceName: '__groups' }, true],
+  ...[
+    ['ALTER', 'DESCRIBE', '__groups', true],
+    ['ALTER', 'READ', '__groups', false],
+    ['ALTER', 'DESCRIBE', 'orders', false],
+    ['DESCRIBE', 'DESCRIBE', '__groups', false],
+  ].map(([onCluster, operation, resourceName, allowed]) => [
+    `${onCluster} on the cluster ${allowed ? 'implies' : 'does not imply'} ${operation} on ${resourceName}`,
+    [{ operation: onCluster, resourceType: 'cluster', resourceName: '' }],
+    { operation, resourceName },
+    allowed,
+  ]),
+  [
+    'a deny rule hides an internal topic from an administrator',
+    [
+      { operation: 'ALL', resourceType: 'cluster', resourceName: '' },
+      { operation: 'DESCRIBE', resourceName: '__groups', allow: false },
+    ],
+    { operation: 'DESCRIBE', resourceName: '__groups' },
+    false,
+  ],
   ['the cluster', [{ resourceType: 'cluster', resourceName: '' }], { resourceType: 'cluster' }, true],
 ]) {
   test(`ACLs: ${what}`, () => {
@@ -63,6 +83,24 @@ for (const [fields, message] of [
   test(`refused: ${JSON.stringify(fields)}`, () =>
     assert.throws(() => rule(fields), { code: 'INVALID_REQUEST', message }));
 }
+
+test("a subject with unknown groups gets every group's deny rules, and no group's allow rules", () => {
+  const index = new AclIndex(
+    [
+      { resourceName: 'payroll' },
+      { resourceName: 'payroll', principal: 'Group:contractors', allow: false },
+      { resourceName: 'orders' },
+      { resourceName: 'orders', principal: 'User:bob', allow: false },
+      { resourceName: 'news', principal: 'Group:staff' },
+    ].map(rule),
+  );
+  const mayRead = (resourceName) =>
+    index.decide({ ...alice, groups: [unknownGroups] }, { operation: 'READ', resourceType: 'topic', resourceName });
+  assert.deepEqual(
+    ['payroll', 'orders', 'news'].map((name) => mayRead(name).allowed),
+    [false, true, false],
+  );
+});
 
 test('an IPv6 address has one spelling', () => {
   assert.equal(canonicalHost('2001:DB8:0:0::01'), '2001:db8::1');

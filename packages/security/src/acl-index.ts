@@ -1,6 +1,7 @@
 /**
  * Evaluates ACLs. The default is deny, and a matching deny rule wins over every allow rule. As in Kafka, allowing READ,
- * WRITE, ALTER or DELETE also allows DESCRIBE. Only a rule that names an internal topic exactly can allow access to it.
+ * WRITE, ALTER or DELETE also allows DESCRIBE. Only a rule that names an internal topic exactly can allow access to it,
+ * except that whoever may ALTER the cluster may DESCRIBE it, which reassigning its replicas takes.
  */
 import { type AclOperation, type AclRule, type Grant, isInternalTopic, type ResourceType } from '@fleetmq/metadata';
 
@@ -27,6 +28,13 @@ export interface Decision {
   readonly decidedBy: AclRule | undefined;
 }
 
+/**
+ * The group of a subject whose provider withheld its groups. No ACL can name it. The subject may be in any group, so the
+ * deny rules of all groups apply to it, and none of their allow rules.
+ */
+export const unknownGroups = 'Group:*';
+
+const alterCluster: Access = { operation: 'ALTER', resourceType: 'cluster', resourceName: '*' };
 const implyingDescribe: ReadonlySet<AclOperation> = new Set(['READ', 'WRITE', 'ALTER', 'DELETE']);
 
 /** An immutable set of rules, indexed by principal. Build a new one when the rules change. */
@@ -34,10 +42,20 @@ export class AclIndex {
   readonly #byPrincipal: ReadonlyMap<string, readonly AclRule[]>;
 
   constructor(rules: readonly AclRule[]) {
-    this.#byPrincipal = Map.groupBy(rules, (rule) => rule.principal);
+    this.#byPrincipal = Map.groupBy(rules, (rule) => rule.principal).set(
+      unknownGroups,
+      rules.filter(({ principal, allow }) => !allow && principal.startsWith('Group:')),
+    );
   }
 
-  decide({ principal, groups, host }: AclSubject, access: Access): Decision {
+  decide(subject: AclSubject, access: Access): Decision {
+    const decision = this.#match(subject, access);
+    if (decision.decidedBy !== undefined || access.operation !== 'DESCRIBE' || !isInternal(access)) return decision;
+    const asAdministrator = this.#match(subject, alterCluster);
+    return asAdministrator.allowed ? asAdministrator : decision;
+  }
+
+  #match({ principal, groups, host }: AclSubject, access: Access): Decision {
     let allowedBy: AclRule | undefined;
     for (const name of [principal, ...groups, 'User:*']) {
       for (const rule of this.#byPrincipal.get(name) ?? []) {
@@ -55,8 +73,11 @@ export function covers(grant: Grant, access: Access): boolean {
   const isImplied = access.operation === 'DESCRIBE' && implyingDescribe.has(grant.operation);
   if (!isImplied && grant.operation !== 'ALL' && grant.operation !== access.operation) return false;
   if (!matchesResource(grant, access)) return false;
-  const isInternal = access.resourceType === 'topic' && isInternalTopic(access.resourceName);
-  return !isInternal || (!grant.prefixed && grant.resourceName === access.resourceName);
+  return !isInternal(access) || (!grant.prefixed && grant.resourceName === access.resourceName);
+}
+
+function isInternal({ resourceType, resourceName }: Access): boolean {
+  return resourceType === 'topic' && isInternalTopic(resourceName);
 }
 
 /** A request for ALL operations is denied by a rule that denies any one of them. */

@@ -1,4 +1,4 @@
-export { type Access, AclIndex, type AclSubject, covers, type Decision } from './acl-index.ts';
+export { type Access, AclIndex, type AclSubject, covers, type Decision, unknownGroups } from './acl-index.ts';
 export { AuditLog, type AuditSource } from './audit-log.ts';
 export { Authorizer, type SecurityMetadata } from './authorizer.ts';
 export type { Caller, Session } from './caller.ts';

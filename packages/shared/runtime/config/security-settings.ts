@@ -6,10 +6,13 @@ import { setting } from './setting-types.ts';
 
 const text = z.string().min(1);
 const url = z.url({ protocol: /^https?$/, error: 'expected a URL, such as https://login.example.com' });
+const hostName = z.string().regex(/^(\*|[\w.-]+)$/, 'expected a host name without a scheme or port, or *');
 
 const common = {
   /** Has no default, so that running without authentication is an explicit choice. */
   mode: z.enum(['open', 'secured']),
+  /** Host names besides localhost under which browsers may reach an open listener on loopback. `*` allows any. */
+  'allowed-hosts': setting.list(hostName).optional(),
   tls: z
     .strictObject({
       /** PEM file with the cluster's CA, or with several during a rotation. */
@@ -34,12 +37,14 @@ export const securitySettings = z.strictObject({
     .strictObject({
       /** Enables OIDC. Must equal the `iss` claim of tokens. */
       issuer: url.optional(),
-      /** Must appear in the `aud` claim of tokens. Required with `issuer`. */
+      /** Must appear in the `aud` claim of tokens, or be the `client_id` of those without one. Required with `issuer`. */
       audience: text.optional(),
       /** Default: from the issuer's discovery document. */
       'jwks-url': url.optional(),
-      /** PEM file with the CA of the provider's certificate. Default: the system's CAs. */
+      /** PEM file with the CA of the provider's certificate. Default: the system's CAs and Node's bundled ones. */
       ca: text.optional(),
+      /** File with a bearer token for fetching the provider's keys, as Kubernetes' API server requires. */
+      'token-file': text.optional(),
       'principal-claim': text.default('sub'),
       'groups-claim': text.default('groups'),
       /** The OAuth client and scopes that ListLoginMethods offers to interactive clients. */
@@ -58,7 +63,7 @@ export const controllerSecuritySettings = z.strictObject({
 export type SecuritySettings = z.output<typeof securitySettings>;
 export type ControllerSecuritySettings = z.output<typeof controllerSecuritySettings>;
 
-export type CommonSecuritySettings = Pick<SecuritySettings, 'mode' | 'tls'>;
+export type CommonSecuritySettings = Pick<SecuritySettings, 'mode' | 'tls' | 'allowed-hosts'>;
 
 /**
  * The node's certificate files, or undefined if it does not use TLS.
@@ -77,7 +82,9 @@ export function nodeTlsFiles({ mode, tls }: CommonSecuritySettings): TlsFiles | 
 /** @throws DomainError INVALID_CONFIG for incomplete OIDC settings, or a provider whose keys could be forged in transit. */
 export function checkOidcSettings({ oidc }: SecuritySettings): void {
   const invalid = (text: string) => new DomainError('INVALID_CONFIG', text);
-  const dependent = (['audience', 'jwks-url', 'ca', 'client-id'] as const).find((name) => oidc[name] !== undefined);
+  const dependent = (['audience', 'jwks-url', 'ca', 'token-file', 'client-id'] as const).find(
+    (name) => oidc[name] !== undefined,
+  );
   if (oidc.issuer === undefined && dependent !== undefined) {
     throw invalid(`security.oidc.${dependent} requires security.oidc.issuer`);
   }
