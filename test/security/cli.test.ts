@@ -224,6 +224,29 @@ test('users are created once, change their own password, and are deleted', async
   assert.ok(!(await ok('user list')).includes('erin'));
 });
 
+test('removing the last administrator is warned of, however it is done', async () => {
+  const { ok, run } = admin;
+  const commands = ['user delete admin', 'acl revoke admin --cluster', 'acl deny admin --operation alter --cluster'];
+  const warnings = async () => {
+    const results = [];
+    for (const command of commands) results.push(await run(`${command} --dry-run`));
+    return results.map(({ err }) => err.includes('removes the last administrator'));
+  };
+  // A rule for a user who does not exist makes no administrator.
+  await ok('acl grant deputy --operation alter --cluster');
+  assert.deepEqual(await warnings(), [true, true, true]);
+  await ok('user create deputy --generate-password');
+  assert.deepEqual(await warnings(), [false, false, false]);
+});
+
+test('the first administrator can reassign an internal topic', async () => {
+  const { ok } = admin;
+  await ok('topic create seeked');
+  await ok('group seek seekers -t seeked --to earliest');
+  assert.match(await ok('topic list --internal'), /__groups/);
+  await ok('partition move __groups -r 1 --dry-run');
+});
+
 test('quota set keeps the limits that it is not given', async () => {
   const { ok, fails, json } = admin;
   await ok('quota set frank --produce 1MiB/s --request-time 200ms');

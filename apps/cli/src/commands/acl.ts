@@ -16,6 +16,7 @@ import { type Column, printRows } from '../output/print.ts';
 import { countOf, listOf } from '../output/words.ts';
 import { type CommonOptions, ifAvailable, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
+import { warnIfLastAdministrator } from './administrators.ts';
 
 interface RuleOptions extends DestructiveOptions, PermissionOptions {
   readonly host?: readonly string[];
@@ -68,6 +69,7 @@ export async function deny(terminal: Terminal, principal: string, options: RuleO
   await withClient(terminal, options, async (client) => {
     await warnIfUnknown(terminal, options, client.admin, principal);
     await warnIfOwn(terminal, options, client, principal);
+    await warnIfLastAdministrator(terminal, options, client.admin, ({ acls }) => ({ acls: [...acls, ...rules] }));
     if (!(await confirm(terminal, options, { action, plain: { acls: rules } }))) return;
     await client.admin.acls.create(rules);
     await printRows(terminal, options.output, rules, columns);
@@ -92,6 +94,10 @@ export async function revoke(terminal: Terminal, principal: string, options: Rul
       });
     }
     await warnIfOwn(terminal, options, client, principal);
+    const deleted = new Set(rules.map(formatRule));
+    await warnIfLastAdministrator(terminal, options, client.admin, ({ acls }) => ({
+      acls: acls.filter((rule) => !deleted.has(formatRule(rule))),
+    }));
     const action = `delete ${countOf(rules.length, 'rule')}: ${listOf(rules.map(formatRule))}`;
     if (!(await confirm(terminal, options, { action, plain: { acls: rules } }))) return;
     for (let start = 0; start < rules.length; start += perRequestMax) {

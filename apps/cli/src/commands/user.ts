@@ -10,6 +10,7 @@ import { type Column, printOne, printRows } from '../output/print.ts';
 import { countOf } from '../output/words.ts';
 import { type CommonOptions, ifAvailable, sayDone, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
+import { warnIfLastAdministrator } from './administrators.ts';
 
 interface PasswordOptions extends CommonOptions {
   readonly newPasswordFile?: string;
@@ -55,7 +56,13 @@ export async function setPassword(terminal: Terminal, name: string, options: Pas
     await assertExists(admin, name);
     const password = await newPassword();
     await admin.users.set(name, password);
-    await report(terminal, options, `changed the password of ${name}, who must log in again`, name, password);
+    await report(
+      terminal,
+      options,
+      `set the password of ${name}, who must log in again if it has changed`,
+      name,
+      password,
+    );
   });
 }
 
@@ -65,6 +72,9 @@ export async function deleteUser(terminal: Terminal, name: string, options: Dest
   await withClient(terminal, options, async (client) => {
     await assertExists(client.admin, name);
     const acls = await countAcls(client.admin, name, options);
+    await warnIfLastAdministrator(terminal, options, client.admin, ({ users }) => ({
+      users: users.filter((user) => user !== name),
+    }));
     const isSelf = (await client.whoAmI()).principal === `User:${name}`;
     const plan = { action: isSelf ? `${action}, including this one` : action, plain: { name, deleted: false, acls } };
     if (!(await confirm(terminal, options, plan))) return;
