@@ -48,6 +48,21 @@ test('a token for another audience, from another issuer or with "alg: none" is r
   assert.equal(other.keyFetches, 0);
 });
 
+test('a token of 20 KiB is read, and a token above the limit fails with its cause', async () => {
+  for (const [kibibytes, code, message] of [
+    [20, 'UNAUTHENTICATED', /invalid or expired/],
+    [40, 'INVALID_REQUEST', /request headers are too large.*fewer groups/],
+    [100, 'INVALID_REQUEST', /request headers are too large.*fewer groups/],
+  ]) {
+    const auth = { token: `a.${'b'.repeat(kibibytes * 1024)}.c` };
+    await using client = await connect({ url: fleet.url, tls: { ca }, auth, ping: false });
+    // The server refuses the first call of a connection in another way than later ones.
+    await assert.rejects(client.whoAmI(), { code, message });
+    await client.loginMethods();
+    await assert.rejects(client.whoAmI(), { code, message });
+  }
+});
+
 test("a group's ACL applies, and a scoped token ends with the OIDC token that created it", async () => {
   const token = await provider.token(audience);
   const request = { scope: [{ operation: 'READ', resourceType: 'topic', resourceName: 'chat' }] };

@@ -118,7 +118,8 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   addQueryMetrics(metrics, node.queries, evaluator);
   node.start();
 
-  const ops = stack.use(await startOps({ ...config.listen.ops, readiness, metrics }));
+  const hostGuard = security.hostGuard(config.listen.ops.host);
+  const ops = stack.use(await startOps({ ...config.listen.ops, readiness, metrics, hostGuard }));
   observeAnswers(metrics, 'fleetmq_gateway', node.answers);
   const telemetry = stack.use(
     await openTelemetry({ role: 'gateway', version: serverVersion, config, metrics, logger }),
@@ -205,6 +206,7 @@ async function openClientListener(options: ClientListenerOptions, stack: AsyncDi
   return await security.listen('client', {
     listen: { host: listen.client.host, port: listen.client.port },
     services,
+    allowsOrigin,
     limits: {
       readMaxBytes: limits['message-bytes'],
       writeMaxBytes: limits['message-bytes'],

@@ -39,6 +39,8 @@ export interface ClientCallOptions {
   readonly peer: string;
   /** Text for a connection that is lost under the call. */
   readonly failureText: (stream: ClientHttp2Stream) => string;
+  /** The error for headers above the peer's limit, for which it resets the stream as it does for a flood. */
+  readonly headerError: (stream: ClientHttp2Stream) => DomainError | undefined;
   /** Told once, when the call is over. */
   readonly onOver: (call: ClientCall) => void;
 }
@@ -266,6 +268,7 @@ export class ClientCall {
     const text = this.unprocessed ? 'the peer did not take the call' : this.#options.failureText(stream);
     return (
       this.#status.current?.error ??
+      this.#options.headerError(stream) ??
       errorOfReset(rstCode ?? 0, `${methodPath(this.#options.method)}: `, text, {
         outcomeUnknown: !this.unprocessed,
         cause: this.#streamError,

@@ -4,6 +4,7 @@
  */
 import type { IncomingHttpHeaders } from 'node:http2';
 import { DomainError } from '@fleetmq/shared';
+import { headersTooLarge } from './status.ts';
 
 const headerName = /^[a-z0-9_.-]+$/;
 const headerValue = /^[\t\x20-\x7e]*$/;
@@ -33,6 +34,18 @@ export function pushHeaders(target: string[], headers: Readonly<Record<string, s
     }
     target.push(name, value);
   }
+}
+
+/** The size of a flat list of names and values, with 32 bytes more per field (RFC 9113, section 6.5.2). */
+export function headerBytes(headers: readonly string[]): number {
+  let bytes = headers.length * 16;
+  for (const text of headers) bytes += text.length;
+  return bytes;
+}
+
+export function headerSizeError(headers: readonly string[], bytesMax: number): DomainError | undefined {
+  const bytes = headerBytes(headers);
+  return bytes > bytesMax ? headersTooLarge(`${bytes} bytes, limit ${bytesMax}`) : undefined;
 }
 
 /** Any form of web headers as a plain object. */

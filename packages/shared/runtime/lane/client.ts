@@ -24,7 +24,7 @@ import type { StreamResponse, Transport, UnaryResponse } from '@connectrpc/conne
 import { type BufferPool, DomainError, isDomainError } from '@fleetmq/shared';
 import { BodyTurns, longBodyBytes } from './body-turns.ts';
 import { ClientCall, type Receiver } from './client-call.ts';
-import { plainHeaders, pushHeaders, webHeaders } from './client-headers.ts';
+import { headerSizeError, plainHeaders, pushHeaders, webHeaders } from './client-headers.ts';
 import { messageLength, type RawMessage } from './frames.ts';
 import { Inbound } from './inbound.ts';
 import { methodPath } from './raw.ts';
@@ -330,6 +330,7 @@ class LaneClient implements LaneTransport {
       sendBufferBytes,
       peer: this.#host,
       failureText: (stream) => this.#session.failureText(stream),
+      headerError: (stream) => headerSizeError(headers, this.#session.headerBytesMax(stream)),
       onOver: (ended) => this.#calls.delete(ended),
     });
     if (call.isOver) return call;

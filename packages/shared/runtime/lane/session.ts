@@ -24,6 +24,9 @@ import { PingPatience } from './ping-patience.ts';
 
 export type { ClientTls };
 
+/** Node's `maxSendHeaderBlockLength`. */
+const sentHeaderBytesMax = 64 * 1024;
+
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 /** A flat list of names and values is faster than an object, but older versions of Node do not accept it. */
 const takesRawHeaders = major >= 24 || (major === 22 && minor >= 18);
@@ -116,6 +119,12 @@ export class LaneSession {
   async ready(): Promise<void> {
     if (this.#closed) throw new DomainError('CANCELLED', `the transport to ${this.#url.host} is closed`);
     await (this.#available() ?? this.#connect()).opened;
+  }
+
+  /** The size of request headers that the peer of this stream accepts, and that Node can send. */
+  headerBytesMax(stream: http2.ClientHttp2Stream): number {
+    const announced = this.#owners.get(stream)?.session.remoteSettings.maxHeaderListSize;
+    return Math.min(announced ?? sentHeaderBytesMax, sentHeaderBytesMax);
   }
 
   /** Why the connection under this stream was lost, for error texts. */

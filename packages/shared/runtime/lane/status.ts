@@ -122,6 +122,12 @@ const statusOfHttp: ReadonlyMap<number, number> = new Map([
 
 /** For a peer that answered plain HTTP: https://github.com/grpc/grpc/blob/master/doc/http-grpc-status-mapping.md */
 export function errorOfHttpStatus(status: number): DomainError {
+  if (status === 431) return headersTooLarge('the server returned HTTP 431');
   const code = errorNameOfStatus(statusOfHttp.get(status) ?? 2);
   return new DomainError(code, `the server returned HTTP ${status}, not gRPC`, { outcomeUnknown: status >= 500 });
+}
+
+export function headersTooLarge(detail: string): DomainError {
+  const advice = 'if the call has an OIDC token, have the provider put fewer groups or claims into it';
+  return new DomainError('INVALID_REQUEST', `the request headers are too large (${detail}): ${advice}`);
 }

@@ -5,6 +5,7 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import type { HostGuard } from '../server/host-guard.ts';
 import type { MetricsRegistry } from './metrics.ts';
 import { prometheusText } from './prometheus-text.ts';
 import type { Readiness } from './readiness.ts';
@@ -15,6 +16,7 @@ export interface OpsOptions {
   readonly port: number;
   readonly readiness: Readiness;
   readonly metrics: MetricsRegistry;
+  readonly hostGuard?: HostGuard | undefined;
   /** Default 64; more are closed at once. */
   readonly connectionsMax?: number;
 }
@@ -56,7 +58,9 @@ async function respond(request: IncomingMessage, response: ServerResponse, optio
   response.end(request.method === 'HEAD' ? undefined : answer.body);
 }
 
-async function answerTo(request: IncomingMessage, { readiness, metrics }: OpsOptions): Promise<Answer> {
+async function answerTo(request: IncomingMessage, { readiness, metrics, hostGuard }: OpsOptions): Promise<Answer> {
+  const refusal = hostGuard?.(request.headers);
+  if (refusal !== undefined) return json(403, { error: refusal.message });
   if (request.method !== 'GET' && request.method !== 'HEAD') return json(405, { error: 'only GET and HEAD' });
   const path = (request.url ?? '/').replace(/\?.*$/, '');
   switch (path) {

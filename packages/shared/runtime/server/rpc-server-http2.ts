@@ -10,6 +10,7 @@
 import * as http2 from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Logger } from '@fleetmq/shared';
+import { headerBytes } from '../lane/client-headers.ts';
 import { letGoOfStream } from '../lane/closed-stream.ts';
 import { describeConnection, rememberSession } from '../lane/connection.ts';
 import type { Lane } from '../lane/server.ts';
@@ -149,6 +150,7 @@ export class Http2Half {
 
   #serve(stream: http2.ServerHttp2Stream, headers: http2.IncomingHttpHeaders, rawHeaders: string[]): void {
     const route = this.#options.lane?.find(headers);
+    // Node enforces `maxHeaderListSize` only once the peer has acknowledged the SETTINGS frame.
     if (headerBytes(rawHeaders) > this.#limits.headerBytesMax) refuseHeaders(stream);
     else if (route !== undefined) this.#options.lane?.serve(route, stream, headers);
     else this.#serveNode(stream, headers, rawHeaders);
@@ -227,13 +229,6 @@ export class Http2Half {
 function isInOrder({ rstCode, headersSent }: http2.ServerHttp2Stream): boolean {
   const { NGHTTP2_NO_ERROR, NGHTTP2_CANCEL } = http2.constants;
   return rstCode === NGHTTP2_NO_ERROR || (rstCode === NGHTTP2_CANCEL && headersSent);
-}
-
-/** Node only announces `maxHeaderListSize`; counting is left to us (RFC 9113, section 6.5.2: 32 bytes more per field). */
-function headerBytes(rawHeaders: readonly string[]): number {
-  let bytes = rawHeaders.length * 16;
-  for (const text of rawHeaders) bytes += text.length;
-  return bytes;
 }
 
 function refuseHeaders(stream: http2.ServerHttp2Stream): void {

@@ -36,7 +36,7 @@ export interface ListenerLimits {
   readonly streamWindowBytes: number;
   /** HTTP/2 flow control window of the connection. Default 16 MiB. */
   readonly connectionWindowBytes: number;
-  /** Size of all request headers. Default 16 KiB. */
+  /** Size of all request headers, which include an OIDC token. Default 32 KiB; internal listeners take more. */
   readonly headerBytesMax: number;
   /** Number of request headers. Default 128. */
   readonly headerPairsMax: number;
@@ -67,7 +67,7 @@ export const defaultListenerLimits: ListenerLimits = {
   streamsPerConnectionMax: 128,
   streamWindowBytes: 1024 * 1024,
   connectionWindowBytes: 16 * 1024 * 1024,
-  headerBytesMax: 16 * 1024,
+  headerBytesMax: 32 * 1024,
   headerPairsMax: 128,
   sessionMemoryMiB: 16,
   resetsBurst: 1_000,

@@ -145,11 +145,11 @@ test('an address that makes no URL is answered with 400', async () => {
 
 test('headers are bounded in both versions', async () => {
   await using fixture = await start();
-  const answer = await exchange(fixture.port, [`GET / HTTP/1.1\r\nhost: x\r\nx-large: ${'y'.repeat(20_000)}\r\n\r\n`]);
+  const answer = await exchange(fixture.port, [`GET / HTTP/1.1\r\nhost: x\r\nx-large: ${'y'.repeat(40_000)}\r\n\r\n`]);
   assert.match(answer, / 431 /);
   const session = http2.connect(`http://127.0.0.1:${fixture.port}`);
   session.on('error', () => undefined);
-  const stream = session.request({ ':path': '/', 'x-large': 'y'.repeat(20_000) });
+  const stream = session.request({ ':path': '/', 'x-large': 'y'.repeat(40_000) });
   const status = await new Promise((resolve) => {
     stream.on('response', (headers) => resolve(headers[':status']));
     stream.on('error', resolve);

@@ -12,7 +12,9 @@ import type { CallObservation, Gate, LaneLimits } from '../lane/limits.ts';
 import { methodPath, type ServiceRoutes } from '../lane/raw.ts';
 import { createLane, defaultLaneLimits, type Lane } from '../lane/server.ts';
 import { type HealthState, healthRoutes } from './health-service.ts';
+import type { HostGuard } from './host-guard.ts';
 import { reflectionRoutes } from './reflection.ts';
+import { refuse } from './refusals.ts';
 import { type ConnectParts, connectHandler, connectParts } from './rpc-server-connect.ts';
 import type { ListenerLimits, NodeHandler } from './rpc-server-limits.ts';
 import { createSniffingServer, type SniffingServer } from './rpc-server-listener.ts';
@@ -28,6 +30,8 @@ export const internalLimits: Partial<RpcServerLimits> = {
   receiveBufferBytes: 32 * 1024 * 1024,
   streamsPerConnectionMax: 4_096,
   sessionMemoryMiB: 128,
+  // A forwarded caller has the groups of its token, in a longer encoding.
+  headerBytesMax: 60 * 1024,
   // A gateway ends the calls of all clients that leave it, possibly thousands at once, on the connection that the others use, too.
   resetsBurst: 65_536,
   resetsPerSecond: 16_384,
@@ -38,6 +42,8 @@ export interface RpcServerOptions {
   readonly listen: { readonly host: string; readonly port: number };
   /** Without it the listener speaks plaintext. */
   readonly tls?: ServerTls | undefined;
+  /** Sees every request but those of the lane, which browsers cannot send. */
+  readonly hostGuard?: HostGuard | undefined;
   /** Made with `serviceRoutes` or `typedRoutes`. */
   readonly services: readonly ServiceRoutes[];
   readonly limits?: Partial<RpcServerLimits>;
@@ -130,7 +136,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   const logger = options.logger ?? silentLogger;
   const parts = createRpcParts(options);
   const handler = await (options.createHandler?.(parts) ?? connectHandler(parts, logger));
-  const server = createSniffingServer(handler, {
+  const server = createSniffingServer(withHostGuard(handler, options.hostGuard), {
     tls: options.tls,
     lane: parts.lane,
     logger,
@@ -155,6 +161,15 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     close,
     cut: () => server.cut(),
     [Symbol.asyncDispose]: () => close(),
+  };
+}
+
+function withHostGuard(handler: NodeHandler, guard: HostGuard | undefined): NodeHandler {
+  if (guard === undefined) return handler;
+  return (request, response) => {
+    const refusal = guard(request.headers);
+    if (refusal === undefined) handler(request, response);
+    else refuse(403, refusal, request, response);
   };
 }
 
