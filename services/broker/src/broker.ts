@@ -96,7 +96,7 @@ export async function createBroker(config: BrokerConfig, overrides: Partial<Brok
 
   const self = { role: 'broker', id: config.node.id, host: advertisedHost(config, 'internal') } as const;
   const security = opened.use(await openTransportSecurity({ settings: config.security, node: self, logger }));
-  const watching = await openWatching(config, opened);
+  const watching = await openWatching(config, security, opened);
   const folder = await openFolder(config, ports, opened);
   security.addMetrics(watching.registry);
   addDiskMetrics(watching.registry, config.data.folder);
@@ -153,12 +153,17 @@ interface Watching {
 }
 
 /** Metrics, readiness and the ops listener: first, so that they answer while the rest is still starting. */
-async function openWatching(config: BrokerConfig, opened: AsyncDisposableStack): Promise<Watching> {
+async function openWatching(
+  config: BrokerConfig,
+  security: TransportSecurity,
+  opened: AsyncDisposableStack,
+): Promise<Watching> {
   const registry = new MetricsRegistry();
   opened.use(addProcessMetrics(registry, { service: 'broker', version: serverVersion }));
   const readiness = new Readiness(Object.values(condition));
   const health = createHealthState();
-  const { host, port } = opened.use(await startOps({ ...config.listen.ops, readiness, metrics: registry }));
+  const hostGuard = security.hostGuard(config.listen.ops.host);
+  const { host, port } = opened.use(await startOps({ ...config.listen.ops, readiness, metrics: registry, hostGuard }));
   return { registry, health, service: new ServiceState(readiness, health), ops: { host, port } };
 }
 

@@ -119,7 +119,8 @@ export async function createController(
   const { host, port } = server.address;
   // Where this node is reached, if its own entry leaves the port open.
   if (peers.get(config.node.id)?.port === 0) peers.set(config.node.id, { controllerId: config.node.id, host, port });
-  const ops = opened.use(await startOps({ ...config.listen.ops, readiness, metrics }));
+  const hostGuard = security.hostGuard(config.listen.ops.host);
+  const ops = opened.use(await startOps({ ...config.listen.ops, readiness, metrics, hostGuard }));
 
   const tell = (): void => {
     const isJoined = node.leadership.leaderId !== 0 && !stopping.signal.aborted;
