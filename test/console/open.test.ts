@@ -193,7 +193,7 @@ describe('the console of an open cluster', needsChromium, () => {
       });
       await tab.submit('Import', outcome);
     }
-    await tab.seesRows('Records', columns(4), ['{"name":"Deli","zip":5}', '{"name":"Kiosk","zip":"01067"}']);
+    await tab.seesRows('Records', columns(4), ['{"name":"Deli","zip":"5"}', '{"name":"Kiosk","zip":"01067"}']);
   });
 
   test('an import that fails reports the records that it has stored', async () => {

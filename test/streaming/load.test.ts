@@ -7,6 +7,7 @@ import { createConnectTransport } from '@connectrpc/connect-web';
 import { connect as connectWeb } from '@fleetmq/client/web';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { RecordBatchSchema } from '@fleetmq/gen/common/types';
+import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { partitionOfKey, WireWriter } from '@fleetmq/shared';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { assertLoaded, bytesOf, jsonLines, recordsOf } from './testing/load.ts';
@@ -55,7 +56,10 @@ test('a different input or format under the same ID is refused', async () => {
   ]) {
     await assert.rejects(load(topic, [text]), { code: 'DUPLICATE_REQUEST', message });
   }
-  await assert.rejects(load(topic, ['1\n2\n3'], { format: 'csv' }), { code: 'DUPLICATE_REQUEST', message: /format/ });
+  await assert.rejects(load(topic, ['n\n1\n2\n3'], { format: 'csv' }), {
+    code: 'DUPLICATE_REQUEST',
+    message: /format/,
+  });
   await load(topic, ['1\n2\n3\n4']);
   await assertLoaded(fleet.client, topic, ['1', '2', '3', '4']);
 
@@ -113,13 +117,70 @@ test('lost responses and rows longer than a chunk cause no duplicates, over gRPC
   await assertLoaded(fleet.client, topic, lines);
 });
 
+/** Loads CSV as the client of release 0.2.0 did, which left the reading to the gateway. */
+async function loadRawCsv(topic, text, csv = {}) {
+  const streaming = createClient(StreamingService, createConnectTransport({ baseUrl: fleet.url }));
+  const header = { topic, loadId: 'file', format: 'csv', csv };
+  const { errorMessage } = await streaming.loadChunk({ header, chunk: { data: Buffer.from(text) }, last: true });
+  assert.equal(errorMessage, '');
+}
+
+test('a CSV load that the gateway has read resumes with the same reading', async () => {
+  const topic = await newTopic();
+  const text = 'zip;ok\n01067;True\n10115;False\n';
+  await loadRawCsv(topic, text.slice(0, 18), { delimiter: ';' });
+  for (const csv of [{}, { delimiter: ';', skipFooter: 1 }]) {
+    await assert.rejects(load(topic, [text], { format: 'csv', csv }), { code: 'DUPLICATE_REQUEST' });
+  }
+  const { earlierRecords, bytes } = await load(topic, [text], { format: 'csv', csv: { delimiter: ';' } });
+  assert.deepEqual([earlierRecords, bytes], [1, text.length]);
+  await assertLoaded(fleet.client, topic, ['{"zip":"01067","ok":"True"}', '{"zip":10115,"ok":"False"}']);
+});
+
+test('a CSV file is checked before anything is stored, and resumes after a failure with its own line numbers', async () => {
+  const topic = await newTopic();
+  const rows = Array.from({ length: 30_000 }, (_, n) => `${n},"Zürich\n${'x'.repeat(30)}"`);
+  const file = (lines) => new Blob([bytesOf(['Towns', '', 'n,town', ...lines])]);
+  const options = { format: 'csv', key: 'value.n + 1' };
+  await assert.rejects(load(topic, file([...rows, '1,2,3']), options), { line: 60_004 });
+  await assertLoaded(fleet.client, topic, []);
+  const error = await load(topic, file(rows.with(20_000, ',x')), options).catch((thrown) => thrown);
+  assert.deepEqual([error.line, error.progress.records], [40_004, 20_000]);
+  const { bytes, totalBytes, columns } = await load(topic, file(rows), options);
+  assert.deepEqual([bytes, columns.map(({ type }) => type)], [totalBytes, ['number', 'text']]);
+  await assertLoaded(
+    fleet.client,
+    topic,
+    rows.map((_, n) => JSON.stringify({ n, town: `Zürich\n${'x'.repeat(30)}` })),
+  );
+});
+
+test('appended CSV rows keep the stored types, and options that would change them are refused', async () => {
+  const topic = await newTopic();
+  const rows = ['zip,n\n10115,1\n', '01067,2\n', '20095,many\n'];
+  for (const count of [1, 2, 3]) await load(topic, rows.slice(0, count).values(), { format: 'csv' });
+  const { columns } = await load(topic, rows, { format: 'csv' });
+  assert.deepEqual(columns[0].misfits, { count: 1, examples: [{ line: 3, text: '01067' }] });
+  const asText = { format: 'csv', csv: { textColumns: ['zip'] } };
+  await assert.rejects(load(topic, rows, asText), { code: 'DUPLICATE_REQUEST', message: /options that read it/ });
+  await assertLoaded(fleet.client, topic, ['{"zip":10115,"n":1}', '{"zip":"01067","n":2}', '{"zip":20095,"n":"many"}']);
+});
+
+test('the rows of a CSV stream that stays open are stored', async () => {
+  const [topic, stop] = [await newTopic(), new AbortController()];
+  const silent = new ReadableStream({ start: (stream) => stream.enqueue('a,b\n1,2\n3,4') });
+  const onProgress = ({ records }) => records === 1 && stop.abort();
+  await assert.rejects(load(topic, silent, { format: 'csv', signal: stop.signal, onProgress }), { code: 'CANCELLED' });
+  await assertLoaded(fleet.client, topic, ['{"a":1,"b":2}']);
+});
+
 test('a CSV load resumes with a header that is too long for one checkpoint', async () => {
   const topic = await newTopic();
   const names = Array.from({ length: 400 }, (_, index) => `Größe 📏 ${index}`);
   const rows = [names, names.map((_, n) => n), names.map(() => 'x')].map((cells) => `${cells.join(';')}\r\n`);
-  const { csv } = await load(topic, ['Sizes\r\n', ...rows.slice(0, 2)], { format: 'csv' });
+  await loadRawCsv(topic, `Sizes\r\n${rows[0]}${rows[1]}`);
+  const { csv } = await load(topic, ['Sizes\r\n', ...rows], { format: 'csv' });
   assert.deepEqual(csv, { delimiter: ';', headerLine: 2, titleRows: 1, columns: names });
-  await load(topic, ['Sizes\r\n', ...rows], { format: 'csv' });
   const objects = [names.map((name, n) => [name, n]), names.map((name) => [name, 'x'])].map(Object.fromEntries);
   await assertLoaded(
     fleet.client,
@@ -175,6 +236,7 @@ test('unusable arguments are refused by name', async () => {
   await assert.rejects(load(topic, 'orders.csv'), /the input is "orders.csv", expected a File/);
   await assert.rejects(load(topic, [{ n: 1 }]), /a piece of the input is an object/);
   await assert.rejects(load(topic, ['1'], { format: 'xml' }), /format is "xml"/);
+  await assert.rejects(load(topic, ['1'], { dryRun: true }), /previewLoad/);
   await assert.rejects(load(topic, ['1'], { loadId: '' }), /load_id is ""/);
   await assert.rejects(load(topic, ['1'], { csv: { delimiter: ';' } }), /expected csv/);
   await assert.rejects(load(topic, ['1'], { csv: { delimeter: ';' } }), /did you mean delimiter/);

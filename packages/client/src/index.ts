@@ -91,13 +91,20 @@ export { type Channel, type ChannelPool, createChannelPool, type RawMessage, typ
 export { createConnectChannel } from './rpc/connect-channel.ts';
 export { codec, type Plain, type Serde } from './serde.ts';
 export { EventFeed, type FeedEvent } from './streaming/events.ts';
+export type { LoadRemedy } from './streaming/load-fault.ts';
 export {
+  type CsvCell,
+  type CsvCells,
+  type CsvColumn,
   type CsvLayout,
   type CsvOptions,
   LoadError,
   type LoadOptions,
+  type LoadPreview,
   type LoadProgress,
+  type PreviewOptions,
 } from './streaming/load-options.ts';
+export { previewLoad } from './streaming/load-preview.ts';
 export type { LoadSource } from './streaming/load-source.ts';
 export type { ClusterEventCategory, EventsOptions, QueryOptions } from './streaming/options.ts';
 export type { QueryProgress } from './streaming/progress.ts';

@@ -38,26 +38,62 @@ test('compressed, UTF-16 and JSON files load like clean ones', async () => {
   assert.equal(await stored(), '{"id":1,"name":"Zoë"}\n'.repeat(4));
 });
 
-test('a bad row names its line and the option, and a rerun resumes there', async () => {
+test('a bad row names its line and the option, and nothing is stored until it is settled', async () => {
   const { load, stored } = await newTopic();
   const text = 'Shops\n\nid;zip\n1;01234\n2\n';
   const first = await load('shops.csv', text);
   assert.equal(first.code, 2);
+  assert.match(first.err, /^0 records to .*\n.*line 5: .*\n.*--skip-footer 1 .*--pad-rows .*nothing was stored/);
   assert.match(
-    first.err,
-    /^columns on line 3: id, zip; skipped 1 row above it\n1 record to .*\n.*line 5: .*--pad-rows/,
+    (await load('shops.csv', text, '--pad-rows')).err,
+    /^columns on line 3: id \(number\), zip \(text\); skipped 1 row above it\n2 records to/,
   );
-  assert.match((await load('shops.csv', text, '--pad-rows')).err, /^1 record to .*, after 1 from earlier runs$/m);
-  assert.equal(JSON.parse((await load('shops.csv', text, '-o', 'json')).out).earlierRecords, 2);
+  assert.equal(JSON.parse((await load('shops.csv', text, '--pad-rows', '-o', 'json')).out).earlierRecords, 2);
   assert.match((await load('shops.csv', 'id;zip\n3;4\n')).err, /DUPLICATE_REQUEST.*\n.*pass a new --id/);
   assert.equal(await stored(), '{"id":1,"zip":"01234"}\n{"id":2,"zip":null}\n');
 });
 
-test('a file in another encoding, or a truncated one, is stored up to the fault', async () => {
+test('the advised options work as they are printed', async () => {
+  const { load, stored } = await newTopic();
+  const files = {
+    'bare.csv': '2024-01-05,4\n2024-01-06,5\n',
+    'say.tsv': 'id\tsay\n1\t"Go\n2\t3"\n',
+    'sql.csv': 'id,n\n1,2\n(1 row)\n',
+  };
+  for (const [name, text] of Object.entries(files)) {
+    const flags = /try: pass (.*?) if /.exec((await load(name, text)).err)[1].split(' ');
+    assert.equal((await load(name, text, ...flags)).code, 0);
+  }
+  assert.deepEqual((await stored()).trim().split('\n'), [
+    '{"column_1":"2024-01-05","column_2":4}',
+    '{"column_1":"2024-01-06","column_2":5}',
+    '{"id":1,"say":"\\"Go"}',
+    '{"id":2,"say":"3\\""}',
+    '{"id":1,"n":2}',
+  ]);
+});
+
+test('a dry run checks the whole file and shows its first records', async () => {
+  const { load, stored } = await newTopic();
+  const dryRun = (name, text) => load(name, text, '--dry-run');
+  const text = `n,pad\n${`1,${'x'.repeat(100)}\n`.repeat(12_000)}`;
+  const { out, err } = await dryRun('big.csv.gz', gzipSync(`${text}NA,y\n`));
+  assert.equal(out, `{"n":1,"pad":"${'x'.repeat(100)}"}\n`.repeat(10));
+  assert.match(err, /^column n: null replaces "NA" on line 12002\ndry run: 12,?001 records/m);
+  assert.match((await dryRun('big.csv', `${text}1,2,3\n`)).err, /line 12002: the row has 3 cells/);
+  for (const name of ['a.json', 'a.csv', 'a'])
+    assert.equal((await dryRun(name, '[1,"é"]\n[2]\n')).out, '[1,"é"]\n[2]\n');
+  assert.equal((await dryRun('a.json', '[[1],\n[2]]\n')).out, '[1]\n[2]\n');
+  assert.equal(await stored(), '');
+});
+
+test('a file in another encoding names the option, and a truncated one is stored up to the fault', async () => {
   const { load, stored } = await newTopic();
   const latin = Buffer.from('a,b\n1,x\n2,é\n', 'latin1');
   assert.match((await load('latin.csv', latin)).err, /line 3: the text is not UTF-8.*\n.*--encoding/);
   assert.equal((await load('latin.csv', latin, '--encoding', 'latin1')).code, 0);
+  const lines = Buffer.from('"é"\n', 'latin1');
+  assert.match((await load('latin.ndjson', lines)).err, /line 1: the text is not UTF-8.*\n.*--encoding/);
   const cut = await load('cut.ndjson.gz', gzipSync('7\n8').subarray(0, -4));
   assert.match(cut.err, /truncated or corrupt/);
   assert.equal(await stored(), '{"a":1,"b":"x"}\n{"a":2,"b":"é"}\n7\n');

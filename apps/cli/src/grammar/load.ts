@@ -14,6 +14,7 @@ export function addLoad(program: Command, terminal: Terminal): void {
     .option('-k, --key <expression>', 'a CEL expression for the key of each record, such as value.id')
     .option('--create', 'create the topic, with default settings, if it does not exist')
     .option('--allow-duplicates', 'resume even if an interrupted write is too old to be recognized')
+    .option('--dry-run', 'check the whole file and show its first records, without a cluster')
     .optionsGroup('Input options:')
     .addOption(
       new Option('--format <name>', "the format of the file (default: by the file's name or content)").choices([
@@ -27,6 +28,10 @@ export function addLoad(program: Command, terminal: Terminal): void {
     .optionsGroup('CSV options:')
     .option('--delimiter <character>', 'the character between cells; \\t is a tab (default: detected)')
     .option('--header-line <number>', 'the line that names the columns (default: detected)', checked(parseCount))
+    .option('--columns <names>', 'the column names of a file without a header, separated by commas')
+    .option('--skip-footer <rows>', 'leave out this many rows at the end', checked(parseCount))
+    .option('--quoting', 'read quotes as RFC 4180 does, even where that is in doubt')
+    .option('--no-quoting', 'read quotes as ordinary characters, as many TSV files need')
     .addOption(new Option('--decimal-mark <character>', 'the decimal mark of numbers').choices(['.', ',']))
     .option('--pad-rows', 'fill rows that have too few cells with nulls')
     .option(
@@ -38,6 +43,7 @@ export function addLoad(program: Command, terminal: Terminal): void {
       'after',
       examples(
         'fleetmq load flights flights.csv',
+        'fleetmq load payments bank.csv --columns date,payee,amount --dry-run',
         'fleetmq load orders orders.ndjson.gz --key value.customer',
         'fleetmq load shops export.csv --id shops-may --encoding windows-1252 --text-column zip',
         'curl -s https://example.com/events.ndjson | fleetmq load events - --id events-1',

@@ -1,15 +1,30 @@
-/** The options, results and errors of `client.load()`. */
+/** The options, results and errors of `client.load()` and `previewLoad()`. */
 import { DomainError } from '@fleetmq/shared';
 import { checkCall } from '../call-bounds.ts';
-import { checkOptions, is } from '../check-options.ts';
+import { checkOptions, checkValue, is } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
+import { type LoadRemedy, ReadFault } from './load-fault.ts';
 
-export interface LoadOptions extends CallBounds {
+/** The options that decide which records an input holds. */
+export interface ReadOptions {
   /**
-   * `ndjson`: each line becomes a record's value. `csv`: each row becomes a JSON object named by the header. Both must be
-   * UTF-8. `batches`: length-prefixed `RecordBatch` messages.
+   * `ndjson`: each line becomes a record's value. `csv`: each row becomes a JSON object named by the header. `batches`:
+   * length-prefixed `RecordBatch` messages.
    */
   readonly format: 'ndjson' | 'csv' | 'batches';
+  /** The encoding of CSV or NDJSON bytes, as a label that `TextDecoder` knows, such as `windows-1252`. Default: UTF-8. */
+  readonly encoding?: string | undefined;
+  readonly csv?: CsvOptions | undefined;
+}
+
+export interface PreviewOptions extends ReadOptions {
+  readonly format: 'ndjson' | 'csv';
+  /** How many records to return. The whole input is checked regardless. Default 10. */
+  readonly limit?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface LoadOptions extends ReadOptions, CallBounds {
   /**
    * Names the load within its topic, in 1 to 128 characters. Loading the same input under the same ID again stores only
    * what is missing. Default: a random ID, which the progress reports.
@@ -17,7 +32,6 @@ export interface LoadOptions extends CallBounds {
   readonly loadId?: string | undefined;
   /** A CEL expression for each record's key, such as `value.customer`. Default: no key. */
   readonly key?: string | undefined;
-  readonly csv?: CsvOptions | undefined;
   /** Resumes a load that fails with UNKNOWN_PRODUCER, accepting that the rows it names may be stored twice. */
   readonly allowDuplicates?: boolean | undefined;
   /** Called once the earlier progress is known, and after each chunk. */
@@ -31,7 +45,13 @@ export interface CsvOptions {
   readonly delimiter?: string | undefined;
   /** The line of the header row, counted from 1. Default: the first row that is not a title. */
   readonly headerLine?: number | undefined;
-  /** Default `.`, and also `,` in a file with semicolons wherever it cannot be a thousands separator. */
+  /** Names the columns of a file without a header. With `headerLine`, these replace the names on that line. */
+  readonly columns?: readonly string[] | undefined;
+  /** `false` makes quotes ordinary characters, as in many TSV files. Default: RFC 4180, unless that is in doubt. */
+  readonly quoting?: boolean | undefined;
+  /** The number of non-blank rows at the end that are not loaded. Default 0. */
+  readonly skipFooter?: number | undefined;
+  /** The other of the two characters may separate thousands. Default: what each column's numbers show. */
   readonly decimalMark?: '.' | ',' | undefined;
   /** Fills rows that have too few cells with nulls, instead of failing. */
   readonly padRows?: boolean | undefined;
@@ -41,7 +61,7 @@ export interface CsvOptions {
 
 export interface LoadProgress {
   readonly loadId: string;
-  /** How much of the input is stored. */
+  /** How much of the input is stored. For CSV this is an estimate until the load is complete. */
   readonly bytes: number;
   /** The size of the input, if it is a `File`, `Blob` or `Uint8Array`. */
   readonly totalBytes: number | undefined;
@@ -51,10 +71,44 @@ export interface LoadProgress {
   readonly earlierRecords: number;
   /** How the header of a CSV file was read. */
   readonly csv: CsvLayout | undefined;
+  /** How each column of a CSV file is read, as far as the file has been converted. */
+  readonly columns?: readonly CsvColumn[] | undefined;
+}
+
+export interface LoadPreview extends Pick<LoadProgress, 'csv' | 'columns'> {
+  /** The number of records in the input. */
+  readonly records: number;
+  /** The values of the first records, as JSON text. */
+  readonly first: readonly string[];
+}
+
+export interface CsvColumn {
+  readonly name: string;
+  /** An `empty` column has only nulls. */
+  readonly type: 'number' | 'boolean' | 'text' | 'empty';
+  readonly decimalMark: '.' | ',' | undefined;
+  /** Markers such as `NA` in a column of numbers or booleans, which are stored as null. */
+  readonly missing: CsvCells | undefined;
+  /** Cells that do not fit a type that was chosen without them, which are stored as text. */
+  readonly misfits: CsvCells | undefined;
+  /** The cells because of which a column that mostly looks numeric or boolean is text. */
+  readonly textBecause: CsvCells | undefined;
+}
+
+export interface CsvCells {
+  readonly count: number;
+  /** The first five. */
+  readonly examples: readonly CsvCell[];
+}
+
+export interface CsvCell {
+  readonly line: number;
+  readonly text: string;
 }
 
 export interface CsvLayout {
   readonly delimiter: string;
+  /** 0 if the file has no header. */
   readonly headerLine: number;
   /** The non-blank rows above the header, which are not loaded. */
   readonly titleRows: number;
@@ -65,33 +119,91 @@ export interface CsvLayout {
 /** A load has stopped. To resume it, call `load()` again with `progress.loadId` and the input from its start. */
 export class LoadError extends DomainError {
   readonly progress: LoadProgress;
-  /** The line on which the invalid row starts, or the number of the invalid batch. Everything before it is stored. */
+  /** The line on which the invalid row starts, or the number of the invalid batch. */
   readonly line: number | undefined;
+  /** The message without the remedies, for a program that presents them in its own terms. */
+  readonly problem: string;
+  /** The options that would settle a doubt about the input, or avoid its fault. */
+  readonly remedies: readonly LoadRemedy[];
 
   constructor(cause: DomainError, progress: LoadProgress, line?: number) {
     const { code, message, retriable, outcomeUnknown } = cause;
     super(code, message, { cause, retriable, outcomeUnknown });
     this.progress = progress;
-    this.line = line;
+    const fault = cause instanceof ReadFault ? cause : undefined;
+    this.line = fault?.line ?? line;
+    this.problem = fault?.problem ?? message;
+    this.remedies = fault?.remedies ?? [];
   }
 }
 
+const readRules = {
+  format: is.string,
+  encoding: is.rule('an encoding such as windows-1252', isEncoding),
+  csv: is.anything,
+};
+
+const csvRules = {
+  delimiter: is.rule(
+    'one ASCII character other than a space or a quote',
+    (value) => typeof value === 'string' && /^[\t!#-~]?$/.test(value),
+  ),
+  headerLine: is.integer(1, 2 ** 32 - 1),
+  columns: is.rule('a list of names', (value) => is.listOf(is.string).accepts(value) && (value as string[]).length > 0),
+  quoting: is.boolean,
+  skipFooter: is.integer(0, 1_000),
+  decimalMark: is.oneOf('.', ','),
+  padRows: is.boolean,
+  textColumns: is.listOf(is.string),
+};
+
 export function checkLoadOptions(options: LoadOptions): LoadOptions {
-  const checked = checkCall('load()', options, {
-    format: is.string,
+  if ((options as { dryRun?: unknown } | undefined)?.dryRun) {
+    throw new DomainError('INVALID_REQUEST', 'load() has no dryRun option: call previewLoad() instead');
+  }
+  const rules = {
+    ...readRules,
     loadId: is.string,
     key: is.string,
-    csv: is.anything,
     allowDuplicates: is.boolean,
     onProgress: is.function,
-  });
-  if (checked.csv === undefined) return checked;
-  const rules = {
-    delimiter: is.string,
-    headerLine: is.integer(1, 2 ** 32 - 1),
-    decimalMark: is.oneOf('.', ','),
-    padRows: is.boolean,
-    textColumns: is.listOf(is.string),
   };
-  return { ...checked, csv: checkOptions('csv', checked.csv, rules, { code: 'INVALID_REQUEST' }) };
+  return checkReading(checkCall('load()', options, rules));
+}
+
+/** Accepts the options of a load, so that one object serves both calls. */
+export function checkPreviewOptions(options: PreviewOptions): PreviewOptions {
+  const rules = { ...readRules, limit: is.integer(0, 10_000), signal: is.signal };
+  const shared = ['loadId', 'key', 'allowDuplicates', 'onProgress', 'timeoutMs'];
+  const checked = checkOptions('previewLoad()', options, rules, { code: 'INVALID_REQUEST', shared });
+  checkValue('format', checked.format, is.oneOf('csv', 'ndjson'), 'INVALID_REQUEST');
+  return checkReading(checked);
+}
+
+function checkReading<Options extends ReadOptions>(options: Options): Options {
+  const { format, encoding } = options;
+  const expect = (expected: string, isValid: boolean): void =>
+    checkValue(
+      'format',
+      format,
+      is.rule(expected, () => isValid),
+      'INVALID_REQUEST',
+    );
+  expect('csv or ndjson, because an encoding is set', encoding === undefined || format !== 'batches');
+  if (options.csv === undefined) return options;
+  const csv = checkOptions('csv', options.csv, csvRules, { code: 'INVALID_REQUEST' });
+  const isSet = (value: unknown): boolean => (Array.isArray(value) ? value.length > 0 : Boolean(value));
+  expect(
+    'csv, because CSV options are set',
+    format === 'csv' || !(Object.values(csv).some(isSet) || csv.quoting === false),
+  );
+  return { ...options, csv };
+}
+
+function isEncoding(label: unknown): boolean {
+  try {
+    return typeof label === 'string' && new TextDecoder(label).encoding !== '';
+  } catch {
+    return false;
+  }
 }

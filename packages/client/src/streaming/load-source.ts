@@ -7,8 +7,13 @@ interface WebStream {
   getReader(): { read(): Promise<{ done: boolean; value?: unknown }>; cancel(): Promise<void> };
 }
 
-/** A `File` or `Blob`, a web or Node stream, any iterable of bytes or strings, or a `Uint8Array`. */
-export type LoadSource =
+/**
+ * A `File` or `Blob`, a web or Node stream, any iterable of bytes or strings, or a `Uint8Array`. A function that opens the
+ * same input on each call, such as `() => createReadStream(path)`, lets a CSV load check all of it before storing any.
+ */
+export type LoadSource = OpenSource | (() => OpenSource);
+
+type OpenSource =
   | { readonly size: number; stream(): WebStream }
   | WebStream
   | AsyncIterable<Uint8Array | string>
@@ -19,6 +24,7 @@ const pieceBytesMax = 64 * 1024;
 const encoder = new TextEncoder();
 
 export function sizeOfSource(source: LoadSource): number | undefined {
+  if (typeof source === 'function') return undefined;
   if (typeof source !== 'object' || source === null) throw unusable('the input', source);
   if (ArrayBuffer.isView(source)) return source.byteLength;
   if ('stream' in source && typeof source.stream === 'function') return source.size;
@@ -26,9 +32,15 @@ export function sizeOfSource(source: LoadSource): number | undefined {
   throw unusable('the input', source);
 }
 
+export function isRereadable(source: LoadSource): boolean {
+  return typeof source === 'function' || Array.isArray(source) || sizeOfSource(source) !== undefined;
+}
+
 /** Yields copies, because a source may reuse its buffer. */
 export async function* piecesOf(source: LoadSource): AsyncGenerator<Uint8Array> {
-  for await (const item of itemsOf(source)) {
+  const open = typeof source === 'function' ? source() : source;
+  sizeOfSource(open);
+  for await (const item of itemsOf(open)) {
     const view = typeof item === 'string' && item.isWellFormed() ? encoder.encode(item) : item;
     if (!ArrayBuffer.isView(view)) throw unusable('a piece of the input', item);
     const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
@@ -36,7 +48,7 @@ export async function* piecesOf(source: LoadSource): AsyncGenerator<Uint8Array> 
   }
 }
 
-function itemsOf(source: LoadSource): AsyncIterable<unknown> | Iterable<unknown> {
+function itemsOf(source: OpenSource): AsyncIterable<unknown> | Iterable<unknown> {
   if (ArrayBuffer.isView(source)) return [source];
   if ('getReader' in source) return readStream(source);
   return Symbol.asyncIterator in source || Symbol.iterator in source ? source : readStream(source.stream());

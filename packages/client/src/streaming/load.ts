@@ -3,16 +3,22 @@
  * each chunk at the first of them, so any gateway can take the next chunk or a retry.
  *
  * What an earlier run has stored is read but not sent. Its checksum must match before the load continues.
+ *
+ * CSV is sent as NDJSON, so that checksum also covers every option that changes how a stored row is read. A load that was
+ * started with the gateway's own CSV reader, as release 0.2.0 did, has a checkpoint for the raw file and continues there.
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type LoadChunkRequestSchema, type LoadChunkResponse, StreamingService } from '@fleetmq/gen/streaming/stream';
+import { readNdjsonRow } from '@fleetmq/record/rows';
 import { concatBytes, DomainError, errorName, gather, randomId, whenAborted } from '@fleetmq/shared';
 import { checkArgument } from '../call-bounds.ts';
 import { is } from '../check-options.ts';
 import type { ProducerDeps } from '../producer/producer.ts';
 import { cancelled, toClientError } from '../rpc/errors.ts';
+import { ReadFault, syntaxFault } from './load-fault.ts';
+import { LoadInput } from './load-input.ts';
 import { type CsvLayout, checkLoadOptions, LoadError, type LoadOptions, type LoadProgress } from './load-options.ts';
-import { type LoadSource, piecesOf, sizeOfSource } from './load-source.ts';
+import { type LoadSource, sizeOfSource } from './load-source.ts';
 
 /** Leaves room for the header within the smallest message size that a gateway can have. */
 const chunkBytesMax = 992 * 1024;
@@ -31,7 +37,11 @@ export class Load {
   readonly #deps: ProducerDeps;
   readonly #stopping = new AbortController();
   #progress: LoadProgress;
-  /** The CRC-32 of the stored input, according to the cluster. */
+  /** The format in which the input is sent. The positions below count the bytes in that format. */
+  #sentFormat: LoadOptions['format'];
+  #input: LoadInput | undefined;
+  /** How much of the input is stored, and its CRC-32, according to the cluster. */
+  #storedBytes = 0;
   #storedCrc = 0;
   /** The input that is read and not known to be stored, its position, and the CRC-32 of everything before it. */
   #unstored: Uint8Array = new Uint8Array(0);
@@ -40,6 +50,9 @@ export class Load {
   #targetBytes = targetBytes.first;
   /** Where the next chunk starts. This is past the stored input while a row is longer than a chunk. */
   #next = 0;
+  /** The bytes of the source from which everything up to the end of `#unstored` was made. */
+  #sourceBytes = 0;
+  #isAllRead = false;
 
   constructor(topic: string, source: LoadSource, options: LoadOptions, deps: ProducerDeps) {
     checkArgument('topic', topic, is.string);
@@ -47,6 +60,7 @@ export class Load {
     this.#source = source;
     this.#options = checkLoadOptions(options);
     this.#deps = deps;
+    this.#sentFormat = this.#options.format === 'csv' ? 'ndjson' : this.#options.format;
     const { loadId = randomId(deps.ports.random) } = this.#options;
     const totalBytes = sizeOfSource(source);
     this.#progress = { loadId, bytes: 0, totalBytes, records: 0, earlierRecords: 0, csv: undefined };
@@ -57,27 +71,19 @@ export class Load {
     const stop = (): void => this.#stopping.abort(new LoadError(cancelled(signal?.reason), this.#progress));
     const stopListening = signal && whenAborted(signal, stop);
     if (signal?.aborted) stop();
-    const groups = gather(piecesOf(this.#source), {
-      sizeOf: (piece) => piece.length,
-      isFull: (size) => size >= this.#targetBytes,
-      lingerMs,
-      timers: this.#deps.ports.timers,
-      signal: this.#stopping.signal,
-    });
+    const input = new LoadInput(this.#source, this.#options, this.#deps.ports.timers, this.#stopping.signal);
+    this.#input = input;
     try {
-      // Reading starts first, so that a stream that fails to open has a listener for its error.
-      let reading = ignoredUntilAwaited(groups.next());
-      this.#note(await this.#call(undefined), true);
-      for (let group = await reading; group.done !== true; group = await reading) {
-        reading = ignoredUntilAwaited(groups.next());
-        this.#unstored = concatBytes([this.#unstored, ...group.value]);
-        await this.#send(false);
-      }
-      await this.#send(true);
+      await this.#begin();
+      const { checksum } = this.#deps;
+      const stored = { bytes: this.#storedBytes, crc: this.#storedCrc, records: this.#progress.records, checksum };
+      await this.#sendAll(input, this.#isConverted ? input.converted(stored) : input.unconverted());
       return this.#progress;
+    } catch (error) {
+      throw error instanceof ReadFault ? new LoadError(error, this.#progress) : error;
     } finally {
       await this.close();
-      await groups.return(undefined);
+      input.close();
       stopListening?.();
       this.#deps.onClosed?.();
     }
@@ -85,6 +91,50 @@ export class Load {
 
   async close(): Promise<void> {
     this.#stopping.abort(new LoadError(new DomainError('CANCELLED', 'the client is closed'), this.#progress));
+  }
+
+  get #isConverted(): boolean {
+    return this.#sentFormat !== this.#options.format;
+  }
+
+  /** Reads the earlier progress, and finds out in which format it was sent. */
+  async #begin(): Promise<void> {
+    let response = await this.#call(undefined);
+    if (this.#isConverted && errorName(response.errorCode) === 'DUPLICATE_REQUEST' && response.csv !== undefined) {
+      this.#sentFormat = 'csv';
+      const { columns, quoting, skipFooter } = this.#options.csv ?? {};
+      if (columns !== undefined || quoting === false || skipFooter) {
+        const errorMessage =
+          'this load ID was started by a loader that cannot name columns, turn off quoting or skip a footer';
+        response = { ...response, errorMessage };
+      } else response = await this.#call(undefined);
+    }
+    this.#note(response, true);
+  }
+
+  async #sendAll(input: LoadInput, pieces: AsyncIterable<Uint8Array>): Promise<void> {
+    const groups = gather(pieces, {
+      sizeOf: (piece) => piece.length,
+      isFull: (size) => size >= this.#targetBytes,
+      lingerMs,
+      timers: this.#deps.ports.timers,
+      signal: this.#stopping.signal,
+    });
+    try {
+      for (let group = await groups.next(); group.done !== true; ) {
+        this.#sourceBytes = input.sourceBytes;
+        const reading = ignoredUntilAwaited(groups.next());
+        this.#unstored = concatBytes([this.#unstored, ...group.value]);
+        await this.#send(false);
+        group = await reading;
+      }
+      this.#sourceBytes = input.sourceBytes;
+      this.#isAllRead = true;
+      await this.#send(true);
+    } finally {
+      await this.close();
+      await groups.return(undefined);
+    }
   }
 
   /** Sends everything that has been read. */
@@ -103,9 +153,9 @@ export class Load {
         this.#next = this.#start;
         continue;
       }
-      const before = this.#progress.bytes;
+      const before = this.#storedBytes;
       this.#note(response);
-      this.#next = this.#progress.bytes > before ? this.#progress.bytes : this.#next + data.length;
+      this.#next = this.#storedBytes > before ? this.#storedBytes : this.#next + data.length;
       if (!isAll) continue;
       this.#dropStored(isLast);
       return;
@@ -114,7 +164,7 @@ export class Load {
 
   /** Returns whether the input has been read up to where it is stored. */
   #dropStored(isLast: boolean): boolean {
-    const { bytes } = this.#progress;
+    const bytes = this.#storedBytes;
     const stored = this.#unstored.subarray(0, bytes - this.#start);
     if (stored.length > 0) this.#startCrc = this.#deps.checksum.crc32(stored, this.#startCrc);
     this.#start += stored.length;
@@ -125,31 +175,61 @@ export class Load {
       this.#start < bytes
         ? `it has ${this.#start} bytes, but ${bytes} are already stored`
         : `its first ${bytes} bytes differ`;
-    const text = `this load ID was used for a different input: ${how}`;
+    const text = this.#isConverted
+      ? 'this load ID was used for a different input, or with a format or options that read it differently'
+      : `this load ID was used for a different input: ${how}`;
     throw new LoadError(new DomainError('DUPLICATE_REQUEST', text), this.#progress);
   }
 
   /** Takes over the progress in a response, and throws its error. */
   #note(response: LoadChunkResponse, isFirst = false): void {
     const [bytes, records] = [Number(response.position), Number(response.records)];
-    if (bytes < this.#progress.bytes) {
+    if (bytes < this.#storedBytes) {
       const text = 'the cluster has forgotten this load: its topic or its group was deleted';
       throw new LoadError(new DomainError('OFFSET_OUT_OF_RANGE', text), this.#progress);
     }
-    const csv = response.csv && layoutOf(response.csv);
-    this.#progress = { ...this.#progress, bytes, records, csv, ...(isFirst && { earlierRecords: records }) };
+    this.#storedBytes = bytes;
     this.#storedCrc = response.prefixCrc32;
+    const reading = this.#isConverted
+      ? { csv: this.#input?.layout, columns: this.#input?.columns }
+      : { csv: response.csv && layoutOf(response.csv) };
+    const earlierRecords = isFirst ? records : this.#progress.earlierRecords;
+    this.#progress = { ...this.#progress, ...reading, bytes: this.#storedSourceBytes(), records, earlierRecords };
     if (response.errorMessage !== '') {
+      const line = Number(response.errorLine) || undefined;
       const error = new DomainError(errorName(response.errorCode), response.errorMessage);
-      throw new LoadError(error, this.#progress, Number(response.errorLine) || undefined);
+      throw new LoadError((line !== undefined && this.#faultOfRefusedRow(line)) || error, this.#progress, line);
     }
     this.#options.onProgress?.(this.#progress);
+  }
+
+  /** Conversion changes the size of the input, so the stored share of its output stands for that of the source. */
+  #storedSourceBytes(): number {
+    if (!this.#isConverted && this.#options.encoding === undefined) return this.#storedBytes;
+    const sourceBytes = this.#sourceBytes;
+    const outputBytes = this.#start + this.#unstored.length;
+    if (this.#isAllRead && this.#storedBytes >= outputBytes) return sourceBytes;
+    const share = outputBytes === 0 ? 0 : Math.min(1, this.#storedBytes / outputBytes);
+    return Math.max(this.#progress.bytes, Math.floor(share * sourceBytes));
+  }
+
+  /** A gateway reports an invalid line only as text, so the client parses that line again to find its remedies. */
+  #faultOfRefusedRow(line: number): ReadFault | undefined {
+    if (this.#sentFormat !== 'ndjson') return undefined;
+    try {
+      readNdjsonRow(this.#unstored, this.#storedBytes - this.#start, this.#isAllRead);
+      return undefined;
+    } catch (error) {
+      return syntaxFault(error, line);
+    }
   }
 
   /** Without a chunk, this asks for the progress. */
   async #call(chunk: { readonly data: Uint8Array } | undefined, last = false): Promise<LoadChunkResponse> {
     const { metadata, clientId, ports } = this.#deps;
-    const { format, key = '', csv, allowDuplicates = false, timeoutMs = 120_000 } = this.#options;
+    const { key = '', allowDuplicates = false, timeoutMs = 120_000 } = this.#options;
+    const format = this.#sentFormat;
+    const csv = format === 'csv' ? this.#options.csv : undefined;
     const header = { topic: this.#topic, loadId: this.#progress.loadId, format, key, csv, allowDuplicates };
     const request = { clientId, header, chunk, last } as MessageInitShape<typeof LoadChunkRequestSchema>;
     const startedAtMs = ports.clock.monotonicMs();

@@ -7,10 +7,10 @@ import {
   CsvLayoutSchema,
   LoadChunkResponseSchema,
 } from '@fleetmq/gen/streaming/stream';
+import { columnNames } from '@fleetmq/record/rows';
 import { type Checksum, DomainError, encodeTopicPartition, toResultError, WireWriter } from '@fleetmq/shared';
 import { z } from 'zod';
 import { type Checkpoint, noProgress } from '../domain/load/checkpoint.ts';
-import { columnNames } from '../domain/load/csv.ts';
 import type { Chunk } from '../domain/load/input.ts';
 import type { BuiltBatch } from '../domain/load/plan.ts';
 import { InputFault, invalid } from '../domain/load/rows.ts';
@@ -51,7 +51,7 @@ export function encodeLoadResponse(checkpoint: Checkpoint | undefined, fault?: I
   if (fault !== undefined) Object.assign(response, toResultError(fault), { errorLine: BigInt(fault.line) });
   if (csv !== undefined) {
     const { delimiter, line: headerLine, titleRows } = csv;
-    response.csv = create(CsvLayoutSchema, { delimiter, headerLine, titleRows, columns: columnNames(csv) });
+    response.csv = create(CsvLayoutSchema, { delimiter, headerLine, titleRows, columns: columnNames(csv.cells) });
   }
   return toBinary(LoadChunkResponseSchema, response);
 }

@@ -2,8 +2,9 @@
  * Finds the delimiter and the header row of a CSV file from its first rows. The result depends only on the input, never
  * on how much of it has arrived. It is stored with the load, so that the load can resume in the middle of the file.
  */
+
+import { cellsOf, isBlank, scanRow } from '@fleetmq/record/rows';
 import { isDomainError } from '@fleetmq/shared';
-import { cellsOf, isBlank, scanRow } from './csv-syntax.ts';
 import { invalid, rowFault } from './rows.ts';
 
 export interface CsvHeader {
@@ -98,7 +99,7 @@ function sampleRows(bytes: Uint8Array, isLast: boolean, delimiter: string, first
   return rows;
 }
 
-/** With the wrong delimiter, valid quoting looks invalid, so an error counts only in the row chosen as the header. */
+/** With the wrong delimiter, valid quoting looks invalid, so an error counts only once the delimiter is chosen. */
 function tryCells(row: Uint8Array, delimiter: string, line: number): Pick<SampleRow, 'cells' | 'error'> {
   try {
     return { cells: cellsOf(row, delimiter), error: undefined };
@@ -148,8 +149,9 @@ function best<Item>(items: readonly Item[], score: (item: Item) => number): Item
 }
 
 function headerOf({ delimiter, rows }: Sample, index: number, hints: CsvHints): CsvHeader {
-  const { cells, filled, numbers, line, next, nextLine, error } = rows[index] as SampleRow;
-  if (error !== undefined) throw error;
+  const { cells, filled, numbers, line, next, nextLine } = rows[index] as SampleRow;
+  // A row that cannot be parsed may be the real header, so it is never skipped as a title.
+  for (const { error } of rows.slice(0, index + 1)) if (error !== undefined) throw error;
   const refuse = (text: string): never => {
     throw rowFault(invalid(text), line);
   };

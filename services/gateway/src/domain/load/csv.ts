@@ -1,8 +1,8 @@
 /** Turns CSV rows into JSON objects named by the header. A number is copied digit for digit, and never parsed. */
+
+import { cellsOf, columnNames, excerpt, isBlank, scanRow } from '@fleetmq/record/rows';
 import type { CsvHeader, CsvHints } from './csv-header.ts';
-import { cellsOf, isBlank, scanRow } from './csv-syntax.ts';
 import { invalid, type RowReader, rowFault } from './rows.ts';
-import { excerpt } from './text.ts';
 
 export interface CsvOptions extends CsvHints {
   /** Empty if the caller has not said. */
@@ -17,29 +17,10 @@ const number = /^-?(?:0|[1-9]\d*)(?:\.\d+(?:[eE][-+]?\d{1,3})?|[eE][-+]\d{1,3})?
 const mayHaveThousands = /^-?[1-9]\d{0,2},\d{3}$/;
 const booleans = new Set(['true', 'false', 'TRUE', 'FALSE']);
 
-/** The header's cells as distinct, non-empty names. A name that the file uses is never given to another column. */
-export function columnNames({ cells }: CsvHeader): string[] {
-  const written = cells.map((cell) => cell.trim());
-  const taken = new Set(written);
-  const nextSuffixes = new Map<string, number>();
-  return written.map((name, index) => {
-    if (name !== '' && !nextSuffixes.has(name)) {
-      nextSuffixes.set(name, 2);
-      return name;
-    }
-    const stem = name || 'column';
-    let suffix = Math.max(nextSuffixes.get(name) ?? 0, name === '' ? index + 1 : 0);
-    while (taken.has(`${stem}_${suffix}`)) suffix++;
-    nextSuffixes.set(name, suffix + 1);
-    taken.add(`${stem}_${suffix}`);
-    return `${stem}_${suffix}`;
-  });
-}
-
 /** Throws an InputFault if the options name a column that the header lacks. */
 export function csvReader(header: CsvHeader, options: CsvOptions): RowReader {
   const { delimiter } = header;
-  const names = columnNames(header);
+  const names = columnNames(header.cells);
   const textColumns = new Set(options.textColumns);
   const columns = names.map((name, index) => ({
     index,

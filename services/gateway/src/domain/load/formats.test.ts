@@ -1,13 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { afterValue, cellsOf, readNdjsonRow, scanRow } from '@fleetmq/record/rows';
 import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
 import { noProgress } from './checkpoint.ts';
 import { csvReader } from './csv.ts';
 import { findHeader } from './csv-header.ts';
-import { cellsOf, scanRow } from './csv-syntax.ts';
-import { afterValue } from './json-scan.ts';
-import { readNdjsonRow } from './ndjson.ts';
 import { Segment } from './segment.ts';
 
 const defaults = { delimiter: '', headerLine: 0, decimalMark: '', padRows: false, textColumns: [] };
@@ -107,6 +105,7 @@ test('a file that is not usable CSV is refused with the cause', () => {
     [Buffer.from('a,b\n1,2\n', 'utf16le'), /^line 1: the text contains a NUL byte/],
     ['PK\x03\x04\x14\0', /Office file/],
     ['Who,,What\nid,name,price\n1,x,2\n', /^line 1: either this row or line 2 could be the header/],
+    [Buffer.from('Größe;Preis\nM;x\nL;y\n', 'latin1'), /^line 1: the text is not UTF-8/],
     ['1,2\n3,4\n', /found only numbers/],
     ['{"a":1,"b":2}\n{"a":3,"b":4}\n', /looks like JSON/],
     ['Sales, May\na,b,c\n1,2,3\n', /^line 2: .*csv.header_line/],

@@ -2,10 +2,11 @@
  * The input that a gateway has received for a load and not yet stored. Chunks may overlap each other and what is stored.
  * Stored input is dropped, after its checksums have been compared wherever both are known.
  */
+
+import { isLineEnd } from '@fleetmq/record/rows';
 import { type Checksum, concatBytes } from '@fleetmq/shared';
 import type { Progress } from './checkpoint.ts';
 import { InputFault } from './rows.ts';
-import { isLineEnd } from './text.ts';
 
 export interface Chunk {
   readonly position: number;

@@ -1,7 +1,8 @@
 /** What a caller says about a load, and the rules for it. */
+
+import { excerpt } from '@fleetmq/record/rows';
 import type { CsvOptions } from './csv.ts';
 import { invalid } from './rows.ts';
-import { excerpt } from './text.ts';
 
 export interface LoadSpec {
   readonly topic: string;

@@ -10,6 +10,7 @@ import { InitTransactionResponseSchema, ProducerService } from '@fleetmq/gen/cli
 import { effectiveTopicConfig, type TopicConfig, type TopicImage } from '@fleetmq/metadata';
 import { type Evaluator, evaluateKeys } from '@fleetmq/query';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
+import { readNdjsonRow } from '@fleetmq/record/rows';
 import { chunksOf, concatBytes, DomainError } from '@fleetmq/shared';
 import type { GatewayConfig } from '../../../config.ts';
 import { batchReader } from '../../../domain/load/batches.ts';
@@ -23,7 +24,6 @@ import {
 import { csvReader } from '../../../domain/load/csv.ts';
 import { type CsvHeader, findHeader } from '../../../domain/load/csv-header.ts';
 import { type Chunk, differentInput, LoadInput } from '../../../domain/load/input.ts';
-import { readNdjsonRow } from '../../../domain/load/ndjson.ts';
 import { type BuiltBatch, buildRounds, planCrc, planRounds, type Round } from '../../../domain/load/plan.ts';
 import { InputFault } from '../../../domain/load/rows.ts';
 import { Segment } from '../../../domain/load/segment.ts';

@@ -1,9 +1,14 @@
 /** Reads NDJSON. Each line is checked and becomes a record's value byte for byte, so numbers keep their digits. */
 import { afterSpaces, afterValue, failed } from './json-scan.ts';
-import { invalid, type Row } from './rows.ts';
+import { type RowExtent, RowSyntaxError } from './row.ts';
 import { afterByteOrderMark, afterLineEnd, decodeText, excerpt, isLineEnd } from './text.ts';
 
-export function readNdjsonRow(bytes: Uint8Array, start: number, isLast: boolean): Row | undefined {
+interface NdjsonRow extends RowExtent {
+  /** Empty for a blank line. */
+  readonly records: readonly { readonly value: Uint8Array }[];
+}
+
+export function readNdjsonRow(bytes: Uint8Array, start: number, isLast: boolean): NdjsonRow | undefined {
   const from = afterSpaces(bytes, afterByteOrderMark(bytes, start));
   const valueEnd = afterValue(bytes, from);
   let end = Math.max(from, valueEnd);
@@ -28,6 +33,6 @@ function checked(line: Uint8Array): Uint8Array {
   } catch (error) {
     const reason = (error as Error).message.replace(/( in JSON)? at position .*|, (\.\.\.)?".*JSON$/s, '');
     const hint = /^[[{]$|^\[.*,$/s.test(text) ? '; NDJSON has one complete value on each line' : '';
-    throw invalid(`invalid JSON (${reason}): ${excerpt(text)}${hint}`);
+    throw new RowSyntaxError('json', `invalid JSON (${reason}): ${excerpt(text)}${hint}`);
   }
 }

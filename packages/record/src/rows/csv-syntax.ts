@@ -3,18 +3,24 @@
  * text, as in `5" disk`, but text after a closing quote is an error, because it usually means that a quote was left open.
  * General-purpose parsers accept both or neither, and do not report where an incomplete row starts.
  */
-import { invalid, type Row } from './rows.ts';
+import { type RowExtent, RowSyntaxError } from './row.ts';
 import { afterByteOrderMark, afterLineEnd, decodeText, endsLine, excerpt, isLineEnd } from './text.ts';
 
 const [space, quote] = [32, 34];
 
-export interface CsvLine extends Omit<Row, 'records'> {
+interface CsvLine extends RowExtent {
   /** The row without its line ending. */
   readonly bytes: Uint8Array;
 }
 
 /** Finds the end of the row at `start`. Returns undefined if the row may continue after `bytes`. */
-export function scanRow(bytes: Uint8Array, start: number, isLast: boolean, delimiter: string): CsvLine | undefined {
+export function scanRow(
+  bytes: Uint8Array,
+  start: number,
+  isLast: boolean,
+  delimiter: string,
+  quoting = true,
+): CsvLine | undefined {
   const separator = delimiter.charCodeAt(0);
   const from = afterByteOrderMark(bytes, start);
   let lines = 0;
@@ -28,7 +34,7 @@ export function scanRow(bytes: Uint8Array, start: number, isLast: boolean, delim
       if (byte === quote) isQuoted = false;
       else if (endsLine(bytes, end)) lines++;
     } else if (isLineEnd(byte)) break;
-    else if (byte === quote) isQuoted = mayOpen;
+    else if (byte === quote) isQuoted = quoting && mayOpen;
     else mayOpen = byte === separator || (mayOpen && byte === space);
   }
   const next = afterLineEnd(bytes, end, isLast);
@@ -41,10 +47,10 @@ export function scanRow(bytes: Uint8Array, start: number, isLast: boolean, delim
   };
 }
 
-/** Throws INVALID_REQUEST for invalid text or quoting. */
-export function cellsOf(row: Uint8Array, delimiter: string): string[] {
+/** Throws a RowSyntaxError for invalid text or quoting. */
+export function cellsOf(row: Uint8Array, delimiter: string, quoting = true): string[] {
   const text = decodeText(row);
-  if (!text.includes('"')) return text.split(delimiter);
+  if (!quoting || !text.includes('"')) return text.split(delimiter);
   const cells: string[] = [];
   for (let start = 0; start <= text.length; ) {
     let opening = start;
@@ -54,7 +60,10 @@ export function cellsOf(row: Uint8Array, delimiter: string): string[] {
     const end = found < 0 ? text.length : found;
     if (closing !== undefined && text.slice(closing + 1, end).trim() !== '') {
       const cell = excerpt(text.slice(opening, end));
-      throw invalid(`text follows the closing quote of ${cell}; close the quote, or double a quote inside quoted text`);
+      throw new RowSyntaxError(
+        'quoting',
+        `text follows the closing quote of ${cell}; close the quote, or double a quote inside quoted text`,
+      );
     }
     cells.push(closing === undefined ? text.slice(start, end) : text.slice(opening + 1, closing).replaceAll('""', '"'));
     start = end + 1;
@@ -66,9 +75,28 @@ function closingQuote(text: string, opening: number): number {
   for (let at = text.indexOf('"', opening + 1); at >= 0; at = text.indexOf('"', at + 2)) {
     if (text[at + 1] !== '"') return at;
   }
-  throw invalid(`the quote that opens ${excerpt(text.slice(opening))} is never closed`);
+  throw new RowSyntaxError('quoting', `the quote that opens ${excerpt(text.slice(opening))} is never closed`);
 }
 
 export function isBlank(cell: string): boolean {
   return cell.trim() === '';
+}
+
+/** The header's cells as distinct, non-empty names. A name that the file uses is never given to another column. */
+export function columnNames(cells: readonly string[]): string[] {
+  const written = cells.map((cell) => cell.trim());
+  const taken = new Set(written);
+  const nextSuffixes = new Map<string, number>();
+  return written.map((name, index) => {
+    if (name !== '' && !nextSuffixes.has(name)) {
+      nextSuffixes.set(name, 2);
+      return name;
+    }
+    const stem = name || 'column';
+    let suffix = Math.max(nextSuffixes.get(name) ?? 0, name === '' ? index + 1 : 0);
+    while (taken.has(`${stem}_${suffix}`)) suffix++;
+    nextSuffixes.set(name, suffix + 1);
+    taken.add(`${stem}_${suffix}`);
+    return `${stem}_${suffix}`;
+  });
 }

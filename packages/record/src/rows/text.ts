@@ -1,5 +1,5 @@
 /** Line endings and decoding for the text formats of a bulk load, which must be UTF-8. Lines end with LF, CRLF or CR. */
-import { invalid } from './rows.ts';
+import { RowSyntaxError } from './row.ts';
 
 const [lineFeed, carriageReturn] = [10, 13];
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -34,19 +34,29 @@ export function afterByteOrderMark(bytes: Uint8Array, at: number): number {
   return bytes[at] === 0xef && bytes[at + 1] === 0xbb && bytes[at + 2] === 0xbf ? at + 3 : at;
 }
 
-/** Throws INVALID_REQUEST unless the bytes are UTF-8 text. */
+/** Throws a RowSyntaxError unless the bytes are UTF-8 text. */
 export function decodeText(bytes: Uint8Array): string {
-  let problem = 'the text is not UTF-8: convert the input from its encoding, such as windows-1252';
+  let hasNul = false;
   try {
     const text = utf8.decode(bytes);
     if (!text.includes('\0')) return text;
-    problem = 'the text contains a NUL byte: the input is binary, or UTF-16 that must be converted to UTF-8';
+    hasNul = true;
   } catch {
     // Reported below.
   }
   const head = String.fromCharCode(...bytes.subarray(0, 4));
   const what = otherFormats.find(([signature]) => head.startsWith(signature))?.[1];
-  throw invalid(what === undefined ? problem : `the input is ${what}`);
+  if (what !== undefined) throw new RowSyntaxError('binary', `the input is ${what}`);
+  if (hasNul) {
+    throw new RowSyntaxError(
+      'binary',
+      'the text contains a NUL byte: the input is binary, or UTF-16 that must be converted to UTF-8',
+    );
+  }
+  throw new RowSyntaxError(
+    'encoding',
+    'the text is not UTF-8: convert the input from its encoding, such as windows-1252',
+  );
 }
 
 /** The start of a user's text, for a message. */

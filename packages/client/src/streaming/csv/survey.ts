@@ -1,0 +1,66 @@
+/** The first pass over a CSV file, or over a sample of it: checks every row, and decides how each column is read. */
+import { excerpt } from '@fleetmq/record/rows';
+import { ReadFault } from '../load-fault.ts';
+import type { CsvOptions } from '../load-options.ts';
+import { ColumnSurvey } from './column-survey.ts';
+import type { CsvPlan } from './converter.ts';
+import type { Layout } from './layout.ts';
+import { Table } from './table.ts';
+
+/** Each costs a pass over the stored part of the input. */
+const earlierPlansMax = 8;
+
+export class Survey {
+  readonly table: Table;
+  readonly #layout: Layout;
+  readonly #options: CsvOptions;
+  /** Undefined for a column that the caller keeps as text. */
+  readonly #columns: readonly (ColumnSurvey | undefined)[];
+
+  constructor(layout: Layout, options: CsvOptions) {
+    const { textColumns = [] } = options;
+    const unknown = textColumns.find((name) => !layout.columns.includes(name));
+    if (unknown !== undefined) {
+      const problem = `the text column "${excerpt(unknown)}" is not in the header: ${excerpt(layout.columns.join(', '))}`;
+      throw new ReadFault(layout.headerLine || undefined, problem);
+    }
+    this.#layout = layout;
+    this.#options = options;
+    this.#columns = layout.columns.map((name) => (textColumns.includes(name) ? undefined : new ColumnSurvey(name)));
+    this.table = new Table(layout, options, (cells, line) => {
+      for (let index = 0; index < cells.length; index++)
+        this.#columns[index]?.add((cells[index] as string).trim(), line);
+    });
+  }
+
+  /** The plan for the rows before `endLine`. Throws a ReadFault if a number format is in doubt. */
+  plan(endLine: number = Number.POSITIVE_INFINITY): CsvPlan {
+    const layout = this.#layout;
+    const marks = new Set(this.#columns.flatMap((column) => column?.mark(endLine) ?? []));
+    const context = { delimiter: layout.delimiter, options: this.#options, marks };
+    const columns = this.#columns.map((column) => {
+      const reading = column?.decide(context, endLine) ?? 'text';
+      return { reading, obstacles: reading === 'text' ? column?.obstacles() : undefined };
+    });
+    return { layout, context, columns };
+  }
+
+  /** The other plans that an earlier run may have had, when the file was shorter or was sampled. The latest is first. */
+  earlierPlans(): CsvPlan[] {
+    const keyOf = ({ columns }: CsvPlan): string => columns.map(({ reading }) => reading).join();
+    const plans = new Map<string, CsvPlan>();
+    const current = keyOf(this.plan());
+    const lines = new Set(this.#columns.flatMap((column) => column?.lines ?? []));
+    for (const line of [...lines].sort((a, b) => b - a)) {
+      if (plans.size === earlierPlansMax) break;
+      try {
+        const plan = this.plan(line);
+        if (keyOf(plan) !== current && !plans.has(keyOf(plan))) plans.set(keyOf(plan), plan);
+      } catch (error) {
+        // A run that had this doubt stored nothing.
+        if (!(error instanceof ReadFault)) throw error;
+      }
+    }
+    return [...plans.values()];
+  }
+}

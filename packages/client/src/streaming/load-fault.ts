@@ -1,0 +1,55 @@
+/** Why the client cannot read a load's input, with the options that would settle it as data that a UI can offer. */
+import { RowSyntaxError } from '@fleetmq/record/rows';
+import { DomainError } from '@fleetmq/shared';
+
+/** An option that resolves a fault if its condition holds. */
+export interface LoadRemedy {
+  /** `encoding` is an option of the load, and the others are members of its `csv`. */
+  readonly option:
+    | 'encoding'
+    | 'delimiter'
+    | 'headerLine'
+    | 'columns'
+    | 'quoting'
+    | 'skipFooter'
+    | 'padRows'
+    | 'decimalMark'
+    | 'textColumns';
+  readonly value: string | number | boolean | readonly string[];
+  /** Completes the sentence "Set the option ...". */
+  readonly when: string;
+}
+
+export class ReadFault extends DomainError {
+  readonly line: number | undefined;
+  /** The message without its remedies. */
+  readonly problem: string;
+  readonly remedies: readonly LoadRemedy[];
+
+  constructor(line: number | undefined, text: string, remedies: readonly LoadRemedy[] = []) {
+    const problem = line === undefined ? text : `line ${line}: ${text}`;
+    const advice = remedies.map(
+      ({ option, value, when }) =>
+        `${option === 'encoding' ? '' : 'csv.'}${option} to ${JSON.stringify(value)} ${when}`,
+    );
+    super('INVALID_REQUEST', advice.length === 0 ? problem : `${problem}; set ${advice.join(', or ')}`);
+    this.line = line;
+    this.problem = problem;
+    this.remedies = remedies;
+  }
+}
+
+export const noQuoting: LoadRemedy = { option: 'quoting', value: false, when: 'if quotes are ordinary characters' };
+
+const remediesBySyntax: Readonly<Record<RowSyntaxError['kind'], readonly LoadRemedy[]>> = {
+  encoding: [{ option: 'encoding', value: 'windows-1252', when: "if that is the file's encoding" }],
+  quoting: [noQuoting],
+  binary: [],
+  json: [],
+};
+
+/** Rethrows anything that is not a syntax error. */
+export function syntaxFault(error: unknown, line: number): ReadFault {
+  if (!(error instanceof RowSyntaxError)) throw error;
+  return new ReadFault(line, error.message, remediesBySyntax[error.kind]);
+}

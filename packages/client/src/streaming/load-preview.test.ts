@@ -1,0 +1,171 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { previewLoad } from './load-preview.ts';
+
+const preview = (text, csv = {}, more = {}) => previewLoad(Buffer.from(text), { format: 'csv', csv, ...more });
+const read = async (text, csv = {}, more = {}) => (await preview(text, csv, more)).first;
+const column = async (cells: string[], delimiter = ';', csv = {}) => {
+  const text = ['v', ...cells].map((cell, index) => `k${index}${delimiter}"${cell}"\n`).join('');
+  return (await read(text, csv)).map((json) => /"v":(.*)}/.exec(json)[1]).join(' ');
+};
+
+const clean = ['{"id":1,"name":"Zoë","price":2.50}', '{"id":2,"name":"Bo","price":-3}'];
+const savedAs = {
+  'no final line ending': 'id,name,price\n1,Zoë,2.50\n2,Bo,-3',
+  'BOM and CRLF': '\ufeffid,name,price\r\n1,Zoë,2.50\r\n2,Bo,-3\r\n\x1a',
+  'CR alone': 'id,name,price\r1,Zoë,2.50\r2,Bo,-3\r',
+  'semicolons and decimal commas': 'id;name;price\n1;Zoë;2,50\n2;Bo;-3\n',
+  tabs: 'id\tname\tprice\n1\tZoë\t2.50\n2\tBo\t-3\n',
+  'a declared delimiter': '\ufeffsep=^\r\nid^name^price\r\n1^Zoë^2.50\r\n2^Bo^-3\r\n',
+  'everything quoted': '\ufeff"id";"name";"price"\n"1";"Zoë";"2.50"\n"2";"Bo";"-3"\n',
+  'spaces after commas': 'id, name, price\n1, "Zoë", 2.50\n2, Bo, -3\n',
+  'empty rows': '\n,,\nid,name,price\n\n1,Zoë,2.50\n,,\n \n2,Bo,-3\n,,\n',
+  'a title': 'Prices\nid,name,price\n1,Zoë,2.50\n2,Bo,-3\n',
+  'a padded title with a comma': 'Prices, May;;\n;;\nid;name;price\n1;Zoë;2.50\n2;Bo;-3\n',
+  'labels above the header': 'From:,shop\nMonth:,May\n\nid,name,price\n1,Zoë,2.50\n2,Bo,-3\n',
+  'trailing delimiters': 'id,name,price,\n1,Zoë,2.50,,\n2,Bo,-3\n',
+};
+for (const [name, text] of Object.entries(savedAs)) {
+  test(`CSV with ${name} is read like a clean file`, async () => assert.deepEqual(await read(text), clean));
+}
+
+test('unusual headers that are not in doubt are accepted', async () => {
+  const firstRecords = {
+    'land,2023,2024\nPeru,5,7\n': '{"land":"Peru","2023":5,"2024":7}',
+    'who,grade\n\nAda,n/a\nBo,4\nCy,5\n': '{"who":"Ada","grade":null}',
+    ',value\n0,x\n1,y': '{"column_1":0,"value":"x"}',
+    'a,,a,__proto__\n1,2,3,4': '{"a":1,"column_2":2,"a_2":3,"__proto__":4}',
+    'city\nOslo\nA; B\nRome\nBern': '{"city":"Oslo"}',
+    'from,to\nOslo,Rome\nBern,Riga\n': '{"from":"Oslo","to":"Rome"}',
+    'Routes\n\nfrom,to\nOslo,Rome\n': '{"from":"Oslo","to":"Rome"}',
+    'id,tags\n1,a;b;c\n2,d;e;f\n': '{"id":1,"tags":"a;b;c"}',
+    'id\tnote\n1\t"two\nlines"\n': '{"id":1,"note":"two\\nlines"}',
+  };
+  for (const [text, record] of Object.entries(firstRecords)) assert.equal((await read(text))[0], record);
+  assert.deepEqual([await read(''), await read('a,b\n')], [[], []]);
+});
+
+/** A file, and for each remedy that its error offers, the first record that following it gives. */
+const doubts = [
+  [Buffer.from('Maß;Art\nM;x\nL;y\n', 'latin1'), { encoding: '{"Maß":"M","Art":"x"}' }],
+  [
+    '2024-01-05,Tea,4.20\n2024-01-06,Gas,51\n',
+    { columns: '{"column_1":"2024-01-05","column_2":"Tea","column_3":4.20}' },
+  ],
+  ['Rent,2000\nFuel,51\n', { columns: '{"column_1":"Rent","column_2":2000}' }],
+  ['author\nLee, Ann\nRoy, Bo\n', { delimiter: '{"author":"Lee, Ann"}' }],
+  [
+    'Source,Census,\n\nDate,2024-03-01,\n\nTown,2021,2022,\nUlm,4,5,\n',
+    { headerLine: '{"Town":"Ulm","2021":4,"2022":5}' },
+  ],
+  ['Source,Census,,\nTown,Code,2021,2022\nUlm,U,4,5\n', { headerLine: '{"Town":"Ulm","Code":"U","2021":4,"2022":5}' }],
+  ['Source,Census\ntown,size\nUlm,4\nHof,5\n', { headerLine: '{"town":"Ulm","size":4}' }],
+  ['Sales, May\na,b,c\n1,2,3\n', { headerLine: '{"a":1,"b":2,"c":3}' }],
+  ['a;b, c\nx;1,5\n', { delimiter: '{"a":"x","b, c":1.5}' }],
+  ['id\tsay\n1\t"Go\n2\t3"\n', { quoting: '{"id":1,"say":"\\"Go"}' }],
+  ['id\tsay\n1\t"Go" now\n', { quoting: '{"id":1,"say":"\\"Go\\" now"}' }],
+  ['id,n\n1,2\n\n(1 row)\nDone\n', { skipFooter: '{"id":1,"n":2}' }],
+  ['id,n\n1\n2,3\n', { padRows: '{"id":1,"n":null}' }],
+  ['k;n\na;1.250\nb;7\n', { decimalMark: '{"k":"a","n":1.250}', textColumns: '{"k":"a","n":"1.250"}' }],
+  ['k,n\na,"1,250"\nb,7\n', { decimalMark: '{"k":"a","n":1250}' }],
+];
+
+test('a file that is in doubt is refused, and the remedies work', async () => {
+  for (const [text, results] of doubts) {
+    const error = await preview(text).catch((thrown) => thrown);
+    assert.equal(error.code, 'INVALID_REQUEST', `${text} gave ${error.first}`);
+    for (const [option, record] of Object.entries(results)) {
+      const remedy = error.remedies.find((each) => each.option === option);
+      assert.ok(remedy, `${text}: ${error.message}`);
+      const setting = { [option]: remedy.value };
+      assert.equal((await (option === 'encoding' ? read(text, {}, setting) : read(text, setting)))[0], record);
+    }
+  }
+});
+
+test('faults without a remedy name their line and cause', async () => {
+  const faults = [
+    ['a,b\r\n1,"x\r\ny"\r\n\r\n2,x,y\n', /^line 5: the row has 3 cells, but the header on line 1 has 2/],
+    ['a,b\n1,2\na,b\n3,4\n', /^line 3: the header row appears again/],
+    ['"Sales" report\na,b\n1,2\n', /^line 1: text follows the closing quote/],
+    ['{"a":1,"b":2}\n', /looks like JSON/],
+    ['["a",1]\n["b",2]\n', /looks like JSON/],
+    [Buffer.from('\ufeffa,b\n1,2\n', 'utf16le'), /^line 1: the input is UTF-16/],
+  ];
+  for (const [text, message] of faults) await assert.rejects(preview(text), { message });
+  await assert.rejects(preview('a,b\n1,2', { textColumns: ['c'] }), /"c" is not in the header/);
+  await assert.rejects(preview('1\n{\n', {}, { format: 'ndjson' }), { line: 2, message: /invalid JSON/ });
+});
+
+test('options name the columns, and skip units and lines that cannot be parsed', async () => {
+  const units = 'who,mass\n,kg\nAda,60\nBo,70\n';
+  await assert.rejects(preview(units), /to skip a row of units/);
+  assert.equal((await read(units, { headerLine: 2, columns: ['who', 'mass'] }))[0], '{"who":"Ada","mass":60}');
+  assert.deepEqual(await read('x,y\n1,2\n', { columns: ['a', 'b'], headerLine: 1 }), ['{"a":1,"b":2}']);
+  assert.deepEqual(await read('"open\na,b\n1,2\n"end\n', { headerLine: 2, skipFooter: 1 }), ['{"a":1,"b":2}']);
+});
+
+test('a column has one reading', async () => {
+  assert.equal(await column(['3,50', '1.250', '12.000,5', '7']), '3.50 1250 12000.5 7');
+  assert.equal(await column(['1,250', '1,234.5', '.5'], ','), '1250 1234.5 0.5');
+  assert.equal(await column(['1.250', '9007199254740993', '1.2E+10'], ','), '1.250 9007199254740993 1.2E+10');
+  assert.equal(await column(['1 250,5', '2 000']), '1250.5 2000');
+  assert.equal(await column(['1.250', '1,5'], ';', { decimalMark: ',' }), '1250 1.5');
+  assert.equal(await column(['True', 'FALSE', '', 'NA']), 'true false null null');
+  const texts = [
+    ['10115', '01067'],
+    ['1.5', '1,5'],
+    ['1', 'true'],
+    ['12', '12E3'],
+    ['NA', 'DE'],
+    ['170 555 123'],
+    ['10.100.200.101'],
+  ];
+  for (const cells of texts) assert.equal(await column(cells), cells.map((cell) => `"${cell}"`).join(' '));
+  assert.equal(await column(['1,2', '3,4'], ','), '"1,2" "3,4"');
+  assert.deepEqual(await read('a;b\n1,250;2,5\n'), ['{"a":1.250,"b":2.5}']);
+});
+
+test('a file is typed from all of its rows and a stream from a sample, and both report the odd cells', async () => {
+  const text = `n,zip,late\n${`1,10115,${' '.repeat(100)}\n`.repeat(12_000)}NA,01067,5\n`;
+  const cells = (cell) => ({ count: 1, examples: [{ line: 12_002, text: cell }] });
+  const file = await preview(text);
+  assert.deepEqual([file.records, file.first[0]], [12_001, '{"n":1,"zip":"10115","late":null}']);
+  assert.deepEqual([file.columns[0].missing, file.columns[1].textBecause], [cells('NA'), cells('01067')]);
+  const stream = await previewLoad(new Blob([text]).stream(), { format: 'csv' });
+  assert.deepEqual(
+    stream.columns.map(({ type }) => type),
+    ['number', 'number', 'number'],
+  );
+  assert.deepEqual([stream.records, stream.columns[1].misfits], [12_001, cells('01067')]);
+});
+
+test('a doubt after the sample offers only options that leave the earlier rows as they are', async () => {
+  const text = `n;pad\n${`1;${'x'.repeat(100)}\n`.repeat(12_000)}1.250;x\n`;
+  const { line, remedies } = await previewLoad([text].values(), { format: 'csv' }).catch((thrown) => thrown);
+  assert.deepEqual([line, remedies.map(({ value }) => value)], [12_002, ['.', ',']]);
+});
+
+test('cells survive quoting, wherever the input is cut', async () => {
+  const cell = fc
+    .string({ unit: fc.constantFrom('a', 'é', ' ', ',', ';', '"', '\n', '\r'), maxLength: 5 })
+    .map((text) => `x${text}`);
+  const property = fc.asyncProperty(
+    fc.array(fc.tuple(cell, cell), { maxLength: 5 }),
+    fc.integer({ min: 1, max: 9 }),
+    async (rows, size) => {
+      const lines = rows.map((cells) => cells.map((text) => `"${text.replaceAll('"', '""')}"`).join());
+      const bytes = Buffer.from(['a,b', ...lines].join('\r\n'));
+      const pieces = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
+        bytes.subarray(at * size, (at + 1) * size),
+      );
+      const { first } = await previewLoad(pieces.values(), { format: 'csv' });
+      assert.deepEqual(
+        first,
+        rows.map(([a, b]) => JSON.stringify({ a, b })),
+      );
+    },
+  );
+  await fc.assert(property);
+});

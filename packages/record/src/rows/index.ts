@@ -1,0 +1,6 @@
+/** The syntax of CSV and NDJSON rows, which the client and the gateway must read alike. */
+export { cellsOf, columnNames, isBlank, scanRow } from './csv-syntax.ts';
+export { afterValue } from './json-scan.ts';
+export { readNdjsonRow } from './ndjson.ts';
+export { RowSyntaxError } from './row.ts';
+export { decodeText, excerpt, isLineEnd } from './text.ts';
