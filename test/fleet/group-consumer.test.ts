@@ -133,6 +133,41 @@ describe('group consumer', () => {
     }
   });
 
+  test('a topic that the group waited for, or that was recreated, is read in full by a later member', async (t) => {
+    const warn = t.mock.method(console, 'warn', () => undefined);
+    const waiting = member('awaited', { from: 'latest' });
+    await waiting.start();
+    await waiting.close();
+    assert.deepEqual(
+      warn.mock.calls.map((call) => call.arguments),
+      [['fleetmq: group "of-awaited" is waiting for topic "awaited", which does not exist']],
+    );
+    for (const count of [12, 8]) {
+      await make('awaited');
+      await fill('awaited', 0, count);
+      const seen = await Array.fromAsync(member('awaited', { from: 'latest', until: 'end' }));
+      assert.equal(seen.length, count);
+      await fleet.client.admin.deleteTopic('awaited');
+    }
+  });
+
+  for (const commit of ['auto', 'manual'] as const) {
+    test(`with ${commit} commits, an offset that was reset is committed although no record follows`, async () => {
+      const topic = `emptied-${commit}`;
+      const { admin } = fleet.client;
+      await make(topic);
+      await fill(topic, 0, 8);
+      await admin.groups.reset(`of-${topic}`, 'earliest', { partitions: [{ topic, partition: 0 }] });
+      await admin.deleteRecords([{ topic, partition: 0, beforeOffset: 2 }]);
+      await using consumer = member(topic, { commit, outOfRange: 'latest', commitIntervalMs: 20 });
+      void Array.fromAsync(consumer);
+      await waitFor(
+        'the offset has moved',
+        async () => (await admin.groups.describe(`of-${topic}`)).lags[0]?.committedOffset === 2n,
+      );
+    });
+  }
+
   test('who reads to the end is not kept waiting by an expression that matches nothing, nor by a topic that is deleted', async () => {
     const options = { until: 'end', from: 'earliest', commitIntervalMs: 200 } as const;
     for await (const _ of fleet.client.consumer({ group: 'matchless', topics: /^nothing-/, ...options })) assert.fail();

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { type Client, createClient } from '@connectrpc/connect';
 import { createGrpcWebTransport } from '@connectrpc/connect-web';
-import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { ConsumerService, OffsetBoundary } from '@fleetmq/gen/client/consumer';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
@@ -183,6 +183,25 @@ describe('Subscribe as a member of a group', () => {
     const isFurther = async () => [0, 1, 2, 3].every((at) => (reader.positions.get(at) ?? 0) > (before.get(at) ?? 0));
     await waitFor('it reads on', isFurther, { retryErrors: true });
     await reader.leave();
+  });
+
+  test('a topic that is created after the member joined is read from the beginning, whatever `start` says', async () => {
+    const groupId = 'early';
+    const { memberId, memberEpoch, missingTopics } = await consumer.joinGroup({ groupId, topics: ['late'] });
+    assert.deepEqual(missingTopics, ['late']);
+    await fleet.client.admin.createTopic('late');
+    await using producer = fleet.client.producer();
+    await producer.send('late', 'first');
+    const start = { position: { case: 'boundary', value: OffsetBoundary.LATEST } } as const;
+    for await (const { partitions } of consumer.subscribe(
+      { groupId, memberId, memberEpoch, start },
+      { timeoutMs: 20_000 },
+    )) {
+      const [fetched] = partitions;
+      if (fetched === undefined) continue;
+      assert.deepEqual([fetched.batches.length, fetched.nextOffset], [1, 1n]);
+      break;
+    }
   });
 
   test('who names no member, or calls a broker, is told what to do', async () => {

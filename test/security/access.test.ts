@@ -14,6 +14,7 @@ import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { encodeSubject } from '@fleetmq/security';
 import { rules } from '@fleetmq/security/gate';
 import { errorName } from '@fleetmq/shared';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { methods } from '../contract/testing/contract.ts';
 import {
   clientListeners,
@@ -313,9 +314,37 @@ describe('groups and transactions', () => {
 
     await cluster.revoke('bob', 'READ topic payments');
     const next = { groupId, memberId, memberEpoch: beat.memberEpoch, owned: beat.assignment.partitions };
-    await assert.rejects(consumer.groupHeartbeat(next), { code: 'STALE_EPOCH' });
+    assert.deepEqual(names((await consumer.groupHeartbeat(next)).assignment.partitions), ['orders']);
     assert.deepEqual(names((await join(memberId)).assignment), ['orders']);
   });
+
+  for (const way of ['gateway', 'brokers']) {
+    test(`through the ${way}, a consumer keeps its other topics when it loses one that matches its pattern`, async () => {
+      const [kept, lost] = [`${way}.kept`, `${way}.lost`];
+      await cluster.createTopics(kept, lost);
+      await cluster.grant('CN=sales', `READ topic ${kept}`, `READ topic ${lost}`, `READ group ${way}`);
+      const { ca, issue } = cluster.fleet.security;
+      const address = way === 'gateway' ? { url: cluster.fleet.url } : { brokers: cluster.fleet.brokers };
+      await using client = await connect({ ...address, tls: { ca, ...(await issue({ client: 'sales' })) } });
+      const consumer = client.consumer({ group: way, topics: new RegExp(`^${way}`), commitIntervalMs: 60_000 });
+      const seen = [];
+      consumer.on('stale', () => void seen.push('stale'));
+      const run = consumer.run({ eachRecord: ({ topic }) => seen.push(topic) });
+      await consumer.start();
+      const deliver = async (topic: string, count: number) => {
+        await cluster.root.producer.produce(recordFor(topic));
+        await Promise.race([run, waitFor(`record ${count} arrives`, () => seen.length >= count)]);
+      };
+      await deliver(lost, 1);
+      await cluster.revoke('CN=sales', `READ topic ${lost}`);
+      await cluster.root.producer.produce(recordFor(lost));
+      await waitFor('the topic is revoked', () => consumer.assignment.every(({ topic }) => topic === kept));
+      await deliver(kept, 2);
+      assert.deepEqual(seen, [lost, kept]);
+      await consumer.close();
+      await run;
+    });
+  }
 
   test('a consumer that may not write to its dead-letter topic stops without skipping the record', async () => {
     await cluster.grant('CN=worker', 'READ topic orders', 'READ group workers');

@@ -294,6 +294,7 @@ test('every other command works for the administrator', async () => {
     'group list',
     'group describe g',
     'group seek g --to earliest',
+    'group delete-offsets g other --yes',
     'group delete g --yes',
     'topic delete-records t --before latest --yes',
     'txn list',

@@ -179,7 +179,7 @@ test('the bash script completes a command line', async () => {
   const script = `fleetmq() { "${process.execPath}" "${main}" "$@"; }
     ${(await execute(['completion', 'bash'])).out}
     COMP_LINE='fleetmq group de --quiet' COMP_POINT=16; _fleetmq; echo "\${COMPREPLY[*]}"`;
-  assert.equal(execFileSync('bash', ['-c', script], { encoding: 'utf8' }), 'describe delete\n');
+  assert.equal(execFileSync('bash', ['-c', script], { encoding: 'utf8' }), 'describe delete delete-offsets\n');
 });
 
 function dataDirectory(t, ...nodes) {

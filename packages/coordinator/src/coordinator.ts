@@ -6,7 +6,8 @@
  * Pure: no I/O, clock or randomness. A rejected call throws a DomainError and changes nothing. The only state that is not stored
  * is the members' deadlines (`sessions.ts`).
  */
-import { DomainError, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
+import { DomainError, formatTopicPartition, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
+import { outdatedBaselines } from './baselines.ts';
 import { GroupChange } from './group-change.ts';
 import type { GroupLimits } from './limits.ts';
 import { OffsetRoom } from './offset-room.ts';
@@ -14,6 +15,7 @@ import {
   assertStable,
   committedOffsets,
   decideCommit,
+  decideDeletion,
   outdatedOffsets,
   renewedOffsets,
   withoutOffsets,
@@ -37,7 +39,7 @@ import {
 import { Sessions } from './sessions.ts';
 import { decideEnd, type TransactionEnd } from './staged.ts';
 import { GroupState, newGroup } from './state.ts';
-import { haveTopicsChanged, subscribedBy } from './subscriptions.ts';
+import { hasLostTopic, haveTopicsChanged, subscribedBy } from './subscriptions.ts';
 import { type Group, type GroupRecord, type Member, owesPartitions, readableBy, type TopicsView } from './values.ts';
 
 /** Old offsets are looked for this often. */
@@ -104,7 +106,7 @@ export class GroupCoordinator {
     // The time of a new one begins when it is stored and first looked at: whoever never is leaves nothing behind.
     if (group.members.has(memberId)) this.#sessions.touch(groupId, memberId, moment.nowMs);
     const member = change.member(memberId) as Member;
-    const answer = { memberId, ...this.#memberStatus(member), assignment: readableBy(member) };
+    const answer = { memberId, ...this.#memberStatus(member, moment), assignment: readableBy(member) };
     return { answer, records: change.records() };
   }
 
@@ -117,7 +119,11 @@ export class GroupCoordinator {
     const isNews = !isSameList(subscription, member.topics);
     if (isNews) change.put({ ...member, topics: subscription });
     const subscribed = subscribedBy({ ...member, topics: subscription }, moment);
-    if (isNews || haveTopicsChanged(group, subscribed, moment.topics)) change.assign(moment);
+    const isOutdated = haveTopicsChanged(group, subscribed, moment.topics) || hasLostTopic(member, subscribed);
+    // The member joined before the feature level was raised.
+    const lacksBaselines =
+      moment.storesBaselines && group.baselines.size === 0 && (subscribed.length > 0 || member.topicPattern !== '');
+    if (isNews || isOutdated || lacksBaselines) change.assign(moment);
 
     const owned = new Set(request.owned.map(({ topic, partition }) => formatTopicPartition(topic, partition)));
     const current = change.member(memberId) as Member;
@@ -131,7 +137,7 @@ export class GroupCoordinator {
     const after = change.member(memberId) as Member;
     const readable = readableBy(after);
     const isKnown = after.epoch === memberEpoch && isSameSet(readable, owned);
-    const answer = { ...this.#memberStatus(after), assignment: isKnown ? undefined : readable };
+    const answer = { ...this.#memberStatus(after, moment), assignment: isKnown ? undefined : readable };
     return { answer, records: change.records() };
   }
 
@@ -205,7 +211,14 @@ export class GroupCoordinator {
   deleteGroup(groupId: string): Decision<readonly string[]> {
     const group = this.#existing(groupId);
     assertEmpty(group);
-    return withoutOffsets(group, [...group.offsets.values()]);
+    return withoutOffsets(group, [...group.offsets.values()], [...group.baselines.keys()]);
+  }
+
+  /** Deletes a group's offsets for one topic. INVALID_REQUEST, GROUP_NOT_FOUND, GROUP_NOT_EMPTY. */
+  deleteOffsets(groupId: string, topic: string, moment: CallMoment): Decision<OffsetAnswer[]> {
+    if (!isTopicName(topic))
+      throw new DomainError('INVALID_REQUEST', `"${topic.slice(0, 260)}" is not a valid topic name`);
+    return decideDeletion(this.#existing(groupId), topic, moment);
   }
 
   /**
@@ -226,7 +239,10 @@ export class GroupCoordinator {
   *#sweep(group: Group, { wallMs, earliestMs = wallMs }: CallMoment): Generator<Decision<readonly string[]>, void> {
     const { offsetsRetentionMs: retentionMs } = this.#limits;
     const outdated = outdatedOffsets(group, earliestMs - retentionMs);
-    if (outdated.length > 0) yield withoutOffsets(group, outdated);
+    // Baselines are never refused. Above the memory limit, those that no member uses expire early instead.
+    const isOverLimit = this.#state.baselineBytes > this.#limits.offsetBytesMax;
+    const baselines = outdatedBaselines(group, isOverLimit ? Number.POSITIVE_INFINITY : earliestMs - retentionMs);
+    if (outdated.length + baselines.length > 0) yield withoutOffsets(group, outdated, baselines);
     const renewed = renewedOffsets(group, { wallMs, retentionMs });
     if (renewed.length > 0) yield { answer: [], records: renewed };
   }
@@ -275,10 +291,11 @@ export class GroupCoordinator {
   }
 
   /** Who waits for partitions, or is to give some up, is to call again soon. */
-  #memberStatus(member: Member): { readonly memberEpoch: number; readonly heartbeatMs: number } {
+  #memberStatus(member: Member, { topics }: CallMoment): Omit<HeartbeatAnswer, 'assignment'> {
     const { heartbeatMs, handoverHeartbeatMs } = this.#limits;
     const isSettled = member.held.size === member.target.size && !owesPartitions(member);
-    return { memberEpoch: member.epoch, heartbeatMs: isSettled ? heartbeatMs : handoverHeartbeatMs };
+    const missingTopics = member.topics.filter((topic) => topics(topic) === undefined);
+    return { memberEpoch: member.epoch, missingTopics, heartbeatMs: isSettled ? heartbeatMs : handoverHeartbeatMs };
   }
 }
 

@@ -8,15 +8,26 @@
  */
 import type { TopicPartitionName } from '@fleetmq/shared';
 import { assignPartitions } from './assign.ts';
+import { awaitsTopics, changedBaselines, withoutGroup } from './baselines.ts';
 import type { CallMoment } from './requests.ts';
 import { subscribedBy } from './subscriptions.ts';
-import type { Assignor, Group, GroupHead, GroupRecord, HeldPartition, Member, PartitionSet } from './values.ts';
+import type {
+  Assignor,
+  Baseline,
+  Group,
+  GroupHead,
+  GroupRecord,
+  HeldPartition,
+  Member,
+  PartitionSet,
+} from './values.ts';
 
 export class GroupChange {
   readonly #group: Group;
   readonly #members: Map<string, Member>;
   readonly #changed = new Set<string>();
   #head: GroupHead;
+  #baselines: ReadonlyMap<string, Baseline> = new Map();
 
   constructor(group: Group) {
     this.#group = group;
@@ -51,6 +62,7 @@ export class GroupChange {
     }
     const emptySinceMs = members.length === 0 ? moment.wallMs : 0;
     this.#head = { ...this.#head, partitionCounts, emptySinceMs };
+    if (moment.storesBaselines) this.#baselines = changedBaselines(this.#group, subscribers, moment);
     const targets = assignPartitions(wantedAssignor(members), subscribers, partitionCounts, moment.rackOf);
     for (const member of members) {
       const target = targets.get(member.memberId) ?? new Map();
@@ -92,14 +104,16 @@ export class GroupChange {
   /** What has to be stored before anybody is told. */
   records(): GroupRecord[] {
     const { groupId, head, offsets, members, staged } = this.#group;
-    const records: GroupRecord[] = [];
+    const records = [...this.#baselines].map(
+      ([name, value]): GroupRecord => ({ kind: 'baseline', groupId, name, value }),
+    );
     for (const memberId of this.#changed) {
       const value = this.#members.get(memberId);
       if (value !== undefined || members.has(memberId)) records.push({ kind: 'member', groupId, memberId, value });
     }
     // Offsets of an open transaction show member epochs, too: those that come must be higher.
-    const isGone = this.#members.size + offsets.size + staged.size === 0;
-    if (isGone) return [...records, { kind: 'group', groupId, value: undefined }];
+    const isGone = this.#members.size + offsets.size + staged.size === 0 && !awaitsTopics(this.#group);
+    if (isGone) return [...records, ...withoutGroup(this.#group)];
     if (this.#head === head) return records;
     // Until all is stored the targets rest on nothing: who takes over in between shares out anew. No epoch is given twice.
     const begun: GroupHead = { ...this.#head, partitionCounts: new Map() };

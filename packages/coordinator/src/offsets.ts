@@ -3,9 +3,11 @@
  * assignment (KIP-1251). An offset never decreases within one assignment, so a commit that was delayed in transit is harmless.
  */
 import { assertSameTopic, DomainError, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
+import { isNewPartition, withoutBaselines, withoutGroup } from './baselines.ts';
 import type { OffsetRoom } from './offset-room.ts';
 import type { CallMoment, CommitRequest, Decision, OffsetAnswer, OffsetToCommit } from './requests.ts';
 import { stagedKey } from './staged.ts';
+import { hasLeftTopic, subscribedBy } from './subscriptions.ts';
 import type {
   CommittedOffset,
   Group,
@@ -75,12 +77,38 @@ export function committedOffsets(
   topics: TopicsView,
 ): OffsetAnswer[] {
   const isCurrent = ({ topic, topicId }: CommittedOffset): boolean => topics(topic)?.topicId === topicId;
-  if (partitions.length === 0) return [...(group?.offsets.values() ?? [])].filter(isCurrent).map(answerOf);
+  if (partitions.length === 0) {
+    if (group === undefined) return [];
+    const current = [...group.offsets.values()].filter(isCurrent);
+    return current.map((known) => ({ ...answerOf(known), isUnsubscribed: hasLeftTopic(group, known.topic) }));
+  }
   return partitions.map(({ topic, partition }) => {
     const known = group?.offsets.get(formatTopicPartition(topic, partition));
     if (known !== undefined && isCurrent(known)) return answerOf(known);
-    return { target: { topic, partition }, topicId: topics(topic)?.topicId };
+    const target = { topic, partition };
+    const topicId = topics(topic)?.topicId;
+    const isNew = group !== undefined && topicId !== undefined && isNewPartition(group, target, topicId);
+    return { target, topicId, isNew };
   });
+}
+
+/** Deletes the group's offsets for one topic, and answers them. Throws GROUP_NOT_EMPTY while they are in use. */
+export function decideDeletion(group: Group, topic: string, moment: CallMoment): Decision<OffsetAnswer[]> {
+  const { groupId, members, offsets, staged, baselines } = group;
+  const isOfTopic = (entry: TopicPartitionName): boolean => entry.topic === topic;
+  const usesTopic = (member: Member): boolean =>
+    subscribedBy(member, moment).includes(topic) || [...member.held.values()].some(isOfTopic);
+  if ([...members.values()].some(usesTopic)) {
+    const text = `a member of group ${groupId} subscribes to topic ${topic}: stop it or change its subscription first`;
+    throw new DomainError('GROUP_NOT_EMPTY', text);
+  }
+  if ([...staged.values()].some(isOfTopic)) {
+    const text = `group ${groupId}'s offsets of topic ${topic} are part of an open transaction: wait until it ends`;
+    throw new DomainError('GROUP_NOT_EMPTY', text);
+  }
+  const deleted = [...offsets.values()].filter(isOfTopic).sort((a, b) => a.partition - b.partition);
+  const { records } = withoutOffsets(group, deleted, baselines.has(topic) ? [topic] : []);
+  return { answer: deleted.map(answerOf), records };
 }
 
 /** NOT_AVAILABLE while an open transaction has offsets of these partitions; of any, if there are none. */
@@ -155,13 +183,23 @@ export function renewedOffsets(
   });
 }
 
-/** Removes them, and with the last one the group, if it has no members. Answers the partitions. */
-export function withoutOffsets(group: Group, outdated: readonly CommittedOffset[]): Decision<readonly string[]> {
-  const { groupId } = group;
+/**
+ * Removes these offsets and baselines, and also the group if nothing else remains of it. The answer names the offsets'
+ * partitions.
+ */
+export function withoutOffsets(
+  group: Group,
+  outdated: readonly CommittedOffset[],
+  baselineNames: readonly string[],
+): Decision<readonly string[]> {
+  const { groupId, members, offsets, staged, baselines } = group;
   const records = outdated.map(({ topic, partition }): GroupRecord => {
     return { kind: 'offset', groupId, target: { topic, partition }, value: undefined };
   });
-  const isAll = group.members.size === 0 && outdated.length === group.offsets.size;
-  if (isAll) records.push({ kind: 'group', groupId, value: undefined });
-  return { answer: outdated.map(({ topic, partition }) => formatTopicPartition(topic, partition)), records };
+  const isAll =
+    members.size + staged.size === 0 && outdated.length === offsets.size && baselineNames.length === baselines.size;
+  return {
+    answer: outdated.map(({ topic, partition }) => formatTopicPartition(topic, partition)),
+    records: [...records, ...(isAll ? withoutGroup(group) : withoutBaselines(group, baselineNames))],
+  };
 }

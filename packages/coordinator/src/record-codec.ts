@@ -2,8 +2,8 @@
  * The stored form of group records. Keys and values use the protobuf wire format, so that later versions can add fields. A record
  * without a value is a tombstone for its key. The key's first field is the kind of record.
  *
- *     key    1 kind (1 group, 2 member, 3 offset, 4 barrier, 5 staged)   2 group id   3 member id or topic   4 partition
- *            5 producer id
+ *     key    1 kind (1 group, 2 member, 3 offset, 4 barrier, 5 staged, 6 baseline)   2 group id
+ *            3 member id, topic or name of the baseline   4 partition   5 producer id
  *     group  1 epoch   2 topic (1 name, 2 partition count), repeated   3 empty since, ms
  *     member 1 instance id   2 client id   3 rack id   4 topic, repeated   5 assignor   6 rebalance timeout, ms
  *            7 epoch   8 known epoch   9 topic (1 name, 2 partitions: two varints each. The first is twice the
@@ -12,6 +12,7 @@
  *            10 topic pattern
  *     offset 1 topic id   2 offset   3 leader epoch   4 metadata   5 member epoch   6 committed at, ms
  *     staged as offset, and 7 producer epoch
+ *     baseline (from metadata.version 7)   1 topic id   2 partition count   3 unsubscribed at, ms
  */
 import {
   DomainError,
@@ -27,7 +28,7 @@ import {
   writeText,
 } from '@fleetmq/shared';
 import { assignorOf } from './requests.ts';
-import type { CommittedOffset, GroupHead, GroupRecord, HeldPartition, Member } from './values.ts';
+import type { Baseline, CommittedOffset, GroupHead, GroupRecord, HeldPartition, Member } from './values.ts';
 
 export interface StoredRecord {
   readonly key: Uint8Array;
@@ -35,7 +36,7 @@ export interface StoredRecord {
   readonly value: Uint8Array | undefined;
 }
 
-const kindNumbers = { group: 1, member: 2, offset: 3, barrier: 4, staged: 5 } as const;
+const kindNumbers = { group: 1, member: 2, offset: 3, barrier: 4, staged: 5, baseline: 6 } as const;
 /** Texts are bounded where they come in. */
 const textMax = 65_536;
 
@@ -61,6 +62,8 @@ export function decodeGroupRecord({ key, value }: StoredRecord): GroupRecord | u
   switch (kind) {
     case kindNumbers.group:
       return { kind: 'group', groupId, value: reader && decodeHead(reader) };
+    case kindNumbers.baseline:
+      return { kind: 'baseline', groupId, name, value: reader && decodeBaseline(reader) };
     case kindNumbers.member:
       return { kind: 'member', groupId, memberId: name, value: reader && decodeMember(reader, name) };
     case kindNumbers.offset: {
@@ -81,6 +84,7 @@ export function decodeGroupRecord({ key, value }: StoredRecord): GroupRecord | u
 function encodeKey(record: GroupRecord): Uint8Array {
   const writer = new WireWriter(64).varintField(1, kindNumbers[record.kind]);
   writeText(writer, 2, record.groupId);
+  if (record.kind === 'baseline') writeText(writer, 3, record.name);
   if (record.kind === 'member') writeText(writer, 3, record.memberId);
   if (record.kind === 'offset' || record.kind === 'staged') {
     writeText(writer, 3, record.target.topic).varintField(4, record.target.partition);
@@ -107,6 +111,8 @@ function encodeValue(record: GroupRecord): Uint8Array | undefined {
   switch (record.kind) {
     case 'group':
       return encodeHead(record.value);
+    case 'baseline':
+      return encodeBaseline(record.value);
     case 'member':
       return encodeMember(record.value);
     case 'offset':
@@ -141,6 +147,23 @@ function decodeHead(reader: WireReader): GroupHead {
     }
   });
   return { epoch, partitionCounts, emptySinceMs };
+}
+
+function encodeBaseline({ topicId, partitionCount, unsubscribedAtMs }: Baseline): Uint8Array {
+  return writeText(new WireWriter(64), 1, topicId)
+    .varintField(2, partitionCount)
+    .varintField(3, unsubscribedAtMs)
+    .finish();
+}
+
+function decodeBaseline(reader: WireReader): Baseline {
+  const baseline = { topicId: '', partitionCount: 0, unsubscribedAtMs: 0 };
+  visitFields(reader, (field, value) => {
+    if (field === 1) baseline.topicId = readText(value, 'topic_id', textMax);
+    else if (field === 2) baseline.partitionCount = readUint53(value, 'partition_count');
+    else if (field === 3) baseline.unsubscribedAtMs = readUint53(value, 'unsubscribed_at');
+  });
+  return baseline;
 }
 
 function encodeMember(member: Member): Uint8Array {

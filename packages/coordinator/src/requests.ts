@@ -15,6 +15,8 @@ export interface CallMoment {
   /** Topics whose name matches, in order. INVALID_REQUEST for what is no pattern. */
   readonly matching: (topicPattern: string) => readonly string[];
   readonly rackOf: RackView;
+  /** Whether the cluster's feature level allows baseline records. */
+  readonly storesBaselines?: boolean;
 }
 
 /** An answer that may leave once the records are stored for good, and not before those of earlier decisions are. */
@@ -48,6 +50,8 @@ export interface Membership {
   readonly memberId: string;
   readonly memberEpoch: number;
   readonly assignment: readonly TopicPartitionName[];
+  /** The topics that the member subscribes to by name and that do not exist. */
+  readonly missingTopics: readonly string[];
   /** Until the next heartbeat. */
   readonly heartbeatMs: number;
 }
@@ -65,6 +69,7 @@ export interface HeartbeatAnswer {
   readonly memberEpoch: number;
   /** Undefined: what the member owns is what it may read. */
   readonly assignment: readonly TopicPartitionName[] | undefined;
+  readonly missingTopics: readonly string[];
   readonly heartbeatMs: number;
 }
 
@@ -100,6 +105,10 @@ export interface OffsetAnswer {
   readonly metadata?: string;
   /** Of the topic that has the name now; undefined: there is none. */
   readonly topicId?: string | undefined;
+  /** There is no offset, and the partition was created after the group subscribed to its topic. */
+  readonly isNew?: boolean;
+  /** In a list of all offsets: the group has members, but none of them subscribes to this topic. */
+  readonly isUnsubscribed?: boolean;
   readonly error?: DomainError;
 }
 

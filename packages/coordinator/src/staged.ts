@@ -3,6 +3,7 @@
  * together, or are discarded. An offset that the partition's current owner has committed in the meantime takes precedence.
  */
 import { formatTopicPartition } from '@fleetmq/shared';
+import { awaitsTopics, withoutGroup } from './baselines.ts';
 import type { Decision } from './requests.ts';
 import type { CommittedOffset, Group, GroupRecord, StagedOffset } from './values.ts';
 
@@ -19,7 +20,8 @@ export function stagedKey({ producerId, topic, partition }: Pick<StagedOffset, '
 }
 
 /** To be repeated without harm: what was staged is there once. With the last of it goes a group that has nothing else. */
-export function decideEnd({ groupId, members, staged, offsets }: Group, end: TransactionEnd): Decision<void> {
+export function decideEnd(group: Group, end: TransactionEnd): Decision<void> {
+  const { groupId, members, staged, offsets } = group;
   const records: GroupRecord[] = [];
   for (const { producerId, producerEpoch, ...value } of staged.values()) {
     if (producerId !== end.producerId || producerEpoch >= end.nextEpoch) continue;
@@ -30,8 +32,10 @@ export function decideEnd({ groupId, members, staged, offsets }: Group, end: Tra
     records.push({ kind: 'staged', groupId, producerId, target, value: undefined });
   }
   const isGone = !end.isCommitted && records.length === staged.size && members.size + offsets.size === 0;
-  if (isGone) records.push({ kind: 'group', groupId, value: undefined });
-  return { answer: undefined, records };
+  return {
+    answer: undefined,
+    records: isGone && !awaitsTopics(group) ? [...records, ...withoutGroup(group)] : records,
+  };
 }
 
 function isNewer(known: CommittedOffset, staged: CommittedOffset): boolean {

@@ -2,13 +2,26 @@
 import { formatTopicPartition } from '@fleetmq/shared';
 import { memoryOf } from './offset-room.ts';
 import { stagedKey } from './staged.ts';
-import type { CommittedOffset, Group, GroupHead, GroupRecord, Member, StagedOffset } from './values.ts';
+import type { Baseline, CommittedOffset, Group, GroupHead, GroupRecord, Member, StagedOffset } from './values.ts';
 
+const baselineOverheadBytes = 200;
 const newHead: GroupHead = { epoch: 0, partitionCounts: new Map(), emptySinceMs: 0 };
 
 /** One of which nothing is known. */
 export function newGroup(groupId: string): Group {
-  return { groupId, head: newHead, members: new Map(), offsets: new Map(), staged: new Map() };
+  return newEntry(groupId);
+}
+
+function newEntry(groupId: string): GroupEntry {
+  return {
+    groupId,
+    head: newHead,
+    hasHead: false,
+    members: new Map(),
+    offsets: new Map(),
+    staged: new Map(),
+    baselines: new Map(),
+  };
 }
 
 interface GroupEntry extends Group {
@@ -16,12 +29,14 @@ interface GroupEntry extends Group {
   readonly members: Map<string, Member>;
   readonly offsets: Map<string, CommittedOffset>;
   readonly staged: Map<string, StagedOffset>;
+  readonly baselines: Map<string, Baseline>;
   hasHead: boolean;
 }
 
 export class GroupState {
   readonly #groups = new Map<string, GroupEntry>();
   #offsetBytes = 0;
+  #baselineBytes = 0;
 
   get groups(): ReadonlyMap<string, Group> {
     return this.#groups;
@@ -30,6 +45,11 @@ export class GroupState {
   /** Memory of all offsets, those of open transactions among them. */
   get offsetBytes(): number {
     return this.#offsetBytes;
+  }
+
+  /** An estimate of the memory that all baselines use. */
+  get baselineBytes(): number {
+    return this.#baselineBytes;
   }
 
   /** A group is there as long as anything is known of it, in whatever order its records come. */
@@ -41,6 +61,12 @@ export class GroupState {
         group.head = record.value ?? newHead;
         group.hasHead = record.value !== undefined;
         break;
+      case 'baseline': {
+        const before = group.baselines.size;
+        replace(group.baselines, record.name, record.value);
+        this.#baselineBytes += (group.baselines.size - before) * (baselineOverheadBytes + 2 * record.name.length);
+        break;
+      }
       case 'member':
         replace(group.members, record.memberId, record.value);
         break;
@@ -51,7 +77,7 @@ export class GroupState {
         this.#keep(group.staged, stagedKey({ producerId: record.producerId, ...record.target }), record.value);
         break;
     }
-    const isEmpty = group.members.size + group.offsets.size + group.staged.size === 0;
+    const isEmpty = group.members.size + group.offsets.size + group.staged.size + group.baselines.size === 0;
     if (!group.hasHead && isEmpty) this.#groups.delete(groupId);
   }
 
@@ -61,7 +87,7 @@ export class GroupState {
   }
 
   #add(groupId: string): GroupEntry {
-    const group = { ...newGroup(groupId), hasHead: false, members: new Map(), offsets: new Map(), staged: new Map() };
+    const group = newEntry(groupId);
     this.#groups.set(groupId, group);
     return group;
   }

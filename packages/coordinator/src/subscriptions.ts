@@ -19,3 +19,16 @@ export function haveTopicsChanged({ head }: Group, subscribed: readonly string[]
   for (const topic of partitionCounts.keys()) if (topics(topic) === undefined) return true;
   return false;
 }
+
+/** Whether the member's target includes a topic that its pattern no longer matches, as after the loss of an ACL. */
+export function hasLostTopic({ topicPattern, target }: Member, subscribed: readonly string[]): boolean {
+  if (topicPattern === '') return false;
+  const topics = new Set(subscribed);
+  for (const { topic } of target.values()) if (!topics.has(topic)) return true;
+  return false;
+}
+
+/** Whether the group has members, and none of them subscribes to this existing topic. */
+export function hasLeftTopic({ head, members }: Group, topic: string): boolean {
+  return members.size > 0 && !head.partitionCounts.has(topic);
+}

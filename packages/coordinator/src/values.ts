@@ -61,6 +61,15 @@ export interface StagedOffset extends CommittedOffset {
   readonly producerEpoch: number;
 }
 
+/** A topic as it was when the group first subscribed to it, or the fact that it subscribed to a pattern. See `baselines.ts`. */
+export interface Baseline {
+  /** Empty if the topic did not exist, and for a pattern. */
+  readonly topicId: string;
+  readonly partitionCount: number;
+  /** When the group was first seen to have members but no subscriber of this topic (wall clock), or 0. */
+  readonly unsubscribedAtMs: number;
+}
+
 /** What a group has besides its members and offsets. */
 export interface GroupHead {
   /** The highest member epoch that was ever given. */
@@ -79,11 +88,14 @@ export interface Group {
   readonly offsets: ReadonlyMap<string, CommittedOffset>;
   /** By producer and `topic-partition`. */
   readonly staged: ReadonlyMap<string, StagedOffset>;
+  /** By topic name, or by a slash and the pattern. */
+  readonly baselines: ReadonlyMap<string, Baseline>;
 }
 
 /** One change of the state: the value under its key, or its end. What is made of them in order is the state. */
 export type GroupRecord =
   | { readonly kind: 'group'; readonly groupId: string; readonly value: GroupHead | undefined }
+  | { readonly kind: 'baseline'; readonly groupId: string; readonly name: string; readonly value: Baseline | undefined }
   | {
       readonly kind: 'member';
       readonly groupId: string;

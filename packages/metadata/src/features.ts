@@ -18,13 +18,14 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 6,
+    level: 7,
     brings: [
       'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
       'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
       'a broker whose disk was restored from an older image does not count as having its logs (KIP-966)',
       'the lead passes over replicas whose logs have failed, an operator can ask for an unclean election',
       'users, ACLs, quotas and tokens, which secured mode needs',
+      'consumer groups remember which topics and partitions were created after they subscribed',
     ],
   },
 } as const satisfies Record<string, Feature>;

@@ -99,6 +99,7 @@ const clientRules = [
     fetchOffsets: { ...onGroup('DESCRIBE'), each: describeTopics, filters: describeTopics, ...forCheckpoints },
     describeGroup: { ...onGroup('DESCRIBE'), filters: describeTopics },
     deleteGroup: onGroup('DELETE'),
+    deleteOffsets: needs(['DELETE', 'group', (r) => r.groupId], ['READ', 'topic', (r) => r.topic]),
     listGroups: {
       ...authenticated,
       filters: [['DESCRIBE', 'group'], ...describeTopics],

@@ -107,6 +107,38 @@ test('a group that has partitions but no offsets has an unknown lag', async () =
   assert.deepEqual([lags, withoutOffset], [[], [{ topic: 'unread', partition: 0, highWatermark: '4' }]]);
 });
 
+test('lag leaves out deleted records and topics that the group has left, whose offsets can be deleted', async () => {
+  for (const topic of ['current', 'former']) await createMonths(topic);
+  await succeed(['group', 'seek', 'mover', '--to', 'earliest', '-t', 'current', '-t', 'former']);
+  await succeed(['topic', 'delete-records', 'current', '--before', '3', '--yes']);
+  const listedLag = async () => (await json('group', 'list', '--prefix', 'mover'))[0].lag;
+  // The second measurement finds the record's age in the broker's cache.
+  assert.deepEqual([await listedLag(), await listedLag()], ['5', '5']);
+  await join('mover', 'current');
+  assert.equal(await listedLag(), '1');
+  assert.match(
+    await succeed(['group', 'describe', 'mover']),
+    /^group mover {2}stable {2}lag 1\n\n.*\ncurrent +0 +0 +4 +1\nformer +0 +0 +4 +unsubscribed\n/,
+  );
+  const deletion = ['group', 'delete-offsets', 'mover'];
+  assert.match(
+    (await execute([...deletion, 'current', '--yes'])).err,
+    /^error GROUP_NOT_EMPTY.*subscribes to topic current/,
+  );
+  assert.equal((await json(...deletion, 'former', '--dry-run')).deleted, false);
+  assert.deepEqual(await json(...deletion, 'former', '--yes'), {
+    groupId: 'mover',
+    topic: 'former',
+    deleted: true,
+    partitions: 1,
+  });
+  assert.equal((await json(...deletion, 'former', '--yes')).deleted, false);
+  assert.deepEqual(
+    (await json('group', 'describe', 'mover')).lags.map(({ topicPartition }) => topicPartition.topic),
+    ['current'],
+  );
+});
+
 test('an open transaction is listed, described and aborted', async () => {
   await succeed(['topic', 'create', 'hanging']);
   await using producer = fleet.client.transactionalProducer({ transactionalId: 'billing' });

@@ -1,4 +1,4 @@
-/** `fleetmq group seek` and `delete`, which change or discard a group's committed offsets. */
+/** `fleetmq group seek`, `delete` and `delete-offsets`, which change or discard a group's committed offsets. */
 import type { Admin, PartitionRef } from '@fleetmq/client';
 import { formatTopicPartition } from '@fleetmq/shared';
 import type { Position } from '../arguments/parse.ts';
@@ -95,5 +95,28 @@ export async function deleteGroup(terminal: Terminal, id: string, options: Destr
       return;
     await admin.groups.delete(id);
     await sayDone(terminal, options, `deleted group ${id}`, { groupId: id, deleted: true });
+  });
+}
+
+export async function deleteOffsets(
+  terminal: Terminal,
+  id: string,
+  topic: string,
+  options: DestructiveOptions,
+): Promise<void> {
+  const action = `delete group ${id}'s committed offsets of topic ${topic}`;
+  requireConfirmable(terminal, options, action);
+  await withClient(terminal, options, async ({ admin }) => {
+    const { lags } = await admin.groups.describe(id);
+    const partitions = lags.filter(({ topicPartition }) => topicPartition?.topic === topic).length;
+    const plain = { groupId: id, topic, deleted: false, partitions };
+    if (!(await confirm(terminal, options, { action: `${action} in ${countOf(partitions, 'partition')}`, plain })))
+      return;
+    const { length } = await admin.groups.deleteOffsets(id, topic);
+    const text =
+      length === 0
+        ? `group ${id} has no offsets of topic ${topic}`
+        : `deleted group ${id}'s offsets of topic ${topic} in ${countOf(length, 'partition')}`;
+    await sayDone(terminal, options, text, { ...plain, deleted: length > 0, partitions: length });
   });
 }

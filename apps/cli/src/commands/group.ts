@@ -40,6 +40,9 @@ interface Progress extends PartitionRef {
   readonly committed: bigint | undefined;
   /** The high watermark, or the reason why it is unknown. */
   readonly end: bigint | string;
+  /** Undefined if it is unknown. */
+  readonly lag?: bigint | undefined;
+  readonly unsubscribed?: boolean;
 }
 
 const progressColumns: Column<Progress>[] = [
@@ -47,7 +50,7 @@ const progressColumns: Column<Progress>[] = [
   { title: 'PARTITION', value: ({ partition }) => partition, align: 'right' },
   { title: 'COMMITTED', value: ({ committed }) => committed ?? '-', align: 'right' },
   { title: 'END', value: ({ end }) => end, align: 'right' },
-  { title: 'LAG', value: (each) => lagOf(each) ?? (each.committed === undefined ? '-' : '?'), align: 'right' },
+  { title: 'LAG', value: formatLag, align: 'right' },
 ];
 
 const memberColumns: Column<GroupMember>[] = [
@@ -95,11 +98,11 @@ async function findWithoutOffset(
 }
 
 function formatGroup({ group, members, lags }: GroupDescription, withoutOffset: readonly WithoutOffset[]): Block[] {
-  const all = [
+  const all: Progress[] = [
     ...lags.map(progressOf),
     ...withoutOffset.map(({ highWatermark, ...ref }) => ({ ...ref, committed: undefined, end: highWatermark ?? '?' })),
   ];
-  const known = all.map(lagOf).filter((lag) => lag !== undefined);
+  const known = all.map(({ lag }) => lag).filter((lag) => lag !== undefined);
   const total = known.reduce((sum, lag) => sum + lag, 0n);
   const sum = known.length === all.length ? `${total}` : `at least ${total}`;
   return [
@@ -111,14 +114,22 @@ function formatGroup({ group, members, lags }: GroupDescription, withoutOffset: 
   ];
 }
 
-function progressOf({ topicPartition, committedOffset, highWatermark, errorCode }: GroupLag): Progress {
+function progressOf({
+  topicPartition,
+  committedOffset,
+  highWatermark,
+  errorCode,
+  lag,
+  unsubscribed,
+}: GroupLag): Progress {
   const { topic = '', partition = 0 } = topicPartition ?? {};
-  return { topic, partition, committed: committedOffset, end: errorCode === 0 ? highWatermark : errorName(errorCode) };
+  const end = errorCode === 0 ? highWatermark : errorName(errorCode);
+  return { topic, partition, committed: committedOffset, end, lag, unsubscribed };
 }
 
-function lagOf({ committed, end }: Progress): bigint | undefined {
-  if (committed === undefined || typeof end === 'string') return undefined;
-  return end > committed ? end - committed : 0n;
+function formatLag({ committed, lag, unsubscribed }: Progress): bigint | string {
+  if (unsubscribed === true) return 'unsubscribed';
+  return lag ?? (committed === undefined ? '-' : '?');
 }
 
 /** `orders 0,2 payments 1` */

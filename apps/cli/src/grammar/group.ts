@@ -42,4 +42,7 @@ export function addGroup(program: Command, terminal: Terminal): void {
   destructive(clusterCommand(group, 'delete <group>', 'delete a group that has no members, and its offsets'))
     .addHelpText('after', examples('fleetmq group delete workers'))
     .action(changes((m) => m.deleteGroup));
+  destructive(clusterCommand(group, 'delete-offsets <group> <topic>', "delete a group's offsets for one topic"))
+    .addHelpText('after', examples('fleetmq group delete-offsets workers old-orders'))
+    .action(changes((m) => m.deleteOffsets));
 }

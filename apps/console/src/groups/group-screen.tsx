@@ -31,8 +31,7 @@ export function GroupScreen({ groupId }: { groupId: string }) {
   const group = useResource(groupId, async ({ admin }, signal): Promise<Group> => {
     const description = await admin.groups.describe(groupId, { signal });
     const partitions = description.lags.map(toPartitionLag);
-    const isKnown = partitions.length > 0 && partitions.every(({ lag }) => lag !== undefined);
-    const lag = isKnown ? partitions.reduce((total, each) => total + (each.lag ?? 0n), 0n) : undefined;
+    const { lag } = description.group;
     samples.current = withSample(
       samples.current,
       Date.now(),

@@ -14,9 +14,8 @@ export interface PartitionLag {
 }
 
 export function toPartitionLag(wire: GroupLag): PartitionLag {
-  const { topicPartition, committedOffset: committed, highWatermark, lagTime, errorMessage } = wire;
+  const { topicPartition, committedOffset: committed, highWatermark, lag, lagTime, errorMessage } = wire;
   const { topic = '', partition = 0 } = topicPartition ?? {};
   const end = errorMessage === '' ? highWatermark : undefined;
-  const lag = end === undefined ? undefined : end > committed ? end - committed : 0n;
   return { id: `${topic}/${partition}`, topic, partition, committed, end, lag, lagMs: toMs(lagTime), errorMessage };
 }

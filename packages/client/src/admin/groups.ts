@@ -1,5 +1,7 @@
 /** Consumer group administration, which works through a gateway or directly with brokers. */
 import { ConsumerService, type GroupLag, type GroupMember, type GroupSummary } from '@fleetmq/gen/client/consumer';
+import { checkArgument } from '../call-bounds.ts';
+import { is } from '../check-options.ts';
 import { type CommitResult, resultOf } from '../consumer/group/calls.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
 import { type PartitionRef, type Position, toStartPosition } from '../offsets.ts';
@@ -8,9 +10,10 @@ import { checkBody } from '../rpc/errors.ts';
 import { type AdminCalls, allPages, orDone } from './calls.ts';
 
 export interface GroupDescription {
+  /** The group's state, and its total `lag` and `lagTime`. */
   readonly group: GroupSummary;
   readonly members: readonly GroupMember[];
-  /** The committed offset, high watermark and `lagTime` of each partition in which the group has committed. */
+  /** The committed offset, high watermark, `lag` and `lagTime` of each partition in which the group has committed. */
   readonly lags: readonly GroupLag[];
 }
 
@@ -18,8 +21,8 @@ export interface ListGroupsOptions extends CallBounds {
   /** Lists only groups whose ID starts with this. Default: all groups. */
   readonly prefix?: string;
   /**
-   * Sets each group's `lag`: the high watermark minus the committed offset, summed over the partitions in which the group
-   * has committed, whether or not it has members. Also sets `lagTime`, the age of the oldest of those records. Both stay
+   * Sets each group's `lag`: the number of records past its committed offsets, whether or not it has members. Deleted
+   * records and topics that its members have left do not count. Also sets `lagTime`, the age of the oldest record. Both stay
    * undefined if the group has no committed offsets or the leader of one of those partitions is unreachable. Default: false.
    */
   readonly lag?: boolean;
@@ -63,14 +66,14 @@ export class Groups {
   /**
    * Returns a group's state, members and progress in each partition. Kafka: `describeConsumerGroups`.
    *
-   * @throws GROUP_NOT_FOUND if the group has no members and no offsets.
+   * @throws GROUP_NOT_FOUND if the group does not exist.
    */
   async describe(groupId: string, options: CallBounds = {}): Promise<GroupDescription> {
     const request = { clientId: this.#calls.clientId, groupId };
     const answer = await this.#coordinator.call(this.#calls.bounds(options), async (channel, call) =>
       checkBody(await channel.unary(ConsumerService.method.describeGroup, request, call), `group ${groupId}`),
     );
-    return { group: answer.group as GroupSummary, members: answer.members, lags: answer.lags };
+    return withLag({ group: answer.group as GroupSummary, members: answer.members, lags: answer.lags });
   }
 
   /**
@@ -86,6 +89,24 @@ export class Groups {
         checkBody(await channel.unary(ConsumerService.method.deleteGroup, request, call), `group ${groupId}`),
       ),
     );
+  }
+
+  /**
+   * Deletes a group's committed offsets for one topic, and returns the offsets that it deleted. The group may have members, as
+   * long as none of them subscribes to the topic. Kafka: `deleteConsumerGroupOffsets`.
+   *
+   * @throws GROUP_NOT_EMPTY if a member subscribes to the topic or an open transaction has offsets of it, or GROUP_NOT_FOUND.
+   */
+  async deleteOffsets(groupId: string, topic: string, options: CallBounds = {}): Promise<readonly CommitResult[]> {
+    checkArgument('topic', topic, is.string);
+    const request = { clientId: this.#calls.clientId, groupId, topic };
+    const answer = await this.#coordinator.call(
+      this.#calls.bounds(options),
+      orDone('GROUP_NOT_FOUND', async (channel, call) =>
+        checkBody(await channel.unary(ConsumerService.method.deleteOffsets, request, call), `group ${groupId}`),
+      ),
+    );
+    return answer?.offsets.map(resultOf) ?? [];
   }
 
   /**
@@ -112,4 +133,17 @@ export class Groups {
   get #coordinator(): CoordinatorCalls {
     return new CoordinatorCalls(this.#metadata);
   }
+}
+
+/** A coordinator of release 0.2.0 or earlier reports only offsets. Its lag is their difference, which includes deleted records. */
+function withLag(description: GroupDescription): GroupDescription {
+  const isOmitted = ({ lag, errorCode }: GroupLag): boolean => lag === undefined && errorCode === 0;
+  if (!description.lags.some(isOmitted)) return description;
+  const lags = description.lags.map((each) => {
+    const difference = each.highWatermark - each.committedOffset;
+    return isOmitted(each) ? { ...each, lag: difference > 0n ? difference : 0n } : each;
+  });
+  if (lags.some(({ lag }) => lag === undefined)) return { ...description, lags };
+  const lag = lags.reduce((sum, each) => sum + (each.lag ?? 0n), 0n);
+  return { ...description, group: { ...description.group, lag }, lags };
 }

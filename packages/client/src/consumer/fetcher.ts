@@ -40,6 +40,13 @@ export interface FetcherOptions {
   readonly requestTimeoutMs: number;
 }
 
+/** Connects the fetcher to a group, which revokes the partitions of a lost topic. Until then the fetcher retries them. */
+export interface GroupHooks {
+  isTopicLost(error: DomainError): boolean;
+  /** Called after each attempt that finds that the partition does not exist. */
+  onGone(progress: PartitionProgress): void;
+}
+
 interface Stream {
   readonly channel: Channel;
   /** The partitions that have not reached their end, each with its `subscription` as of the request. */
@@ -73,7 +80,7 @@ export class Fetcher {
   readonly #resetting = new Set<PartitionProgress>();
   /** Spreads the attempts of many clients, and not those of the partitions of one: each of them would open the subscription of all anew. */
   readonly #spread: Pick<Random, 'next'>;
-  #onGone: ((progress: PartitionProgress) => void) | undefined;
+  #group: GroupHooks | undefined;
   #isScheduled = false;
   #timer: Timer | undefined;
 
@@ -86,9 +93,8 @@ export class Fetcher {
     this.#spread = { next: () => share };
   }
 
-  /** Somebody else takes partitions away that are not there any more, and is told of each try that finds one. */
-  followGroup(onGone: (progress: PartitionProgress) => void): void {
-    this.#onGone = onGone;
+  followGroup(group: GroupHooks): void {
+    this.#group = group;
   }
 
   add(progress: PartitionProgress): void {
@@ -278,9 +284,9 @@ export class Fetcher {
       return;
     }
     this.#countFailure(progress, nowMs);
-    if (isGone(error)) this.#onGone?.(progress);
-    const isBelieved = this.#onGone === undefined && progress.failures > goneErrorsMax;
-    const isPassing = error.retriable || (isGone(error) && !isBelieved);
+    if (isGone(error)) this.#group?.onGone(progress);
+    const isTolerated = this.#group?.isTopicLost(error) ?? (isGone(error) && progress.failures <= goneErrorsMax);
+    const isPassing = error.retriable || isTolerated;
     const failingMs = nowMs - (this.#failingSinceMs.get(progress) as number);
     if (!isPassing || failingMs > this.#options.unavailableTimeoutMs) {
       this.finish(error);
@@ -330,7 +336,7 @@ export class Fetcher {
         (thrown) => {
           const failure = toClientError(thrown);
           if (!this.#partitions.has(progress)) return;
-          if (!failure.retriable) this.finish(failure);
+          if (!failure.retriable && !this.#group?.isTopicLost(failure)) this.finish(failure);
           else this.#retryLater(progress, failure);
         },
       )

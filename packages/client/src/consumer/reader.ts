@@ -11,7 +11,7 @@ import { cancelled } from '../rpc/errors.ts';
 import { codec, type Serde } from '../serde.ts';
 import { ReceiveBuffer } from './buffer.ts';
 import { EventLoopYield } from './event-loop-yield.ts';
-import { Fetcher } from './fetcher.ts';
+import { Fetcher, type GroupHooks } from './fetcher.ts';
 import { BatchOpener } from './opener.ts';
 import { type ConsumerDeps, fetcherOptionsOf, type ReaderOptions } from './options.ts';
 import { Parking } from './parking.ts';
@@ -93,10 +93,10 @@ export class RecordReader<Key, Value> {
   }
 
   /** See `Fetcher`. */
-  followGroup(onGone: (progress: PartitionProgress) => void): void {
+  followGroup(group: GroupHooks): void {
     this.#isInGroup = true;
     this.#yield = new EventLoopYield(this.#deps.ports.clock, this.#deps.later);
-    this.#fetcher.followGroup(onGone);
+    this.#fetcher.followGroup(group);
   }
 
   /** See `EventLoopYield`. Call it between records. */

@@ -15,6 +15,7 @@ export class ReplayingCoordinator extends StoredLog<GroupCoordinator, GroupRecor
   /** Of the leaders, by topic and partition. */
   readonly racks = new Map<string, readonly string[]>();
   nowMs = 0;
+  storesBaselines = true;
   readonly #patterns = new TopicPatterns();
 
   constructor(limits: Partial<GroupLimits> = {}) {
@@ -30,6 +31,7 @@ export class ReplayingCoordinator extends StoredLog<GroupCoordinator, GroupRecor
     return {
       nowMs: this.nowMs,
       wallMs: startedAtMs + this.nowMs,
+      storesBaselines: this.storesBaselines,
       topics: (name) => this.topics.get(name),
       rackOf: ({ topic, partition }) => this.racks.get(topic)?.[partition] ?? '',
       matching: (pattern) => this.#patterns.matching(pattern, [...this.topics.keys()].sort()),

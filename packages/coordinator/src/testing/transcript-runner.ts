@@ -7,6 +7,7 @@
  *     commit g [m1] [epoch=1] offsets=(orders-0:7[:id of the topic]) [transaction=1/0]        end g 1/0 committed | aborted (the transaction of producer 1, epoch 0)
  *     offsets g [orders-0 ...] [stable=yes]        delete g        state g
  *     reset g offsets=(orders-0:7)        list [prefix=a] [after=b] [size=10]
+ *     delete-offsets g orders        baselines on | off (whether the feature level allows them)
  */
 
 import { isDomainError, type TopicPartitionName } from '@fleetmq/shared';
@@ -103,6 +104,11 @@ export class TranscriptRunner {
       case 'delete':
         held.carryOut(live.deleteGroup(first));
         return 'ok';
+      case 'delete-offsets':
+        return formatOffsets(held.carryOut(live.deleteOffsets(first, second, moment)));
+      case 'baselines':
+        held.storesBaselines = first === 'on';
+        return 'ok';
       case 'state':
         return this.#state(first);
       default:
@@ -157,8 +163,8 @@ function formatKeys(partitions: ReadonlyMap<string, unknown>): string {
 }
 
 function formatOffsets(answers: readonly OffsetAnswer[]): string {
-  const lines = answers.map(({ target, offset, error }) => {
-    const outcome = error === undefined ? (offset ?? 'none') : `${error.code}: ${error.message}`;
+  const lines = answers.map(({ target, offset, isNew, error }) => {
+    const outcome = error === undefined ? (offset ?? (isNew ? 'new' : 'none')) : `${error.code}: ${error.message}`;
     return `${target.topic}-${target.partition} ${outcome}`;
   });
   return lines.length === 0 ? 'none' : lines.join('\n');

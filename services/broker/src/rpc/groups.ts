@@ -6,6 +6,7 @@ import {
   CommitOffsetsResponseSchema,
   type ConsumerService,
   DeleteGroupResponseSchema,
+  DeleteOffsetsResponseSchema,
   DescribeGroupResponseSchema,
   FetchOffsetsResponseSchema,
   GroupHeartbeatResponseSchema,
@@ -23,7 +24,7 @@ import {
   visibleGroups,
   visibleOffsets,
 } from '../shell/coordinators/group-access.ts';
-import { measureLag, measurePartitions } from '../shell/coordinators/group-lag.ts';
+import { measureLag } from '../shell/coordinators/group-lag.ts';
 import type { GroupHost } from '../shell/coordinators/groups.ts';
 import { peerTimeoutMs } from '../shell/coordinators/peer-questions.ts';
 import { resetOffsets } from '../shell/coordinators/reset-offsets.ts';
@@ -51,6 +52,7 @@ type GroupCalls = Pick<
   | 'listGroups'
   | 'describeGroup'
   | 'deleteGroup'
+  | 'deleteOffsets'
   | 'resetOffsets'
 >;
 
@@ -75,6 +77,7 @@ export function groupCalls(context: RpcContext): GroupCalls {
         memberEpoch,
         heartbeatInterval: durationToProto(heartbeatMs),
         assignment: [...answer.assignment],
+        missingTopics: [...answer.missingTopics],
       });
     },
     async groupHeartbeat(request, call) {
@@ -89,6 +92,7 @@ export function groupCalls(context: RpcContext): GroupCalls {
       return create(GroupHeartbeatResponseSchema, {
         memberEpoch,
         heartbeatInterval: durationToProto(heartbeatMs),
+        missingTopics: [...answer.missingTopics],
         ...(assignment === undefined ? {} : { assignment: { partitions: [...assignment] } }),
       });
     },
@@ -122,6 +126,13 @@ export function groupCalls(context: RpcContext): GroupCalls {
       const host = await groups.hostOf(request.groupId, listener);
       await host.call((coordinator) => coordinator.deleteGroup(request.groupId));
       return create(DeleteGroupResponseSchema);
+    },
+    async deleteOffsets({ groupId, topic }) {
+      const host = await assigningHostOf(groupId);
+      const deleted = await host.callForCertain((coordinator, moment) =>
+        coordinator.deleteOffsets(groupId, topic, moment),
+      );
+      return create(DeleteOffsetsResponseSchema, { offsets: deleted.map(offsetToProto) });
     },
     ...overviewCalls(context),
   };
@@ -163,8 +174,8 @@ function overviewCalls({
       const group = await host.call((coordinator, { topics }) => {
         return { answer: visibleGroup(rightsOf(call), coordinator.describe(groupId, topics)), records: [] };
       });
-      const lags = await measurePartitions(group.offsets, peers.lagLookups(call.signal, peerTimeoutMs));
-      return create(DescribeGroupResponseSchema, descriptionToProto(group, lags));
+      const [lag] = await measureLag([group], peers.lagLookups(call.signal, peerTimeoutMs));
+      return create(DescribeGroupResponseSchema, descriptionToProto(group, lag?.partitions ?? [], lag?.total));
     },
     async resetOffsets(request, call) {
       const reset = resetFromProto(request, clock.wallMs());

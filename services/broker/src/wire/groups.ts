@@ -59,11 +59,12 @@ export function partitionsFromProto(partitions: readonly TopicPartition[]) {
   return partitions.map(targetOf);
 }
 
-export function offsetToProto({ target, offset, metadata = '', topicId = '', error }: OffsetAnswer) {
+export function offsetToProto({ target, offset, metadata = '', topicId = '', isNew, error }: OffsetAnswer) {
   return {
     topicPartition: target,
     metadata,
     topicId,
+    ...(isNew && { newPartition: true }),
     ...(offset === undefined ? {} : { offset: BigInt(offset) }),
     ...(error && errorToProto(error)),
   };
@@ -93,27 +94,30 @@ export function summaryToProto(
   { groupId, state, memberCount }: GroupSummary,
   lag: Lag | undefined,
 ): MessageInitShape<typeof GroupSummarySchema> {
-  const records = lag?.records === undefined ? {} : { lag: BigInt(lag.records) };
-  return { groupId, state, memberCount, ...records, ...lagTimeToProto(lag) };
+  return { groupId, state, memberCount, ...lagToProto(lag) };
 }
 
-function lagTimeToProto(lag: Lag | undefined) {
-  return lag?.ms === undefined ? {} : { lagTime: durationToProto(lag.ms) };
+function lagToProto(lag: Lag | undefined) {
+  return {
+    ...(lag?.records !== undefined && { lag: BigInt(lag.records) }),
+    ...(lag?.ms !== undefined && { lagTime: durationToProto(lag.ms) }),
+  };
 }
 
 /** `lags` has the lag of each offset, and its partition's high watermark or the reason why that is unknown. */
 export function descriptionToProto(
   group: GroupDescription,
   lags: readonly (Lag & { readonly end: number | DomainError })[],
+  total?: Lag,
 ) {
   return {
-    group,
+    group: summaryToProto(group, total),
     members: group.members.map(({ epoch, assignment, ...member }) => {
       return { ...member, memberEpoch: epoch, assignment: [...assignment] };
     }),
-    lags: group.offsets.map(({ target, offset = 0 }, index) => {
+    lags: group.offsets.map(({ target, offset = 0, isUnsubscribed: unsubscribed = false }, index) => {
       const end = lags[index]?.end ?? 0;
-      const lag = { topicPartition: target, committedOffset: BigInt(offset), ...lagTimeToProto(lags[index]) };
+      const lag = { topicPartition: target, committedOffset: BigInt(offset), unsubscribed, ...lagToProto(lags[index]) };
       return typeof end === 'number' ? { ...lag, highWatermark: BigInt(end) } : { ...lag, ...errorToProto(end) };
     }),
   };

@@ -55,6 +55,7 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
       groupHeartbeat: toCoordinator(method.groupHeartbeat),
       fetchOffsets: toCoordinator(method.fetchOffsets),
       deleteGroup: toCoordinator(method.deleteGroup),
+      deleteOffsets: toCoordinator(method.deleteOffsets),
       describeGroup: toCoordinator(method.describeGroup),
       resetOffsets: toCoordinator(method.resetOffsets),
       listGroups: (request: Uint8Array, context: RawContext) =>

@@ -1,7 +1,7 @@
 /**
  * Forwards group and transaction calls as bytes to the coordinator, which is the leader of the partition that the ID
  * maps to. All of them are safe to retry. The gateway assigns a new member's ID, so a retried JoinGroup cannot create a
- * second member, and a retried LeaveGroup or DeleteGroup that finds nothing counts as a success.
+ * second member, and a retried LeaveGroup, DeleteGroup or DeleteOffsets that finds nothing counts as a success.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
@@ -34,6 +34,7 @@ const memberIdField = 4;
 const endedCodes: ReadonlyMap<DescMethod, ErrorName> = new Map<DescMethod, ErrorName>([
   [ConsumerService.method.leaveGroup, 'UNKNOWN_MEMBER'],
   [ConsumerService.method.deleteGroup, 'GROUP_NOT_FOUND'],
+  [ConsumerService.method.deleteOffsets, 'GROUP_NOT_FOUND'],
 ]);
 
 /** The coordinator's answer. */

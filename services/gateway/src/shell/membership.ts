@@ -15,6 +15,7 @@ import {
 } from '@bufbuild/protobuf';
 import {
   ConsumerService,
+  OffsetBoundary,
   type StartPosition,
   StartPositionSchema,
   type SubscribeRequest,
@@ -55,6 +56,7 @@ const retryMs = 200;
 /** What a coordinator takes in one FetchOffsets. */
 const partitionsMax = 10_000;
 const { method } = ConsumerService;
+const earliest = create(StartPositionSchema, { position: { case: 'boundary', value: OffsetBoundary.EARLIEST } });
 
 export class Membership {
   readonly #options: MembershipOptions;
@@ -168,7 +170,7 @@ export class Membership {
     });
   }
 
-  /** Where the group has come to, by `topic-partition`. */
+  /** The committed offset of each `topic-partition`, or the earliest one if the coordinator reports the partition as new. */
   async #committed(
     targets: readonly TopicPartitionName[],
     signal: AbortSignal,
@@ -179,9 +181,10 @@ export class Membership {
       // A transaction of the last holder may still be open: what it has taken must not be read again, whatever records the caller wants to see.
       const question = { groupId, clientId, partitions, requireStable: true };
       const { offsets } = await this.#call(method.fetchOffsets, question, signal);
-      for (const { topicPartition, offset: value } of offsets) {
-        if (topicPartition === undefined || value === undefined) continue;
-        const start = create(StartPositionSchema, { position: { case: 'offset', value } });
+      for (const { topicPartition, offset: value, newPartition } of offsets) {
+        if (topicPartition === undefined || (value === undefined && !newPartition)) continue;
+        const start =
+          value === undefined ? earliest : create(StartPositionSchema, { position: { case: 'offset', value } });
         starts.set(formatTopicPartition(topicPartition.topic, topicPartition.partition), start);
       }
     }

@@ -229,6 +229,7 @@ export class FakeBroker {
         joinGroup: groupCall,
         leaveGroup: groupCall,
         deleteGroup: groupCall,
+        deleteOffsets: groupCall,
         groupHeartbeat: groupCall,
         fetchOffsets: groupCall,
       },

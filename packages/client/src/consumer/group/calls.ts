@@ -41,6 +41,8 @@ export interface Membership {
   readonly heartbeatMs: number;
   /** All that the member may read; undefined: nothing has changed. */
   readonly assignment: readonly PartitionRef[] | undefined;
+  /** The topics that the member subscribes to by name and that do not exist. */
+  readonly missingTopics: readonly string[];
 }
 
 /** An offset to commit. */
@@ -76,6 +78,11 @@ export interface CommitResult extends PartitionRef {
   readonly error: DomainError | undefined;
 }
 
+export interface FetchedOffset extends CommitResult {
+  /** The partition has no offset, and was created after the group subscribed to its topic. */
+  readonly isNew?: boolean;
+}
+
 /** Partitions that one call takes. */
 const partitionsMax = 10_000;
 
@@ -94,8 +101,13 @@ export class GroupCalls {
     const answer = await this.#coordinator.call(bounds, async (channel, call) =>
       checkBody(await channel.unary(ConsumerService.method.joinGroup, request, call), this.#name),
     );
-    const { memberEpoch, heartbeatInterval, assignment } = answer;
-    return { memberEpoch, heartbeatMs: heartbeatMsOf(heartbeatInterval), assignment: assignment.map(refOf) };
+    const { memberEpoch, heartbeatInterval, assignment, missingTopics } = answer;
+    return {
+      memberEpoch,
+      heartbeatMs: heartbeatMsOf(heartbeatInterval),
+      assignment: assignment.map(refOf),
+      missingTopics,
+    };
   }
 
   async heartbeat(member: GroupMemberRef, owned: readonly PartitionRef[], bounds: CallBounds): Promise<Membership> {
@@ -103,11 +115,12 @@ export class GroupCalls {
     const answer = await this.#coordinator.call(bounds, async (channel, call) =>
       checkBody(await channel.unary(ConsumerService.method.groupHeartbeat, request, call), this.#name),
     );
-    const { memberEpoch, heartbeatInterval, assignment } = answer;
+    const { memberEpoch, heartbeatInterval, assignment, missingTopics } = answer;
     return {
       memberEpoch,
       heartbeatMs: heartbeatMsOf(heartbeatInterval),
       assignment: assignment?.partitions.map(refOf),
+      missingTopics,
     };
   }
 
@@ -170,14 +183,14 @@ export class GroupCalls {
     partitions: readonly PartitionRef[],
     isolation: Isolation,
     bounds: CallBounds,
-  ): Promise<CommitResult[]> {
-    const results: CommitResult[] = [];
+  ): Promise<FetchedOffset[]> {
+    const results: FetchedOffset[] = [];
     for (const chunk of partitions.length === 0 ? [[]] : chunksOf(partitions, partitionsMax)) {
       const request = { ...this.#head, partitions: chunk.map(refOf), requireStable: isolation === 'committed' };
       const answer = await this.#coordinator.call(bounds, async (channel, call) =>
         checkBody(await channel.unary(ConsumerService.method.fetchOffsets, request, call), this.#name),
       );
-      results.push(...answer.offsets.map(resultOf));
+      results.push(...answer.offsets.map((entry) => ({ ...resultOf(entry), isNew: entry.newPartition })));
     }
     return results;
   }

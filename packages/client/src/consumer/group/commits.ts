@@ -33,6 +33,7 @@ export class GroupCommits {
   readonly #member: Pick<GroupMember, 'ref' | 'beat'>;
   readonly #held: ReadonlyMap<string, HeldPartition>;
   readonly #reader: Pick<RecordReader<unknown, unknown>, 'resolve'>;
+  readonly #isTopicLost: (error: DomainError) => boolean;
   /** Records that were handed over have been lost since the caller's last commit. */
   #lostError: DomainError | undefined;
 
@@ -41,11 +42,13 @@ export class GroupCommits {
     member: Pick<GroupMember, 'ref' | 'beat'>,
     held: ReadonlyMap<string, HeldPartition>,
     reader: Pick<RecordReader<unknown, unknown>, 'resolve'>,
+    isTopicLost: (error: DomainError) => boolean = isGone,
   ) {
     this.#calls = calls;
     this.#member = member;
     this.#held = held;
     this.#reader = reader;
+    this.#isTopicLost = isTopicLost;
   }
 
   /** What the program has finished with, of these partitions or all, as far as they are still there. STALE_EPOCH. */
@@ -76,7 +79,7 @@ export class GroupCommits {
       const offset = offsetOf(held, progress);
       return offset < 0 ? [] : [{ ...ref, offset }];
     });
-    await this.#commit(bounds, due, (error) => !isGone(error));
+    await this.#commit(bounds, due, (error) => !this.#isTopicLost(error));
   }
 
   /** STALE_EPOCH: some of it is not this member's any more. INVALID_REQUEST: an offset is beyond the end of its partition. */

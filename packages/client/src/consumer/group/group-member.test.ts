@@ -27,7 +27,7 @@ function start(answers: Answer[], instanceId = '', replaced: (boolean | DomainEr
   const answer = async (): Promise<Membership> => {
     const next = await (answers.shift() ?? {});
     if (next instanceof DomainError) throw next;
-    return { memberEpoch: 1, heartbeatMs: 1000, assignment: undefined, ...next };
+    return { memberEpoch: 1, heartbeatMs: 1000, assignment: undefined, missingTopics: [], ...next };
   };
   const calls = {
     join: ({ memberId }: { memberId: string }) => {
@@ -71,6 +71,7 @@ function start(answers: Answer[], instanceId = '', replaced: (boolean | DomainEr
     { ...time, onExit },
     {
       onAssignment: (partitions) => say(`reads [${numbersOf(partitions)}]`),
+      onMissingTopics: (topics) => say(`waits for ${topics}`),
       onLost: ({ code }) => say(`lost ${code}`),
       onFailed: ({ code }) => say(`failed ${code}`),
     },
@@ -252,4 +253,15 @@ test('a member whose program is left says goodbye at once, also while a call is 
     for (const exit of exits) exit();
     assert.equal(log.at(-1), last);
   }
+});
+
+test('a missing topic is reported once, and again if it is deleted after it existed', async () => {
+  const { time, log } = start(
+    [['a'], ['a'], ['a', 'b'], ['b'], ['a', 'b']].map((missingTopics) => ({ missingTopics })),
+  );
+  await time.pass(4500);
+  assert.deepEqual(
+    log.filter((line) => line.includes('waits')),
+    ['0 waits for a', '2000 waits for b', '4000 waits for a'],
+  );
 });

@@ -22,6 +22,8 @@ export interface GroupMemberOptions extends Omit<JoinOptions, 'memberId'> {
 export interface GroupMemberEvents {
   /** All that may be read from now on. What is missing is to be given up by `giveUp`. May come again without a change. */
   readonly onAssignment: (partitions: readonly PartitionRef[]) => void;
+  /** These subscribed topics do not exist. A topic is reported again only if it has existed in the meantime. */
+  readonly onMissingTopics: (topics: readonly string[]) => void;
   /** Others may have the partitions by now. It joins again by itself. */
   readonly onLost: (error: DomainError) => void;
   /** It is over. */
@@ -45,6 +47,7 @@ export class GroupMember {
   /** To be had anew by the next heartbeat. Of one partition several may wait: if its topic is made anew meanwhile, the program may go back in that, too. */
   readonly #renewing = new Map<string, PromiseWithResolvers<void>>();
   #readable: ReadonlySet<string> = new Set();
+  #missingTopics: ReadonlySet<string> = new Set();
   readonly #stopping = new AbortController();
   #ref: GroupMemberRef | undefined;
   #joiningAs: string | undefined;
@@ -171,10 +174,13 @@ export class GroupMember {
     }
   }
 
-  #take(memberId: string, { memberEpoch, heartbeatMs, assignment }: Membership): void {
+  #take(memberId: string, { memberEpoch, heartbeatMs, assignment, missingTopics }: Membership): void {
     this.#ref = { memberId, memberEpoch };
     this.#heartbeatMs = heartbeatMs;
     this.#answeredAtMs = this.#ports.clock.monotonicMs();
+    const newlyMissing = missingTopics.filter((topic) => !this.#missingTopics.has(topic));
+    this.#missingTopics = new Set(missingTopics);
+    if (newlyMissing.length > 0) this.#events.onMissingTopics(newlyMissing);
     if (assignment === undefined) return;
     for (const ref of assignment) this.#owned.set(nameOf(ref), ref);
     this.#readable = new Set(assignment.map(nameOf));

@@ -69,10 +69,13 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     this.#places = new GroupPositions(this.#calls, settings);
     this.#member = new GroupMember(settings, this.#calls, deps.ports, {
       onAssignment: (partitions) => this.#onAssignment(partitions),
+      onMissingTopics: (topics) => this.#onMissingTopics(options.group, topics),
       onLost: (error) => this.#onLost(error),
       onFailed: (error) => this.#fail(error),
     });
-    this.#commits = new GroupCommits(this.#calls, this.#member, this.#held, reader);
+    this.#commits = new GroupCommits(this.#calls, this.#member, this.#held, reader, (error) =>
+      this.#isTopicLost(error),
+    );
     this.transacted = new TransactedPosition(this.#calls, this.#member, this.#held, reader);
     const { transacted } = this;
     this.#rewinds = new Rewinds({ member: this.#member, held: this.#held, reader, transacted, ports: deps.ports });
@@ -91,7 +94,10 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
       onFailed: (error) => this.#fail(error),
     });
     this.#ready.promise.catch(() => undefined); // Whoever reads hears of it from the reader, too.
-    reader.followGroup(({ topic }) => void this.#lookAtTopic(topic));
+    reader.followGroup({
+      isTopicLost: (error) => this.#isTopicLost(error),
+      onGone: ({ topic }) => void this.#lookAtTopic(topic),
+    });
   }
 
   get member(): GroupMemberRef | undefined {
@@ -175,6 +181,23 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     if (this.running === undefined) for (const { progress } of entries) progress?.settle();
   }
 
+  /**
+   * Whether the error means that the coordinator is about to revoke the topic: it was deleted, or it matches the pattern and may
+   * no longer be read. The member continues with its other topics.
+   */
+  #isTopicLost(error: DomainError): boolean {
+    return isGone(error) || (error.code === 'UNAUTHORIZED' && this.#settings.topicPattern !== '');
+  }
+
+  #onMissingTopics(group: string, topics: readonly string[]): void {
+    this.#places.noteMissing(topics);
+    // A member that reads to the end does not wait for topics.
+    if (this.#until === 'end') return;
+    const names = topics.map((topic) => `"${topic}"`).join(', ');
+    const subject = topics.length === 1 ? `topic ${names}, which does` : `topics ${names}, which do`;
+    console.warn(`fleetmq: group "${group}" is waiting for ${subject} not exist`);
+  }
+
   #onAssignment(partitions: readonly PartitionRef[]): void {
     if (this.#leaving.signal.aborted) return;
     this.#wanted = new Set(partitions.map(nameOf));
@@ -213,8 +236,9 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
         return await this.#begin(wanted);
       } catch (thrown) {
         const error = toClientError(thrown);
-        hasGone ||= isGone(error);
-        if (!(isGone(error) || error.retriable) || clock.monotonicMs() >= endMs) throw error;
+        const isLost = this.#isTopicLost(error);
+        hasGone ||= isLost;
+        if (!(isLost || error.retriable) || clock.monotonicMs() >= endMs) throw error;
         this.#member.beat();
         await sleep(goneRetryMs, timers, this.#reader.signal);
       }

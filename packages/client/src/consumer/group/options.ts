@@ -19,7 +19,7 @@ export interface GroupConsumerOptions<Key, Value> extends ReaderOptions<Key, Val
   readonly topics?: readonly string[] | RegExp;
   /**
    * Where to start in topics for which the group has no committed offsets. Default `'latest'`, so a new group skips existing
-   * records. Partitions and matching topics that are added later are read from the beginning. Kafka: `auto.offset.reset`.
+   * records. Topics and partitions that are created later are read from the beginning. Kafka: `auto.offset.reset`.
    */
   readonly from?: Position;
   /**

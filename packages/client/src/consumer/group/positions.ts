@@ -1,13 +1,16 @@
 /**
- * Decides where a member starts in a newly assigned partition: at the group's committed offset, or at `from` if the group has
- * not started the topic. Anything added since is read from the beginning: a new partition, a topic that now matches the
- * pattern, or a topic that was deleted and recreated.
+ * Finds where a member starts in a newly assigned partition: at the group's committed offset, or at `from` if the group has
+ * not started the topic. Anything added since the group subscribed is read from the beginning: a new partition, a topic that
+ * was created later, or a topic that was deleted and recreated.
+ *
+ * The coordinator reports which partitions are new. Below metadata.version 7 it does not know all of them, so the member adds
+ * what it can infer from the group's offsets and what it has seen itself.
  */
 import type { CallBounds } from '../../metadata.ts';
 import type { PartitionRef } from '../../offsets.ts';
 import { toClientError } from '../../rpc/errors.ts';
 import type { Placed } from '../plan.ts';
-import type { CommitResult, GroupCalls } from './calls.ts';
+import type { FetchedOffset, GroupCalls } from './calls.ts';
 import type { GroupSettings } from './options.ts';
 
 export interface GroupPosition extends Placed {
@@ -26,7 +29,7 @@ export class GroupPositions {
   readonly #settings: PlaceSettings;
   /** Of the first assignment. */
   #firstTopics: ReadonlySet<string> | undefined;
-  /** By name, when this member first read the topic. */
+  /** The ID of each topic when this member first saw it, or empty if it did not exist. */
   readonly #topicIds = new Map<string, string>();
 
   constructor(calls: Pick<GroupCalls, 'committed'>, settings: PlaceSettings) {
@@ -39,14 +42,21 @@ export class GroupPositions {
     this.#firstTopics ??= new Set(partitions.map(({ topic }) => topic));
   }
 
+  noteMissing(topics: readonly string[]): void {
+    for (const topic of topics) this.#topicIds.set(topic, '');
+  }
+
   /** In the order of `partitions`. */
   async of(partitions: readonly PartitionRef[], bounds: CallBounds): Promise<GroupPosition[]> {
     const { from } = this.#settings;
     const known = await this.#committed(partitions, bounds);
-    const isOpen = ({ offset }: CommitResult): boolean => offset === undefined;
+    // A denied lookup does not mean that there is no offset.
+    const denial = known.find(({ error }) => error !== undefined)?.error;
+    if (denial !== undefined) throw denial;
+    const isOpen = ({ offset, isNew }: FetchedOffset): boolean => offset === undefined && !isNew;
     const begun = await this.#begunOf(new Set(known.filter(isOpen).map(({ topic }) => topic)), bounds);
-    return known.map(({ topic, topicId, partition, offset }) => {
-      const isNew = this.#isReplaced(topic, topicId) || begun.has(topic);
+    return known.map(({ topic, topicId, partition, offset, isNew: isReportedNew }) => {
+      const isNew = this.#isReplaced(topic, topicId) || isReportedNew || begun.has(topic);
       return { topic, topicId, partition, committed: offset ?? -1, position: offset ?? (isNew ? 'earliest' : from) };
     });
   }
@@ -61,7 +71,7 @@ export class GroupPositions {
    * A transaction of the last holder may still be open, and what it has taken must not be read again, whatever records the program wants to see.
    * The cluster ends it in its time, which may be longer than that of `bounds`.
    */
-  async #committed(partitions: readonly PartitionRef[], bounds: CallBounds): Promise<CommitResult[]> {
+  async #committed(partitions: readonly PartitionRef[], bounds: CallBounds): Promise<FetchedOffset[]> {
     for (;;) {
       try {
         return await this.#calls.committed(partitions, 'committed', bounds);
@@ -92,7 +102,7 @@ export class GroupPositions {
     return this.#firstTopics?.has(topic) === false;
   }
 
-  /** It was deleted and made anew since this member first read it. */
+  /** Whether the topic was created or recreated since this member first saw it. */
   #isReplaced(topic: string, topicId: string): boolean {
     const first = this.#topicIds.get(topic) ?? topicId;
     this.#topicIds.set(topic, first);

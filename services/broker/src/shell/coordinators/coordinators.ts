@@ -5,7 +5,7 @@
  */
 import { assertId, type CallMoment } from '@fleetmq/coordinator';
 import { AdminService } from '@fleetmq/gen/controller/admin';
-import { apiVersion, type ListenerName, type MetadataImage, partitionOfId } from '@fleetmq/metadata';
+import { apiVersion, type ListenerName, levelOf, type MetadataImage, partitionOfId } from '@fleetmq/metadata';
 import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import {
   type Checksum,
@@ -52,6 +52,8 @@ interface Hosting<Host> {
   host: Host | undefined;
 }
 
+/** The metadata.version from which groups store baselines. */
+const baselinesLevel = 7;
 const createTimeoutMs = 10_000;
 /** Timeouts are seen this often. */
 const tickMs = 1_000;
@@ -197,6 +199,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
       topics: (name) => watch.image.topicByName(name),
       matching: (topicPattern) => matcher.matching(topicPattern),
       rackOf: ({ topic, partition }) => preferredRack(watch.image, topic, partition),
+      storesBaselines: levelOf(watch.image.cluster.features, 'metadata.version') >= baselinesLevel,
     };
   }
 

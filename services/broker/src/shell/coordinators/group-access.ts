@@ -27,8 +27,8 @@ export function perAllowedTopic<Entry extends TopicPartitionName>(
 }
 
 /**
- * Makes a member join again if it holds a topic that it may no longer read. Joining either fails with the denial, or
- * matches the member's pattern against its new rights.
+ * Makes a member join again if it holds a topic that it may no longer read. The coordinator itself revokes such a topic
+ * from a pattern, so this applies to a named topic, for which joining fails with the denial, and to a changed identity.
  */
 export function assertReadable(rights: Rights, assignment: readonly TopicPartitionName[]): void {
   if (assignment.every(({ topic }) => rights.allows('READ', 'topic', topic))) return;

@@ -3,13 +3,27 @@ import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
 import { measureLag } from './group-lag.ts';
 
-const ends = { 'a-0': 10, 'a-1': 20, 'b-0': 5, 'b-1': new DomainError('NOT_AVAILABLE', 'b-1 has no leader') };
+/** Partition c-0 starts at offset 6 and d-0 is empty. The groups have left topic x. */
+const starts = { c: 6, d: 8 };
+const ends = {
+  'c-0': 10,
+  'd-0': 8,
+  'x-0': 50,
+  'a-0': 10,
+  'a-1': 20,
+  'b-0': 5,
+  'b-1': new DomainError('NOT_AVAILABLE', 'b-1 has no leader'),
+};
 
 /** Takes each group as `{ 'topic-partition': committed offset }`. A record's age is 100 ms minus its offset, or unknown for 3. */
 async function measure(...groups) {
   const calls = [];
   const aged = [];
-  const offsetOf = ([name, offset]) => ({ target: { topic: name[0], partition: Number(name[2]) }, offset });
+  const offsetOf = ([name, offset]) => ({
+    target: { topic: name[0], partition: Number(name[2]) },
+    offset,
+    isUnsubscribed: name[0] === 'x',
+  });
   const found = await measureLag(
     groups.map((group) => ({ offsets: Object.entries(group).map(offsetOf) })),
     {
@@ -18,9 +32,12 @@ async function measure(...groups) {
         calls.push(names);
         return names.map((name) => ends[name]);
       },
-      async agesMs(offsets) {
+      async resumePoints(offsets) {
         aged.push(offsets.map(({ offset }) => offset));
-        return offsets.map(({ offset }) => (offset === 3 ? undefined : 100 - offset));
+        return offsets.map(({ target, offset: committed }) => {
+          const offset = Math.max(committed, starts[target.topic] ?? 0);
+          return offset === 3 ? undefined : { offset, ageMs: 100 - offset };
+        });
       },
     },
   );
@@ -65,4 +82,18 @@ test('an unknown high watermark leaves only its topic and its groups without a l
 
 test('a group without committed offsets has no lag, rather than a lag of 0', async () => {
   assert.deepEqual((await measure({})).lags, [{ total: undefined }]);
+});
+
+test('deleted records do not count', async () => {
+  const { lags } = await measure({ 'c-0': 1, 'd-0': 2 }, { 'c-0': 7 });
+  assert.deepEqual(lags, [
+    { total: 4, c: 4, d: 0 },
+    { total: 3, c: 3 },
+  ]);
+});
+
+test('a topic that the group has left does not count', async () => {
+  const { lags, aged } = await measure({ 'x-0': 1, 'a-0': 4 }, { 'x-0': 1 });
+  assert.deepEqual(lags, [{ total: 6, a: 6 }, { total: 0 }]);
+  assert.deepEqual(aged, [[4]]);
 });

@@ -1,7 +1,8 @@
 /**
- * Measures consumer lag in the partitions in which a group has committed. In records it is the high watermark minus the
- * committed offset, summed over partitions. In time it is the age of the oldest record from the committed offsets on. A
- * figure that would be missing a partition is undefined instead, so it is never too low.
+ * The one definition of consumer lag, which listings, descriptions and metrics all report. It covers the partitions in which a
+ * group has committed. In records it is the distance from the committed offset, or from the log start if that is later, to the
+ * high watermark. In time it is the age of the oldest of those records. A topic that the group's members have left has no lag.
+ * A figure that would be missing a partition is undefined instead, so it is never too low.
  */
 import type { OffsetAnswer } from '@fleetmq/coordinator';
 import { type DomainError, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
@@ -19,17 +20,28 @@ export interface PartitionLag extends Lag {
 export interface GroupLag {
   /** Unknown if any topic's lag is unknown, or if the group has no committed offsets. */
   readonly total: Lag;
-  /** One entry per topic with a committed offset. */
+  /** One entry per topic that has a committed offset and that the group has not left. */
   readonly byTopic: ReadonlyMap<string, Lag>;
+  /** One entry per offset, in order. */
+  readonly partitions: readonly PartitionLag[];
+}
+
+/** Where a group would resume in a partition. */
+export interface ResumePoint {
+  /** The committed offset, or the log start offset if the records before that were deleted. */
+  readonly offset: number;
+  /** The age of the first record at or after `offset`, or undefined if it is unknown. */
+  readonly ageMs: number | undefined;
 }
 
 /** Each returns one result per entry, in order. */
 export interface LagLookups {
   highWatermarks(partitions: readonly TopicPartitionName[]): Promise<readonly (number | DomainError)[]>;
-  /** The age of the first record at or after each offset, or undefined if it is unknown. */
-  agesMs(offsets: readonly OffsetAnswer[]): Promise<readonly (number | undefined)[]>;
+  /** An entry is undefined if the partition's leader did not respond. */
+  resumePoints(offsets: readonly OffsetAnswer[]): Promise<readonly (ResumePoint | undefined)[]>;
 }
 
+const noLag: Lag = { records: 0, ms: 0 };
 const unknownLag: Lag = { records: undefined, ms: undefined };
 
 /** Returns the lag of each group, in order. */
@@ -40,30 +52,34 @@ export async function measureLag(
   const all = groups.flatMap(({ offsets }) => offsets);
   const lags = (await measurePartitions(all, lookups)).values();
   return groups.map(({ offsets }) => {
+    const partitions = offsets.map(() => lags.next().value as PartitionLag);
     const byTopic = new Map<string, Lag>();
-    for (const { target } of offsets) {
-      const lag = lags.next().value as Lag;
-      byTopic.set(target.topic, combine(byTopic.get(target.topic) ?? { records: 0, ms: 0 }, lag));
+    for (const [index, { target, isUnsubscribed }] of offsets.entries()) {
+      if (isUnsubscribed) continue;
+      byTopic.set(target.topic, combine(byTopic.get(target.topic) ?? noLag, partitions[index] as Lag));
     }
-    return { total: byTopic.size === 0 ? unknownLag : [...byTopic.values()].reduce(combine), byTopic };
+    const total = offsets.length === 0 ? unknownLag : [...byTopic.values()].reduce(combine, noLag);
+    return { total, byTopic, partitions };
   });
 }
 
-/** Returns the lag of each offset, in order. Each lookup is called once, and only offsets that lag need an age. */
-export async function measurePartitions(
-  offsets: readonly OffsetAnswer[],
-  lookups: LagLookups,
-): Promise<PartitionLag[]> {
+/** Returns the lag of each offset, in order. Each lookup is called once, and only offsets that lag need the second. */
+async function measurePartitions(offsets: readonly OffsetAnswer[], lookups: LagLookups): Promise<PartitionLag[]> {
   const targets = offsets.map(({ target }) => target);
   const ends = await lookUpDistinct(targets, partitionKey, lookups.highWatermarks);
-  const lags = offsets.map(({ offset = 0 }, index) => {
+  // A client may commit an offset that is past the high watermark.
+  const isLagging = ({ offset = 0, isUnsubscribed }: OffsetAnswer, index: number): boolean => {
+    const end = ends[index];
+    return !isUnsubscribed && typeof end === 'number' && offset < end;
+  };
+  const points = (await lookUpDistinct(offsets.filter(isLagging), offsetKey, lookups.resumePoints)).values();
+  return offsets.map((committed, index) => {
     const end = ends[index] as number | DomainError;
-    // A client may commit an offset that is past the high watermark.
-    return { end, records: typeof end === 'number' ? Math.max(0, end - offset) : undefined };
+    if (typeof end !== 'number') return { end, ...(committed.isUnsubscribed ? noLag : unknownLag) };
+    if (!isLagging(committed, index)) return { end, ...noLag };
+    const point = points.next().value;
+    return { end, records: Math.max(0, end - Math.max(committed.offset ?? 0, point?.offset ?? 0)), ms: point?.ageMs };
   });
-  const lagging = offsets.filter((_, index) => (lags[index]?.records ?? 0) > 0);
-  const ages = (await lookUpDistinct(lagging, offsetKey, lookups.agesMs)).values();
-  return lags.map(({ end, records }) => ({ end, records, ms: (records ?? 0) > 0 ? ages.next().value : records }));
 }
 
 /** Looks up entries with the same key only once, since many groups read the same partitions. */

@@ -25,7 +25,7 @@ import { assertOk } from '../assert-ok.ts';
 import type { RecordAges } from '../fetch/record-ages.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
-import type { LagLookups } from './group-lag.ts';
+import type { LagLookups, ResumePoint } from './group-lag.ts';
 
 export interface PeerQuestionsOptions {
   readonly watch: MetadataWatch;
@@ -88,25 +88,33 @@ export class PeerQuestions {
           (target) => ledHere(target)?.state.highWatermark,
           (rest) => this.offsetsAt(rest, latest, signal, watermarkTimeoutMs),
         ),
-      agesMs: (offsets) =>
+      resumePoints: (offsets) =>
         localFirst(
           offsets,
           ({ target, offset = 0 }) => {
             const replica = ledHere(target);
-            return replica && recordAges.cachedAgeMs(replica, offset);
+            const ageMs = replica && recordAges.cachedAgeMs(replica, offset);
+            return ageMs === undefined
+              ? undefined
+              : { offset: Math.max(offset, replica?.log?.startOffset ?? 0), ageMs };
           },
-          (rest) => this.#agesMs(rest, signal),
+          (rest) => this.#resumePoints(rest, signal),
         ),
     };
   }
 
-  async #agesMs(offsets: readonly OffsetAnswer[], signal: AbortSignal): Promise<(number | undefined)[]> {
+  /** ListOffsets clamps an exact offset to the log's range. */
+  async #resumePoints(offsets: readonly OffsetAnswer[], signal: AbortSignal): Promise<(ResumePoint | undefined)[]> {
     const entries = offsets.map(({ target, offset = 0 }) => {
       const position = create(StartPositionSchema, { position: { case: 'offset', value: BigInt(offset) } });
       return { topicPartition: target, position };
     });
     const results = await this.#listOffsets(entries, { includeAge: true, signal, timeoutMs: lagTimeoutMs });
-    return results.map((result) => (isDomainError(result) ? undefined : durationFromProto(result.age, 'age')));
+    return results.map((result) =>
+      isDomainError(result)
+        ? undefined
+        : { offset: toOffset(result.offset), ageMs: durationFromProto(result.age, 'age') },
+    );
   }
 
   async #listOffsets(entries: readonly OffsetEntry[], options: OffsetOptions): Promise<OffsetResult[]> {

@@ -37,10 +37,14 @@ export function observeGroups(registry: MetricsRegistry, parts: GroupMetricsPart
       });
       return pending.then(read);
     });
-  add('lag_records', "Offsets between the group's commits and the high watermarks.", ['group', 'topic'], ({ lags }) =>
-    lags.flatMap(({ groupId, topic, records: value }) =>
-      value === undefined ? [] : { labels: [groupId, topic], value },
-    ),
+  add(
+    'lag_records',
+    'Offsets that the group has yet to commit, without deleted ones.',
+    ['group', 'topic'],
+    ({ lags }) =>
+      lags.flatMap(({ groupId, topic, records: value }) =>
+        value === undefined ? [] : { labels: [groupId, topic], value },
+      ),
   );
   add('lag_seconds', 'Age of the oldest record that the group has not committed.', ['group', 'topic'], ({ lags }) =>
     lags.flatMap(({ groupId, topic, ms }) => (ms === undefined ? [] : { labels: [groupId, topic], value: ms / 1_000 })),
