@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DomainError } from '@fleetmq/shared';
+import { ConnectionError, DomainError } from '@fleetmq/shared';
 import { describeFailure, formatFailure, UsageError } from './failure.ts';
 
 test('a failure prints its code, the leader and advice', () => {
@@ -33,9 +33,10 @@ test('the error code decides the exit code', () => {
 
 test('advice names commands, not client options', () => {
   const adviceOf = (code, text) => describeFailure(new DomainError(code, text)).advice;
-  assert.match(adviceOf('NOT_AVAILABLE', 'cannot reach gateway:7600'), /fleetmq server/);
-  assert.match(adviceOf('TIMEOUT', 'cannot reach gateway:7600 in time'), /fleetmq server/);
-  assert.doesNotMatch(adviceOf('NOT_AVAILABLE', 'orders-0 has no leader'), /fleetmq server/);
+  const cause = new ConnectionError('NOT_AVAILABLE', 'unreachable', 'x');
+  assert.match(describeFailure(new DomainError('TIMEOUT', 'x', { cause })).advice, /fleetmq server/);
+  // This is a gateway's report about a broker, so the CLI's own connection is not at fault.
+  assert.doesNotMatch(adviceOf('NOT_AVAILABLE', 'cannot reach broker:7601: not signed by a trusted CA'), /server|tls/);
   assert.match(adviceOf('TIMEOUT', 'no response'), /--timeout/);
   assert.match(adviceOf('UNKNOWN_PRODUCER', 'there is no transactional id "x"'), /fleetmq txn list/);
 });

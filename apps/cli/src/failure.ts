@@ -1,5 +1,11 @@
 /** Decides how an error ends the program: its exit code, and its text with the error code, the leader hint and what to try. */
-import { type DomainError, errorCatalogue, isDomainError } from '@fleetmq/shared';
+import {
+  type ConnectionFault,
+  connectionFaultOf,
+  type DomainError,
+  errorCatalogue,
+  isDomainError,
+} from '@fleetmq/shared';
 import { InputError } from './input/input-error.ts';
 import { escapeJson, escapeText, shellWord } from './output/escape.ts';
 
@@ -75,36 +81,26 @@ function exitCodeOf(code: keyof typeof errorCatalogue): number {
   return code === 'INVALID_CONFIG' ? exitCode.usage : exitCode.failed;
 }
 
-/** The client explains a TLS failure in its message. These are the remedies at the command line. */
-const tlsAdvice: readonly (readonly [message: RegExp, advice: string])[] = [
-  [/not signed by a (trusted )?CA/, "give the cluster's CA certificate with --tls-ca or FLEETMQ_TLS_CA"],
-  [
-    /certificate is not valid (now|yet)|or its CA has expired/,
-    "check this machine's clock, and the server's certificate with fleetmq certs show",
-  ],
-  [
-    /certificate is (for another host|not valid for)/,
-    'use one of those names in --url, or issue the certificate again with this --host',
-  ],
-  [/requires a client certificate/, "use a gateway's address; internal listeners accept only nodes"],
-  [
-    /refused this client's certificate|after receiving our certificate/,
-    'check the issuer and expiry of --tls-cert with fleetmq certs show',
-  ],
-  [/(uses|requires|without) TLS/, 'use an https:// address, with --tls-ca if the cluster has its own CA'],
-  [/does not use TLS/, 'use an http:// address, without --tls-ca'],
-  [/tls option needs https/, 'use an https:// address, or drop --tls-ca and --tls-cert and their variables'],
-];
+/** The client explains a failed connection in its message. These are the remedies at the command line. */
+const connectionAdvice: Readonly<Record<ConnectionFault, string>> = {
+  unreachable: 'fleetmq server to start a local cluster, or --url to use another gateway',
+  'server-certificate-untrusted': "give the cluster's CA certificate with --tls-ca or FLEETMQ_TLS_CA",
+  'server-certificate-dates': "check this machine's clock, and the server's certificate with fleetmq certs show",
+  'server-certificate-host': 'use one of those names in --url, or issue the certificate again with this --host',
+  'client-certificate-required': "use a gateway's address; internal listeners accept only nodes",
+  'client-certificate-refused': 'check the issuer and expiry of --tls-cert with fleetmq certs show',
+  'tls-required': 'use an https:// address, with --tls-ca if the cluster has its own CA',
+  'tls-not-offered': 'use an http:// address, without --tls-ca',
+  'tls-options-unused': 'use an https:// address, or drop --tls-ca and --tls-cert and their variables',
+};
 
 /** The catalogue's advice is written for programs. Some errors need different advice at the command line. */
-function adviceOf({ code, message, retriable }: DomainError): string | undefined {
-  const isSetup = code === 'NOT_AVAILABLE' || code === 'TIMEOUT' || code === 'INVALID_CONFIG';
-  const forTls = isSetup ? tlsAdvice.find(([pattern]) => pattern.test(message)) : undefined;
-  if (forTls !== undefined) return forTls[1];
+function adviceOf(error: DomainError): string | undefined {
+  const { code, message, retriable } = error;
+  const fault = connectionFaultOf(error);
+  if (fault !== undefined) return connectionAdvice[fault];
   if (code === 'UNAUTHORIZED') return denialAdvice(message);
   if (code === 'USER_NOT_FOUND') return 'fleetmq user list';
-  if (message.startsWith('cannot reach'))
-    return 'fleetmq server to start a local cluster, or --url to use another gateway';
   if (code === 'TIMEOUT') return 'check whether the request took effect, then retry with a longer --timeout';
   if (code === 'CANCELLED') return undefined;
   // Waiting would not help, and the message says what does.
@@ -115,7 +111,7 @@ function adviceOf({ code, message, retriable }: DomainError): string | undefined
   return errorCatalogue[code].advice;
 }
 
-/** Spells out the grant that the cluster's message says is missing. */
+/** Spells out the missing grant. It is read from the message, because a partition's result carries only a code and a text. */
 function denialAdvice(message: string): string {
   if (message.includes("outside the token's scope"))
     return 'create a token that includes it, with fleetmq token create';

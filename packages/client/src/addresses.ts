@@ -2,7 +2,7 @@
  * Parses the addresses given to `connect` into base URLs. Every part of an address is used or refused: a gateway's path
  * becomes a prefix of every call, because a proxy may route by it.
  */
-import { DomainError } from '@fleetmq/shared';
+import { ConnectionError, DomainError } from '@fleetmq/shared';
 import { show } from './check-options.ts';
 import type { Entrance } from './metadata.ts';
 
@@ -47,7 +47,10 @@ function toBaseUrl(option: Option, address: string, usesTls: boolean): string {
     throw invalid('expected host:port, http://host:port or https://host');
   }
   const url = new URL(text);
-  if (usesTls && url.protocol === 'http:') throw invalid('the tls option needs https://');
+  if (usesTls && url.protocol === 'http:') {
+    const { code, message } = invalid('the tls option needs https://');
+    throw new ConnectionError(code, 'tls-options-unused', message);
+  }
   if (url.search !== '') throw invalid('a query is not supported');
   if (url.hash !== '') throw invalid('a fragment is not supported');
   const prefix = url.pathname.replace(/\/+$/, '');

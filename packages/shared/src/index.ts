@@ -5,6 +5,7 @@ export { BufferPool, type BufferPoolOptions, CountedLease, type Lease, poisonByt
 export * from './bytes.ts';
 export { chunksOf } from './chunks.ts';
 export * from './common-fields.ts';
+export { ConnectionError, type ConnectionFault, connectionFaultOf } from './connection-error.ts';
 export { combineCrc32, tableChecksum } from './crc32.ts';
 export * from './errors.ts';
 export * from './fields.ts';

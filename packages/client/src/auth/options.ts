@@ -1,5 +1,5 @@
 /** The credentials that a client can be given, and their validation. No message ever quotes a password or a token. */
-import { DomainError } from '@fleetmq/shared';
+import { ConnectionError, DomainError } from '@fleetmq/shared';
 import { checkOptions, checkValue, is } from '../check-options.ts';
 
 /** A user's name and password. The client logs in with SCRAM-SHA-256, so the password itself is never sent. */
@@ -79,5 +79,5 @@ export function assertEncrypted(baseUrl: string): void {
   const { protocol, hostname } = new URL(baseUrl);
   if (protocol === 'https:' || /^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname)) return;
   const text = `refusing to send credentials to ${baseUrl} without TLS: use https://, or set allowPlaintextAuth on a network that you trust`;
-  throw new DomainError('INVALID_CONFIG', text);
+  throw new ConnectionError('INVALID_CONFIG', 'tls-required', text);
 }

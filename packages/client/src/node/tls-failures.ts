@@ -7,7 +7,7 @@
 import * as http2 from 'node:http2';
 import { isIP } from 'node:net';
 import * as tls from 'node:tls';
-import { DomainError } from '@fleetmq/shared';
+import { ConnectionError, connectionFaultOf, type DomainError } from '@fleetmq/shared';
 import type { Channel } from '../rpc/channel.ts';
 import { toClientError } from '../rpc/errors.ts';
 
@@ -16,6 +16,10 @@ const refusalCodes = /CERT|^UNABLE_TO_VERIFY_LEAF|^ERR_SSL_.*(UNKNOWN_CA|PROTOCO
 /** How a listener ends a connection that uses the wrong scheme. Undefined stands for a close without an error. */
 const hangUpCodes = [undefined, 'ECONNRESET', 'EPIPE', 'ERR_HTTP2_ERROR'];
 const probeTimeoutMs = 1000;
+const wrongSchemeTexts = {
+  'tls-not-offered': 'the server does not use TLS; use an http:// address',
+  'tls-required': 'the server requires TLS; use an https:// address',
+};
 
 export class TlsFailures {
   /** The given addresses that have not failed because of TLS. */
@@ -43,25 +47,28 @@ export class TlsFailures {
   }
 
   async #classify(address: string, error: DomainError): Promise<DomainError> {
-    if (error.code !== 'NOT_AVAILABLE' || !error.message.startsWith('cannot reach')) return error;
+    const fault = connectionFaultOf(error);
+    if (error.code !== 'NOT_AVAILABLE' || fault === undefined) return error;
     const code = (error.cause as NodeJS.ErrnoException | undefined)?.code;
     const url = new URL(address);
     const wrongScheme = hangUpCodes.includes(code) ? await probeOtherScheme(url) : undefined;
     if (wrongScheme === undefined && !refusalCodes.test(code ?? '')) return error;
     this.#remaining.delete(address);
-    const text = wrongScheme === undefined ? error.message : `cannot reach ${url.host}: ${wrongScheme}`;
-    return new DomainError('NOT_AVAILABLE', text, { retriable: this.#remaining.size > 0, cause: error.cause });
+    const text =
+      wrongScheme === undefined ? error.message : `cannot reach ${url.host}: ${wrongSchemeTexts[wrongScheme]}`;
+    return new ConnectionError('NOT_AVAILABLE', wrongScheme ?? fault, text, {
+      retriable: this.#remaining.size > 0,
+      cause: error.cause,
+    });
   }
 }
 
 /** A hang-up has many causes, so the client gives up only if the other scheme works. A probe sends no request. */
-async function probeOtherScheme({ protocol, hostname, port }: URL): Promise<string | undefined> {
+async function probeOtherScheme({ protocol, hostname, port }: URL): Promise<keyof typeof wrongSchemeTexts | undefined> {
   if (protocol === 'https:') {
-    return (await speaksPlaintext(hostname, port || '443'))
-      ? 'the server does not use TLS; use an http:// address'
-      : undefined;
+    return (await speaksPlaintext(hostname, port || '443')) ? 'tls-not-offered' : undefined;
   }
-  return (await speaksTls(hostname, port || '80')) ? 'the server requires TLS; use an https:// address' : undefined;
+  return (await speaksTls(hostname, port || '80')) ? 'tls-required' : undefined;
 }
 
 /** A certificate that fails verification also shows that the server uses TLS. */

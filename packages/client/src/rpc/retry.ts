@@ -3,7 +3,15 @@
  * retry: only calls without side effects, or with protection against duplicates, come here. Delays grow from `baseMs`
  * to `maxMs`, and are never shorter than the server's `retry_after`.
  */
-import { type BackoffOptions, backoffMs, DomainError, type Random, type Timers } from '@fleetmq/shared';
+import {
+  type BackoffOptions,
+  backoffMs,
+  ConnectionError,
+  connectionFaultOf,
+  DomainError,
+  type Random,
+  type Timers,
+} from '@fleetmq/shared';
 import type { ClientPorts } from '../ports.ts';
 import { cancelled, toClientError } from './errors.ts';
 
@@ -81,7 +89,9 @@ export class Reasons {
     if (this.#last === undefined || this.#last === error) return error;
     const { code, message, retriable, outcomeUnknown } = error;
     const text = `${this.#last.message}; then: ${message}`;
-    return new DomainError(code, text, { retriable, outcomeUnknown, cause: error });
+    const options = { retriable, outcomeUnknown, cause: error };
+    const fault = connectionFaultOf(this.#last);
+    return fault === undefined ? new DomainError(code, text, options) : new ConnectionError(code, fault, text, options);
   }
 }
 

@@ -11,7 +11,7 @@
 import { type ClientHttp2Stream, constants, type IncomingHttpHeaders } from 'node:http2';
 import { addAbortSignal } from 'node:stream';
 import type { DescMethod } from '@bufbuild/protobuf';
-import { DomainError, isDomainError } from '@fleetmq/shared';
+import { ConnectionError, DomainError, isDomainError } from '@fleetmq/shared';
 import { AnswerStatus, errorOfAnswer, errorOfReset } from './answer-status.ts';
 import { letGoOfStream } from './closed-stream.ts';
 import { endWithFrame, messageLength, type RawMessage, writeFrame } from './frames.ts';
@@ -183,11 +183,14 @@ export class ClientCall {
 
   #late(timeoutMs: number): void {
     const { method, peer } = this.#options;
-    const outcomeUnknown = this.#stream !== undefined;
-    const text = outcomeUnknown
-      ? `${methodPath(method)} got no response within ${Math.ceil(timeoutMs)} ms; its outcome is unknown`
-      : `cannot reach ${peer} in time`;
-    this.fail(new DomainError('TIMEOUT', text, { outcomeUnknown }));
+    if (this.#stream === undefined) {
+      this.fail(
+        new ConnectionError('TIMEOUT', 'unreachable', `cannot reach ${peer} in time`, { outcomeUnknown: false }),
+      );
+      return;
+    }
+    const text = `${methodPath(method)} got no response within ${Math.ceil(timeoutMs)} ms; its outcome is unknown`;
+    this.fail(new DomainError('TIMEOUT', text, { outcomeUnknown: true }));
   }
 
   #assertSendable(): void {

@@ -18,7 +18,7 @@ import type * as net from 'node:net';
 // Under jsdom the global timers may be a browser's, which have no `unref`.
 import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
 import * as tls from 'node:tls';
-import { DomainError } from '@fleetmq/shared';
+import { ConnectionError, DomainError } from '@fleetmq/shared';
 import { type ClientTls, openSocket, reasonOf, watchOpening } from './client-socket.ts';
 import { PingPatience } from './ping-patience.ts';
 
@@ -225,7 +225,8 @@ export class LaneSession {
       this.#connections.delete(connection);
       this.#active.delete(connection);
       const cause = connection.failure;
-      opened.reject(new DomainError('NOT_AVAILABLE', `cannot reach ${this.#url.host}: ${explain(cause)}`, { cause }));
+      const { fault, text } = explain(cause);
+      opened.reject(new ConnectionError('NOT_AVAILABLE', fault, `cannot reach ${this.#url.host}: ${text}`, { cause }));
     });
     return connection;
   }
