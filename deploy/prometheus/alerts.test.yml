@@ -15,6 +15,23 @@ tests:
         exp_samples:
           - { labels: '{alertname="FleetMQNodeDown",job="fleetmq",instance="down"}', value: 1 }
 
+  - name: Kubernetes clusters that share a job with each other and with other pods
+    interval: 1m
+    input_series:
+      - { series: 'up{job="pods",instance="down",app_kubernetes_io_name="fleetmq"}', values: '0x20' }
+      - { series: 'up{job="pods",instance="other",app_kubernetes_io_name="shop"}', values: '0x20' }
+      - { series: 'fleetmq_raft_is_leader{job="pods",instance="c1",namespace="a"}', values: '0x20' }
+      - { series: 'fleetmq_raft_is_leader{job="pods",instance="c2",namespace="b"}', values: '1x20' }
+      - { series: 'fleetmq_cluster_brokers{job="pods",instance="c1",namespace="a",state="fenced"}', values: '1x20' }
+      - { series: 'fleetmq_cluster_brokers{job="pods",instance="c2",namespace="b",state="fenced"}', values: '1x20' }
+    promql_expr_test:
+      - expr: count by (alertname, instance, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="FleetMQNodeDown",instance="down"}', value: 1 }
+          - { labels: '{alertname="FleetMQNoControllerLeader",namespace="a"}', value: 1 }
+          - { labels: '{alertname="FleetMQBrokerFenced",namespace="b"}', value: 1 }
+
   - name: controllers without a leader, or none at all
     interval: 1m
     input_series:

@@ -1,39 +1,52 @@
-# Alerts for FleetMQ. They expect one scrape job per cluster, with "fleetmq" in its name.
+# Alerts for FleetMQ. They expect one scrape job per cluster, with "fleetmq" in its name, or a shared Kubernetes job that
+# copies each pod's namespace and labels.
 # docs/operating/monitoring.md says what to do about each, and alerts.test.yml tests them.
 groups:
   - name: fleetmq-availability
     rules:
       - alert: FleetMQNodeDown
-        expr: up{job=~".*fleetmq.*"} == 0
+        expr: up{job=~".*fleetmq.*"} == 0 or up{app_kubernetes_io_name="fleetmq"} == 0
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} cannot be scraped.'
 
+      - alert: FleetMQBrokerFenced
+        # A pod that is deleted or cannot be scheduled is not a scrape target, so FleetMQNodeDown cannot see it.
+        expr: |
+          max by (job, namespace, app_kubernetes_io_instance) (
+            fleetmq_cluster_brokers{state="fenced"} and ignoring (state) fleetmq_raft_is_leader == 1
+          ) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} brokers of {{ or $labels.app_kubernetes_io_instance $labels.job }} are not sending heartbeats.'
+
       - alert: FleetMQNoControllerLeader
         # The second part covers a cluster in which no controller can be scraped.
         expr: |
-          sum by (job) (fleetmq_raft_is_leader) == 0
-            or (count by (job) (fleetmq_metadata_age_seconds) unless count by (job) (fleetmq_raft_is_leader))
+          sum by (job, namespace, app_kubernetes_io_instance) (fleetmq_raft_is_leader) == 0
+            or (count by (job, namespace, app_kubernetes_io_instance) (fleetmq_metadata_age_seconds)
+              unless count by (job, namespace, app_kubernetes_io_instance) (fleetmq_raft_is_leader))
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'The controllers of {{ $labels.job }} have no leader, so partitions cannot fail over.'
+          summary: 'The controllers of {{ or $labels.app_kubernetes_io_instance $labels.job }} have no leader, so partitions cannot fail over.'
 
       - alert: FleetMQOfflinePartitions
         # Only the leader counts, because a controller that is cut off has stale metadata.
-        expr: max by (job) (fleetmq_cluster_offline_partitions and fleetmq_raft_is_leader == 1) > 0
+        expr: max by (job, namespace, app_kubernetes_io_instance) (fleetmq_cluster_offline_partitions and fleetmq_raft_is_leader == 1) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} partitions of {{ $labels.job }} have no leader.'
+          summary: '{{ $value }} partitions of {{ or $labels.app_kubernetes_io_instance $labels.job }} have no leader.'
 
       - alert: FleetMQUnderReplicatedPartitions
-        expr: max by (job) (fleetmq_cluster_under_replicated_partitions and fleetmq_raft_is_leader == 1) > 0
+        expr: max by (job, namespace, app_kubernetes_io_instance) (fleetmq_cluster_under_replicated_partitions and fleetmq_raft_is_leader == 1) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} partitions of {{ $labels.job }} have a replica that is out of sync.'
+          summary: '{{ $value }} partitions of {{ or $labels.app_kubernetes_io_instance $labels.job }} have a replica that is out of sync.'
 
       - alert: FleetMQStaleMetadata
         # The age is -1 until a node first reaches a controller.
@@ -46,11 +59,11 @@ groups:
       - alert: FleetMQWritesFailing
         # Errors that are the client's fault, such as UNAUTHORIZED, do not count.
         expr: |
-          sum by (job, instance) (rate(fleetmq_gateway_writes_total{code=~"DISK_FULL|LIMIT_EXCEEDED|NOT_AVAILABLE|NOT_ENOUGH_REPLICAS|STORAGE_FAILED|TIMEOUT"}[5m]))
-            / sum by (job, instance) (rate(fleetmq_gateway_writes_total[5m])) > 0.05
+          sum without (code) (rate(fleetmq_gateway_writes_total{code=~"DISK_FULL|LIMIT_EXCEEDED|NOT_AVAILABLE|NOT_ENOUGH_REPLICAS|STORAGE_FAILED|TIMEOUT"}[5m]))
+            / sum without (code) (rate(fleetmq_gateway_writes_total[5m])) > 0.05
           or
-          sum by (job, instance) (rate(fleetmq_broker_writes_total{code=~"DISK_FULL|LIMIT_EXCEEDED|NOT_AVAILABLE|NOT_ENOUGH_REPLICAS|STORAGE_FAILED|TIMEOUT"}[5m]))
-            / sum by (job, instance) (rate(fleetmq_broker_writes_total[5m])) > 0.05
+          sum without (code) (rate(fleetmq_broker_writes_total{code=~"DISK_FULL|LIMIT_EXCEEDED|NOT_AVAILABLE|NOT_ENOUGH_REPLICAS|STORAGE_FAILED|TIMEOUT"}[5m]))
+            / sum without (code) (rate(fleetmq_broker_writes_total[5m])) > 0.05
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -59,7 +72,7 @@ groups:
   - name: fleetmq-consumers
     rules:
       - alert: FleetMQConsumerLag
-        expr: max by (job, group, topic) (fleetmq_group_lag_seconds) > 300
+        expr: max by (job, namespace, app_kubernetes_io_instance, group, topic) (fleetmq_group_lag_seconds) > 300
         for: 10m
         labels: { severity: warning }
         annotations:

@@ -55,6 +55,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     bounds: defaultProduceBounds,
     batchLimits: defaultBatchLimits,
     assertServing: serving.assertWritable,
+    onWaited: (durationMs) => metrics.writeSeconds.observe(durationMs / 1_000),
     onProduced(topic, records, bytes) {
       metrics.traffic.onProduced(topic, records, bytes);
       metrics.batchesIn.add();

@@ -39,6 +39,7 @@ export interface BrokerMetrics {
   readonly compactionFailures: Counter;
   readonly isrChanges: { series(kind: string): Counter };
   readonly syncSeconds: Histogram;
+  readonly writeSeconds: Histogram;
   readonly transactions: Readonly<Record<'committed' | 'aborted', Counter>>;
 }
 
@@ -71,6 +72,11 @@ export function createBrokerMetrics(metrics: MetricsRegistry, clock: Clock, seri
       name: 'fleetmq_broker_isr_changes',
       help: 'ISR changes that this broker proposed and the controllers accepted.',
       labels: ['kind'],
+    }),
+    writeSeconds: metrics.histogram({
+      name: 'fleetmq_broker_write_seconds',
+      help: "Time from the append of a producer's batch to its acknowledgment or timeout, for every produce RPC.",
+      bounds: latencyBounds,
     }),
     syncSeconds: metrics.histogram({
       name: 'fleetmq_broker_sync_seconds',

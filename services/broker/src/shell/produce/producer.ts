@@ -58,6 +58,8 @@ export interface ProducerOptions {
   /** Throws NOT_AVAILABLE while this broker may not take records: not caught up, fenced, stopping. */
   readonly assertServing: () => void;
   readonly onProduced: (topic: string, records: number, bytes: number) => void;
+  /** Receives how long a client's batch waited for its acknowledgments. */
+  readonly onWaited?: (durationMs: number) => void;
   readonly onRefused: (error: DomainError) => void;
   /** Receives the result of every batch, whether it was refused, acknowledged or failed after the append. */
   readonly onWrite: (code: ErrorName | 'OK') => void;
@@ -265,10 +267,12 @@ export class Producer {
       return;
     }
     const timeoutMs = ackTimeoutMs(ask.timeoutMs, ask.callMs, bounds);
+    const appendedMs = clock.monotonicMs();
     replica.acks.wait(rule, {
       endOffset: appended.endOffset,
-      deadlineMs: clock.monotonicMs() + timeoutMs,
+      deadlineMs: appendedMs + timeoutMs,
       done: (error) => {
+        if (ask.rights !== undefined) this.#options.onWaited?.(clock.monotonicMs() - appendedMs);
         if (error === undefined) onAcknowledged?.();
         this.#report(error ?? outcome, tell);
       },
