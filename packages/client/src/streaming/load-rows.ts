@@ -6,7 +6,7 @@ import { ReadFault } from './load-fault.ts';
 type RowReader = (bytes: Uint8Array, start: number, line: number) => { next: number; lines: number } | undefined;
 
 /** The highest `load.row-bytes` that a gateway can have. */
-export const rowBytesMax: number = 3 * 1024 * 1024;
+const rowBytesMax = 3 * 1024 * 1024;
 
 export class RowBuffer {
   #rest: Uint8Array = new Uint8Array(0);
