@@ -30,6 +30,8 @@ export class VirtualTime {
   readonly #heap: QueuedEvent[] = [];
   #nowMs = 0;
   #order = 0;
+  /** How long all machines have been suspended. That time passes on wall clocks, but not on monotonic clocks or timers. */
+  suspendedMs = 0;
 
   get nowMs(): number {
     return this.#nowMs;

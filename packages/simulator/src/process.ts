@@ -105,7 +105,7 @@ export class SimProcess {
 
   readonly clock: Clock = {
     monotonicMs: () => this.#originMs + this.#time.nowMs * this.#rate,
-    wallMs: () => wallStartMs + this.#wallSkewMs + this.#time.nowMs * this.#rate,
+    wallMs: () => wallStartMs + this.#wallSkewMs + this.#time.suspendedMs + this.#time.nowMs * this.#rate,
   };
 
   readonly timers: Timers = {

@@ -25,13 +25,15 @@ export interface FleetFaultParts {
 }
 
 /** The last one is drawn apart. */
-type SomeFaultKind = FleetFaultKind | 'too-many-files';
+type SomeFaultKind = FleetFaultKind | 'too-many-files' | 'suspend';
 
 /** A run without a fault shows nothing. */
 const firstFaultByMs = 8_000;
 
 /** Days: brokers that run follow a jump slowly, and one that starts finds the right time. */
 const clockSkewMaxMs = 3 * 86_400_000;
+/** Far longer than the topic's retention, but all suspends of a run together expire no producer or group. */
+const suspendMaxMs = 600_000;
 
 export class FleetFaults {
   readonly #world: FleetWorld;
@@ -49,8 +51,11 @@ export class FleetFaults {
   }
 
   start(): void {
-    const { fleetFaults, runsOutOfFiles } = this.#world.seed;
-    const kinds = runsOutOfFiles ? ([...fleetFaults, 'too-many-files'] as const) : fleetFaults;
+    const { fleetFaults, runsOutOfFiles, suspends } = this.#world.seed;
+    const kinds: SomeFaultKind[] = [...fleetFaults];
+    if (runsOutOfFiles) kinds.push('too-many-files');
+    // A broker whose clock is set back after a suspend has no correct reading left (P23).
+    if (suspends && !fleetFaults.includes('clock-jump')) kinds.push('suspend');
     this.#times.start(firstFaultByMs, () => this.#inject(this.#any(kinds) as SomeFaultKind));
   }
 
@@ -141,6 +146,11 @@ export class FleetFaults {
     'clock-jump': ({ life }) => {
       life?.process.setWallClock((2 * this.#random.next() - 1) * clockSkewMaxMs);
       this.#times.undoLater(() => life?.process.setWallClock(0));
+    },
+    // The restarted broker trusts the wall clock, and measures the age of what was written since the wake by it.
+    suspend: (seat) => {
+      this.#world.scheduler.time.suspendedMs += Math.round(this.#random.next() * suspendMaxMs);
+      this.#times.undoLater(() => this.#crash(seat, 'kill'));
     },
     transfer: () => this.#parts.operator.transfer(),
     reassign: () => this.#parts.operator.reassign(),

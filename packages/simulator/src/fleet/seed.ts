@@ -113,6 +113,8 @@ export interface FleetSeed extends ControllersSeed {
   readonly firstPartitions: number;
   /** Brokers have too many open files now and then. */
   readonly runsOutOfFiles: boolean;
+  /** All machines are suspended now and then, and a broker restarts soon after they wake. */
+  readonly suspends: boolean;
   /** There is another topic, which is deleted and made anew again and again. */
   readonly remakesTopic: boolean;
   /** Somebody sends records with idempotency keys. */
@@ -239,7 +241,7 @@ function coordinatedWork(seed: number): CoordinatedWork {
 
 type LiveChanges = Pick<
   FleetSeed,
-  'changes' | 'changeEveryMs' | 'firstPartitions' | 'runsOutOfFiles' | 'remakesTopic' | 'hasKeyedCaller'
+  'changes' | 'changeEveryMs' | 'firstPartitions' | 'runsOutOfFiles' | 'remakesTopic' | 'hasKeyedCaller' | 'suspends'
 >;
 type MemberChanges = Pick<FleetSeed, 'operators' | 'spares' | 'memberChangeEveryMs'>;
 type ThrottledMoves = Pick<FleetSeed, 'throttlesMoves'>;
@@ -254,6 +256,7 @@ export const unchanged: LiveChanges & MemberChanges & ThrottledMoves & GroupHabi
   runsOutOfFiles: false,
   remakesTopic: false,
   hasKeyedCaller: false,
+  suspends: false,
   operators: 'none',
   spares: 0,
   memberChangeEveryMs: 0,
@@ -275,6 +278,7 @@ function liveChanges(seed: number): LiveChanges {
     runsOutOfFiles: random.next() < 0.2,
     remakesTopic: random.next() < 0.2,
     hasKeyedCaller: random.next() < 0.2,
+    suspends: random.next() < 0.15,
   };
 }
 

@@ -39,11 +39,6 @@ export class BoundedWall {
     return Math.floor(Math.max(this.#wallMs, this.#steadyMs));
   }
 
-  steadyMs(): number {
-    this.#read();
-    return Math.floor(this.#steadyMs);
-  }
-
   /** The monotonic time of the last reading at which the wall clock had jumped forward. */
   get jumpedAtMs(): number {
     return this.#jumpedAtMs;

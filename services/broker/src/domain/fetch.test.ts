@@ -45,7 +45,7 @@ test('P26: a produce request waits for no longer than its call', () => {
 
 test('timestamps are held to the bounds of the topic', () => {
   const bounds = { timestampAfterMaxMs: 100, timestampBeforeMaxMs: 1_000 };
-  const clock = { wallMs: 10_000, steadyMs: 10_000 };
+  const clock = { earliestMs: 10_000, latestMs: 10_000 };
   for (const time of [0, 9_000, 10_000, 10_100]) assertTimestamp(time, clock, bounds);
   for (const time of [8_999, 10_101]) {
     assert.throws(() => assertTimestamp(time, clock, bounds), {
@@ -55,11 +55,9 @@ test('timestamps are held to the bounds of the topic', () => {
   }
   // A wall clock that has just jumped by a day, and one that was wrong at the start and has been set right since.
   const dayMs = 86_400_000;
-  for (const jumpMs of [dayMs, -dayMs]) {
-    for (const time of [9_000, 10_100]) {
-      assertTimestamp(time, { wallMs: 10_000 + jumpMs, steadyMs: 10_000 }, bounds);
-      assertTimestamp(time, { wallMs: 10_000, steadyMs: 10_000 + jumpMs }, bounds);
-    }
+  for (const time of [9_000, 10_100]) {
+    assertTimestamp(time, { earliestMs: 10_000, latestMs: 10_000 + dayMs }, bounds);
+    assertTimestamp(time, { earliestMs: 10_000 - dayMs, latestMs: 10_000 }, bounds);
   }
   assertTimestamp(1e15, clock, { timestampAfterMaxMs: undefined, timestampBeforeMaxMs: undefined });
 });

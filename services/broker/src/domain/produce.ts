@@ -36,25 +36,24 @@ export interface TimestampBounds {
   readonly timestampAfterMaxMs: number | undefined;
 }
 
-/** Two readings of a broker's clock, in milliseconds since 1970-01-01 UTC. */
+/** The bounds of the true time (`BoundedWall`), in milliseconds since 1970-01-01 UTC. */
 export interface ClockReadings {
-  readonly wallMs: number;
-  /** Follows jumps of the wall clock slowly (`BoundedWall`). */
-  readonly steadyMs: number;
+  readonly earliestMs: number;
+  readonly latestMs: number;
 }
 
 /**
- * INVALID_REQUEST when the batch's largest timestamp is further from the clock than the topic allows (KIP-937), by both readings: so a
- * wall clock that jumps refuses nothing for as long as the steady one does not follow, and one that is set right counts at once.
+ * Throws INVALID_REQUEST if the batch's largest timestamp is further from both bounds than the topic allows (KIP-937).
+ * A wrong clock jump therefore refuses nothing at first, and a correction takes effect immediately.
  */
 export function assertTimestamp(maxTimestampMs: number, clock: ClockReadings, bounds: TimestampBounds): void {
   if (maxTimestampMs === 0) return;
   const { timestampAfterMaxMs: after, timestampBeforeMaxMs: before } = bounds;
-  const aheadMs = maxTimestampMs - Math.max(clock.wallMs, clock.steadyMs);
+  const aheadMs = maxTimestampMs - clock.latestMs;
   if (after !== undefined && aheadMs > after) {
     throw wrongTime(maxTimestampMs, `${aheadMs} ms ahead of`, `message.timestamp.after.max.ms is ${after}`);
   }
-  const behindMs = Math.min(clock.wallMs, clock.steadyMs) - maxTimestampMs;
+  const behindMs = clock.earliestMs - maxTimestampMs;
   if (before !== undefined && behindMs > before) {
     throw wrongTime(maxTimestampMs, `${behindMs} ms behind`, `message.timestamp.before.max.ms is ${before}`);
   }

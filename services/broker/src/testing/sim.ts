@@ -3,6 +3,7 @@
  * read, and the classes that mutants patch.
  */
 export { type BrokerConfig, brokerSchema } from '../config.ts';
+export { BoundedWall } from '../domain/bounded-wall.ts';
 export { FollowerAccount } from '../domain/follower-account.ts';
 export { IsrState } from '../domain/isr.ts';
 export { LeaderState } from '../domain/leader.ts';

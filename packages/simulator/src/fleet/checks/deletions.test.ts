@@ -16,7 +16,7 @@ const cases = [
 
 for (const { name, madeAtMs, goneAtMs, isRight } of cases) {
   test(`retention of 45 s ${isRight ? 'may' : 'may not'} take records, appended at 59 s, that ${name}`, () => {
-    const time = { nowMs: 59_000 };
+    const time = { nowMs: 59_000, suspendedMs: 0 };
     const seed = { cleanup: 'age', retentionMs: 45_000, changes: [] };
     const deletions = new Deletions({ seed, scheduler: { time } } as unknown as FleetWorld, () => []);
     const replica = { topic: topicName, partition: 0, log: { startOffset: 10 } } as Replica;

@@ -54,7 +54,7 @@ export class Deletions {
   /** A log of this partition ends there now. */
   appended(place: PartitionId, end: number): void {
     const { appended } = this.#of(place);
-    if (end > (appended.at(-1)?.end ?? 0)) appended.push({ end, atMs: this.#world.scheduler.time.nowMs });
+    if (end > (appended.at(-1)?.end ?? 0)) appended.push({ end, atMs: this.#nowMs });
   }
 
   allowedStart(place: PartitionId): number {
@@ -84,12 +84,18 @@ export class Deletions {
     // A write that landed elsewhere in its file has not made it longer: the log counts it still, and cannot know better.
     const leftBytes = isDamaged ? Math.max(onDisk, replica.log?.sizeBytes ?? 0) : onDisk;
     const madeAtMs = Math.min(last.atMs - deliveryMaxMs, log.madeAtMs(deleted.allowed, start));
-    const ageMs = this.#world.scheduler.time.nowMs - madeAtMs;
+    const ageMs = this.#nowMs - madeAtMs;
     const isRight = (isBounded && leftBytes >= retentionBytes) || (cleanup === 'age' && ageMs > retentionMs);
     if (!isRight)
       return `it begins at ${start}: ${leftBytes} bytes are left, and the deleted records were at most ${ageMs} ms old`;
     deleted.allowed = start;
     return undefined;
+  }
+
+  /** Records also age while the machines are suspended. */
+  get #nowMs(): number {
+    const { nowMs, suspendedMs } = this.#world.scheduler.time;
+    return nowMs + suspendedMs;
   }
 
   /** How many brokers take themselves for the leader. */

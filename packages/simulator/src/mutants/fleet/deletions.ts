@@ -1,5 +1,5 @@
 /** Mutants of retention, DeleteRecords and compaction. */
-import { LeaderState } from '@fleetmq/broker/sim';
+import { BoundedWall, LeaderState } from '@fleetmq/broker/sim';
 import { AbortedRanges } from '@fleetmq/log';
 import { KeyMap, Log, TransactionIndex } from '@fleetmq/log/sim';
 import { type FleetSeedPart, tombstonesMs } from '../../fleet/seed.ts';
@@ -15,6 +15,13 @@ export const deletionMutants: readonly FleetMutant[] = [
     caughtBy: 'nothing is deleted that has to stay',
     fixed: { ...busy, cleanup: 'age', fleetFaults: ['transfer'] },
     apply: () => method(Log.prototype, 'applyRetention').withArguments(([at]) => [{ ...at, nowMs: at.nowMs + 30_000 }]),
+  },
+  {
+    name: 'append-time-lags',
+    about: 'append times ignore a suspend, so a restarted broker takes new records for old ones (P23)',
+    caughtBy: 'nothing is deleted that has to stay',
+    fixed: { ...busy, cleanup: 'age', suspends: true, fleetFaults: ['transfer'] },
+    apply: () => method(BoundedWall.prototype, 'latestMs').withAnswer((_, wall) => wall.earliestMs()),
   },
   {
     name: 'one-segment-too-many',

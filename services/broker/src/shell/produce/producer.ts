@@ -91,7 +91,7 @@ export type TellOutcome = (outcome: ProduceOutcome) => void;
 
 export class Producer {
   readonly #options: ProducerOptions;
-  /** Of all partitions: what one log remembers ages by it. */
+  /** The source of append times. */
   readonly #wall: BoundedWall;
 
   constructor(options: ProducerOptions) {
@@ -108,7 +108,7 @@ export class Producer {
     const batchOf = (replica: Replica): Uint8Array => {
       const { maxMessageBytes } = replica.config;
       if (ask.records.bytes > maxMessageBytes) throw tooLarge(ask.records.bytes, maxMessageBytes);
-      return buildLooseBatch(new WireReader(ask.request), ask.records, ask, this.#wall.steadyMs());
+      return buildLooseBatch(new WireReader(ask.request), ask.records, ask, this.#wall.latestMs());
     };
     // Spreading two objects takes V8's slow path, which is noticeable when each request has one record.
     const { target, acks, customAckCount, timeoutMs, transactionalId } = ask;
@@ -129,7 +129,7 @@ export class Producer {
       const replica = this.#replicaOf(whole);
       const leader = leaderOf(replica);
       const rule = this.#ruleOf(replica, leader, whole);
-      const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs: this.#wall.steadyMs() };
+      const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs: this.#wall.latestMs() };
       this.#answer(replica, rule, whole, replica.openLog().endTransaction(end, stamp), tell);
     } catch (error) {
       this.#refuse(error, tell);
@@ -194,7 +194,7 @@ export class Producer {
   ): void {
     const leader = leaderOf(replica);
     const log = replica.openLog();
-    const appendTimeMs = this.#wall.steadyMs();
+    const appendTimeMs = this.#wall.latestMs();
     this.#assertRoom(batch.bytes.length);
     // While the coordinator was asked the name may have gone to another topic, where nobody would end the transaction.
     const isEnlisted = ask.enlistedTopicId === replica.topicId;
@@ -203,7 +203,7 @@ export class Producer {
       return;
     }
     this.#options.headroom?.admit(ask.isOwn === true ? 'internal' : 'producer', batch.bytes.length);
-    const ledMs = this.#options.clock.monotonicMs() - leader.sinceMs;
+    const ledMs = this.#options.clock.monotonicMs() - Math.max(leader.sinceMs, this.#wall.jumpedAtMs);
     const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs, ledMs };
     const appended = log.appendAsLeader(batch, stamp, lease);
     if (appended.kind === 'appended') this.#options.onProduced(replica.topic, batch.recordCount, batch.bytes.length);
@@ -280,11 +280,15 @@ export class Producer {
   }
 
   #validate(replica: Replica, ask: AppendCommand, bytes: Uint8Array): ValidatedBatch {
-    const { batchLimits, checksum, clock } = this.#options;
+    const { batchLimits, checksum } = this.#options;
     const { config } = replica;
     const limits = { ...batchLimits, batchBytesMax: config.maxMessageBytes };
     const batch = validateProduced(bytes, limits, checksum);
-    assertTimestamp(batch.maxTimestampMs, { wallMs: clock.wallMs(), steadyMs: this.#wall.steadyMs() }, config);
+    assertTimestamp(
+      batch.maxTimestampMs,
+      { earliestMs: this.#wall.earliestMs(), latestMs: this.#wall.latestMs() },
+      config,
+    );
     assertPartOfTransaction(ask.transactionalId ?? '', batch.attributes);
     return batch;
   }
