@@ -24,7 +24,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/cluster.proto.
  */
 export const file_controller_cluster: GenFile = /*@__PURE__*/
-  fileDesc("Chhjb250cm9sbGVyL2NsdXN0ZXIucHJvdG8SEXJ1c3RtcS5jb250cm9sbGVyIoIDChVSZWdpc3RlckJyb2tlclJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhISCgpjbHVzdGVyX2lkGAIgASgJEhEKCWJyb2tlcl9pZBgDIAEoDRIWCg5pbmNhcm5hdGlvbl9pZBgEIAEoCRIPCgdyYWNrX2lkGAUgASgJEioKCWVuZHBvaW50cxgGIAMoCzIXLnJ1c3RtcS5jb21tb24uRW5kcG9pbnQSDwoHZGlza19pZBgHIAEoCRIWCg5jbGVhbl9zaHV0ZG93bhgIIAEoCBJICghmZWF0dXJlcxgJIAMoCzI2LnJ1c3RtcS5jb250cm9sbGVyLlJlZ2lzdGVyQnJva2VyUmVxdWVzdC5GZWF0dXJlc0VudHJ5Eh0KFXByZXZpb3VzX2Jyb2tlcl9lcG9jaBgKIAEoBBovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEijAIKFlJlZ2lzdGVyQnJva2VyUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSEgoKY2x1c3Rlcl9pZBgDIAEoCRIUCgxicm9rZXJfZXBvY2gYBCABKAQSGAoQbWV0YWRhdGFfdmVyc2lvbhgFIAEoBBI1ChJoZWFydGJlYXRfaW50ZXJ2YWwYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SMgoPc2Vzc2lvbl90aW1lb3V0GAcgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIlgKF1VucmVnaXN0ZXJCcm9rZXJSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJYnJva2VyX2lkGAIgASgNIl8KGFVucmVnaXN0ZXJCcm9rZXJSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSL7AgoWQnJva2VySGVhcnRiZWF0UmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWJyb2tlcl9pZBgCIAEoDRIUCgxicm9rZXJfZXBvY2gYAyABKAQSGAoQbWV0YWRhdGFfdmVyc2lvbhgEIAEoBBIWCg53YW50X3NodXRfZG93bhgFIAEoCBI9ChFmYWlsZWRfcGFydGl0aW9ucxgGIAMoCzIiLnJ1c3RtcS5jb250cm9sbGVyLkZhaWxlZFBhcnRpdGlvbhIrCghsb2dfZW5kcxgHIAMoCzIZLnJ1c3RtcS5jb250cm9sbGVyLkxvZ0VuZBIyCgZtb3ZpbmcYCCADKAsyIi5ydXN0bXEuY29udHJvbGxlci5Nb3ZpbmdQYXJ0aXRpb24SIQoUZnVsbF9kaXNrX2ZyZWVfYnl0ZXMYCSABKARIAIgBAUIXChVfZnVsbF9kaXNrX2ZyZWVfYnl0ZXMiYQoPTW92aW5nUGFydGl0aW9uEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIUCgxjb3BpZWRfYnl0ZXMYAyABKAQSEwoLdG90YWxfYnl0ZXMYBCABKAQiVQoGTG9nRW5kEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRISCgpsYXN0X2Vwb2NoGAMgASgNEhIKCmVuZF9vZmZzZXQYBCABKAQiXwoPRmFpbGVkUGFydGl0aW9uEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZyZWFzb24YAyABKAkSFwoPbmVlZHNfbmV3X2Vwb2NoGAQgASgIIrIBChdCcm9rZXJIZWFydGJlYXRSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIOCgZmZW5jZWQYAyABKAgSEQoJY2F1Z2h0X3VwGAQgASgIEhUKDW1heV9zaHV0X2Rvd24YBSABKAgSGAoQbWV0YWRhdGFfdmVyc2lvbhgGIAEoBCK7AQoXQ3JlYXRlUGFydGl0aW9uc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhINCgV0b3BpYxgCIAEoCRITCgt0b3RhbF9jb3VudBgDIAEoDRI5Cgthc3NpZ25tZW50cxgEIAMoCzIkLnJ1c3RtcS5jb250cm9sbGVyLlJlcGxpY2FBc3NpZ25tZW50EhUKDXZhbGlkYXRlX29ubHkYBSABKAgirwEKGENyZWF0ZVBhcnRpdGlvbnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRI0CgpwYXJ0aXRpb25zGAMgAygLMiAucnVzdG1xLmNvbW1vbi5QYXJ0aXRpb25NZXRhZGF0YRIYChBtZXRhZGF0YV92ZXJzaW9uGAQgASgEIlgKF0RlbGV0ZVBhcnRpdGlvbnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJdG9waWNfaWRzGAIgAygJIqQBChhEZWxldGVQYXJ0aXRpb25zUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSKQoHcmVzdWx0cxgDIAMoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhgKEG1ldGFkYXRhX3ZlcnNpb24YBCABKAQi4wEKGVJlYXNzaWduUGFydGl0aW9uc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhI8CgpwYXJ0aXRpb25zGAIgAygLMigucnVzdG1xLmNvbnRyb2xsZXIuUGFydGl0aW9uUmVhc3NpZ25tZW50EhwKFGJ5dGVzX3Blcl9zZWNvbmRfbWF4GAMgASgEEhcKD3JlYXNzaWdubWVudF9pZBgEIAEoCRIOCgZjYW5jZWwYBSABKAgSFQoNdmFsaWRhdGVfb25seRgGIAEoCCJ9ChVQYXJ0aXRpb25SZWFzc2lnbm1lbnQSNgoPdG9waWNfcGFydGl0aW9uGAEgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhIQCghyZXBsaWNhcxgCIAMoDRIaChJyZXBsaWNhdGlvbl9mYWN0b3IYAyABKA0itAIKGlJlYXNzaWduUGFydGl0aW9uc1Byb2dyZXNzEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhcKD3JlYXNzaWdubWVudF9pZBgDIAEoCRIYChB0b3RhbF9wYXJ0aXRpb25zGAQgASgNEhcKD2RvbmVfcGFydGl0aW9ucxgFIAEoDRIUCgxjb3BpZWRfYnl0ZXMYBiABKAQSEwoLdG90YWxfYnl0ZXMYByABKAQSHAoUY2FuY2VsbGVkX3BhcnRpdGlvbnMYCCABKA0SDQoFZW5kZWQYCSABKAgSLQoFbW92ZXMYCiADKAsyHi5ydXN0bXEuY29udHJvbGxlci5QbGFubmVkTW92ZSJ3CgtQbGFubmVkTW92ZRI2Cg90b3BpY19wYXJ0aXRpb24YASABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEhcKD3NvdXJjZV9yZXBsaWNhcxgCIAMoDRIXCg90YXJnZXRfcmVwbGljYXMYAyADKA0i+gEKGlVwZGF0ZUNsdXN0ZXJDb25maWdSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SQwoDc2V0GAIgAygLMjYucnVzdG1xLmNvbnRyb2xsZXIuVXBkYXRlQ2x1c3RlckNvbmZpZ1JlcXVlc3QuU2V0RW50cnkSDgoGcmVtb3ZlGAMgAygJEhUKDXZhbGlkYXRlX29ubHkYBCABKAgSGAoQZXhwZWN0ZWRfdmVyc2lvbhgFIAEoBBoqCghTZXRFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBInwKG1VwZGF0ZUNsdXN0ZXJDb25maWdSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIYChBtZXRhZGF0YV92ZXJzaW9uGAMgASgEIkUKF0dldENsdXN0ZXJDb25maWdSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24ipgEKGEdldENsdXN0ZXJDb25maWdSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIrCgdlbnRyaWVzGAMgAygLMhoucnVzdG1xLmNvbW1vbi5Db25maWdFbnRyeRIYChBtZXRhZGF0YV92ZXJzaW9uGAQgASgEIvcBChRXYXRjaE1ldGFkYXRhUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhQKDGZyb21fdmVyc2lvbhgCIAEoBBIPCgd3YXRjaGVyGAMgASgJEkcKCGZlYXR1cmVzGAQgAygLMjUucnVzdG1xLmNvbnRyb2xsZXIuV2F0Y2hNZXRhZGF0YVJlcXVlc3QuRmVhdHVyZXNFbnRyeRISCgpjbHVzdGVyX2lkGAUgASgJGi8KDUZlYXR1cmVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASL7AQoVV2F0Y2hNZXRhZGF0YVJlc3BvbnNlEg8KB3ZlcnNpb24YASABKAQSDAoEdGVybRgCIAEoBBI1CghzbmFwc2hvdBgDIAEoCzIjLnJ1c3RtcS5jb250cm9sbGVyLk1ldGFkYXRhU25hcHNob3QSMAoGZXZlbnRzGAQgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuTWV0YWRhdGFFdmVudBIVCg1zbmFwc2hvdF9wYXJ0GAUgASgIEhEKCWxlYWRlcl9pZBgGIAEoDRIwCgtjb250cm9sbGVycxgHIAMoCzIbLnJ1c3RtcS5jb250cm9sbGVyLlJhZnRQZWVyIoABChpBbGxvY2F0ZVByb2R1Y2VySWRzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWJyb2tlcl9pZBgCIAEoDRIUCgxicm9rZXJfZXBvY2gYAyABKAQSDQoFY291bnQYBCABKA0ijAEKG0FsbG9jYXRlUHJvZHVjZXJJZHNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIZChFmaXJzdF9wcm9kdWNlcl9pZBgDIAEoBBINCgVjb3VudBgEIAEoDSKAAQoUUmV2b2tlU2Vzc2lvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhISCgpzZXNzaW9uX2lkGAIgASgJEhEKCXByaW5jaXBhbBgDIAEoCRIVCg1leHBpcmVzX2F0X21zGAQgASgEInYKFVJldm9rZVNlc3Npb25SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIYChBtZXRhZGF0YV92ZXJzaW9uGAMgASgEMskJChdDb250cm9sbGVyQnJva2VyU2VydmljZRJlCg5SZWdpc3RlckJyb2tlchIoLnJ1c3RtcS5jb250cm9sbGVyLlJlZ2lzdGVyQnJva2VyUmVxdWVzdBopLnJ1c3RtcS5jb250cm9sbGVyLlJlZ2lzdGVyQnJva2VyUmVzcG9uc2USawoQVW5yZWdpc3RlckJyb2tlchIqLnJ1c3RtcS5jb250cm9sbGVyLlVucmVnaXN0ZXJCcm9rZXJSZXF1ZXN0GisucnVzdG1xLmNvbnRyb2xsZXIuVW5yZWdpc3RlckJyb2tlclJlc3BvbnNlEmgKD0hlYXJ0YmVhdEJyb2tlchIpLnJ1c3RtcS5jb250cm9sbGVyLkJyb2tlckhlYXJ0YmVhdFJlcXVlc3QaKi5ydXN0bXEuY29udHJvbGxlci5Ccm9rZXJIZWFydGJlYXRSZXNwb25zZRJrChBDcmVhdGVQYXJ0aXRpb25zEioucnVzdG1xLmNvbnRyb2xsZXIuQ3JlYXRlUGFydGl0aW9uc1JlcXVlc3QaKy5ydXN0bXEuY29udHJvbGxlci5DcmVhdGVQYXJ0aXRpb25zUmVzcG9uc2USawoQRGVsZXRlUGFydGl0aW9ucxIqLnJ1c3RtcS5jb250cm9sbGVyLkRlbGV0ZVBhcnRpdGlvbnNSZXF1ZXN0GisucnVzdG1xLmNvbnRyb2xsZXIuRGVsZXRlUGFydGl0aW9uc1Jlc3BvbnNlEnMKElJlYXNzaWduUGFydGl0aW9ucxIsLnJ1c3RtcS5jb250cm9sbGVyLlJlYXNzaWduUGFydGl0aW9uc1JlcXVlc3QaLS5ydXN0bXEuY29udHJvbGxlci5SZWFzc2lnblBhcnRpdGlvbnNQcm9ncmVzczABEnQKE1VwZGF0ZUNsdXN0ZXJDb25maWcSLS5ydXN0bXEuY29udHJvbGxlci5VcGRhdGVDbHVzdGVyQ29uZmlnUmVxdWVzdBouLnJ1c3RtcS5jb250cm9sbGVyLlVwZGF0ZUNsdXN0ZXJDb25maWdSZXNwb25zZRJrChBHZXRDbHVzdGVyQ29uZmlnEioucnVzdG1xLmNvbnRyb2xsZXIuR2V0Q2x1c3RlckNvbmZpZ1JlcXVlc3QaKy5ydXN0bXEuY29udHJvbGxlci5HZXRDbHVzdGVyQ29uZmlnUmVzcG9uc2USZAoNV2F0Y2hNZXRhZGF0YRInLnJ1c3RtcS5jb250cm9sbGVyLldhdGNoTWV0YWRhdGFSZXF1ZXN0GigucnVzdG1xLmNvbnRyb2xsZXIuV2F0Y2hNZXRhZGF0YVJlc3BvbnNlMAESdAoTQWxsb2NhdGVQcm9kdWNlcklkcxItLnJ1c3RtcS5jb250cm9sbGVyLkFsbG9jYXRlUHJvZHVjZXJJZHNSZXF1ZXN0Gi4ucnVzdG1xLmNvbnRyb2xsZXIuQWxsb2NhdGVQcm9kdWNlcklkc1Jlc3BvbnNlEmIKDVJldm9rZVNlc3Npb24SJy5ydXN0bXEuY29udHJvbGxlci5SZXZva2VTZXNzaW9uUmVxdWVzdBooLnJ1c3RtcS5jb250cm9sbGVyLlJldm9rZVNlc3Npb25SZXNwb25zZWIGcHJvdG8z", [file_common_errors, file_common_metadata, file_common_types, file_controller_metadata_log, file_controller_raft, file_google_protobuf_duration]);
+  fileDesc("Chhjb250cm9sbGVyL2NsdXN0ZXIucHJvdG8SEXJ1c3RtcS5jb250cm9sbGVyIoIDChVSZWdpc3RlckJyb2tlclJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhISCgpjbHVzdGVyX2lkGAIgASgJEhEKCWJyb2tlcl9pZBgDIAEoDRIWCg5pbmNhcm5hdGlvbl9pZBgEIAEoCRIPCgdyYWNrX2lkGAUgASgJEioKCWVuZHBvaW50cxgGIAMoCzIXLnJ1c3RtcS5jb21tb24uRW5kcG9pbnQSDwoHZGlza19pZBgHIAEoCRIWCg5jbGVhbl9zaHV0ZG93bhgIIAEoCBJICghmZWF0dXJlcxgJIAMoCzI2LnJ1c3RtcS5jb250cm9sbGVyLlJlZ2lzdGVyQnJva2VyUmVxdWVzdC5GZWF0dXJlc0VudHJ5Eh0KFXByZXZpb3VzX2Jyb2tlcl9lcG9jaBgKIAEoBBovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEijAIKFlJlZ2lzdGVyQnJva2VyUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSEgoKY2x1c3Rlcl9pZBgDIAEoCRIUCgxicm9rZXJfZXBvY2gYBCABKAQSGAoQbWV0YWRhdGFfdmVyc2lvbhgFIAEoBBI1ChJoZWFydGJlYXRfaW50ZXJ2YWwYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SMgoPc2Vzc2lvbl90aW1lb3V0GAcgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIlgKF1VucmVnaXN0ZXJCcm9rZXJSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJYnJva2VyX2lkGAIgASgNIl8KGFVucmVnaXN0ZXJCcm9rZXJSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSLCAwoWQnJva2VySGVhcnRiZWF0UmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWJyb2tlcl9pZBgCIAEoDRIUCgxicm9rZXJfZXBvY2gYAyABKAQSGAoQbWV0YWRhdGFfdmVyc2lvbhgEIAEoBBIWCg53YW50X3NodXRfZG93bhgFIAEoCBI9ChFmYWlsZWRfcGFydGl0aW9ucxgGIAMoCzIiLnJ1c3RtcS5jb250cm9sbGVyLkZhaWxlZFBhcnRpdGlvbhIrCghsb2dfZW5kcxgHIAMoCzIZLnJ1c3RtcS5jb250cm9sbGVyLkxvZ0VuZBIyCgZtb3ZpbmcYCCADKAsyIi5ydXN0bXEuY29udHJvbGxlci5Nb3ZpbmdQYXJ0aXRpb24SIQoUZnVsbF9kaXNrX2ZyZWVfYnl0ZXMYCSABKARIAIgBARISCgpjbHVzdGVyX2lkGAogASgJEjEKD3VuYXNzaWduZWRfbG9ncxgLIAMoCzIYLnJ1c3RtcS5jb250cm9sbGVyLkxvZ0lkQhcKFV9mdWxsX2Rpc2tfZnJlZV9ieXRlcyIsCgVMb2dJZBIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0iYQoPTW92aW5nUGFydGl0aW9uEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIUCgxjb3BpZWRfYnl0ZXMYAyABKAQSEwoLdG90YWxfYnl0ZXMYBCABKAQiVQoGTG9nRW5kEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRISCgpsYXN0X2Vwb2NoGAMgASgNEhIKCmVuZF9vZmZzZXQYBCABKAQiXwoPRmFpbGVkUGFydGl0aW9uEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZyZWFzb24YAyABKAkSFwoPbmVlZHNfbmV3X2Vwb2NoGAQgASgIIuIBChdCcm9rZXJIZWFydGJlYXRSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIOCgZmZW5jZWQYAyABKAgSEQoJY2F1Z2h0X3VwGAQgASgIEhUKDW1heV9zaHV0X2Rvd24YBSABKAgSGAoQbWV0YWRhdGFfdmVyc2lvbhgGIAEoBBIuCgxyZW1vdmVkX2xvZ3MYByADKAsyGC5ydXN0bXEuY29udHJvbGxlci5Mb2dJZCK7AQoXQ3JlYXRlUGFydGl0aW9uc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhINCgV0b3BpYxgCIAEoCRITCgt0b3RhbF9jb3VudBgDIAEoDRI5Cgthc3NpZ25tZW50cxgEIAMoCzIkLnJ1c3RtcS5jb250cm9sbGVyLlJlcGxpY2FBc3NpZ25tZW50EhUKDXZhbGlkYXRlX29ubHkYBSABKAgirwEKGENyZWF0ZVBhcnRpdGlvbnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRI0CgpwYXJ0aXRpb25zGAMgAygLMiAucnVzdG1xLmNvbW1vbi5QYXJ0aXRpb25NZXRhZGF0YRIYChBtZXRhZGF0YV92ZXJzaW9uGAQgASgEIlgKF0RlbGV0ZVBhcnRpdGlvbnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJdG9waWNfaWRzGAIgAygJIqQBChhEZWxldGVQYXJ0aXRpb25zUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSKQoHcmVzdWx0cxgDIAMoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhgKEG1ldGFkYXRhX3ZlcnNpb24YBCABKAQi4wEKGVJlYXNzaWduUGFydGl0aW9uc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhI8CgpwYXJ0aXRpb25zGAIgAygLMigucnVzdG1xLmNvbnRyb2xsZXIuUGFydGl0aW9uUmVhc3NpZ25tZW50EhwKFGJ5dGVzX3Blcl9zZWNvbmRfbWF4GAMgASgEEhcKD3JlYXNzaWdubWVudF9pZBgEIAEoCRIOCgZjYW5jZWwYBSABKAgSFQoNdmFsaWRhdGVfb25seRgGIAEoCCJ9ChVQYXJ0aXRpb25SZWFzc2lnbm1lbnQSNgoPdG9waWNfcGFydGl0aW9uGAEgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhIQCghyZXBsaWNhcxgCIAMoDRIaChJyZXBsaWNhdGlvbl9mYWN0b3IYAyABKA0itAIKGlJlYXNzaWduUGFydGl0aW9uc1Byb2dyZXNzEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhcKD3JlYXNzaWdubWVudF9pZBgDIAEoCRIYChB0b3RhbF9wYXJ0aXRpb25zGAQgASgNEhcKD2RvbmVfcGFydGl0aW9ucxgFIAEoDRIUCgxjb3BpZWRfYnl0ZXMYBiABKAQSEwoLdG90YWxfYnl0ZXMYByABKAQSHAoUY2FuY2VsbGVkX3BhcnRpdGlvbnMYCCABKA0SDQoFZW5kZWQYCSABKAgSLQoFbW92ZXMYCiADKAsyHi5ydXN0bXEuY29udHJvbGxlci5QbGFubmVkTW92ZSJ3CgtQbGFubmVkTW92ZRI2Cg90b3BpY19wYXJ0aXRpb24YASABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEhcKD3NvdXJjZV9yZXBsaWNhcxgCIAMoDRIXCg90YXJnZXRfcmVwbGljYXMYAyADKA0i+gEKGlVwZGF0ZUNsdXN0ZXJDb25maWdSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SQwoDc2V0GAIgAygLMjYucnVzdG1xLmNvbnRyb2xsZXIuVXBkYXRlQ2x1c3RlckNvbmZpZ1JlcXVlc3QuU2V0RW50cnkSDgoGcmVtb3ZlGAMgAygJEhUKDXZhbGlkYXRlX29ubHkYBCABKAgSGAoQZXhwZWN0ZWRfdmVyc2lvbhgFIAEoBBoqCghTZXRFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBInwKG1VwZGF0ZUNsdXN0ZXJDb25maWdSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIYChBtZXRhZGF0YV92ZXJzaW9uGAMgASgEIkUKF0dldENsdXN0ZXJDb25maWdSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24ipgEKGEdldENsdXN0ZXJDb25maWdSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIrCgdlbnRyaWVzGAMgAygLMhoucnVzdG1xLmNvbW1vbi5Db25maWdFbnRyeRIYChBtZXRhZGF0YV92ZXJzaW9uGAQgASgEIvcBChRXYXRjaE1ldGFkYXRhUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhQKDGZyb21fdmVyc2lvbhgCIAEoBBIPCgd3YXRjaGVyGAMgASgJEkcKCGZlYXR1cmVzGAQgAygLMjUucnVzdG1xLmNvbnRyb2xsZXIuV2F0Y2hNZXRhZGF0YVJlcXVlc3QuRmVhdHVyZXNFbnRyeRISCgpjbHVzdGVyX2lkGAUgASgJGi8KDUZlYXR1cmVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASL7AQoVV2F0Y2hNZXRhZGF0YVJlc3BvbnNlEg8KB3ZlcnNpb24YASABKAQSDAoEdGVybRgCIAEoBBI1CghzbmFwc2hvdBgDIAEoCzIjLnJ1c3RtcS5jb250cm9sbGVyLk1ldGFkYXRhU25hcHNob3QSMAoGZXZlbnRzGAQgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuTWV0YWRhdGFFdmVudBIVCg1zbmFwc2hvdF9wYXJ0GAUgASgIEhEKCWxlYWRlcl9pZBgGIAEoDRIwCgtjb250cm9sbGVycxgHIAMoCzIbLnJ1c3RtcS5jb250cm9sbGVyLlJhZnRQZWVyIoABChpBbGxvY2F0ZVByb2R1Y2VySWRzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWJyb2tlcl9pZBgCIAEoDRIUCgxicm9rZXJfZXBvY2gYAyABKAQSDQoFY291bnQYBCABKA0ijAEKG0FsbG9jYXRlUHJvZHVjZXJJZHNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIZChFmaXJzdF9wcm9kdWNlcl9pZBgDIAEoBBINCgVjb3VudBgEIAEoDSKAAQoUUmV2b2tlU2Vzc2lvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhISCgpzZXNzaW9uX2lkGAIgASgJEhEKCXByaW5jaXBhbBgDIAEoCRIVCg1leHBpcmVzX2F0X21zGAQgASgEInYKFVJldm9rZVNlc3Npb25SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIYChBtZXRhZGF0YV92ZXJzaW9uGAMgASgEMskJChdDb250cm9sbGVyQnJva2VyU2VydmljZRJlCg5SZWdpc3RlckJyb2tlchIoLnJ1c3RtcS5jb250cm9sbGVyLlJlZ2lzdGVyQnJva2VyUmVxdWVzdBopLnJ1c3RtcS5jb250cm9sbGVyLlJlZ2lzdGVyQnJva2VyUmVzcG9uc2USawoQVW5yZWdpc3RlckJyb2tlchIqLnJ1c3RtcS5jb250cm9sbGVyLlVucmVnaXN0ZXJCcm9rZXJSZXF1ZXN0GisucnVzdG1xLmNvbnRyb2xsZXIuVW5yZWdpc3RlckJyb2tlclJlc3BvbnNlEmgKD0hlYXJ0YmVhdEJyb2tlchIpLnJ1c3RtcS5jb250cm9sbGVyLkJyb2tlckhlYXJ0YmVhdFJlcXVlc3QaKi5ydXN0bXEuY29udHJvbGxlci5Ccm9rZXJIZWFydGJlYXRSZXNwb25zZRJrChBDcmVhdGVQYXJ0aXRpb25zEioucnVzdG1xLmNvbnRyb2xsZXIuQ3JlYXRlUGFydGl0aW9uc1JlcXVlc3QaKy5ydXN0bXEuY29udHJvbGxlci5DcmVhdGVQYXJ0aXRpb25zUmVzcG9uc2USawoQRGVsZXRlUGFydGl0aW9ucxIqLnJ1c3RtcS5jb250cm9sbGVyLkRlbGV0ZVBhcnRpdGlvbnNSZXF1ZXN0GisucnVzdG1xLmNvbnRyb2xsZXIuRGVsZXRlUGFydGl0aW9uc1Jlc3BvbnNlEnMKElJlYXNzaWduUGFydGl0aW9ucxIsLnJ1c3RtcS5jb250cm9sbGVyLlJlYXNzaWduUGFydGl0aW9uc1JlcXVlc3QaLS5ydXN0bXEuY29udHJvbGxlci5SZWFzc2lnblBhcnRpdGlvbnNQcm9ncmVzczABEnQKE1VwZGF0ZUNsdXN0ZXJDb25maWcSLS5ydXN0bXEuY29udHJvbGxlci5VcGRhdGVDbHVzdGVyQ29uZmlnUmVxdWVzdBouLnJ1c3RtcS5jb250cm9sbGVyLlVwZGF0ZUNsdXN0ZXJDb25maWdSZXNwb25zZRJrChBHZXRDbHVzdGVyQ29uZmlnEioucnVzdG1xLmNvbnRyb2xsZXIuR2V0Q2x1c3RlckNvbmZpZ1JlcXVlc3QaKy5ydXN0bXEuY29udHJvbGxlci5HZXRDbHVzdGVyQ29uZmlnUmVzcG9uc2USZAoNV2F0Y2hNZXRhZGF0YRInLnJ1c3RtcS5jb250cm9sbGVyLldhdGNoTWV0YWRhdGFSZXF1ZXN0GigucnVzdG1xLmNvbnRyb2xsZXIuV2F0Y2hNZXRhZGF0YVJlc3BvbnNlMAESdAoTQWxsb2NhdGVQcm9kdWNlcklkcxItLnJ1c3RtcS5jb250cm9sbGVyLkFsbG9jYXRlUHJvZHVjZXJJZHNSZXF1ZXN0Gi4ucnVzdG1xLmNvbnRyb2xsZXIuQWxsb2NhdGVQcm9kdWNlcklkc1Jlc3BvbnNlEmIKDVJldm9rZVNlc3Npb24SJy5ydXN0bXEuY29udHJvbGxlci5SZXZva2VTZXNzaW9uUmVxdWVzdBooLnJ1c3RtcS5jb250cm9sbGVyLlJldm9rZVNlc3Npb25SZXNwb25zZWIGcHJvdG8z", [file_common_errors, file_common_metadata, file_common_types, file_controller_metadata_log, file_controller_raft, file_google_protobuf_duration]);
 
 /**
  * The request of RegisterBroker.
@@ -304,6 +304,21 @@ export type BrokerHeartbeatRequest = Message<"rustmq.controller.BrokerHeartbeatR
    * @generated from field: optional uint64 full_disk_free_bytes = 9;
    */
   fullDiskFreeBytes?: bigint | undefined;
+
+  /**
+   * The broker's cluster ID. Fails with WRONG_CLUSTER on a mismatch, and also if metadata_version is newer than the
+   * controllers' own. Release 0.2.0 and earlier leave it empty.
+   *
+   * @generated from field: string cluster_id = 10;
+   */
+  clusterId: string;
+
+  /**
+   * The logs on the broker's disk that its metadata does not assign to it. Brokers send at most 1,000 at a time.
+   *
+   * @generated from field: repeated rustmq.controller.LogId unassigned_logs = 11;
+   */
+  unassignedLogs: LogId[];
 };
 
 /**
@@ -312,6 +327,34 @@ export type BrokerHeartbeatRequest = Message<"rustmq.controller.BrokerHeartbeatR
  */
 export const BrokerHeartbeatRequestSchema: GenMessage<BrokerHeartbeatRequest> = /*@__PURE__*/
   messageDesc(file_controller_cluster, 4);
+
+/**
+ * Identifies a partition's log.
+ *
+ * @generated from message rustmq.controller.LogId
+ */
+export type LogId = Message<"rustmq.controller.LogId"> & {
+  /**
+   * The topic ID.
+   *
+   * @generated from field: string topic_id = 1;
+   */
+  topicId: string;
+
+  /**
+   * The partition number.
+   *
+   * @generated from field: uint32 partition = 2;
+   */
+  partition: number;
+};
+
+/**
+ * Describes the message rustmq.controller.LogId.
+ * Use `create(LogIdSchema)` to create a new message.
+ */
+export const LogIdSchema: GenMessage<LogId> = /*@__PURE__*/
+  messageDesc(file_controller_cluster, 5);
 
 /**
  * The progress of a partition's new replicas.
@@ -353,7 +396,7 @@ export type MovingPartition = Message<"rustmq.controller.MovingPartition"> & {
  * Use `create(MovingPartitionSchema)` to create a new message.
  */
 export const MovingPartitionSchema: GenMessage<MovingPartition> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 5);
+  messageDesc(file_controller_cluster, 6);
 
 /**
  * The end of a log.
@@ -395,7 +438,7 @@ export type LogEnd = Message<"rustmq.controller.LogEnd"> & {
  * Use `create(LogEndSchema)` to create a new message.
  */
 export const LogEndSchema: GenMessage<LogEnd> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 6);
+  messageDesc(file_controller_cluster, 7);
 
 /**
  * A log that was closed after an error.
@@ -438,7 +481,7 @@ export type FailedPartition = Message<"rustmq.controller.FailedPartition"> & {
  * Use `create(FailedPartitionSchema)` to create a new message.
  */
 export const FailedPartitionSchema: GenMessage<FailedPartition> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 7);
+  messageDesc(file_controller_cluster, 8);
 
 /**
  * The broker's status at the controllers.
@@ -488,6 +531,14 @@ export type BrokerHeartbeatResponse = Message<"rustmq.controller.BrokerHeartbeat
    * @generated from field: uint64 metadata_version = 6;
    */
   metadataVersion: bigint;
+
+  /**
+   * Those of unassigned_logs that a topic deletion or a reassignment is known to have removed. The broker keeps the
+   * others.
+   *
+   * @generated from field: repeated rustmq.controller.LogId removed_logs = 7;
+   */
+  removedLogs: LogId[];
 };
 
 /**
@@ -495,7 +546,7 @@ export type BrokerHeartbeatResponse = Message<"rustmq.controller.BrokerHeartbeat
  * Use `create(BrokerHeartbeatResponseSchema)` to create a new message.
  */
 export const BrokerHeartbeatResponseSchema: GenMessage<BrokerHeartbeatResponse> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 8);
+  messageDesc(file_controller_cluster, 9);
 
 /**
  * The request of CreatePartitions.
@@ -545,7 +596,7 @@ export type CreatePartitionsRequest = Message<"rustmq.controller.CreatePartition
  * Use `create(CreatePartitionsRequestSchema)` to create a new message.
  */
 export const CreatePartitionsRequestSchema: GenMessage<CreatePartitionsRequest> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 9);
+  messageDesc(file_controller_cluster, 10);
 
 /**
  * The response of CreatePartitions.
@@ -587,7 +638,7 @@ export type CreatePartitionsResponse = Message<"rustmq.controller.CreatePartitio
  * Use `create(CreatePartitionsResponseSchema)` to create a new message.
  */
 export const CreatePartitionsResponseSchema: GenMessage<CreatePartitionsResponse> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 10);
+  messageDesc(file_controller_cluster, 11);
 
 /**
  * The request of DeletePartitions.
@@ -615,7 +666,7 @@ export type DeletePartitionsRequest = Message<"rustmq.controller.DeletePartition
  * Use `create(DeletePartitionsRequestSchema)` to create a new message.
  */
 export const DeletePartitionsRequestSchema: GenMessage<DeletePartitionsRequest> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 11);
+  messageDesc(file_controller_cluster, 12);
 
 /**
  * The response of DeletePartitions.
@@ -657,7 +708,7 @@ export type DeletePartitionsResponse = Message<"rustmq.controller.DeletePartitio
  * Use `create(DeletePartitionsResponseSchema)` to create a new message.
  */
 export const DeletePartitionsResponseSchema: GenMessage<DeletePartitionsResponse> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 12);
+  messageDesc(file_controller_cluster, 13);
 
 /**
  * The request of ReassignPartitions.
@@ -713,7 +764,7 @@ export type ReassignPartitionsRequest = Message<"rustmq.controller.ReassignParti
  * Use `create(ReassignPartitionsRequestSchema)` to create a new message.
  */
 export const ReassignPartitionsRequestSchema: GenMessage<ReassignPartitionsRequest> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 13);
+  messageDesc(file_controller_cluster, 14);
 
 /**
  * The new replicas of one partition.
@@ -749,7 +800,7 @@ export type PartitionReassignment = Message<"rustmq.controller.PartitionReassign
  * Use `create(PartitionReassignmentSchema)` to create a new message.
  */
 export const PartitionReassignmentSchema: GenMessage<PartitionReassignment> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 14);
+  messageDesc(file_controller_cluster, 15);
 
 /**
  * The progress of a reassignment.
@@ -835,7 +886,7 @@ export type ReassignPartitionsProgress = Message<"rustmq.controller.ReassignPart
  * Use `create(ReassignPartitionsProgressSchema)` to create a new message.
  */
 export const ReassignPartitionsProgressSchema: GenMessage<ReassignPartitionsProgress> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 15);
+  messageDesc(file_controller_cluster, 16);
 
 /**
  * The planned move of one partition.
@@ -870,7 +921,7 @@ export type PlannedMove = Message<"rustmq.controller.PlannedMove"> & {
  * Use `create(PlannedMoveSchema)` to create a new message.
  */
 export const PlannedMoveSchema: GenMessage<PlannedMove> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 16);
+  messageDesc(file_controller_cluster, 17);
 
 /**
  * The request of UpdateClusterConfig.
@@ -919,7 +970,7 @@ export type UpdateClusterConfigRequest = Message<"rustmq.controller.UpdateCluste
  * Use `create(UpdateClusterConfigRequestSchema)` to create a new message.
  */
 export const UpdateClusterConfigRequestSchema: GenMessage<UpdateClusterConfigRequest> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 17);
+  messageDesc(file_controller_cluster, 18);
 
 /**
  * The response of UpdateClusterConfig.
@@ -954,7 +1005,7 @@ export type UpdateClusterConfigResponse = Message<"rustmq.controller.UpdateClust
  * Use `create(UpdateClusterConfigResponseSchema)` to create a new message.
  */
 export const UpdateClusterConfigResponseSchema: GenMessage<UpdateClusterConfigResponse> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 18);
+  messageDesc(file_controller_cluster, 19);
 
 /**
  * The request of GetClusterConfig.
@@ -975,7 +1026,7 @@ export type GetClusterConfigRequest = Message<"rustmq.controller.GetClusterConfi
  * Use `create(GetClusterConfigRequestSchema)` to create a new message.
  */
 export const GetClusterConfigRequestSchema: GenMessage<GetClusterConfigRequest> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 19);
+  messageDesc(file_controller_cluster, 20);
 
 /**
  * The response of GetClusterConfig.
@@ -1017,7 +1068,7 @@ export type GetClusterConfigResponse = Message<"rustmq.controller.GetClusterConf
  * Use `create(GetClusterConfigResponseSchema)` to create a new message.
  */
 export const GetClusterConfigResponseSchema: GenMessage<GetClusterConfigResponse> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 20);
+  messageDesc(file_controller_cluster, 21);
 
 /**
  * The request of WatchMetadata.
@@ -1068,7 +1119,7 @@ export type WatchMetadataRequest = Message<"rustmq.controller.WatchMetadataReque
  * Use `create(WatchMetadataRequestSchema)` to create a new message.
  */
 export const WatchMetadataRequestSchema: GenMessage<WatchMetadataRequest> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 21);
+  messageDesc(file_controller_cluster, 22);
 
 /**
  * A metadata update.
@@ -1132,7 +1183,7 @@ export type WatchMetadataResponse = Message<"rustmq.controller.WatchMetadataResp
  * Use `create(WatchMetadataResponseSchema)` to create a new message.
  */
 export const WatchMetadataResponseSchema: GenMessage<WatchMetadataResponse> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 22);
+  messageDesc(file_controller_cluster, 23);
 
 /**
  * The request of AllocateProducerIds.
@@ -1174,7 +1225,7 @@ export type AllocateProducerIdsRequest = Message<"rustmq.controller.AllocateProd
  * Use `create(AllocateProducerIdsRequestSchema)` to create a new message.
  */
 export const AllocateProducerIdsRequestSchema: GenMessage<AllocateProducerIdsRequest> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 23);
+  messageDesc(file_controller_cluster, 24);
 
 /**
  * A block of producer IDs.
@@ -1216,7 +1267,7 @@ export type AllocateProducerIdsResponse = Message<"rustmq.controller.AllocatePro
  * Use `create(AllocateProducerIdsResponseSchema)` to create a new message.
  */
 export const AllocateProducerIdsResponseSchema: GenMessage<AllocateProducerIdsResponse> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 24);
+  messageDesc(file_controller_cluster, 25);
 
 /**
  * The request of RevokeSession.
@@ -1258,7 +1309,7 @@ export type RevokeSessionRequest = Message<"rustmq.controller.RevokeSessionReque
  * Use `create(RevokeSessionRequestSchema)` to create a new message.
  */
 export const RevokeSessionRequestSchema: GenMessage<RevokeSessionRequest> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 25);
+  messageDesc(file_controller_cluster, 26);
 
 /**
  * The response of RevokeSession.
@@ -1293,7 +1344,7 @@ export type RevokeSessionResponse = Message<"rustmq.controller.RevokeSessionResp
  * Use `create(RevokeSessionResponseSchema)` to create a new message.
  */
 export const RevokeSessionResponseSchema: GenMessage<RevokeSessionResponse> = /*@__PURE__*/
-  messageDesc(file_controller_cluster, 26);
+  messageDesc(file_controller_cluster, 27);
 
 /**
  * Served on internal listeners only. Only the controllers' leader accepts changes; the others return NOT_LEADER with

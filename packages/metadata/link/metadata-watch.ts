@@ -69,8 +69,15 @@ export interface MetadataWatchOptions {
   readonly onOtherCluster?: ((error: DomainError) => void) | undefined;
 }
 
-/** Called after the image has changed. Must not throw and must not wait. */
-export type MetadataListener = (events: readonly MetadataEvent[], version: MetadataVersion) => void;
+/**
+ * Called after the image has changed. Must not throw and must not wait. Events from a `snapshot` are inferred: a removal
+ * among them means only that the controllers do not have the item, which they may have lost.
+ */
+export type MetadataListener = (
+  events: readonly MetadataEvent[],
+  version: MetadataVersion,
+  source: 'log' | 'snapshot',
+) => void;
 
 /** Receives UNSUPPORTED_VERSION when this node is too old to follow the metadata, and undefined if it follows again. */
 type SupportListener = (error: DomainError | undefined) => void;
@@ -301,7 +308,7 @@ export class MetadataWatch implements AsyncDisposable {
     } else if (this.#parts.length > 0) {
       throw new DomainError('INVALID_REQUEST', 'the controller sent an incomplete snapshot');
     } else if (version > this.version) {
-      this.#apply(version, message.events.map(eventFromProto));
+      this.#apply(version, message.events.map(eventFromProto), 'log');
     }
     this.#heardAtMs = this.#options.clock.monotonicMs();
     this.#strangers.clear();
@@ -341,12 +348,12 @@ export class MetadataWatch implements AsyncDisposable {
       );
     }
     if (snapshot.version <= this.version) return;
-    this.#apply(snapshot.version, differenceOf(this.#image.snapshot(), snapshot));
+    this.#apply(snapshot.version, differenceOf(this.#image.snapshot(), snapshot), 'snapshot');
   }
 
-  #apply(version: MetadataVersion, events: readonly MetadataEvent[]): void {
+  #apply(version: MetadataVersion, events: readonly MetadataEvent[], source: 'log' | 'snapshot'): void {
     this.#image.apply(version, events);
-    if (events.length > 0) for (const listener of this.#listeners) listener(events, version);
+    if (events.length > 0) for (const listener of this.#listeners) listener(events, version, source);
     this.#waiters.reach(version);
   }
 }

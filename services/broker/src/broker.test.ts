@@ -251,15 +251,15 @@ test('settings that change while a log is being opened hold for it', async () =>
   assert.equal(replica()?.log?.config.retentionMs, 600_000);
 });
 
-test('J7: a log that the metadata does not know is put aside, not deleted', async () => {
+test('J7: a log that the metadata does not know stays in place, and the broker reports it', async () => {
   await using fleet = await TestFleet.start([1]);
   await fleet.stopBroker(1);
   const stray = `${'ab'.repeat(16)}-3`;
   await mkdir(`${fleet.folderOf(1)}/partitions/${stray}`, { recursive: true });
   await fleet.startBroker(1);
-  assert.deepEqual(await readdir(`${fleet.folderOf(1)}/partitions`), []);
-  const [kept] = await readdir(`${fleet.folderOf(1)}/strays`);
-  assert.ok(kept?.startsWith(`${stray}.`), kept);
+  assert.deepEqual(await readdir(`${fleet.folderOf(1)}/partitions`), [stray]);
+  const { problems } = await fleet.clients(1, 'internal').health.getHealth({});
+  assert.deepEqual(problems, ['this broker keeps 1 logs that the metadata does not assign to it']);
 });
 
 test('a request that waits when the broker stops gets an answer', async () => {

@@ -5,6 +5,7 @@ import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/me
 import type { BufferPool, Checksum, Clock, Timers } from '@fleetmq/shared';
 import type { FetchBounds } from '../domain/fetch.ts';
 import type { ControllerLink } from '../shell/cluster/controller-link.ts';
+import type { DeletionGuard } from '../shell/cluster/deletion-guard.ts';
 import type { Migrations } from '../shell/cluster/migrations.ts';
 import type { GroupTransactions } from '../shell/coordinators/group-transactions.ts';
 import type { Groups } from '../shell/coordinators/groups.ts';
@@ -47,6 +48,7 @@ export interface RpcContext {
   readonly calls: ControllerCalls;
   readonly latest: LatestMetadata;
   readonly link: ControllerLink;
+  readonly deletionGuard: DeletionGuard;
   readonly partitions: Partitions;
   readonly producer: Producer;
   readonly producerIds: ProducerIds;

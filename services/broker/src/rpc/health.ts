@@ -21,6 +21,10 @@ export function healthRoutes(context: RpcContext): ServiceRoutes {
         return `${formatTopicPartition(image.topicById(topicId as TopicId)?.name ?? topicId, partition)}: ${reason}`;
       });
       if (link.state === 'fenced') problems.unshift('the controllers have fenced this broker');
+      const unassigned = partitions.unassigned.list().length;
+      if (unassigned > 0)
+        problems.unshift(`this broker keeps ${unassigned} logs that the metadata does not assign to it`);
+      problems.unshift(...[link.mismatch, context.deletionGuard.problem].filter((each) => each !== undefined));
       if (lacking > 0) problems.push(`this broker leads ${lacking} under-replicated partitions`);
       // The link drains when this process stops; that an operator has drained the broker is in the metadata.
       const isDrained = link.state === 'active' && image.broker(localId as BrokerId)?.state === 'draining';

@@ -30,11 +30,12 @@ export function createCore(options: CoreOptions): Core {
   const localId = config.node.id;
   const budgets = createBudgets(options);
   const life = { isStopping: false, ending: new AbortController() };
-
+  const moves = (): MoveProgress[] => moveProgress({ image, partitions, replicator });
   const link = createLink(options, {
     failures: () => partitions.failures(),
     logEnds: () => partitions.logEnds(),
-    moves: () => moves(),
+    moves,
+    unassigned: () => partitions.unassigned,
     freeBytesIfFull: () => budgets.disk.freeBytesIfFull,
   });
   const brokerEpoch = (): number => link.brokerEpoch;
@@ -70,7 +71,6 @@ export function createCore(options: CoreOptions): Core {
       onAckWaiting: (deadlineMs) => maintenance.purgatory.watch(deadlineMs),
     },
   });
-  const moves = (): MoveProgress[] => moveProgress({ image, partitions, replicator });
   const serving = servingChecks(localId, link, life);
   const handlers = createHandlers(options, {
     partitions,
@@ -81,7 +81,6 @@ export function createCore(options: CoreOptions): Core {
     stopping: life.ending.signal,
   });
   const maintenance = createMaintenance(options, { partitions, brokerEpoch });
-
   return {
     link,
     replicator,
@@ -114,8 +113,8 @@ function followMetadata(
   { link, replicator, partitions, isrProposer }: Pick<Core, 'link' | 'replicator' | 'partitions' | 'isrProposer'>,
 ): void {
   const localId = config.node.id as BrokerId;
-  const apply = (events: readonly MetadataEvent[]): void => {
-    partitions.apply(events);
+  const apply = (events: readonly MetadataEvent[], source: 'log' | 'snapshot'): void => {
+    partitions.apply(events, source);
     for (const event of events) {
       if (event.kind !== 'broker-changed') continue;
       const { brokerId, brokerEpoch } = event.broker;
@@ -125,13 +124,16 @@ function followMetadata(
     }
     isrProposer.wake();
   };
-  watch.onChange(apply);
-  apply(watch.image.partitionsOfBroker(localId).map((partition) => ({ kind: 'partition-changed', partition })));
+  watch.onChange((events, _version, source) => apply(events, source));
+  apply(
+    watch.image.partitionsOfBroker(localId).map((partition) => ({ kind: 'partition-changed', partition })),
+    'snapshot',
+  );
 }
 
 function createLink(
   { config, clock, timers, random, logger, watch, calls, link }: CoreOptions,
-  reports: Pick<ControllerLinkOptions, 'failures' | 'logEnds' | 'moves' | 'freeBytesIfFull'>,
+  reports: Pick<ControllerLinkOptions, 'failures' | 'logEnds' | 'moves' | 'unassigned' | 'freeBytesIfFull'>,
 ): ControllerLink {
   return new ControllerLink({
     ...link,

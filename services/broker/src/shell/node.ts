@@ -31,6 +31,7 @@ import type { DataFolder, LaneTransport, MetricsRegistry } from '@fleetmq/shared
 import type { BrokerConfig } from '../config.ts';
 import { Alarm } from './alarm.ts';
 import type { LinkState } from './cluster/controller-link.ts';
+import { DeletionGuard } from './cluster/deletion-guard.ts';
 import { createCore } from './core.ts';
 import type { Core } from './core-types.ts';
 import type { BatchInflater } from './fetch/inflater.ts';
@@ -84,6 +85,7 @@ export interface BrokerNode extends Omit<Core, 'follow' | 'beginStop'>, ClientAc
   readonly latest: LatestMetadata;
   readonly metrics: BrokerMetrics;
   readonly history: MetricsHistory;
+  readonly deletionGuard: DeletionGuard;
   /** Open subscriptions of all listeners. */
   readonly subscriptions: { count: number };
   /**
@@ -134,7 +136,13 @@ export async function createBrokerNode(
     },
   });
   const file = new WatermarkFile({ disk, checksum, logger, watermarks: () => core.partitions.watermarks() });
-  const ending = closeInOrder(core, disk, file, opened, previousBrokerEpoch);
+  const deletionGuard = new DeletionGuard(disk, logger);
+  const checkpoint = async (): Promise<void> => {
+    await file.save();
+    await deletionGuard.checkpoint(links.watch.version);
+    await core.partitions.unassigned.refresh();
+  };
+  const ending = closeInOrder(core, disk, checkpoint, opened, previousBrokerEpoch);
   if (ports.freeBytes !== undefined) await watchDisk(core, timers, opened);
   const subscriptions = { count: 0 };
   observeBroker(ports.metrics, {
@@ -159,17 +167,18 @@ export async function createBrokerNode(
     buffers,
     metrics,
     history,
+    deletionGuard,
     subscriptions,
     ...links,
     ...core,
     async start(endpoints, signal) {
-      await joinCluster({ core, folder, watch: links.watch, listener }, endpoints, signal);
+      await joinCluster({ core, folder, watch: links.watch, listener, deletionGuard }, endpoints, signal);
       ending.hasWholeLogs = true;
       ending.isClean = false;
       core.follow();
       // The heartbeats so far told of older metadata: with this one the broker goes into service.
       core.link.beatSoon();
-      startMaintenance(config, ports, core, file, parts);
+      startMaintenance(config, ports, core, { checkpoint, deletionGuard }, parts);
       await core.link.untilInService(signal);
     },
     async beginStop({ handOver = true } = {}) {
@@ -228,7 +237,7 @@ interface Ending {
 function closeInOrder(
   core: Core,
   disk: Disk,
-  file: WatermarkFile,
+  checkpoint: () => Promise<void>,
   opened: AsyncDisposableStack,
   previousBrokerEpoch: BrokerEpoch | undefined,
 ): Ending {
@@ -243,7 +252,7 @@ function closeInOrder(
     const isClean = await core.partitions.close();
     ending.isClean &&= isClean;
   });
-  opened.defer(() => file.save());
+  opened.defer(checkpoint);
   opened.use(core.replicator);
   // They rest until a partition asks for them.
   opened.use(core.purgatory);
@@ -257,22 +266,24 @@ interface JoiningParts {
   readonly folder: DataFolder;
   readonly watch: MetadataWatch;
   readonly listener: NodeListener | undefined;
+  readonly deletionGuard: DeletionGuard;
 }
 
 /** Registers and follows the metadata until it has caught up with the registration: then the partitions can be opened. */
 async function joinCluster(
-  { core, folder, watch, listener }: JoiningParts,
+  { core, folder, watch, listener, deletionGuard }: JoiningParts,
   endpoints: readonly EndpointImage[],
   signal: AbortSignal,
 ): Promise<void> {
   const clusterId = await core.link.register(folder.clusterId ?? '', endpoints, signal);
   await folder.bindCluster(clusterId);
+  await deletionGuard.onRegistered(core.link.brokerEpoch);
   listener?.onRegistered();
   watch.start();
   core.link.start();
   await core.link.untilCaughtUp(signal);
   listener?.onCaughtUp();
-  await core.partitions.setStraysAside();
+  await core.partitions.findUnassigned();
 }
 
 /** What is done again and again, whether somebody waits for it or not. */
@@ -280,11 +291,14 @@ function startMaintenance(
   { broker }: BrokerConfig,
   { clock, timers }: BrokerNodePorts,
   core: Core,
-  file: WatermarkFile,
+  {
+    checkpoint: save,
+    deletionGuard,
+  }: { readonly checkpoint: () => Promise<void>; readonly deletionGuard: DeletionGuard },
   parts: AsyncDisposableStack,
 ): void {
   const { retention, compactor, scrubber } = core;
-  const checkpoint = new PeriodicTask(() => file.save());
+  const checkpoint = new PeriodicTask(save);
   parts.defer(() => checkpoint.stop());
   parts.defer(() => retention.stop());
   parts.defer(() => compactor.stop());
@@ -295,8 +309,11 @@ function startMaintenance(
     const timer = timers.every(periodMs, run);
     parts.defer(() => timer.cancel());
   };
-  every(broker['retention-check-ms'], () => retention.tick());
-  every(broker['compaction-check-ms'], () => compactor.tick());
+  const unlessPaused = (task: { tick(): void }) => (): void => {
+    if (deletionGuard.problem === undefined) task.tick();
+  };
+  every(broker['retention-check-ms'], unlessPaused(retention));
+  every(broker['compaction-check-ms'], unlessPaused(compactor));
   every(broker['watermark-checkpoint-ms'], () => checkpoint.tick());
   if (broker['scrub-bytes-per-second'] === 0) return;
   const scrubbing = new Alarm({

@@ -20,8 +20,9 @@ import {
 import type { RevocationEntry } from '@fleetmq/metadata';
 import { brokerIdFromProto, durationToProto, partitionToProto, topicIdFromProto } from '@fleetmq/metadata/wire';
 import { checkPrincipal } from '@fleetmq/security';
-import { DomainError, toSafeInteger } from '@fleetmq/shared';
+import { DomainError, type PartitionId, toSafeInteger } from '@fleetmq/shared';
 import { rawServerStream, type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
+import type { RemovedReplicas } from '../domain/removed-replicas.ts';
 import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';
 import type { LostMetadata } from '../shell/metadata/lost-metadata.ts';
 import type { ReassignmentAdmin } from '../shell/metadata/reassignment-admin.ts';
@@ -47,6 +48,7 @@ export interface ClusterRoutesOptions extends WatchMetadataOptions {
   readonly sessions: BrokerSessions;
   readonly proposals: Proposals;
   readonly lostMetadata: LostMetadata;
+  readonly removedReplicas: RemovedReplicas;
   readonly topics: TopicAdmin;
   readonly reassignments: ReassignmentAdmin;
   readonly reads: LinearReads;
@@ -74,9 +76,15 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
       return create(UnregisterBrokerResponseSchema);
     },
     async heartbeatBroker(request, { signal }) {
+      clusterName.refuseOther(request.clusterId);
       const beat = heartbeatFromProto(request);
-      await options.lostMetadata.check(beat, signal);
-      return heartbeatToProto(await sessions.heartbeat(beat, signal));
+      await options.lostMetadata.check(beat, request.clusterId !== '', signal);
+      const response = heartbeatToProto(await sessions.heartbeat(beat, signal));
+      response.removedLogs = request.unassignedLogs.filter(({ topicId, partition }) => {
+        const log = { topicId: topicIdFromProto(topicId), partition: partition as PartitionId };
+        return options.removedReplicas.has(image(), log, beat.brokerId);
+      });
+      return response;
     },
     async createPartitions(request, { signal }) {
       const before = image().topicByName(request.topic)?.partitionCount ?? 0;

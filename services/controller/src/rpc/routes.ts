@@ -22,6 +22,7 @@ export function controllerRoutes(
       ...node,
       image,
       stopping,
+      removedReplicas: node.stateMachine.removedReplicas,
       heartbeatIntervalMs: config.broker['heartbeat-ms'],
       sessionTimeoutMs: config.broker['session-timeout-ms'],
     }),

@@ -68,7 +68,7 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
       handOver: () => quorum.handOver(),
     }),
   );
-  const lostMetadata = new LostMetadata({ leader, clock, logger });
+  const lostMetadata = new LostMetadata({ leader, proposals, clock, logger, sessionTimeoutMs });
   const removal = new BrokerRemoval({ leader, proposals, logger });
   const leaders = opened.use(
     new LeaderAdmin({

@@ -5,7 +5,8 @@
  * States: starting -> registered (fenced until it has caught up) -> active -> draining -> gone. A broker serves nothing
  * until its metadata reaches the version of its registration. It does not fence itself when the controllers are
  * unreachable, because what it serves is safe without them (P12) and they tell it when it is fenced. If its
- * registration is superseded, another process is running with the same ID, and this one exits.
+ * registration is superseded, another process is running with the same ID, and this one exits. Controllers
+ * of another cluster, or with older metadata, say nothing about this registration: the broker reports them and keeps serving.
  */
 
 import {
@@ -28,6 +29,7 @@ import {
 import { LongList } from '../../domain/long-list.ts';
 import { assertOk } from '../assert-ok.ts';
 import type { FailedLog } from '../partitions/partitions.ts';
+import type { UnassignedLogs } from '../partitions/unassigned-logs.ts';
 import type { MoveProgress } from '../replication/move-progress.ts';
 
 export interface ControllerLinkOptions {
@@ -51,6 +53,7 @@ export interface ControllerLinkOptions {
   readonly moves: () => readonly MoveProgress[];
   /** Returns a number only while the disk is too full for producers. */
   readonly freeBytesIfFull?: () => number | undefined;
+  readonly unassigned?: () => UnassignedLogs;
   /** The broker may not go on: its registration is not the newest any more. */
   readonly onEnded: (error: DomainError) => void;
   readonly onStateChange: (state: LinkState) => void;
@@ -84,6 +87,9 @@ export class ControllerLink implements AsyncDisposable {
   /** The heartbeat that is under way left without the latest news. */
   #hasNews = false;
   #missed = 0;
+  #clusterId = '';
+  #mismatch: string | undefined;
+  readonly #unassigned = new LongList(namedMax);
   readonly #failures = new LongList(namedMax);
   readonly #logEnds = new LongList(namedMax);
   readonly #moves = new LongList(namedMax);
@@ -95,6 +101,11 @@ export class ControllerLink implements AsyncDisposable {
 
   get state(): LinkState {
     return this.#state;
+  }
+
+  /** What is wrong with the controllers, while they belong to another cluster or have older metadata. */
+  get mismatch(): string | undefined {
+    return this.#mismatch;
   }
 
   /** 0 before the registration. */
@@ -133,6 +144,7 @@ export class ControllerLink implements AsyncDisposable {
         timeoutMs: registerTimeoutMs,
       }),
     );
+    this.#clusterId = answer.clusterId;
     this.#brokerEpoch = toSafeInteger<BrokerEpoch>(answer.brokerEpoch, 'broker epoch');
     this.#registeredVersion = toSafeInteger<number>(answer.metadataVersion, 'metadata version');
     const interval = answer.heartbeatInterval;
@@ -228,6 +240,8 @@ export class ControllerLink implements AsyncDisposable {
   async #beat(): Promise<void> {
     const { localId, calls, watch, failures, logEnds, moves, logger } = this.#options;
     const freeBytes = this.#options.freeBytesIfFull?.();
+    const unassigned = this.#options.unassigned?.();
+    const unassignedLogs = this.#unassigned.part(unassigned?.list() ?? []);
     try {
       const answer = await calls.unary(
         ControllerBrokerService.method.heartbeatBroker,
@@ -236,6 +250,8 @@ export class ControllerLink implements AsyncDisposable {
           brokerId: localId,
           brokerEpoch: BigInt(this.#brokerEpoch),
           metadataVersion: BigInt(watch.version),
+          clusterId: this.#clusterId,
+          unassignedLogs,
           wantShutDown: this.#wantsShutDown,
           ...(freeBytes === undefined ? {} : { fullDiskFreeBytes: BigInt(freeBytes) }),
           failedPartitions: this.#failures.part(failures()),
@@ -250,6 +266,9 @@ export class ControllerLink implements AsyncDisposable {
       );
       assertOk(answer);
       this.#missed = 0;
+      if (this.#mismatch !== undefined) logger.info({}, 'the controllers accept heartbeats again');
+      this.#mismatch = undefined;
+      unassigned?.onChecked(unassignedLogs, answer.removedLogs);
       // At once: the controllers wait only for a while before they choose among the logs that they know of.
       this.#hasNews ||= this.#failures.hasMore || this.#logEnds.hasMore;
       this.#onHeartbeat(answer);
@@ -257,10 +276,19 @@ export class ControllerLink implements AsyncDisposable {
       if (!isDomainError(error)) throw error;
       if (this.#stopping.signal.aborted) return;
       if (error.code === 'STALE_BROKER_EPOCH' || error.code === 'BROKER_NOT_FOUND') this.#end(error);
+      else if (error.code === 'WRONG_CLUSTER') this.#onMismatch(error);
       else if (this.#missed++ === 0) {
         logger.warn({ code: error.code, reason: error.message }, 'heartbeat failed: no controller leader reached');
       }
     }
+  }
+
+  #onMismatch({ code, message: reason }: DomainError): void {
+    if (this.#mismatch === undefined) {
+      const text = "the controllers do not have this broker's metadata; it keeps its data and serves what it knows";
+      this.#options.logger.error({ code, reason }, text);
+    }
+    this.#mismatch = reason;
   }
 
   #onHeartbeat(answer: BrokerHeartbeatResponse): void {

@@ -117,3 +117,13 @@ test('a log that could not be removed goes later, and at the latest before its p
   await folders.prepare(folder);
   assert.equal(disk.paths().length, 1);
 });
+
+test('a log that is kept is never deleted', async () => {
+  const disk = diskWithLog();
+  let nowMs = 1_000_000;
+  const folders = foldersOn(disk, { monotonicMs: () => nowMs, wallMs: () => nowMs });
+  await folders.setAside(folder, { keep: true });
+  nowMs += 24 * 3_600_000;
+  await folders.removeOldStrays();
+  assert.equal(disk.paths().filter((path) => path.startsWith(`kept/${folder}.`)).length, files.length);
+});

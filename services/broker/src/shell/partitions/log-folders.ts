@@ -1,7 +1,7 @@
 /**
  * Manages this broker's log directories, one per partition, named by topic ID and partition number. Jobs on one
- * directory run sequentially. A directory that belongs to no partition is set aside and deleted after a delay, never
- * immediately (J3, J7).
+ * directory run sequentially. A log that is set aside is deleted after a delay (J3, J7), unless it may hold
+ * the only copy of committed records.
  */
 import { type Clock, type Disk, isDomainError, type Logger } from '@fleetmq/shared';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
@@ -14,8 +14,14 @@ export interface LogFoldersOptions {
   readonly strayRetentionMs: number;
 }
 
+export interface LogId {
+  readonly topicId: string;
+  readonly partition: number;
+}
+
 const logsFolder = 'partitions';
 const straysFolder = 'strays';
+const keptFolder = 'kept';
 const folderName = /^([0-9a-f]{32})-([0-9]{1,10})$/;
 
 export class LogFolders {
@@ -41,26 +47,30 @@ export class LogFolders {
     if (this.#unremoved.has(folder)) await this.remove(folder);
   }
 
-  /** Puts every folder aside that `isHeld` does not want. Names that are none of ours are left alone. */
-  async setAsideAllBut(isHeld: (topicId: string, partition: number) => boolean): Promise<void> {
-    for (const name of await this.#options.disk.list(logsFolder)) {
+  /** The logs on disk. Other names are ignored. */
+  async list(): Promise<LogId[]> {
+    return (await this.#options.disk.list(logsFolder)).flatMap((name) => {
       const match = folderName.exec(name);
-      if (match === null || isHeld(match[1] as string, Number(match[2]))) continue;
-      this.#options.logger.warn({ folder: name }, 'setting aside a log that belongs to no partition');
-      await this.run(name, () => this.setAside(name));
-    }
+      return match === null ? [] : [{ topicId: match[1] as string, partition: Number(match[2]) }];
+    });
   }
 
-  /** To be called as a job of this folder. */
-  async setAside(folder: string): Promise<void> {
+  /** Call it as a job of this folder. With `keep`, the log is never deleted. */
+  async setAside(folder: string, { keep = false }: { readonly keep?: boolean } = {}): Promise<void> {
+    const target = keep ? keptFolder : straysFolder;
     const { disk } = this.#options;
     const path = this.pathOf(folder);
     // What somebody else has removed leaves an empty one.
     await disk.makeFolder(path);
-    await disk.makeFolder(straysFolder);
-    await disk.rename(path, `${straysFolder}/${folder}.${this.#wall.latestMs()}`);
+    await disk.makeFolder(target);
+    await disk.rename(path, `${target}/${folder}.${this.#wall.latestMs()}`);
     await disk.syncFolder(logsFolder);
-    await disk.syncFolder(straysFolder);
+    await disk.syncFolder(target);
+    if (keep)
+      this.#options.logger.error(
+        { folder, movedTo: target },
+        'keeping a log with committed records that its leader lacks',
+      );
   }
 
   /** To be called as a job of this folder. When it fails, it is tried again with the strays. */
@@ -128,6 +138,6 @@ export class LogFolders {
 }
 
 /** The folder of a partition's log. */
-export function folderOf(partition: { readonly topicId: string; readonly partition: number }): string {
+export function folderOf(partition: LogId): string {
   return `${partition.topicId}-${partition.partition}`;
 }

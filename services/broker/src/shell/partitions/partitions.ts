@@ -4,7 +4,7 @@
  * partition number, so a topic name never reaches a path and a recreated topic never sees its predecessor's files.
  *
  * A live metadata event that removes a replica deletes its log immediately. A log that is merely missing from a
- * snapshot is set aside instead (log-folders.ts).
+ * snapshot is closed and kept (unassigned-logs.ts).
  *
  * A failed or corrupt log is rebuilt from the leader once two conditions hold. The replica must be neither in sync nor
  * eligible, because until then it may be the last copy. The leader must also have confirmed that it no longer counts
@@ -42,6 +42,7 @@ import { folderOf, LogFolders } from './log-folders.ts';
 import type { PartitionLimits } from './partition-limits.ts';
 import { Replica, type ReplicaListener } from './replica.ts';
 import { ReplicaLogs } from './replica-logs.ts';
+import { UnassignedLogs } from './unassigned-logs.ts';
 import { type Watermark, watermarkKey } from './watermarks.ts';
 
 export interface PartitionsOptions {
@@ -71,6 +72,7 @@ export interface FailedLog {
 }
 
 export class Partitions {
+  readonly unassigned: UnassignedLogs;
   readonly #options: PartitionsOptions;
   /** By topic id and number. No map is empty. */
   readonly #replicas = new Map<string, Map<number, Replica>>();
@@ -86,6 +88,7 @@ export class Partitions {
     this.#options = options;
     this.#rebuilds = new RebuildPauses(options.limits);
     this.#folders = new LogFolders({ ...options, strayRetentionMs: options.limits.strayRetentionMs });
+    this.unassigned = new UnassignedLogs({ folders: this.#folders, logger: options.logger });
     this.#logs = new ReplicaLogs({ ...options, folders: this.#folders, isHeld: (replica) => this.#isHeld(replica) });
   }
 
@@ -129,17 +132,18 @@ export class Partitions {
   }
 
   /** Follows the metadata. To be called with each change, after the image has it. */
-  apply(events: readonly MetadataEvent[]): void {
+  apply(events: readonly MetadataEvent[], source: 'log' | 'snapshot' = 'log'): void {
     this.#clusterConfig ??= this.#options.image.cluster.config;
-    for (const event of events) this.#applyOne(event);
+    for (const event of events) this.#applyOne(event, source);
   }
 
-  /** Once the image has caught up: folders of partitions that this broker does not hold are put aside. */
-  async setStraysAside(): Promise<void> {
+  /** Call it once the image has caught up, and before any log is opened. */
+  async findUnassigned(): Promise<void> {
     const { image, localId } = this.#options;
-    await this.#folders.setAsideAllBut((topicId, number) => {
-      return image.partition(topicId as TopicId, number)?.replicas.includes(localId as BrokerId) === true;
-    });
+    for (const log of await this.#folders.list()) {
+      const replicas = image.partition(log.topicId as TopicId, log.partition)?.replicas ?? [];
+      if (!replicas.includes(localId as BrokerId)) this.unassigned.add(log);
+    }
   }
 
   /** Removes what was put aside long enough ago. */
@@ -190,12 +194,15 @@ export class Partitions {
   /** Logs that are closed after an error, damaged, closed to this leader epoch, or on a disk that hangs, for the controllers. */
   failures(): FailedLog[] {
     const failed: FailedLog[] = [];
-    for (const { topicId, partition, failure, damage, isSpoilt, isStuck } of this.all()) {
+    for (const { topicId, partition, failure, damage, isSpoilt, isStuck, log, state } of this.all()) {
       const error = failure ?? damage;
       const add = (reason: string, needsNewEpoch = false) => failed.push({ topicId, partition, reason, needsNewEpoch });
       if (error !== undefined) add(error.message);
       else if (isSpoilt) add('append rolled back: out of disk space or file descriptors', true);
       else if (isStuck) add('disk not responding; writes are stalled');
+      else if (state.leader !== undefined && (log?.lastEpoch ?? 0) > state.leaderEpoch) {
+        add('the log has a newer leader epoch than the metadata', true);
+      }
     }
     return failed;
   }
@@ -210,16 +217,16 @@ export class Partitions {
     return results.every((closed) => closed);
   }
 
-  #applyOne(event: MetadataEvent): void {
+  #applyOne(event: MetadataEvent, source: 'log' | 'snapshot'): void {
     switch (event.kind) {
       case 'partition-changed':
-        this.#applyPartition(event.partition);
+        this.#applyPartition(event.partition, source);
         return;
       case 'topic-changed':
         this.#configureTopic(event.topic.topicId);
         return;
       case 'topic-removed':
-        for (const replica of this.#replicasOf(event.topicId)) this.#drop(replica);
+        for (const replica of this.#replicasOf(event.topicId)) this.#drop(replica, source);
         return;
       case 'cluster-changed':
         this.#configureAll(event.cluster);
@@ -229,11 +236,11 @@ export class Partitions {
     }
   }
 
-  #applyPartition(partition: PartitionImage): void {
+  #applyPartition(partition: PartitionImage, source: 'log' | 'snapshot'): void {
     const { localId } = this.#options;
     const known = this.find(partition.topicId, partition.partition);
     if (!partition.replicas.includes(localId as BrokerId)) {
-      if (known !== undefined) this.#drop(known);
+      if (known !== undefined) this.#drop(known, source);
     } else if (known === undefined) this.#open(partition);
     else if (isOvertaken(known, partition)) this.#reopen(known, partition);
     else if (this.#isNewest(partition)) {
@@ -255,6 +262,7 @@ export class Partitions {
     const { image, listener, limits, localId, pendingBudget, watermarks, clock } = this.#options;
     const topic = image.topicById(partition.topicId);
     if (topic === undefined || this.#closing) return;
+    this.unassigned.forget(partition);
     const { topicId, partition: number } = partition;
     const replicationFactor = replicationFactorOf(partition);
     const replica = new Replica({
@@ -332,13 +340,15 @@ export class Partitions {
     return topic && effectiveTopicConfig(topic, image.cluster, replicationFactorOf(partition));
   }
 
-  /** The partition is not this broker's any more: its log goes. */
-  #drop(replica: Replica): void {
+  /** The partition is no longer assigned to this broker. Only a committed command proves that its log is obsolete. */
+  #drop(replica: Replica, source: 'log' | 'snapshot'): void {
     if (!this.#letGo(replica)) return;
     const folder = folderOf(replica);
     this.#rebuilds.forget(folder);
+    if (source === 'snapshot') this.unassigned.add(replica);
     void this.#folders.run(folder, async () => {
       await this.#logs.close(replica);
+      if (source === 'snapshot') return;
       await this.#folders.remove(folder);
       this.#options.logger.info({ partition: replica.name, topicId: replica.topicId }, 'log removed');
     });
@@ -359,7 +369,7 @@ export class Partitions {
     void this.#folders.run(folder, async () => {
       if (!this.#isHeld(replica)) return;
       await this.#logs.close(replica);
-      if (!isWhole) await this.#folders.setAside(folder);
+      if (!isWhole) await this.#folders.setAside(folder, { keep: replica.hasLostRecords });
       if (!this.#letGo(replica)) return;
       const partition = image.partition(replica.topicId as TopicId, replica.partition);
       if (partition !== undefined) this.#open(partition);

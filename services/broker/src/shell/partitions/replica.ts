@@ -56,6 +56,8 @@ export class Replica {
   readonly #options: ReplicaOptions;
   config: TopicConfig;
   replicationFactor: number;
+  /** The log has committed records that its leader lacks, so a rebuild must not discard it. */
+  hasLostRecords = false;
   /** What the controllers have said last: either part may change while it waits for the log. */
   #newest: { readonly assignment: Assignment; readonly minInsyncReplicas: number } | undefined;
   #log: PartitionLog | undefined;

@@ -194,6 +194,7 @@ export class ReplicationReceiver {
   #finish(replica: Replica, { log, message, step, answer, lease }: FinishedStep): void {
     if (step.kind === 'halt') {
       const error = new DomainError('CORRUPT_LOG', step.reason);
+      replica.hasLostRecords = true;
       replica.onLogFailure(error);
       throw error;
     }

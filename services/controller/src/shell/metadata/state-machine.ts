@@ -12,6 +12,7 @@ import { decodeConfChange, type Entry, type Snapshot } from '@fleetmq/raft';
 import { assert, DomainError, type LogIndex, type MetadataVersion, type Term } from '@fleetmq/shared';
 import { applyCommand, type Outcome } from '../../domain/apply/apply.ts';
 import { type Membership, noMembership } from '../../domain/membership.ts';
+import { RemovedReplicas } from '../../domain/removed-replicas.ts';
 import type { MetadataView } from '../../domain/view.ts';
 import { decodeCommand } from '../../wire/commands.ts';
 import { splitEntryData } from '../../wire/entry-data.ts';
@@ -30,6 +31,7 @@ export interface StateListener {
 }
 
 export class StateMachine {
+  readonly removedReplicas: RemovedReplicas = new RemovedReplicas();
   #image: MetadataImage;
   #pages: SnapshotPages;
   #membership: Membership;
@@ -122,6 +124,7 @@ export class StateMachine {
     const outcome = applyCommand(this.#image, decodeCommand(command), { index: entry.index, timestampMs });
     if (outcome.events.length > 0) {
       const version = entry.index as number as MetadataVersion;
+      this.removedReplicas.note(this.#image, outcome.events);
       this.#image.apply(version, outcome.events);
       this.#pages.changed(outcome.events);
       if (outcome.events.some(({ kind }) => kind === 'cluster-changed')) this.#refuseUnknownFeatures();

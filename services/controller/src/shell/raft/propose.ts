@@ -69,6 +69,7 @@ export class Proposals {
   readonly #pending = new Map<LogIndex, Pending>();
   /** How many of `#pending` are of `brokerKinds`. */
   #ofBrokers = 0;
+  #suspension: { readonly error: DomainError; readonly untilMs: number } | undefined;
 
   constructor(options: ProposalsOptions) {
     this.#options = options;
@@ -113,6 +114,7 @@ export class Proposals {
     const { driver, leadership, clock, pendingMax, refusal, commandBytesMax } = this.#options;
     leadership.requireReady();
     signal?.throwIfAborted();
+    if (this.#suspension !== undefined && clock.monotonicMs() < this.#suspension.untilMs) throw this.#suspension.error;
     requireCommandLevel(this.#options.featuresInUse(), command);
     const waiting = brokerKinds.has(command.kind) ? this.#ofBrokers : this.#pending.size - this.#ofBrokers;
     if (waiting >= pendingMax) {
@@ -133,6 +135,11 @@ export class Proposals {
     const place = driver.propose(data);
     if (place instanceof DomainError) throw place;
     return (await this.#wait({ kind: command.kind, place, signal, onDone })) as Outcome<ResultOf<Command>>;
+  }
+
+  /** Rejects every command with `error` for the next `durationMs`. */
+  suspend(error: DomainError, durationMs: number): void {
+    this.#suspension = { error, untilMs: this.#options.clock.monotonicMs() + durationMs };
   }
 
   /** The entry at this place was applied. */

@@ -1,0 +1,118 @@
+/** Brokers meet controllers that have older metadata than they do, or none of it. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+import { codec } from '@fleetmq/client';
+import { FleetPlan } from '@fleetmq/shared/runtime/fleet';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { mainOf, startTestFleet } from '@fleetmq/testkit';
+
+const patiently = { timeoutMs: 60_000, retryErrors: true };
+
+/** One controller and one broker, with the topic `older` in a backup of the controller and `newer` only in the original. */
+async function startWithBackup() {
+  const broker = ['--broker.retention-check-ms=100', '--broker.watermark-checkpoint-ms=100'];
+  const fleet = await startTestFleet({ controllers: 1, brokers: 1, flags: { broker } });
+  const { processes, client } = fleet;
+  const path = (...names) => join(processes.dataFolder, ...names);
+  const producer = client.producer();
+  await client.admin.createTopic('older', { partitions: 1 });
+  await producer.send('older', 'a');
+  await processes.kill('controller', 1, 'SIGTERM');
+  cpSync(path('controller-1'), path('backup'), { recursive: true });
+  await processes.restart('controller', 1);
+  await client.admin.createTopic('newer', { partitions: 1 });
+  await producer.send('newer', 'b');
+  return {
+    processes,
+    client,
+    producer,
+    path,
+    logs: () => readdirSync(path('broker-1', 'partitions')).length,
+    logged: (pattern) =>
+      waitFor(`${pattern}`, () => pattern.test(readFileSync(path('logs', 'broker-1.log'), 'utf8')), patiently),
+    async read(topic) {
+      const values = [];
+      const consumer = client.consumer({ topic, from: 'earliest', until: 'end', value: codec.string });
+      for await (const { value } of consumer) values.push(value);
+      return values;
+    },
+    /** Stops the controller, saves its directory as `saveAs`, and puts the directory `use` in its place if there is one. */
+    async swap(saveAs, use) {
+      await processes.kill('controller', 1, 'SIGTERM');
+      renameSync(path('controller-1'), path(saveAs));
+      if (use !== undefined) renameSync(path(use), path('controller-1'));
+    },
+    [Symbol.asyncDispose]: () => fleet[Symbol.asyncDispose](),
+  };
+}
+
+test('a running broker keeps serving, through the gateway too', { timeout: 240_000 }, async () => {
+  await using cluster = await startWithBackup();
+  const { processes, client, producer } = cluster;
+
+  await cluster.swap('latest');
+  await processes.restart('controller', 1);
+  await cluster.logged(/formed a new cluster.*do not have this broker's metadata/);
+  await producer.send('newer', 'c');
+
+  await cluster.swap('foreign', 'latest');
+  await processes.restart('controller', 1);
+  await cluster.logged(/the controllers accept heartbeats again/);
+
+  await cluster.swap('latest', 'backup');
+  await processes.restart('controller', 1);
+  await cluster.logged(/the controllers have older metadata/);
+  await assert.rejects(client.admin.createTopic('rejected', { timeoutMs: 2_000 }));
+  await producer.send('newer', 'd');
+  assert.deepEqual(await cluster.read('newer'), ['b', 'c', 'd']);
+
+  // The operator accepts the loss. The broker closes the log of the lost topic, but keeps it.
+  await processes.kill('controller', 1, 'SIGTERM');
+  const flags = new FleetPlan({ ports: processes.ports, dataFolder: processes.dataFolder }).flagsOf('controller', 1);
+  await promisify(execFile)(process.execPath, [mainOf('controller'), ...flags, '--quorum.recover=true']);
+  await processes.restart('controller', 1);
+  await cluster.logged(/keeping a log that the controllers neither assign/);
+  await producer.send('older', 'e');
+  assert.deepEqual([await cluster.read('older'), cluster.logs()], [['a', 'e'], 2]);
+  assert.ok(processes.members.every(({ isRunning }) => isRunning));
+});
+
+test('a broker that starts under older metadata deletes nothing', { timeout: 240_000 }, async () => {
+  await using cluster = await startWithBackup();
+  const { processes, client, producer, path } = cluster;
+  const restartWith = async (saveAs, use) => {
+    await processes.kill('broker', 1, 'SIGTERM');
+    await cluster.swap(saveAs, use);
+    await processes.restart('controller', 1);
+    await Promise.all([processes.restart('broker', 1), processes.restart('gateway', 1)]);
+  };
+  // The log of `older` gets a leader epoch that the backup has not reached.
+  for (const value of ['c', 'd']) {
+    await processes.kill('broker', 1);
+    await processes.restart('broker', 1);
+    await producer.send('older', value);
+  }
+
+  await restartWith('latest', 'backup');
+  await cluster.logged(/retention and compaction are paused/);
+  await cluster.logged(/keeping a log that the controllers neither assign/);
+  await client.admin.alterTopicConfig('older', { set: { 'retention.ms': '1' } });
+  await client.producer().send('older', 'e');
+  assert.deepEqual([await cluster.read('older'), cluster.logs()], [['a', 'c', 'd', 'e'], 2]);
+
+  await restartWith('backup', 'latest');
+  await waitFor('the topic to be back', async () => (await cluster.read('newer')).join() === 'b', patiently);
+  rmSync(path('broker-1', 'deletion-paused'));
+  await cluster.logged(/retention and compaction resumed/);
+
+  // A topic that is really deleted while the broker is down still goes.
+  await processes.kill('broker', 1, 'SIGTERM');
+  await client.admin.deleteTopic('newer');
+  await processes.restart('broker', 1);
+  await waitFor('its log to be set aside', () => cluster.logs() === 1, patiently);
+  assert.equal(existsSync(path('broker-1', 'deletion-paused')), false);
+});
