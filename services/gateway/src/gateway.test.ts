@@ -6,7 +6,7 @@ import { createClient } from '@connectrpc/connect';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { Health } from '@fleetmq/gen/grpc/health/v1/health';
-import { silentLogger } from '@fleetmq/shared';
+import { DomainError, silentLogger } from '@fleetmq/shared';
 import { createLaneTransport } from '@fleetmq/shared/runtime';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { gatewaySchema } from './config.ts';
@@ -14,6 +14,18 @@ import { createGateway, nodePorts } from './gateway.ts';
 import { benchWithTopic, first, record, startBench } from './testing/gateway-bench.ts';
 
 describe('a gateway for everyone', () => {
+  test('is not ready while it is too old to follow the metadata', async () => {
+    await using bench = await startBench();
+    const { host, port } = bench.gateway.listeners.ops;
+    const readyz = () => fetch(`http://${host}:${port}/readyz`);
+    bench.cluster.watchError = new DomainError('UNSUPPORTED_VERSION', 'the watcher is too old');
+    bench.cluster.createTopic('t', [1]);
+    await waitFor('it is not ready', async () => (await readyz()).status === 503);
+    assert.match(await (await readyz()).text(), /the watcher is too old/);
+    bench.cluster.watchError = undefined;
+    await waitFor('it is ready again', async () => (await readyz()).status === 200);
+  });
+
   test('tells what there is, with addresses for clients alone', async () => {
     await using bench = await startBench();
     bench.cluster.createTopic('t', [1, 2]);

@@ -1,7 +1,8 @@
 /**
  * Assembles a gateway, the one address that every client can use. Its only state is a copy of the metadata, so any number of
  * gateways can run side by side. The code follows the startup order: broker connections, the node (shell/node.ts), the ops
- * listener and the client listener. It is ready once the first metadata arrives, and shuts down in reverse order.
+ * listener and the client listener. It is ready from the first metadata for as long as it supports the cluster's feature
+ * levels, and shuts down in reverse order.
  */
 import { addMetadataMetrics } from '@fleetmq/metadata/link';
 import { ProcessEvaluator } from '@fleetmq/query/process';
@@ -69,6 +70,7 @@ export interface Gateway extends AsyncDisposable {
 }
 
 const metadataKnown = 'metadata known';
+const metadataSupported = 'metadata supported';
 
 export function nodePorts(logger: Logger): GatewayPorts {
   return { clock: nodeClock, timers: nodeTimers, random: nodeRandom, checksum: nodeChecksum, logger };
@@ -116,6 +118,10 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   node.gate.addMetrics(metrics);
   security.addMetrics(metrics);
   addQueryMetrics(metrics, node.queries, evaluator);
+  node.watch.onSupportChange((error) => {
+    if (error === undefined) readiness.pass(metadataSupported);
+    else readiness.fail(metadataSupported, error.message);
+  });
   node.start();
 
   const hostGuard = security.hostGuard(config.listen.ops.host);
@@ -139,7 +145,12 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     async whenReady(signal) {
       await node.whenReady(signal);
       readiness.pass(metadataKnown);
-      for (const name of ['', ...services.map(({ service }) => service.typeName)]) health.set(name, 'serving');
+      const names = ['', ...services.map(({ service }) => service.typeName)];
+      const report = (): void => {
+        for (const name of names) health.set(name, readiness.ready ? 'serving' : 'not_serving');
+      };
+      readiness.onChange(report);
+      report();
     },
     stop,
     [Symbol.asyncDispose]: stop,

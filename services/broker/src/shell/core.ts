@@ -25,7 +25,7 @@ import { type MoveProgress, moveLimit, moveProgress } from './replication/move-p
 import { Replicator } from './replication/replicator.ts';
 
 export function createCore(options: CoreOptions): Core {
-  const { config, clock, timers, logger, watch, calls } = options;
+  const { config, clock, timers, logger, watch } = options;
   const { image } = watch;
   const localId = config.node.id;
   const budgets = createBudgets(options);
@@ -86,16 +86,7 @@ export function createCore(options: CoreOptions): Core {
     replicator,
     partitions,
     budgets,
-    migrations: new Migrations({
-      localId,
-      watch,
-      partitions,
-      replicator,
-      calls,
-      clock,
-      timers,
-      transportOf: options.transportAt,
-    }),
+    migrations: new Migrations({ ...options, localId, partitions, replicator, transportOf: options.transportAt }),
     moves,
     ...maintenance,
     ...handlers,

@@ -20,6 +20,8 @@ export class FakeCluster implements AsyncDisposable {
   readonly adminCalls: string[] = [];
   /** Changes of the metadata do not reach the gateway while this is set; `publish` without events sends what was held back. */
   isNewsHeld = false;
+  /** Ends each watch at its next message, while it is set. */
+  watchError: Error | undefined;
   /** How often it was asked for the newest version. */
   versionCalls = 0;
 
@@ -131,6 +133,7 @@ export class FakeCluster implements AsyncDisposable {
         });
         continue;
       }
+      if (this.watchError !== undefined) throw this.watchError;
       sent = version;
       yield { version: BigInt(version), term: 1n, leaderId: 1, snapshot: snapshotToProto(this.#image.snapshot()) };
     }
