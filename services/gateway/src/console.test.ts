@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fastify } from 'fastify';
 import { gatewaySchema } from './config.ts';
-import { addConsole, consoleOptionsOf } from './shell/console.ts';
+import { addConsole, consoleOptionsOf } from './shell/http/console.ts';
 import { startBench } from './testing/gateway-bench.ts';
 
 function optionsOf(console, security = { mode: 'open' }) {

@@ -41,10 +41,10 @@ import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';
 import { loopbackOrigins, originMatcher } from './domain/origins.ts';
 import { gatewayRoutes, serverVersion } from './rpc/routes.ts';
-import { consoleOptionsOf } from './shell/console.ts';
+import { consoleOptionsOf } from './shell/http/console.ts';
+import { createWeb } from './shell/http/web.ts';
 import { createGatewayNode } from './shell/node.ts';
-import type { Queries } from './shell/streaming/query/queries.ts';
-import { createWeb } from './shell/web.ts';
+import type { Queries } from './shell/query/queries.ts';
 
 /** What a gateway wants from the world. */
 export interface GatewayPorts {

@@ -8,8 +8,8 @@ import { AdminService } from '@fleetmq/gen/controller/admin';
 import type { ControllerCalls } from '@fleetmq/metadata/link';
 import { assert } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
-import { budgetMs } from '../shell/leader-calls.ts';
-import { forwardedHeaders, type Upstreams } from '../shell/upstreams.ts';
+import { budgetMs } from '../shell/routing/leader-calls.ts';
+import { forwardedHeaders, type Upstreams } from '../shell/routing/upstreams.ts';
 
 export interface AdminDeps {
   readonly calls: ControllerCalls;

@@ -4,14 +4,14 @@ import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import type { AnswerMemory, Checksum, Random } from '@fleetmq/shared';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { heldAnswer, heldAnswers } from '../shell/answers.ts';
-import { callAnyBroker } from '../shell/broker-calls.ts';
-import { callCoordinator } from '../shell/coordinator-calls.ts';
-import { fetchBatch } from '../shell/fetch-batch.ts';
-import { fetchRaw } from '../shell/fetch-calls.ts';
-import { callOffsets } from '../shell/offset-calls.ts';
-import type { SharedUpstreams } from '../shell/shared-upstream.ts';
-import { subscribe } from '../shell/subscribe.ts';
-import type { Upstreams } from '../shell/upstreams.ts';
+import { fetchBatch } from '../shell/fetch/fetch-batch.ts';
+import { fetchRaw } from '../shell/fetch/fetch-calls.ts';
+import { callAnyBroker } from '../shell/routing/broker-calls.ts';
+import { callCoordinator } from '../shell/routing/coordinator-calls.ts';
+import { callOffsets } from '../shell/routing/offset-calls.ts';
+import type { Upstreams } from '../shell/routing/upstreams.ts';
+import type { SharedUpstreams } from '../shell/subscribe/shared-upstream.ts';
+import { subscribe } from '../shell/subscribe/subscribe.ts';
 import type { FetchBounds } from '../wire/fetch.ts';
 
 export interface ConsumerDeps {

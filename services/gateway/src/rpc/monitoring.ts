@@ -16,7 +16,7 @@ import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { leaderOf } from '../domain/locate.ts';
-import type { Upstreams } from '../shell/upstreams.ts';
+import type { Upstreams } from '../shell/routing/upstreams.ts';
 
 const brokerTimeoutMs = 2_000;
 /** The same as the brokers'. */

@@ -6,13 +6,13 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import type { Random } from '@fleetmq/shared';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
-import { callAnyBroker } from '../shell/broker-calls.ts';
-import { callCoordinator, idOf } from '../shell/coordinator-calls.ts';
-import { produceBatch, produceOne } from '../shell/produce-calls.ts';
-import type { ProduceMultiplexer } from '../shell/produce-multiplexer.ts';
-import { produceStream, type StreamWindow } from '../shell/produce-stream.ts';
-import { listTransactions } from '../shell/transaction-list.ts';
-import type { Upstreams } from '../shell/upstreams.ts';
+import { produceBatch, produceOne } from '../shell/produce/produce-calls.ts';
+import type { ProduceMultiplexer } from '../shell/produce/produce-multiplexer.ts';
+import { produceStream, type StreamWindow } from '../shell/produce/produce-stream.ts';
+import { callAnyBroker } from '../shell/routing/broker-calls.ts';
+import { callCoordinator, idOf } from '../shell/routing/coordinator-calls.ts';
+import { listTransactions } from '../shell/routing/transaction-list.ts';
+import type { Upstreams } from '../shell/routing/upstreams.ts';
 import { readProduce } from '../wire/produce.ts';
 
 export interface ProducerDeps {

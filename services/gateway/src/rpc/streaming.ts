@@ -6,10 +6,10 @@ import {
   SubscriptionRequestSchema,
 } from '@fleetmq/gen/streaming/stream';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
+import { bulkLoad, loadChunk } from '../shell/load/calls.ts';
 import type { GatewayNode } from '../shell/node.ts';
-import { bulkLoad, loadChunk } from '../shell/streaming/load/calls.ts';
-import { subscribeToEvents } from '../shell/streaming/query/events.ts';
-import { interactiveQuery, openQuery } from '../shell/streaming/query/query-calls.ts';
+import { subscribeToEvents } from '../shell/query/events.ts';
+import { interactiveQuery, openQuery } from '../shell/query/query-calls.ts';
 import { decodeRequest } from '../wire/decode-request.ts';
 
 export function streamingRoutes(node: GatewayNode): ServiceRoutes {

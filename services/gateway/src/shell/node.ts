@@ -25,11 +25,11 @@ import {
 } from '@fleetmq/shared';
 import type { LaneTransport, OnWrite } from '@fleetmq/shared/runtime';
 import type { GatewayConfig } from '../config.ts';
-import { ProduceMultiplexer } from './produce-multiplexer.ts';
-import { SharedUpstreams } from './shared-upstream.ts';
-import { Loads } from './streaming/load/loads.ts';
-import { Queries } from './streaming/query/queries.ts';
-import { Upstreams } from './upstreams.ts';
+import { Loads } from './load/loads.ts';
+import { ProduceMultiplexer } from './produce/produce-multiplexer.ts';
+import { Queries } from './query/queries.ts';
+import { Upstreams } from './routing/upstreams.ts';
+import { SharedUpstreams } from './subscribe/shared-upstream.ts';
 
 export interface GatewayNodePorts extends Pick<ClientAccessDeps, 'deriveCredential'> {
   readonly clock: Clock;

@@ -8,4 +8,4 @@ export { ProducePipeline, ProducePipeline as ProduceLane } from '../domain/produ
 export { SubscriptionState } from '../domain/subscription.ts';
 export { gatewayRoutes } from '../rpc/routes.ts';
 export { createGatewayNode, type GatewayNode, type GatewayNodePorts } from '../shell/node.ts';
-export { Upstreams } from '../shell/upstreams.ts';
+export { Upstreams } from '../shell/routing/upstreams.ts';

@@ -1,0 +1,162 @@
+/**
+ * FetchBatch: returns batches from all partitions of the given topics. The cursor carries the reader's position in each
+ * partition, so the gateway keeps no state between calls. A partition that is not in the cursor starts at the position
+ * given in the request.
+ */
+
+import { create, toBinary } from '@bufbuild/protobuf';
+import { type FetchBatchRequest, FetchBatchRequestSchema, FetchRequestSchema } from '@fleetmq/gen/client/consumer';
+import { type CursorEntry, decodeCursor, encodeCursor, type TopicImage } from '@fleetmq/metadata';
+import { durationFromProto } from '@fleetmq/metadata/wire';
+import { rightsOf } from '@fleetmq/security/gate';
+import { type Checksum, DomainError, type TopicPartitionName } from '@fleetmq/shared';
+import type { RawMessage } from '@fleetmq/shared/runtime';
+import { decodeRequest } from '../../wire/decode-request.ts';
+import { errorResult, fetchLayout, fieldHeader, joinAnswer } from '../../wire/entries.ts';
+import { type FetchBounds, readFetch, summarize } from '../../wire/fetch.ts';
+import { findOffsets } from '../routing/offset-calls.ts';
+import type { Upstreams } from '../routing/upstreams.ts';
+import { type FetchContext, type FetchedResults, fetchPartitions, patienceMs } from './fetch-calls.ts';
+
+/** Names of topics in one call. */
+const topicsMax = 100;
+const cursorField = 4;
+const nothing: FetchedResults = { results: [], release: () => undefined };
+
+/** Where a reader is; `nextOffset` undefined: not known yet. */
+interface ReadPosition extends TopicPartitionName {
+  readonly topic: string;
+  readonly topicId: TopicImage['topicId'];
+  readonly partition: number;
+  nextOffset: number | undefined;
+}
+
+/** A FetchBatchRequest. */
+export async function fetchBatch(
+  upstreams: Upstreams,
+  bytes: Uint8Array,
+  context: FetchContext,
+  bounds: FetchBounds,
+  checksum: Checksum,
+): Promise<RawMessage> {
+  const request = readRequest(bytes);
+  const topics: string[] = [];
+  const denied: Uint8Array[] = [];
+  for (const topic of new Set(request.topics)) {
+    const denial = rightsOf(context).denial('READ', 'topic', topic);
+    if (denial === undefined) topics.push(topic);
+    else denied.push(errorResult({ topic, partition: 0 }, denial, fetchLayout));
+  }
+  await upstreams.lookFor(topics.map((topic) => ({ topic, partition: 0 })));
+  const { places, missing } = placesOf(upstreams, { ...request, topics }, bounds, checksum);
+  const refused = [...denied, ...missing, ...(await findStarts(upstreams, places, request, context))];
+  const ready = places.filter((place) => place.nextOffset !== undefined);
+  // Bad news is told at once.
+  const ask = refused.length === 0 ? request : { ...request, maxWait: undefined };
+  const fetched = ready.length === 0 ? nothing : await fetchFrom(upstreams, ask, ready, context, bounds);
+  const news = fetched.results.filter((result, index) => isNews(result, ready[index] as ReadPosition));
+  const cursor = encodeCursor(cursorEntries(places), checksum);
+  const results = joinAnswer([...refused, ...news], fetchLayout);
+  return { pieces: [...results, fieldHeader(cursorField, cursor.length), cursor], release: fetched.release };
+}
+
+function readRequest(bytes: Uint8Array): FetchBatchRequest {
+  const request = decodeRequest(FetchBatchRequestSchema, bytes);
+  const { length } = request.topics;
+  if (length >= 1 && length <= topicsMax) return request;
+  throw new DomainError('INVALID_REQUEST', `expected 1 to ${topicsMax} topics, got ${length}`);
+}
+
+/** Every partition of the topics, with the cursor's offsets; and a result for each topic that does not exist. */
+function placesOf(upstreams: Upstreams, request: FetchBatchRequest, bounds: FetchBounds, checksum: Checksum) {
+  const known = new Map<string, number>();
+  for (const entry of request.cursor.length === 0 ? [] : decodeCursor(request.cursor, checksum)) {
+    known.set(`${entry.topicId}:${entry.partition}`, entry.nextOffset);
+  }
+  const places: ReadPosition[] = [];
+  const missing: Uint8Array[] = [];
+  for (const name of request.topics) {
+    const location = upstreams.locate({ topic: name, partition: 0 });
+    const topic = upstreams.image.topicByName(name);
+    if (topic === undefined || location.kind === 'missing') {
+      const error = location.kind === 'missing' ? location.error : new DomainError('TOPIC_NOT_FOUND', name);
+      missing.push(errorResult({ topic: name, partition: 0 }, error, fetchLayout));
+      continue;
+    }
+    for (let partition = 0; partition < topic.partitionCount; partition++) {
+      const nextOffset = known.get(`${topic.topicId}:${partition}`);
+      places.push({ topic: name, topicId: topic.topicId, partition, nextOffset });
+    }
+  }
+  if (places.length > bounds.partitionsMax) {
+    const text = `the topics have ${places.length} partitions, but one call can fetch at most ${bounds.partitionsMax}`;
+    throw new DomainError('INVALID_REQUEST', `${text}: request fewer topics`);
+  }
+  return { places, missing };
+}
+
+/** Finds the offsets of places that the cursor does not know. Returns results for those where that failed. */
+async function findStarts(
+  upstreams: Upstreams,
+  places: readonly ReadPosition[],
+  { start, isolationLevel }: Pick<FetchBatchRequest, 'start' | 'isolationLevel'>,
+  context: FetchContext,
+): Promise<Uint8Array[]> {
+  const unknown = places.filter((place) => place.nextOffset === undefined);
+  const { signal, deadlineMs, values } = context;
+  const found = await findOffsets(
+    upstreams,
+    unknown.map((place) => ({ ...place, start })),
+    isolationLevel,
+    // One partition without a leader must not keep the others from the reader.
+    { signal, deadlineMs, values, patienceMs, header: (name) => context.header(name) },
+  );
+  const refused: Uint8Array[] = [];
+  for (const [index, place] of unknown.entries()) {
+    const offset = found[index] as number | DomainError;
+    if (typeof offset === 'number') place.nextOffset = offset;
+    else refused.push(errorResult(place, offset, fetchLayout));
+  }
+  return refused;
+}
+
+/** Fetches every place and moves it behind what came. */
+async function fetchFrom(
+  upstreams: Upstreams,
+  request: FetchBatchRequest,
+  places: readonly ReadPosition[],
+  context: FetchContext,
+  bounds: FetchBounds,
+): Promise<FetchedResults> {
+  durationFromProto(request.maxWait, 'max_wait');
+  const message = create(FetchRequestSchema, {
+    clientId: request.clientId,
+    minBytes: request.minBytes,
+    maxBytes: request.maxBytes,
+    isolationLevel: request.isolationLevel,
+    acceptedCodecs: request.acceptedCodecs,
+    ...(request.maxWait === undefined ? {} : { maxWait: request.maxWait }),
+    partitions: places.map(({ topic, partition, nextOffset }) => ({
+      topicPartition: { topic, partition },
+      fetchOffset: BigInt(nextOffset ?? 0),
+    })),
+  });
+  const ask = readFetch(toBinary(FetchRequestSchema, message), bounds);
+  return fetchPartitions(upstreams, ask, context);
+}
+
+/** Whether a result has data or an error; with data its place moves. One that the log does not have any more is forgotten: the reader begins anew. */
+function isNews(result: Uint8Array, place: ReadPosition): boolean {
+  const { code, dataBytes, nextOffset } = summarize(result);
+  if (code === 'OFFSET_OUT_OF_RANGE') place.nextOffset = undefined;
+  if (code !== 'OK') return true;
+  if (dataBytes === 0) return false;
+  place.nextOffset = Math.max(place.nextOffset ?? 0, nextOffset);
+  return true;
+}
+
+function* cursorEntries(places: readonly ReadPosition[]): Generator<CursorEntry> {
+  for (const { topicId, partition, nextOffset } of places) {
+    if (nextOffset !== undefined) yield { topicId, partition, nextOffset };
+  }
+}

@@ -1,0 +1,295 @@
+/**
+ * Fetches from multiple leaders. With one leader, the caller's long poll is forwarded as it is. With several, a first
+ * round that does not wait collects the available data and every partition's watermarks. If that is not enough, all
+ * leaders are long-polled in parallel. As soon as enough data has arrived, the response is sent and the other polls are
+ * canceled; their partitions report the results of the first round.
+ *
+ * Failed partitions are retried while there is time left and nothing else to return. A leader change never reaches the
+ * caller as NOT_LEADER.
+ */
+
+import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { rightsOf } from '@fleetmq/security/gate';
+import { DomainError, isDomainError, type Lease, whenAborted } from '@fleetmq/shared';
+import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
+import type { Leader } from '../../domain/locate.ts';
+import {
+  type Failure,
+  failureInBody,
+  isRefusedWhole,
+  stepAfter,
+  stepAtLeader,
+  unansweredError,
+} from '../../domain/retry.ts';
+import { type Entry, errorResult, fetchLayout, joinAnswer, joinRequest, type Result } from '../../wire/entries.ts';
+import {
+  encodeBudget,
+  type FetchBounds,
+  type FetchBudget,
+  type Fetched,
+  type FetchParams,
+  fetchOffsetOf,
+  fitResults,
+  readFetch,
+  shareOf,
+  summarize,
+} from '../../wire/fetch.ts';
+import { outcomesOf } from '../produce/produce-calls.ts';
+import { budgetMs } from '../routing/leader-calls.ts';
+import { forwardedHeaders, type Upstreams } from '../routing/upstreams.ts';
+
+export type FetchContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values' | 'draining'>;
+
+/** A partition of a fetch: what is known of it so far. */
+interface Slot {
+  readonly entry: Entry;
+  readonly fetchOffset: number;
+  /** An answer that may go out. */
+  fetched: Fetched | undefined;
+  failure: Failure | undefined;
+}
+
+interface Group {
+  readonly leader: Leader;
+  readonly slots: Slot[];
+}
+
+/** Of a call without deadline. */
+const deadlineDefaultMs = 60_000;
+/** A caller that does not wait is still worth this much time while a leader is being looked for. */
+export const patienceMs = 500;
+/** A leader's answer to a long poll may come this much later than the wait that it was asked for. */
+const graceMs = 2_000;
+
+/** A FetchRequest. */
+export async function fetchRaw(
+  upstreams: Upstreams,
+  request: Uint8Array,
+  context: FetchContext,
+  bounds: FetchBounds,
+): Promise<RawMessage> {
+  const ask = readFetch(request, bounds);
+  const { results, release } = await fetchPartitions(upstreams, ask, context);
+  return { pieces: joinAnswer(results, fetchLayout), release };
+}
+
+/** Views of what the leaders have answered. */
+export interface FetchedResults {
+  readonly results: readonly Uint8Array[];
+  /** To be called when the bytes have left, or not at all. */
+  readonly release: () => void;
+}
+
+/** The results, one per entry and in their order, together about `maxBytes`. */
+export async function fetchPartitions(
+  upstreams: Upstreams,
+  ask: FetchParams,
+  context: FetchContext,
+): Promise<FetchedResults> {
+  const fetch = new PartitionsFetch(upstreams, ask, context);
+  const results = fitResults(await fetch.run(), ask.maxBytes, upstreams.nextTurn());
+  return {
+    results,
+    release() {
+      for (const lease of fetch.leases) lease.release();
+    },
+  };
+}
+
+class PartitionsFetch {
+  readonly #upstreams: Upstreams;
+  readonly #ask: FetchParams;
+  readonly #context: FetchContext;
+  /** Memory of all answers that have come. */
+  readonly leases: Lease[] = [];
+  readonly #slots: readonly Slot[];
+  readonly #startedAtMs: number;
+  readonly #budgetMs: number;
+  /** The long poll is over then. */
+  readonly #waitMs: number;
+  /** Leaders are looked for until then. */
+  readonly #patienceMs: number;
+
+  constructor(upstreams: Upstreams, ask: FetchParams, context: FetchContext) {
+    this.#upstreams = upstreams;
+    this.#ask = ask;
+    this.#context = context;
+    this.#slots = ask.entries.map((entry) => ({
+      entry,
+      fetchOffset: fetchOffsetOf(entry),
+      fetched: undefined,
+      failure: undefined,
+    }));
+    this.#startedAtMs = upstreams.clock.monotonicMs();
+    this.#budgetMs = budgetMs(context.deadlineMs, deadlineDefaultMs);
+    this.#waitMs = Math.min(ask.maxWaitMs, this.#budgetMs);
+    this.#patienceMs = Math.min(this.#budgetMs, Math.max(this.#waitMs, patienceMs));
+  }
+
+  async run(): Promise<readonly Fetched[]> {
+    const { signal, draining } = this.#context;
+    const rights = rightsOf(this.#context);
+    const allowed: Entry[] = [];
+    for (const slot of this.#slots) {
+      const denial = rights.denial('READ', 'topic', slot.entry.topic);
+      if (denial === undefined) allowed.push(slot.entry);
+      else slot.fetched = failedResult(slot, denial);
+    }
+    await this.#upstreams.lookFor(allowed);
+    for (let attempt = 1; ; attempt++) {
+      // A poll that ends because the gateway closes has no answer: then there is one look more, which does not wait.
+      const isLast = draining.aborted;
+      await this.#look();
+      if (signal.aborted) throw signal.reason;
+      const isComplete = this.#slots.every((slot) => slot.fetched !== undefined);
+      const hasNews = this.#slots.some(({ fetched }) => fetched !== undefined && isNews(fetched));
+      if (isComplete || hasNews || isLast || this.#spentMs() >= this.#patienceMs) break;
+      if (!draining.aborted) await this.#upstreams.beforeRetry(attempt, this.#patienceMs - this.#spentMs(), signal);
+    }
+    return this.#slots.map((slot) => slot.fetched ?? this.#refused(slot));
+  }
+
+  /** Asks for everything that has no answer yet, or an empty one. */
+  async #look(): Promise<void> {
+    const groups = this.#groupByLeader();
+    if (groups.length === 0) return;
+    const { signal, draining } = this.#context;
+    const waitMs = draining.aborted ? 0 : Math.max(0, this.#waitMs - this.#spentMs());
+    const budget = { ...shareOf(this.#ask, groups.length), maxWaitMs: waitMs };
+    const isAllOfOneLeader = groups.length === 1 && groups[0]?.slots.length === this.#slots.length;
+    if (!isAllOfOneLeader || waitMs === 0) {
+      await this.#askAll(groups, { ...budget, maxWaitMs: 0 }, signal);
+      if (this.#isOver(groups) || waitMs === 0 || this.#spentMs() >= this.#waitMs) return;
+    }
+    await this.#pollAll(groups, budget);
+  }
+
+  /** What does not exist is answered at once and is in no group. */
+  #groupByLeader(): Group[] {
+    const groups = new Map<string, Group>();
+    for (const slot of this.#slots) {
+      if (slot.fetched !== undefined && isNews(slot.fetched)) continue;
+      const location = this.#upstreams.locate(slot.entry);
+      if (location.kind === 'missing') {
+        slot.fetched = failedResult(slot, location.error);
+      } else if (location.kind === 'none') {
+        slot.failure = { code: 'NOT_AVAILABLE', message: 'it currently has no leader', outcomeUnknown: false };
+      } else {
+        const { leader } = location;
+        slot.failure = undefined;
+        const group = groups.get(leader.url);
+        if (group === undefined) groups.set(leader.url, { leader, slots: [slot] });
+        else group.slots.push(slot);
+      }
+    }
+    return [...groups.values()];
+  }
+
+  /** Whether waiting longer is of no use: there is enough, or something to be told, or somebody to be asked again. */
+  #isOver(groups: readonly Group[]): boolean {
+    let bytes = 0;
+    for (const { fetched } of this.#slots) {
+      if (fetched?.isError === true) return true;
+      bytes += fetched?.dataBytes ?? 0;
+    }
+    return bytes >= this.#ask.minBytes || groups.some(({ slots }) => slots.some((slot) => slot.failure !== undefined));
+  }
+
+  async #askAll(
+    groups: readonly Group[],
+    budget: FetchBudget,
+    signal: AbortSignal,
+    onAnswer?: () => void,
+  ): Promise<void> {
+    const ask = async (group: Group): Promise<void> => {
+      await this.#askLeader(group, budget, signal);
+      onAnswer?.();
+    };
+    await Promise.all(groups.map(ask));
+  }
+
+  /** Long polls at all leaders; ends when they have enough together, or when there is somebody else to be asked, and cancels the rest. */
+  async #pollAll(groups: readonly Group[], budget: FetchBudget): Promise<void> {
+    const { signal, draining } = this.#context;
+    const enough = new AbortController();
+    const stop = (): void => enough.abort(new DomainError('CANCELLED', 'the long poll has ended'));
+    signal.addEventListener('abort', stop, { once: true });
+    const stopListening = whenAborted(draining, stop);
+    const stopFollowing = this.#upstreams.onChange(() => {
+      if (this.#hasNewLeader()) stop();
+    });
+    if (signal.aborted || draining.aborted || this.#hasNewLeader()) stop();
+    try {
+      await this.#askAll(groups, budget, enough.signal, () => {
+        if (this.#isOver(groups)) stop();
+      });
+    } finally {
+      signal.removeEventListener('abort', stop);
+      stopListening();
+      stopFollowing();
+    }
+  }
+
+  /** Whether a partition that nobody led when the leaders were asked has one now. */
+  #hasNewLeader(): boolean {
+    return this.#slots.some(
+      ({ entry, failure }) => failure !== undefined && this.#upstreams.locate(entry).kind !== 'none',
+    );
+  }
+
+  /** One call. A failure stays with the slots; a poll that was cancelled leaves what was known before. */
+  async #askLeader({ leader, slots }: Group, budget: FetchBudget, signal: AbortSignal): Promise<void> {
+    const entries = slots.map((slot) => slot.entry);
+    const message = joinRequest(this.#ask.common, entries, encodeBudget(budget));
+    const timeoutMs = Math.min(Math.max(1, this.#budgetMs - this.#spentMs()), budget.maxWaitMs + graceMs);
+    const options = { signal, timeoutMs, headers: forwardedHeaders(this.#context) };
+    try {
+      const { fetch: method } = ConsumerService.method;
+      const answer = await this.#upstreams.transportTo(leader).rawUnary(method, message, options);
+      const lease = this.#upstreams.leaseOf(answer);
+      if (lease !== undefined) this.leases.push(lease);
+      const outcomes = outcomesOf(answer, entries, fetchLayout);
+      for (const [index, slot] of slots.entries()) takeResult(slot, outcomes[index] as Result);
+    } catch (thrown) {
+      if (!isDomainError(thrown)) throw thrown;
+      if (signal.aborted) return;
+      if (isRefusedWhole(thrown)) throw thrown;
+      for (const slot of slots) takeFailure(slot, thrown);
+    }
+  }
+
+  #refused(slot: Slot): Fetched {
+    const { entry, failure } = slot;
+    const what = `partition ${entry.partition} of ${entry.topic}`;
+    return failedResult(slot, unansweredError(what, this.#spentMs(), failure?.message ?? 'its leader did not respond'));
+  }
+
+  #spentMs(): number {
+    return this.#upstreams.clock.monotonicMs() - this.#startedAtMs;
+  }
+}
+
+function takeResult(slot: Slot, { content }: Result): void {
+  const { code, message, dataBytes } = summarize(content);
+  const failure = code === 'OK' ? undefined : failureInBody(code, message);
+  const isPassing = failure !== undefined && stepAtLeader(failure, true) === 'retry';
+  slot.failure = isPassing ? failure : undefined;
+  slot.fetched = isPassing
+    ? undefined
+    : { content, dataBytes, fetchOffset: slot.fetchOffset, isError: failure !== undefined };
+}
+
+/** A leader that hung is asked again like one that was gone: it may not be the leader any more. */
+function takeFailure(slot: Slot, error: DomainError): void {
+  const isPassing = stepAfter(error, true) === 'retry';
+  slot.failure = isPassing ? error : undefined;
+  slot.fetched = isPassing ? undefined : failedResult(slot, error);
+}
+
+function failedResult({ entry, fetchOffset }: Slot, error: DomainError): Fetched {
+  return { content: errorResult(entry, error, fetchLayout), dataBytes: 0, fetchOffset, isError: true };
+}
+
+function isNews({ dataBytes, isError }: Fetched): boolean {
+  return dataBytes > 0 || isError;
+}

@@ -1,0 +1,106 @@
+/**
+ * The loads at a gateway. A call has a session to itself. Between two LoadChunk calls the session waits here with the
+ * start of an unfinished row, and still counts against `load.concurrent`.
+ */
+import { isInternalTopic, type TopicImage } from '@fleetmq/metadata';
+import { callerOf, ownCallValues, rightsOf } from '@fleetmq/security/gate';
+import { DomainError } from '@fleetmq/shared';
+import { checkSpec } from '../../domain/load/spec.ts';
+import { type LoadCall, LoadSession, type SessionDeps } from './session.ts';
+
+export interface LoadsDeps extends Omit<SessionDeps, 'ownCall' | 'nextTurn'> {
+  /** Runs a function after the event loop has polled for I/O. */
+  readonly later: (run: () => void) => void;
+}
+
+export interface SessionLease extends Disposable {
+  readonly session: LoadSession;
+  /** Makes the session wait for the caller's next chunk instead of ending. */
+  isKept: boolean;
+}
+
+/** A session that has waited this long gives its place to a new load. */
+const abandonedMs = 10_000;
+/** The limit for each call to a broker, including its retries. */
+const brokerCallMs = 20_000;
+
+export class Loads implements Disposable {
+  readonly #deps: SessionDeps;
+  readonly #stopping = new AbortController();
+  /** Oldest first. */
+  readonly #waiting = new Map<string, { readonly session: LoadSession; readonly sinceMs: number }>();
+  #leased = 0;
+
+  constructor(deps: LoadsDeps) {
+    let turn = Promise.resolve();
+    this.#deps = {
+      ...deps,
+      ownCall: {
+        signal: this.#stopping.signal,
+        deadlineMs: brokerCallMs,
+        header: () => undefined,
+        values: ownCallValues(),
+      },
+      // One queue for all loads, so that together they parse one slice per turn.
+      nextTurn: () => {
+        turn = turn.then(() => new Promise((resolve) => deps.later(resolve)));
+        return turn;
+      },
+    };
+  }
+
+  /** `resumes`: whether to take over the session that the caller's previous chunk left. */
+  async open(call: LoadCall, resumes: boolean): Promise<SessionLease> {
+    const { upstreams, settings } = this.#deps;
+    const topic = await this.#topicOf(call);
+    const key = JSON.stringify([topic.topicId, call.spec.loadId, callerOf(call.context)?.principal]);
+    for (const [each, { sinceMs }] of this.#waiting) {
+      if (upstreams.clock.monotonicMs() - sinceMs > settings['idle-ms']) this.#waiting.delete(each);
+    }
+    const waiting = resumes ? this.#waiting.get(key) : undefined;
+    if (waiting === undefined) this.#makeRoom();
+    else this.#waiting.delete(key);
+    const session = waiting?.session ?? new LoadSession(this.#deps, topic, call.spec.loadId);
+    this.#leased++;
+    const lease: SessionLease = {
+      session,
+      isKept: false,
+      [Symbol.dispose]: () => {
+        this.#leased--;
+        if (!lease.isKept) return;
+        this.#waiting.delete(key);
+        this.#waiting.set(key, { session, sinceMs: upstreams.clock.monotonicMs() });
+      },
+    };
+    return lease;
+  }
+
+  [Symbol.dispose](): void {
+    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the gateway is shutting down'));
+  }
+
+  async #topicOf({ spec, context }: LoadCall): Promise<TopicImage> {
+    const { upstreams } = this.#deps;
+    const target = { topic: spec.topic, partition: 0 };
+    rightsOf(context).require('WRITE', 'topic', spec.topic);
+    checkSpec(spec);
+    if (isInternalTopic(spec.topic)) {
+      throw new DomainError('UNAUTHORIZED', `${spec.topic} is an internal topic, which clients cannot modify`);
+    }
+    await upstreams.lookFor([target]);
+    const location = upstreams.locate(target);
+    if (location.kind === 'missing') throw location.error;
+    return upstreams.image.topicByName(spec.topic) as TopicImage;
+  }
+
+  #makeRoom(): void {
+    const { upstreams, settings } = this.#deps;
+    if (this.#leased + this.#waiting.size < settings.concurrent) return;
+    const [oldest] = this.#waiting;
+    if (oldest === undefined || upstreams.clock.monotonicMs() - oldest[1].sinceMs < abandonedMs) {
+      const text = `this gateway is running its limit of ${settings.concurrent} loads (see load.concurrent)`;
+      throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 500 });
+    }
+    this.#waiting.delete(oldest[0]);
+  }
+}

@@ -1,0 +1,302 @@
+/**
+ * ProduceStream: forwards each request to its partition's leader over one upstream per leader, and returns the
+ * responses in order per partition. It stops reading the stream once a window of requests and bytes is waiting for
+ * responses that the caller has not read. `domain/produce-pipeline.ts` handles leader changes and failures.
+ *
+ * The stream ends when the caller has finished and every request has a response. A malformed request ends it with that
+ * request's error, and a gateway shutdown ends it with SHUTTING_DOWN. In both cases, the responses to all accepted
+ * requests are sent first.
+ */
+import { rightsOf } from '@fleetmq/security/gate';
+import {
+  type BackoffOptions,
+  backoffMs,
+  DomainError,
+  type Random,
+  Ring,
+  type Timer,
+  type TopicPartitionName,
+  whenAborted,
+} from '@fleetmq/shared';
+import type { RawContext } from '@fleetmq/shared/runtime';
+import { type StreamTrace, streamTraceOf } from '@fleetmq/telemetry';
+import { deniedLocation, type Leader } from '../../domain/locate.ts';
+import type { ProduceHead } from '../../domain/produce-pipeline.ts';
+import { type PipelinedRequest, ProducePipeline } from '../../domain/produce-pipeline.ts';
+import { type Failure, failureInBody, stepAfter } from '../../domain/retry.ts';
+import { produceError, readProduce, readProduceCode } from '../../wire/produce.ts';
+import { forwardedHeaders, type Upstreams } from '../routing/upstreams.ts';
+import { ProduceUpstream } from './produce-upstream.ts';
+
+export interface StreamWindow {
+  /** Requests that are taken and not answered. */
+  readonly requestsMax: number;
+  /** Their bytes; one request is always taken, however large. */
+  readonly bytesMax: number;
+}
+
+const retryBackoff: BackoffOptions = { baseMs: 10, maxMs: 250 };
+/** A leader answers TIMEOUT itself when a request's time is over; it is given this much longer. */
+const graceMs = 1_000;
+
+export async function* produceStream(
+  upstreams: Upstreams,
+  requests: AsyncIterable<Uint8Array>,
+  context: RawContext,
+  window: StreamWindow,
+  random: Random,
+): AsyncGenerator<Uint8Array> {
+  const stream = new ProduceStream(upstreams, context, window, random);
+  void stream.readAll(requests);
+  try {
+    for (let answer = await stream.next(); answer !== undefined; answer = await stream.next()) yield answer;
+  } finally {
+    stream.stop();
+  }
+}
+
+interface Attempt {
+  readonly pipeline: ProducePipeline;
+  readonly request: PipelinedRequest;
+  readonly attempt: number;
+}
+
+class ProduceStream {
+  readonly #upstreams: Upstreams;
+  readonly #context: RawContext;
+  readonly #window: StreamWindow;
+  readonly #random: Random;
+  readonly #trace: StreamTrace | undefined;
+  readonly #pipelines = new Map<string, ProducePipeline>();
+  readonly #leaders = new Map<string, ProduceUpstream<Attempt>>();
+  readonly #answers: Ring<PipelinedRequest>;
+  readonly #stopListening: () => void;
+  #taken = 0;
+  #takenBytes = 0;
+  #hasEnded = false;
+  #isStopped = false;
+  #failure: unknown;
+  #timer: Timer | undefined;
+  #timerAtMs = Number.POSITIVE_INFINITY;
+  #wakeReader: (() => void) | undefined;
+  #wakeWriter: (() => void) | undefined;
+
+  constructor(upstreams: Upstreams, context: RawContext, window: StreamWindow, random: Random) {
+    this.#upstreams = upstreams;
+    this.#context = context;
+    this.#window = window;
+    this.#random = random;
+    this.#trace = streamTraceOf(context);
+    this.#answers = new Ring(window.requestsMax);
+    this.#stopListening = upstreams.onChange(() => this.#followLeaders());
+    context.signal.addEventListener('abort', () => this.stop(), { once: true });
+  }
+
+  /** Takes requests while the window has room. Never rejects: what ends the stream early is thrown by `next`. */
+  async readAll(requests: AsyncIterable<Uint8Array>): Promise<void> {
+    const iterator = requests[Symbol.asyncIterator]();
+    const { draining } = this.#context;
+    try {
+      while (!this.#isEnding()) {
+        const next = await unlessAborted(iterator.next(), draining);
+        if (next === undefined || next.done === true) break;
+        await this.#room(next.value.length);
+        const head = readProduce(this.#trace?.forward(next.value) ?? next.value);
+        await this.#upstreams.lookFor(rightsOf(this.#context).allows('WRITE', 'topic', head.topic) ? [head] : []);
+        if (!this.#isEnding()) this.#take(head);
+      }
+      if (draining.aborted)
+        throw new DomainError('SHUTTING_DOWN', 'the gateway is shutting down: reconnect to another one');
+    } catch (error) {
+      this.#failure ??= error;
+    }
+    this.#hasEnded = true;
+    this.#wakeWriter?.();
+  }
+
+  /** The next answer; undefined when there will be none. Rejects with what ended the stream, behind all answers. */
+  async next(): Promise<Uint8Array | undefined> {
+    for (;;) {
+      const request = this.#answers.shift();
+      if (request !== undefined) {
+        this.#taken--;
+        this.#takenBytes -= request.head.request.length;
+        this.#wakeReader?.();
+        this.#trace?.end(request.head.request, request.answer);
+        this.#upstreams.countWrite(readProduceCode(request.answer as Uint8Array));
+        return request.answer;
+      }
+      if (this.#isStopped || (this.#hasEnded && this.#taken === 0)) break;
+      await new Promise<void>((resolve) => {
+        this.#wakeWriter = resolve;
+      });
+    }
+    if (this.#failure !== undefined) throw this.#failure;
+    return undefined;
+  }
+
+  /** Cancels what is still under way. */
+  stop(): void {
+    if (this.#isStopped) return;
+    this.#isStopped = true;
+    this.#stopListening();
+    this.#timer?.cancel();
+    for (const upstream of this.#leaders.values()) upstream.close();
+    this.#wakeReader?.();
+    this.#wakeWriter?.();
+  }
+
+  /** Whether nothing more is taken. */
+  #isEnding(): boolean {
+    return this.#isStopped || this.#failure !== undefined;
+  }
+
+  #take(head: ProduceHead): void {
+    const key = keyOf(head);
+    let pipeline = this.#pipelines.get(key);
+    if (pipeline === undefined) {
+      pipeline = new ProducePipeline(head, { refuse: produceError, graceMs });
+      this.#pipelines.set(key, pipeline);
+    }
+    this.#taken++;
+    this.#takenBytes += head.request.length;
+    const nowMs = this.#nowMs();
+    pipeline.add(head, nowMs);
+    this.#wakeAt(nowMs + head.timeoutMs);
+    this.#advance(pipeline);
+  }
+
+  /** Moves a pipeline on: failed requests, requests to send, answers to hand out. */
+  #advance(pipeline: ProducePipeline): void {
+    if (this.#isStopped) return;
+    const nowMs = this.#nowMs();
+    if (pipeline.recover()) {
+      pipeline.retryAtMs = nowMs + backoffMs(pipeline.attempts, retryBackoff, this.#random);
+      this.#wakeAt(pipeline.retryAtMs);
+    }
+    if (pipeline.hasWaiting && pipeline.retryAtMs <= nowMs) this.#send(pipeline, nowMs);
+    for (const request of pipeline.answered()) this.#answers.push(request);
+    // A late answer may be for a pipeline that was empty long ago; its partition may have another one by now.
+    if (pipeline.isEmpty && this.#pipelines.get(keyOf(pipeline)) === pipeline) this.#pipelines.delete(keyOf(pipeline));
+    if (this.#answers.size > 0) this.#wakeWriter?.();
+  }
+
+  #send(pipeline: ProducePipeline, nowMs: number): void {
+    const denial = rightsOf(this.#context).denial('WRITE', 'topic', pipeline.topic);
+    const location = deniedLocation(denial) ?? this.#upstreams.locate(pipeline);
+    if (location.kind === 'missing') {
+      pipeline.refuseWaiting(location.error);
+    } else if (location.kind === 'leader') {
+      const upstream = this.#upstreamTo(location.leader);
+      while (upstream.hasRoom) {
+        const request = pipeline.send(upstream, nowMs);
+        if (request === undefined) break;
+        upstream.send(request.head, { pipeline, request, attempt: request.attempt });
+      }
+    }
+  }
+
+  #upstreamTo(leader: Leader): ProduceUpstream<Attempt> {
+    const known = this.#leaders.get(leader.url);
+    if (known !== undefined) return known;
+    const upstream: ProduceUpstream<Attempt> = new ProduceUpstream(leader, this.#upstreams.transportTo(leader), {
+      headers: forwardedHeaders(this.#context),
+      onAnswer: ({ pipeline, request, attempt }, content) => {
+        const { code, message } = readProduceCode(content);
+        pipeline.take(request, { attempt, failure: code === 'OK' ? undefined : failureInBody(code, message), content });
+        this.#advance(pipeline);
+      },
+      onRoom: () => this.#advanceAll(),
+      onEnd: (error) => this.#lose(upstream, error),
+    });
+    this.#leaders.set(leader.url, upstream);
+    return upstream;
+  }
+
+  /** An upstream is gone. What it refused as a whole, a request that it could not read above all, ends the stream. */
+  #lose(upstream: ProduceUpstream<Attempt>, error: DomainError): void {
+    this.#leaders.delete(upstream.leader.url);
+    const { code, message } = error;
+    const isRefusal = stepAfter(error, true) === 'answer';
+    if (isRefusal) {
+      this.#failure ??= error;
+      this.#hasEnded = true;
+    }
+    const failure: Failure = isRefusal
+      ? { code: 'CANCELLED', message, outcomeUnknown: true }
+      : { code, message, outcomeUnknown: error.outcomeUnknown };
+    for (const pipeline of [...this.#pipelines.values()]) {
+      if (pipeline.upstream !== upstream) continue;
+      pipeline.lose(failure);
+      if (isRefusal) pipeline.abandon(failure);
+      this.#advance(pipeline);
+    }
+    this.#wakeWriter?.();
+  }
+
+  /** The metadata has changed: requests at a leader that leads no more are given up if they may be repeated. */
+  #followLeaders(): void {
+    for (const pipeline of [...this.#pipelines.values()]) {
+      const { upstream } = pipeline;
+      const location = this.#upstreams.locate(pipeline);
+      const hasMoved =
+        location.kind === 'leader' && upstream !== undefined && upstream !== this.#leaders.get(location.leader.url);
+      if (hasMoved && pipeline.isAllSafe) {
+        pipeline.lose({ code: 'NOT_AVAILABLE', message: 'its leader has changed', outcomeUnknown: true });
+      }
+      pipeline.retryAtMs = Math.min(pipeline.retryAtMs, this.#nowMs());
+      this.#advance(pipeline);
+    }
+  }
+
+  #advanceAll(): void {
+    for (const pipeline of [...this.#pipelines.values()]) this.#advance(pipeline);
+  }
+
+  #onTime(): void {
+    this.#timerAtMs = Number.POSITIVE_INFINITY;
+    const nowMs = this.#nowMs();
+    for (const pipeline of [...this.#pipelines.values()]) {
+      this.#wakeAt(pipeline.expire(nowMs));
+      if (pipeline.retryAtMs > nowMs) this.#wakeAt(pipeline.retryAtMs);
+      this.#advance(pipeline);
+    }
+  }
+
+  /** Looks at all pipelines at this time, or earlier. */
+  #wakeAt(atMs: number): void {
+    if (atMs >= this.#timerAtMs || this.#isStopped) return;
+    this.#timer?.cancel();
+    this.#timerAtMs = atMs;
+    this.#timer = this.#upstreams.timers.after(Math.max(1, atMs - this.#nowMs()), () => this.#onTime());
+  }
+
+  #nowMs(): number {
+    return this.#upstreams.clock.monotonicMs();
+  }
+
+  /** Waits until the window takes this many bytes more. */
+  async #room(bytes: number): Promise<void> {
+    const { requestsMax, bytesMax } = this.#window;
+    const isFull = (): boolean =>
+      this.#taken > 0 && (this.#taken >= requestsMax || this.#takenBytes + bytes > bytesMax);
+    while (isFull() && !this.#isStopped) {
+      await new Promise<void>((resolve) => {
+        this.#wakeReader = resolve;
+      });
+    }
+  }
+}
+
+function keyOf({ topic, partition }: TopicPartitionName): string {
+  return `${topic}:${partition}`;
+}
+
+/** Undefined when the signal aborts before the value comes. */
+function unlessAborted<Value>(value: Promise<Value>, signal: AbortSignal): Promise<Value | undefined> {
+  return new Promise((resolve, reject) => {
+    if (signal.aborted) resolve(undefined);
+    const stopListening = whenAborted(signal, () => resolve(undefined));
+    value.then(resolve, reject).finally(stopListening);
+  });
+}

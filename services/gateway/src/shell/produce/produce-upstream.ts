@@ -1,0 +1,114 @@
+/**
+ * A ProduceStream from the gateway to one leader, for a client's stream or for unary calls. Requests are sent with the gateway's own
+ * correlation IDs and responses are matched by them, so the caller can use any IDs. Everything else passes through as
+ * bytes. The ID is simply appended, because protobuf uses the last value of a field.
+ */
+import { ProducerService } from '@fleetmq/gen/client/producer';
+import { DomainError, fieldTag, isDomainError, WireWriter, wireVarint } from '@fleetmq/shared';
+import type { LaneTransport, RawBidiCall } from '@fleetmq/shared/runtime';
+import type { Leader } from '../../domain/locate.ts';
+import type { ProduceHead } from '../../domain/produce-pipeline.ts';
+import { readProduceNumber } from '../../wire/produce.ts';
+
+export interface ProduceUpstreamOptions<Ticket> {
+  readonly headers: Record<string, string>;
+  /** The response to the request that was sent with this ticket, with the caller's correlation ID. */
+  readonly onAnswer: (ticket: Ticket, answer: Uint8Array) => void;
+  /** There is room again. */
+  readonly onRoom: () => void;
+  /** The stream has ended; what was under way has no answer. */
+  readonly onEnd: (error: DomainError) => void;
+}
+
+const requestNumberField = 9;
+const answerNumberField = 7;
+
+export class ProduceUpstream<Ticket> {
+  readonly leader: Leader;
+  readonly #call: RawBidiCall;
+  readonly #options: ProduceUpstreamOptions<Ticket>;
+  readonly #underWay = new Map<number, { readonly correlationId: bigint; readonly ticket: Ticket }>();
+  #next = 1;
+  #isFull = false;
+  #isOver = false;
+
+  constructor(leader: Leader, transport: LaneTransport, options: ProduceUpstreamOptions<Ticket>) {
+    this.leader = leader;
+    this.#options = options;
+    this.#call = transport.rawBidi(ProducerService.method.produceStream, { headers: options.headers });
+    void this.#readAnswers();
+  }
+
+  /** Whether `send` takes a request now. */
+  get hasRoom(): boolean {
+    return !this.#isFull && !this.#isOver;
+  }
+
+  /** The number of requests without a response. */
+  get inFlight(): number {
+    return this.#underWay.size;
+  }
+
+  /** `overrides` are fields to append to the request. If the stream is over, `onEnd` has been or will be called. */
+  send({ request, correlationId }: ProduceHead, ticket: Ticket, ...overrides: Uint8Array[]): void {
+    const number = this.#next++;
+    this.#underWay.set(number, { correlationId, ticket });
+    try {
+      const hasRoom = this.#call.send([request, ...overrides, numberField(requestNumberField, BigInt(number))]);
+      if (!hasRoom) void this.#awaitRoom();
+    } catch (error) {
+      // The call is over: its end is reported by the reading side, with the reason.
+      if (!isDomainError(error)) throw error;
+    }
+  }
+
+  close(): void {
+    this.#isOver = true;
+    this.#underWay.clear();
+    this.#call.close();
+  }
+
+  async #awaitRoom(): Promise<void> {
+    this.#isFull = true;
+    try {
+      await this.#call.drained();
+      this.#isFull = false;
+      this.#options.onRoom();
+    } catch (error) {
+      // As in `send`.
+      if (!isDomainError(error)) throw error;
+    }
+  }
+
+  /** Never rejects but for bugs. */
+  async #readAnswers(): Promise<void> {
+    let reason: DomainError;
+    try {
+      for await (const answer of this.#call.responses) this.#take(answer);
+      reason = new DomainError('SHUTTING_DOWN', 'the broker ended the stream');
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      reason = error;
+    }
+    if (this.#isOver) return;
+    this.close();
+    this.#options.onEnd(reason);
+  }
+
+  #take(answer: Uint8Array): void {
+    const number = Number(readProduceNumber(answer));
+    const underWay = this.#underWay.get(number);
+    if (underWay === undefined) return;
+    this.#underWay.delete(number);
+    const original = numberField(answerNumberField, underWay.correlationId);
+    const whole = new Uint8Array(answer.length + original.length);
+    whole.set(answer);
+    whole.set(original, answer.length);
+    this.#options.onAnswer(underWay.ticket, whole);
+  }
+}
+
+/** A varint field, written even when it is 0: it has to win over an earlier one. */
+function numberField(field: number, value: bigint): Uint8Array {
+  return WireWriter.transient(16).varint(fieldTag(field, wireVarint)).varint64(value).finish();
+}

@@ -1,0 +1,125 @@
+/**
+ * The queries and subscriptions that are open at a gateway. It limits their number and their memory, meters what they
+ * read, and finds a query for UpdateQuery and CloseQuery.
+ */
+import type { MetadataWatch } from '@fleetmq/metadata/link';
+import { type AccessGate, callerOf } from '@fleetmq/security/gate';
+import { DomainError, type Random } from '@fleetmq/shared';
+import type { RawContext } from '@fleetmq/shared/runtime';
+import type { GatewayConfig } from '../../config.ts';
+import { MetadataChanges } from './metadata-changes.ts';
+import type { QueryControl } from './query-control.ts';
+import type { ScannerCall, ScannerDeps } from './scanner.ts';
+
+export interface QueriesDeps extends ScannerDeps {
+  readonly settings: GatewayConfig['query'];
+  readonly watch: Pick<MetadataWatch, 'image' | 'onChange'>;
+  readonly gate: AccessGate;
+  readonly random: Random;
+}
+
+/** Disposing of it frees its place and ends its reads. */
+export interface OpenCall extends ScannerCall, Disposable {
+  /** Reports the memory of the call's results. Throws LIMIT_EXCEEDED if it has grown past what the gateway has left. */
+  hold(bytes: number): void;
+}
+
+interface Entry {
+  /** Undefined in open mode. */
+  readonly principal: string | undefined;
+  /** Undefined for a subscription. */
+  readonly control: QueryControl | undefined;
+  bytes: number;
+}
+
+export class Queries {
+  readonly deps: QueriesDeps;
+  readonly metadataChanges: MetadataChanges;
+  readonly #entries = new Set<Entry>();
+  #bufferedBytes = 0;
+
+  constructor(deps: QueriesDeps) {
+    this.deps = deps;
+    this.metadataChanges = new MetadataChanges(deps.watch);
+  }
+
+  get count(): number {
+    return this.#entries.size;
+  }
+
+  get bufferedBytes(): number {
+    return this.#bufferedBytes;
+  }
+
+  /** A query overlaps its fetches with evaluation, unless there are enough others to keep the evaluator busy. */
+  get parallelism(): number {
+    return Math.min(4, Math.ceil(32 / this.count));
+  }
+
+  /** Throws LIMIT_EXCEEDED. */
+  open(context: RawContext, clientId: string, control?: QueryControl): OpenCall {
+    const entry = { principal: callerOf(context)?.principal, control, bytes: 0 };
+    this.#admit(entry);
+    const { header, values, draining } = context;
+    const ending = new AbortController();
+    const signal = AbortSignal.any([context.signal, ending.signal, ...(control ? [control.closing] : [])]);
+    const quotaClient = { user: entry.principal?.slice('User:'.length) ?? 'ANONYMOUS', clientId };
+    return {
+      context: { signal, header, values, draining, deadlineMs: undefined },
+      clientId,
+      charge: (bytes) => this.deps.gate.quotas.charge(quotaClient, 'consumeBytesPerSecond', bytes),
+      hold: (bytes) => this.#hold(entry, bytes),
+      [Symbol.dispose]: () => {
+        ending.abort(new DomainError('CANCELLED', 'the call has ended'));
+        this.#hold(entry, 0);
+        this.#entries.delete(entry);
+      },
+    };
+  }
+
+  /** Throws the same INVALID_REQUEST whether the query does not exist or belongs to another principal. */
+  find(queryId: string, context: Pick<RawContext, 'values'>): QueryControl {
+    const principal = callerOf(context)?.principal;
+    for (const entry of this.#entries) {
+      if (entry.control?.id === queryId && entry.principal === principal) return entry.control;
+    }
+    const causes = 'it has ended, or it was opened at another gateway or by another user; a page token works anywhere';
+    const id = JSON.stringify(queryId.slice(0, 64));
+    throw new DomainError('INVALID_REQUEST', `query ${id} is not open at this gateway: ${causes}`);
+  }
+
+  #admit(entry: Entry): void {
+    const { concurrent, 'per-user': perUser } = this.deps.settings;
+    const { principal } = entry;
+    if (this.count >= concurrent) {
+      throw busy(`the gateway already has ${concurrent} open queries and subscriptions (see query.concurrent)`);
+    }
+    if (
+      principal !== undefined &&
+      [...this.#entries].filter((each) => each.principal === principal).length >= perUser
+    ) {
+      throw busy(`${principal} already has ${perUser} open queries and subscriptions here (see query.per-user)`);
+    }
+    this.#entries.add(entry);
+  }
+
+  #hold(entry: Entry, bytes: number): void {
+    if (!this.#entries.has(entry)) return;
+    const growth = bytes - entry.bytes;
+    const bytesMax = this.deps.settings['buffer-bytes'];
+    if (growth > 0 && this.#bufferedBytes + growth > bytesMax) {
+      throw busy(`the results of the open queries need more than ${bytesMax} bytes (see query.buffer-bytes)`);
+    }
+    this.#bufferedBytes += growth;
+    entry.bytes = bytes;
+  }
+}
+
+function busy(message: string): DomainError {
+  return new DomainError('LIMIT_EXCEEDED', message, { retryAfterMs: 1_000 });
+}
+
+/** Ends a stream that is draining. If the caller's credentials or rights are the cause, the gate reports that instead. */
+export function drained(): DomainError {
+  return new DomainError('SHUTTING_DOWN', 'the gateway is shutting down: resume from the last token at another one');
+}

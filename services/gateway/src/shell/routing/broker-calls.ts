@@ -1,0 +1,80 @@
+/**
+ * Forwards a unary call to one broker as bytes, and retries it until the caller's deadline. It retries even after an attempt
+ * with an unknown outcome, so the call must be idempotent.
+ */
+import type { DescMethod } from '@bufbuild/protobuf';
+import { type ErrorName, isDomainError } from '@fleetmq/shared';
+import type { RawContext } from '@fleetmq/shared/runtime';
+import { brokersInService, type Leader } from '../../domain/locate.ts';
+import { isOpen, stepAfter, unansweredError } from '../../domain/retry.ts';
+import { budgetMs, untilLeft } from './leader-calls.ts';
+import { forwardedHeaders, type Upstreams } from './upstreams.ts';
+
+const deadlineDefaultMs = 30_000;
+/** Encodes a successful response with no fields set. */
+const emptyResponse = new Uint8Array(0);
+
+export type CallContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'>;
+
+export interface BrokerCall {
+  readonly method: DescMethod;
+  readonly request: Uint8Array;
+  /** Returns the broker for the next attempt, or undefined while there is none. */
+  readonly choose: () => Leader | undefined;
+  /** Checked after each metadata change. When it returns false, the attempt in flight is abandoned and retried. */
+  readonly isCurrent: (broker: Leader) => boolean;
+  /** The reason to report if `choose` never returns a broker. */
+  readonly noBrokerText: string;
+  /** After an attempt with an unknown outcome, this error means that the attempt succeeded. */
+  readonly doneCode?: ErrorName | undefined;
+}
+
+/** Returns the broker's encoded response. */
+export async function callBroker(upstreams: Upstreams, call: BrokerCall, context: CallContext): Promise<Uint8Array> {
+  const { method, request, choose, isCurrent } = call;
+  const { signal } = context;
+  const headers = forwardedHeaders(context);
+  const startedAtMs = upstreams.clock.monotonicMs();
+  const limitMs = budgetMs(context.deadlineMs, deadlineDefaultMs);
+  const leftMs = (): number => limitMs - (upstreams.clock.monotonicMs() - startedAtMs);
+  let lastFailure = call.noBrokerText;
+  let mayBeDone = false;
+  for (let attempt = 1; leftMs() > 0; attempt++) {
+    const broker = choose();
+    try {
+      if (broker !== undefined) {
+        const isLeft = (): boolean => !isCurrent(broker);
+        const timeoutMs = leftMs();
+        return await untilLeft(upstreams, signal, isLeft, (attempt) =>
+          upstreams.transportTo(broker).rawUnary(method, request, { signal: attempt, headers, timeoutMs }),
+        );
+      }
+    } catch (error) {
+      if (!isDomainError(error) || signal.aborted) throw error;
+      if (mayBeDone && error.code === call.doneCode) return emptyResponse;
+      if (stepAfter(error, true) !== 'retry') throw error;
+      mayBeDone ||= isOpen(error);
+      lastFailure = error.message;
+    }
+    await upstreams.beforeRetry(attempt, Math.max(0, leftMs()), signal);
+    if (signal.aborted) throw signal.reason;
+  }
+  throw unansweredError(method.name, limitMs, lastFailure);
+}
+
+/** Forwards a call that any broker can serve. Attempts go to the brokers in service, round robin. */
+export function callAnyBroker(
+  upstreams: Upstreams,
+  method: DescMethod,
+  request: Uint8Array,
+  context: CallContext,
+): Promise<Uint8Array> {
+  const call: BrokerCall = {
+    method,
+    request,
+    choose: () => upstreams.brokersInTurn()[0],
+    isCurrent: (broker) => brokersInService(upstreams.image).some(({ url }) => url === broker.url),
+    noBrokerText: 'no broker is in service',
+  };
+  return callBroker(upstreams, call, context);
+}

@@ -1,0 +1,105 @@
+/** ListOffsets and DeleteRecords: sends each entry to its partition's leader. Both calls are safe to retry. */
+
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+import {
+  ConsumerService,
+  type IsolationLevel,
+  ListOffsetsPartitionResponseSchema,
+  ListOffsetsRequestSchema,
+  type StartPosition,
+} from '@fleetmq/gen/client/consumer';
+import { rightsOf } from '@fleetmq/security/gate';
+import { chunksOf, DomainError, errorName, type TopicPartitionName, toOffset } from '@fleetmq/shared';
+import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
+import {
+  errorResult,
+  joinAnswer,
+  joinRequest,
+  offsetsLayout,
+  type SplitRequest,
+  splitRequest,
+} from '../../wire/entries.ts';
+import { outcomesOf } from '../produce/produce-calls.ts';
+import { budgetMs, callLeaders } from './leader-calls.ts';
+import { forwardedHeaders, leaderEntriesMax, type Upstreams } from './upstreams.ts';
+
+type OffsetsMethod = 'listOffsets' | 'deleteRecords';
+
+/** Of a call without deadline. */
+const deadlineDefaultMs = 30_000;
+
+/** A request of at most `entriesMax` entries. */
+export async function callOffsets(
+  upstreams: Upstreams,
+  name: OffsetsMethod,
+  request: Uint8Array,
+  context: RawContext,
+  entriesMax: number,
+): Promise<RawMessage> {
+  const split = splitRequest(request, offsetsLayout, { entriesMax });
+  return joinAnswer(await askOffsets(upstreams, name, split, context), offsetsLayout);
+}
+
+interface OffsetsContext extends Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'> {
+  /** What no leader is found for is given up after this. Default: the deadline. */
+  readonly patienceMs?: number;
+}
+
+/** The results, in the order of the entries. */
+function askOffsets(
+  upstreams: Upstreams,
+  name: OffsetsMethod,
+  { common, entries }: SplitRequest,
+  context: OffsetsContext,
+): Promise<Uint8Array[]> {
+  const { signal } = context;
+  const headers = forwardedHeaders(context);
+  const deadlineMs = budgetMs(context.deadlineMs, deadlineDefaultMs);
+  return callLeaders(upstreams, {
+    parts: entries,
+    denial: (topic) => rightsOf(context).denial(name === 'listOffsets' ? 'DESCRIBE' : 'DELETE', 'topic', topic),
+    isWrite: false,
+    failsWhole: name === 'listOffsets',
+    isSafe: () => true,
+    async send(leader, parts, options) {
+      const method = ConsumerService.method[name];
+      const answers = chunksOf(parts, leaderEntriesMax).map(async (chunk) => {
+        const message = joinRequest(common, chunk);
+        const answer = await upstreams.transportTo(leader).rawUnary(method, message, { ...options, headers });
+        return outcomesOf(answer, chunk, offsetsLayout);
+      });
+      return (await Promise.all(answers)).flat();
+    },
+    refuse: (entry, error) => errorResult(entry, error, offsetsLayout),
+    retryMs: Math.min(deadlineMs, context.patienceMs ?? deadlineMs),
+    attemptMs: deadlineMs,
+    signal,
+  });
+}
+
+/** A partition and a place in it. */
+export interface Question extends TopicPartitionName {
+  /** Undefined: earliest. */
+  readonly start: StartPosition | undefined;
+}
+
+/** The offsets of these places, as a reader with this isolation finds them: in their order, each with its own error. */
+export async function findOffsets(
+  upstreams: Upstreams,
+  questions: readonly Question[],
+  isolationLevel: IsolationLevel,
+  context: OffsetsContext,
+): Promise<readonly (number | DomainError)[]> {
+  if (questions.length === 0) return [];
+  const partitions = questions.map(({ topic, partition, start }) => ({
+    topicPartition: { topic, partition },
+    ...(start === undefined ? {} : { position: start }),
+  }));
+  const request = toBinary(ListOffsetsRequestSchema, create(ListOffsetsRequestSchema, { partitions, isolationLevel }));
+  const split = splitRequest(request, offsetsLayout, { entriesMax: questions.length });
+  const results = await askOffsets(upstreams, 'listOffsets', split, context);
+  return results.map((bytes) => {
+    const { errorCode, errorMessage, offset } = fromBinary(ListOffsetsPartitionResponseSchema, bytes);
+    return errorCode === 0 ? toOffset(offset) : new DomainError(errorName(errorCode), errorMessage);
+  });
+}

@@ -1,0 +1,208 @@
+/**
+ * The group membership behind a subscription. While the stream is open and within its maximum age, it sends the
+ * member's heartbeats and applies each new assignment to the subscription. It never commits offsets, because only the
+ * caller knows which records it has processed.
+ */
+
+import {
+  create,
+  type DescMessage,
+  type DescMethodUnary,
+  fromBinary,
+  type MessageInitShape,
+  type MessageShape,
+  toBinary,
+} from '@bufbuild/protobuf';
+import {
+  ConsumerService,
+  OffsetBoundary,
+  type StartPosition,
+  StartPositionSchema,
+  type SubscribeRequest,
+} from '@fleetmq/gen/client/consumer';
+import { durationFromProto } from '@fleetmq/metadata/wire';
+import { rightsOf } from '@fleetmq/security/gate';
+import {
+  chunksOf,
+  DomainError,
+  formatTopicPartition,
+  isDomainError,
+  type Random,
+  type TopicPartitionName,
+} from '@fleetmq/shared';
+import type { RawContext } from '@fleetmq/shared/runtime';
+import { MemberPartitions } from '../../domain/member-partitions.ts';
+import { stepAfter } from '../../domain/retry.ts';
+import { type Reader, readerAt } from '../../domain/subscription.ts';
+import type { CallContext } from '../routing/broker-calls.ts';
+import { callCoordinator } from '../routing/coordinator-calls.ts';
+import { findOffsets } from '../routing/offset-calls.ts';
+import type { Upstreams } from '../routing/upstreams.ts';
+import type { Subscription } from './subscription.ts';
+
+export interface MembershipOptions {
+  readonly upstreams: Upstreams;
+  readonly subscription: Subscription;
+  /** With a group and its member. */
+  readonly request: SubscribeRequest;
+  readonly context: Pick<RawContext, 'draining' | 'header' | 'values'>;
+  readonly random: Random;
+}
+
+const releaseDelay = { defaultMs: 1_000, maxMs: 30_000 };
+/** Of each call; what fails is tried again with the next heartbeat. */
+const callMs = 5_000;
+const retryMs = 200;
+/** What a coordinator takes in one FetchOffsets. */
+const partitionsMax = 10_000;
+const { method } = ConsumerService;
+const earliest = create(StartPositionSchema, { position: { case: 'boundary', value: OffsetBoundary.EARLIEST } });
+
+export class Membership {
+  readonly #options: MembershipOptions;
+  readonly #partitions: MemberPartitions;
+  readonly #ending = new AbortController();
+  #memberEpoch: number;
+  #isAnnounced = false;
+  #isFenced = false;
+  #running: Promise<void> = Promise.resolve();
+
+  constructor(options: MembershipOptions) {
+    const { request } = options;
+    const wantedMs = durationFromProto(request.releaseDelay, 'release_delay') ?? releaseDelay.defaultMs;
+    this.#options = options;
+    this.#partitions = new MemberPartitions(Math.min(wantedMs, releaseDelay.maxMs));
+    this.#memberEpoch = request.memberEpoch;
+  }
+
+  /** Once. */
+  start(): void {
+    this.#running = this.#run();
+  }
+
+  /** Ends the heartbeats. `isStaying` false: the member leaves, if it is still one. Never rejects. */
+  async end(isStaying: boolean): Promise<void> {
+    this.#ending.abort(new DomainError('CANCELLED', 'the subscription has ended'));
+    await this.#running;
+    if (isStaying || this.#isFenced) return;
+    try {
+      await this.#call(method.leaveGroup, this.#caller, new AbortController().signal);
+    } catch (error) {
+      // It is removed when its session is over.
+      if (!isDomainError(error)) throw error;
+    }
+  }
+
+  get #caller() {
+    const { groupId, memberId, clientId } = this.#options.request;
+    return { groupId, memberId, clientId, memberEpoch: this.#memberEpoch };
+  }
+
+  async #run(): Promise<void> {
+    const { upstreams, subscription, context } = this.#options;
+    const { signal } = this.#ending;
+    while (!signal.aborted && !context.draining.aborted && upstreams.clock.monotonicMs() < subscription.endAtMs) {
+      let nextMs = retryMs;
+      try {
+        nextMs = await this.#beat(signal);
+      } catch (thrown) {
+        if (signal.aborted) return;
+        const error = isDomainError(thrown)
+          ? thrown
+          : new DomainError('UNKNOWN_ERROR', 'group membership failed', { cause: thrown });
+        // A member is refused for good. Another coordinator may be as short of replicas, so that the call was not repeated; it is with the next heartbeat.
+        if (stepAfter(error, true) !== 'retry' && !error.retriable) {
+          this.#isFenced = true;
+          subscription.fail(error);
+          return;
+        }
+      }
+      const releaseMs = this.#partitions.nextReleaseMs - upstreams.clock.monotonicMs();
+      await upstreams.pause(Math.max(0, Math.min(nextMs, releaseMs)), signal);
+    }
+  }
+
+  /** Returns when the next one is due. */
+  async #beat(signal: AbortSignal): Promise<number> {
+    const { upstreams, subscription } = this.#options;
+    const partitions = this.#partitions;
+    // Their offsets are not in the log any more, or the topic was made anew: the reader was told, and goes on from where the group may.
+    partitions.end(subscription.takeEnded());
+    const owned = partitions.ownedAt(upstreams.clock.monotonicMs());
+    const answer = await this.#call(method.groupHeartbeat, { ...this.#caller, owned }, signal);
+    this.#memberEpoch = answer.memberEpoch;
+    const nextMs = durationFromProto(answer.heartbeatInterval, 'heartbeat_interval') ?? retryMs;
+    if (answer.assignment === undefined && this.#isAnnounced) return nextMs;
+
+    const assignment = answer.assignment?.partitions ?? [];
+    const { gone, added } = partitions.assign(assignment, upstreams.clock.monotonicMs());
+    if (gone.length > 0) {
+      subscription.remove(gone);
+      this.#announce();
+    }
+    const readers = await this.#open(added, signal);
+    subscription.add(readers);
+    partitions.begin(readers);
+    this.#announce();
+    return readers.length === added.length ? nextMs : retryMs;
+  }
+
+  #announce(): void {
+    this.#isAnnounced = true;
+    this.#options.subscription.announce(this.#partitions.reading, this.#memberEpoch);
+  }
+
+  /** Those whose place can be found now: where the group has committed, or else where the caller wants to begin. */
+  async #open(targets: readonly TopicPartitionName[], signal: AbortSignal): Promise<Reader[]> {
+    if (targets.length === 0) return [];
+    const { upstreams, request, context } = this.#options;
+    for (const { topic } of targets) rightsOf(context).require('READ', 'topic', topic);
+    const starts = await this.#committed(targets, signal);
+    const questions = targets.map(({ topic, partition }) => {
+      return { topic, partition, start: starts.get(formatTopicPartition(topic, partition)) ?? request.start };
+    });
+    // Asked for committed offsets, too: what the log has no more is moved to where it begins.
+    const found = await findOffsets(upstreams, questions, request.isolationLevel, this.#callContext(signal));
+    return targets.flatMap((target, index) => {
+      const topicId = upstreams.image.topicByName(target.topic)?.topicId;
+      const offset = found[index];
+      return topicId !== undefined && typeof offset === 'number' ? [readerAt(target, topicId, offset)] : [];
+    });
+  }
+
+  /** The committed offset of each `topic-partition`, or the earliest one if the coordinator reports the partition as new. */
+  async #committed(
+    targets: readonly TopicPartitionName[],
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, StartPosition>> {
+    const { groupId, clientId } = this.#options.request;
+    const starts = new Map<string, StartPosition>();
+    for (const partitions of chunksOf(targets, partitionsMax)) {
+      // A transaction of the last holder may still be open: what it has taken must not be read again, whatever records the caller wants to see.
+      const question = { groupId, clientId, partitions, requireStable: true };
+      const { offsets } = await this.#call(method.fetchOffsets, question, signal);
+      for (const { topicPartition, offset: value, newPartition } of offsets) {
+        if (topicPartition === undefined || (value === undefined && !newPartition)) continue;
+        const start =
+          value === undefined ? earliest : create(StartPositionSchema, { position: { case: 'offset', value } });
+        starts.set(formatTopicPartition(topicPartition.topic, topicPartition.partition), start);
+      }
+    }
+    return starts;
+  }
+
+  async #call<Input extends DescMessage, Output extends DescMessage>(
+    call: DescMethodUnary<Input, Output>,
+    request: MessageInitShape<Input>,
+    signal: AbortSignal,
+  ): Promise<MessageShape<Output>> {
+    const { upstreams, random } = this.#options;
+    const bytes = toBinary(call.input, create(call.input, request));
+    return fromBinary(call.output, await callCoordinator(upstreams, call, bytes, this.#callContext(signal), random));
+  }
+
+  #callContext(signal: AbortSignal): CallContext {
+    const { header, values } = this.#options.context;
+    return { signal, deadlineMs: callMs, header, values };
+  }
+}

@@ -1,0 +1,182 @@
+/**
+ * The Subscribe streams from a gateway to the leaders. Subscriptions that have caught up with the same partitions share
+ * one, so a broker sends a record once per gateway and not once per subscriber.
+ *
+ * - Every subscription starts with its own stream, so the leader authorizes it and checks its offsets. When a stream
+ *   reaches the end of its logs with the same settings and cursor as another, it takes over the other's subscriptions.
+ *   Equal cursors mean equal next offsets, so no record is skipped or repeated.
+ * - The fastest subscription sets the pace. One whose queue is full leaves and continues on a stream of its own.
+ * - Errors are never shared, because they may concern only the caller that opened the stream. The other subscriptions
+ *   leave instead, and get their own.
+ * - The leader sees only that caller. The gateway's stream guard ends any other subscription that loses its permission.
+ */
+import { toBinary } from '@bufbuild/protobuf';
+import {
+  ConsumerService,
+  IsolationLevel,
+  type SubscribeRequest,
+  SubscribeRequestSchema,
+} from '@fleetmq/gen/client/consumer';
+import { DomainError, isDomainError } from '@fleetmq/shared';
+import { readSubscribeResponse } from '../../wire/subscribe.ts';
+import type { Upstreams } from '../routing/upstreams.ts';
+import type { SourceMessage, SubscriptionSource } from './subscription-source.ts';
+
+/** A queued message counts this much more than its length, which limits the number of small ones. */
+const messageOverhead = 1_024;
+
+export interface OpenOptions {
+  readonly request: SubscribeRequest;
+  readonly headers: Record<string, string>;
+  /** Whether the subscription may start to share now. */
+  readonly mayShare: () => boolean;
+}
+
+interface Stream extends Pick<OpenOptions, 'mayShare'> {
+  readonly messages: AsyncIterator<Uint8Array>;
+  readonly ending: AbortController;
+  /** The source whose caller the leader sees. It may have left. */
+  readonly opener: SubscriptionSource;
+  /** Undefined while no message is requested. */
+  requestedAtMs: number | undefined;
+}
+
+export class SharedUpstreams {
+  readonly upstreams: Upstreams;
+  /** How far a subscription may fall behind the fastest one on its stream. */
+  readonly queueBytesMax: number;
+  /** The upstreams that are at the end of their logs, by settings and cursor. */
+  readonly atTail = new Map<string, SharedUpstream>();
+
+  constructor(upstreams: Upstreams, queueBytesMax: number) {
+    this.upstreams = upstreams;
+    this.queueBytesMax = queueBytesMax;
+  }
+
+  /** Opens a stream to the source's leader. */
+  open(source: SubscriptionSource, { request, headers, mayShare }: OpenOptions): void {
+    const ending = new AbortController();
+    const messages = this.upstreams
+      .subscriptionTo(source.leader)
+      .rawServerStream(ConsumerService.method.subscribe, toBinary(SubscribeRequestSchema, request), {
+        signal: ending.signal,
+        headers,
+      });
+    const stream = { messages, ending, opener: source, mayShare, requestedAtMs: undefined };
+    new SharedUpstream(this, stream, request).request();
+  }
+}
+
+class SharedUpstream {
+  readonly #all: SharedUpstreams;
+  readonly #sources = new Set<SubscriptionSource>();
+  readonly #isCommittedOnly: boolean;
+  /** Undefined after a partition has failed, because it stays in the cursor although it is no longer read. */
+  #settings: string | undefined;
+  #stream: Stream;
+  /** The key in `atTail`, if it is there. */
+  #key: string | undefined;
+
+  constructor(all: SharedUpstreams, stream: Stream, request: SubscribeRequest) {
+    const { isolationLevel, acceptedCodecs, maxBytes, heartbeatInterval: heartbeat } = request;
+    const { url } = stream.opener.leader;
+    this.#all = all;
+    this.#stream = stream;
+    this.#isCommittedOnly = isolationLevel === IsolationLevel.READ_COMMITTED;
+    this.#settings = `${url} ${isolationLevel} ${acceptedCodecs} ${maxBytes} ${heartbeat?.seconds} ${heartbeat?.nanos} `;
+    this.#add(stream.opener);
+  }
+
+  /** Requests the next message, unless that has been done. Until then, flow control holds it at the broker. */
+  request(): void {
+    const stream = this.#stream;
+    if (stream.requestedAtMs !== undefined) return;
+    stream.requestedAtMs = this.#all.upstreams.clock.monotonicMs();
+    stream.messages
+      .next()
+      .then((next) => {
+        stream.requestedAtMs = undefined;
+        if (stream.ending.signal.aborted) return;
+        if (next.done === true) this.#end(undefined);
+        else this.#receive(next.value);
+      })
+      .catch((cause: unknown) => {
+        if (stream.ending.signal.aborted) return;
+        this.#end(isDomainError(cause) ? cause : new DomainError('UNKNOWN_ERROR', 'subscription failed', { cause }));
+      });
+  }
+
+  silentMs(): number {
+    const { requestedAtMs } = this.#stream;
+    return requestedAtMs === undefined ? 0 : this.#all.upstreams.clock.monotonicMs() - requestedAtMs;
+  }
+
+  remove(source: SubscriptionSource): void {
+    this.#sources.delete(source);
+    if (this.#sources.size > 0) return;
+    this.#leaveTail();
+    cancel(this.#stream);
+  }
+
+  #add(source: SubscriptionSource): void {
+    this.#sources.add(source);
+    source.upstream = this;
+  }
+
+  #receive(bytes: Uint8Array): void {
+    const { upstreams, queueBytesMax } = this.#all;
+    const lease = upstreams.leaseOf(bytes);
+    const size = bytes.length + messageOverhead;
+    const message: SourceMessage = { kind: 'message', ...readSubscribeResponse(bytes), size, lease };
+    const hasError = message.results.some(({ code }) => code !== 'OK');
+    if (hasError) this.#settings = undefined;
+    this.#leaveTail();
+    for (const source of this.#sources) {
+      if (hasError && source !== this.#stream.opener) source.end(undefined);
+      else if (source.queuedBytes >= queueBytesMax) source.end(undefined, true);
+      else source.push(message);
+    }
+    if (this.#sources.size > 0 && this.#isAtTail(message)) this.#share(message.cursor);
+    lease?.release();
+  }
+
+  #isAtTail({ results }: SourceMessage): boolean {
+    return results.every(
+      ({ nextOffset, lastStableOffset, highWatermark }) =>
+        nextOffset >= (this.#isCommittedOnly ? lastStableOffset : highWatermark),
+    );
+  }
+
+  #share(cursor: Uint8Array): void {
+    if (this.#settings === undefined || (this.#sources.size === 1 && !this.#stream.mayShare())) return;
+    const key = this.#settings + Buffer.from(cursor.buffer, cursor.byteOffset, cursor.length).toString('latin1');
+    const other = this.#all.atTail.get(key);
+    const merged = other === undefined ? this : this.#merge(other);
+    merged.#key = key;
+    this.#all.atTail.set(key, merged);
+  }
+
+  /** Keeps this stream, which has just proved to be alive, but moves the smaller set of sources. */
+  #merge(other: SharedUpstream): SharedUpstream {
+    const isAwaited = other.#stream.requestedAtMs !== undefined;
+    cancel(other.#stream);
+    const [kept, emptied] = other.#sources.size > this.#sources.size ? [other, this] : [this, other];
+    kept.#stream = this.#stream;
+    for (const source of emptied.#sources) kept.#add(source);
+    if (isAwaited) kept.request();
+    return kept;
+  }
+
+  #leaveTail(): void {
+    if (this.#key !== undefined) this.#all.atTail.delete(this.#key);
+    this.#key = undefined;
+  }
+
+  #end(error: DomainError | undefined): void {
+    for (const source of this.#sources) source.end(source === this.#stream.opener ? error : undefined);
+  }
+}
+
+function cancel({ ending }: Stream): void {
+  ending.abort(new DomainError('CANCELLED', 'the subscription no longer reads from this leader'));
+}

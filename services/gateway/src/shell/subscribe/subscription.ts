@@ -1,0 +1,386 @@
+/**
+ * Merges one upstream per leader into a single subscription stream that follows leader changes. The gateway sends its
+ * own heartbeats and cursors and does not forward the brokers'. `domain/subscription.ts` preserves the order.
+ *
+ * The stream is pull-based: a response is built only when the caller takes it, and messages wait in their upstream's
+ * source meanwhile.
+ */
+import { create, toBinary } from '@bufbuild/protobuf';
+import {
+  FetchResponseSchema,
+  type StartPosition,
+  StartPositionSchema,
+  type SubscribePartition,
+  type SubscribeRequest,
+  SubscribeRequestSchema,
+} from '@fleetmq/gen/client/consumer';
+import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
+import { isThrottled } from '@fleetmq/security/throttle';
+import {
+  backoffMs,
+  type Checksum,
+  chunksOf,
+  DomainError,
+  formatTopicPartition,
+  isDomainError,
+  type Lease,
+  type Random,
+  type TopicPartitionName,
+  whenAborted,
+} from '@fleetmq/shared';
+import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
+import type { Leader } from '../../domain/locate.ts';
+import { isPassing, type Reader, SubscriptionState } from '../../domain/subscription.ts';
+import { errorResult, fetchLayout, fieldHeader } from '../../wire/entries.ts';
+import { forwardedHeaders, leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
+import type { SharedUpstreams } from './shared-upstream.ts';
+import { isMoving, StartPositions } from './start-positions.ts';
+import { type SourceMessage, SubscriptionSource } from './subscription-source.ts';
+
+export interface SubscribeOptions {
+  readonly sharedUpstreams: SharedUpstreams;
+  readonly checksum: Checksum;
+  readonly random: Random;
+  /** Partitions of one subscription. */
+  readonly partitionsMax: number;
+  /** Bound of the age of a member's subscription over HTTP/1.1. */
+  readonly http1MemberMs: number;
+}
+
+export type ReaderWithStart = Reader & { readonly start: StartPosition | undefined };
+
+const heartbeat = { defaultMs: 5_000, minMs: 100, maxMs: 30_000 };
+const maxAgeMs = 30 * 60_000;
+/** An upstream that says nothing for this many heartbeats is left. */
+const silentHeartbeatsMax = 3;
+const retryBackoff = { baseMs: 20, maxMs: 300 };
+/** A subscription that fell behind a shared upstream keeps its own for this long, so that it does not switch back and forth. */
+const unsharedMs = 10_000;
+const cursorField = 4;
+
+/** Views of an upstream's message, and the right to its memory. */
+interface News {
+  readonly fields: readonly Uint8Array[];
+  readonly lease: Lease | undefined;
+}
+
+export class Subscription {
+  readonly #upstreams: Upstreams;
+  readonly #request: SubscribeRequest;
+  readonly #context: RawContext;
+  readonly #options: SubscribeOptions;
+  readonly #state: SubscriptionState;
+  readonly #starts = new WeakMap<Reader, StartPosition | undefined>();
+  /** A member of a group, whose partitions come and go. */
+  readonly #isMember: boolean;
+  readonly #sources = new Set<SubscriptionSource>();
+  /** Upstreams whose first message has not been taken yet. */
+  readonly #unconfirmed = new WeakSet<SubscriptionSource>();
+  readonly #stopListening: () => void;
+  readonly #heartbeatMs: number;
+  /** Then the stream ends, and a member's heartbeats do, whether or not the reader takes what there is. */
+  readonly endAtMs: number;
+  #refused: readonly Uint8Array[];
+  /** Fields of the next answer that say what the member may read now. */
+  #assignment: readonly Uint8Array[] = [];
+  #failure: DomainError | undefined;
+  #heartbeatAtMs: number;
+  #sharesFromMs = 0;
+  #hasMoved = true;
+  #hasAnswered = false;
+  #wake: (() => void) | undefined;
+
+  constructor(
+    upstreams: Upstreams,
+    request: SubscribeRequest,
+    readers: readonly ReaderWithStart[],
+    refused: readonly Uint8Array[],
+    context: RawContext,
+    options: SubscribeOptions,
+  ) {
+    this.#upstreams = upstreams;
+    this.#request = request;
+    this.#context = context;
+    this.#options = options;
+    this.#state = new SubscriptionState(readers, options.checksum);
+    for (const reader of readers) this.#starts.set(reader, reader.start);
+    this.#isMember = request.groupId !== '';
+    this.#refused = refused;
+    const wantedMs = durationFromProto(request.heartbeatInterval, 'heartbeat_interval') ?? heartbeat.defaultMs;
+    this.#heartbeatMs = Math.min(heartbeat.maxMs, Math.max(heartbeat.minMs, wantedMs));
+    const ageMs = durationFromProto(request.maxAge, 'max_age') ?? maxAgeMs;
+    const isSilent = this.#isMember && context.connection.protocol === 'http1';
+    const boundMs = isSilent ? options.http1MemberMs : maxAgeMs;
+    this.endAtMs = this.#nowMs() + Math.min(boundMs, ageMs === 0 ? boundMs : ageMs);
+    this.#heartbeatAtMs = this.#nowMs() + this.#heartbeatMs;
+    this.#stopListening = upstreams.onChange(() => {
+      this.#hasMoved = true;
+      this.#wake?.();
+    });
+  }
+
+  /** The next answer; undefined: the subscription has ended. */
+  async next(): Promise<RawMessage | undefined> {
+    const { signal, draining } = this.#context;
+    for (;;) {
+      if (signal.aborted) throw signal.reason;
+      if (this.#failure !== undefined) throw this.#failure;
+      // Also at the end: whoever subscribes again has to show the last epoch.
+      const assignment = this.#takeAssignment();
+      if (assignment !== undefined) return this.#answer(assignment);
+      // Without a cursor, a reader that started at the end would miss whatever is written until it resumes.
+      if (draining.aborted && !this.#hasAnswered && !this.#isMember) return this.#answer([]);
+      if (draining.aborted || this.#nowMs() >= this.endAtMs) return undefined;
+      if (isThrottled(this.#context)) return this.#answer([]);
+      this.#followLeaders();
+      this.#tellOfUnread();
+      this.#openMissing();
+      const refused = this.#takeRefused();
+      if (refused !== undefined) return this.#answer(refused);
+      const news = this.#takeNews();
+      if (news !== undefined) return this.#answer(news.fields, news.lease);
+      if (this.#state.isOver && !this.#isMember) return undefined;
+      if (this.#nowMs() >= this.#heartbeatAtMs) return this.#answer([]);
+      await this.#wait();
+    }
+  }
+
+  /** These are read from now on. */
+  add(readers: readonly Reader[]): void {
+    this.#state.add(readers);
+    this.#wake?.();
+  }
+
+  /** Nothing more comes from these. */
+  remove(targets: readonly TopicPartitionName[]): void {
+    // They read other partitions, too: those go on in upstreams of their own.
+    for (const upstream of this.#state.remove(targets)) {
+      for (const reader of this.#state.ownedBy(upstream)) this.#state.release(reader, this.#nowMs());
+    }
+    this.#closeUnused();
+    this.#wake?.();
+  }
+
+  /** Partitions that failed for good since the last time, each of which the reader is told of. */
+  takeEnded(): readonly TopicPartitionName[] {
+    return this.#state.takeEnded();
+  }
+
+  /** The next answer begins with this. */
+  announce(partitions: readonly TopicPartitionName[], memberEpoch: number): void {
+    const assignment = { partitions: partitions.map(({ topic, partition }) => ({ topic, partition })) };
+    this.#assignment = [toBinary(FetchResponseSchema, create(FetchResponseSchema, { assignment, memberEpoch }))];
+    this.#wake?.();
+  }
+
+  /** The next answer is this error. */
+  fail(error: DomainError): void {
+    this.#failure = error;
+    this.#wake?.();
+  }
+
+  close(): void {
+    this.#stopListening();
+    for (const source of this.#sources) source.close();
+    this.#sources.clear();
+  }
+
+  #nowMs(): number {
+    return this.#upstreams.clock.monotonicMs();
+  }
+
+  /** Partitions whose leader is another one now leave their upstream; those that are gone are over. */
+  #followLeaders(): void {
+    if (!this.#hasMoved) return;
+    this.#hasMoved = false;
+    for (const reader of this.#state.active()) {
+      const location = this.#upstreams.locate(reader, reader.topicId);
+      if (location.kind === 'missing') {
+        this.#state.end(reader);
+        this.#refused = [...this.#refused, errorResult(reader, location.error, fetchLayout)];
+      } else if (reader.owner === undefined) {
+        reader.retryAtMs = Math.min(reader.retryAtMs, this.#nowMs());
+      } else if (location.kind === 'leader') {
+        const owner = reader.owner as SubscriptionSource;
+        if (owner.leader.url !== location.leader.url) this.#state.release(reader, this.#nowMs());
+      }
+    }
+    this.#closeUnused();
+  }
+
+  #closeUnused(): void {
+    for (const source of this.#sources) {
+      if (this.#state.ownsAny(source)) continue;
+      source.close();
+      this.#sources.delete(source);
+    }
+  }
+
+  /** Opens upstreams for partitions that have none and are due. */
+  #openMissing(): void {
+    const groups = new Map<string, { leader: Leader; readers: Reader[] }>();
+    const nowMs = this.#nowMs();
+    for (const reader of this.#state.ownedBy(undefined)) {
+      if (reader.retryAtMs > nowMs) continue;
+      const location = this.#upstreams.locate(reader);
+      if (location.kind === 'leader') {
+        const { leader } = location;
+        const group = groups.get(leader.url) ?? { leader, readers: [] };
+        group.readers.push(reader);
+        groups.set(leader.url, group);
+      } else {
+        this.#state.release(reader, this.#retryAtMs(reader));
+      }
+    }
+    for (const { leader, readers } of groups.values()) {
+      for (const chunk of chunksOf(readers, leaderEntriesMax)) this.#open(leader, chunk);
+    }
+  }
+
+  #open(leader: Leader, readers: readonly Reader[]): void {
+    const { clientId, isolationLevel, acceptedCodecs, maxBytes } = this.#request;
+    const request = create(SubscribeRequestSchema, {
+      clientId,
+      isolationLevel,
+      acceptedCodecs,
+      maxBytes,
+      heartbeatInterval: durationToProto(this.#heartbeatMs),
+      partitions: readers.map((reader) => this.#partitionOf(reader)),
+    });
+    const source = new SubscriptionSource(leader, () => this.#wake?.());
+    // Only the leaders check whether a member may read the topics that its group assigns to it.
+    const mayShare = (): boolean => !this.#isMember && this.#nowMs() >= this.#sharesFromMs;
+    this.#options.sharedUpstreams.open(source, { request, headers: forwardedHeaders(this.#context), mayShare });
+    this.#sources.add(source);
+    this.#unconfirmed.add(source);
+    for (const reader of readers) this.#state.assign(reader, source);
+  }
+
+  #partitionOf(reader: Reader): Pick<SubscribePartition, 'topicPartition' | 'start' | 'topicId'> {
+    const { topic, topicId, partition, nextOffset } = reader;
+    const start =
+      nextOffset === undefined
+        ? this.#starts.get(reader)
+        : create(StartPositionSchema, { position: { case: 'offset', value: BigInt(nextOffset) } });
+    const topicPartition = { $typeName: 'rustmq.common.TopicPartition' as const, topic, partition };
+    return start === undefined ? { topicPartition, topicId } : { topicPartition, topicId, start };
+  }
+
+  /** It goes on trying: who gets heartbeats alone would take the partition for empty. */
+  #tellOfUnread(): void {
+    for (const reader of this.#state.takeUnread(this.#nowMs())) {
+      const name = formatTopicPartition(reader.topic, reader.partition);
+      const text = `${name} has no reachable leader: this subscription resumes reading it as soon as it has one`;
+      this.#refused = [...this.#refused, errorResult(reader, new DomainError('NOT_AVAILABLE', text), fetchLayout)];
+    }
+  }
+
+  #retryAtMs(reader: Reader): number {
+    return this.#nowMs() + backoffMs(reader.attempts + 1, retryBackoff, this.#options.random);
+  }
+
+  #takeAssignment(): readonly Uint8Array[] | undefined {
+    if (this.#assignment.length === 0) return undefined;
+    const fields = this.#assignment;
+    this.#assignment = [];
+    return fields;
+  }
+
+  #takeRefused(): readonly Uint8Array[] | undefined {
+    if (this.#refused.length === 0) return undefined;
+    const fields = this.#refused.flatMap((content) => [fieldHeader(fetchLayout.results, content.length), content]);
+    this.#refused = [];
+    return fields;
+  }
+
+  /** What some upstream has for the reader. The one that was served goes last in line. */
+  #takeNews(): News | undefined {
+    for (const source of [...this.#sources]) {
+      if (source.silentMs() > silentHeartbeatsMax * this.#heartbeatMs) {
+        this.#leave(source, new DomainError('TIMEOUT', 'the broker stopped responding'));
+        continue;
+      }
+      for (let event = source.take(); event !== undefined; event = source.take()) {
+        if (event.kind === 'end') {
+          if (event.wasSlow) this.#sharesFromMs = this.#nowMs() + unsharedMs;
+          this.#leave(source, event.error);
+          break;
+        }
+        const fields = this.#accept(source, event);
+        if (fields.length === 0) continue;
+        this.#sources.delete(source);
+        if (this.#state.ownsAny(source)) this.#sources.add(source);
+        else source.close();
+        return { fields, lease: event.lease };
+      }
+    }
+    return undefined;
+  }
+
+  #accept(source: SubscriptionSource, { results, cursor }: SourceMessage): readonly Uint8Array[] {
+    try {
+      const { fields, lost } = this.#state.accept(results, source);
+      for (const reader of lost) this.#state.release(reader, this.#retryAtMs(reader));
+      if (this.#unconfirmed.delete(source)) {
+        this.#state.noteRead(source);
+        this.#keepPlaces(source, cursor);
+      }
+      if (lost.length > 0) this.#closeUnused();
+      return fields;
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      this.#leave(source, error);
+      return [];
+    }
+  }
+
+  /** The first leader that reads a partition decides where its end was, or its first record after a time. */
+  #keepPlaces(source: SubscriptionSource, cursor: Uint8Array): void {
+    const unplaced = this.#state
+      .ownedBy(source)
+      .filter((reader) => reader.nextOffset === undefined && isMoving(this.#starts.get(reader)));
+    if (unplaced.length === 0) return;
+    const places = new StartPositions(cursor, this.#options.checksum);
+    for (const reader of unplaced) this.#state.moveTo(reader, places.offsetOf(reader));
+  }
+
+  /** An upstream has ended. Throws what no other attempt can change. */
+  #leave(source: SubscriptionSource, error: DomainError | undefined): void {
+    source.close();
+    this.#sources.delete(source);
+    if (error !== undefined && !isPassing(error) && !wasGivenUp(error)) throw error;
+    for (const reader of this.#state.ownedBy(source)) this.#state.release(reader, this.#retryAtMs(reader));
+  }
+
+  #answer(fields: readonly Uint8Array[], lease?: Lease): RawMessage {
+    this.#hasAnswered = true;
+    this.#heartbeatAtMs = this.#nowMs() + this.#heartbeatMs;
+    const pieces = this.#isMember ? fields : [...fields, ...this.#cursorFields()];
+    return lease === undefined ? pieces : { pieces, release: () => lease.release() };
+  }
+
+  #cursorFields(): readonly Uint8Array[] {
+    const cursor = this.#state.cursor();
+    return [fieldHeader(cursorField, cursor.length), cursor];
+  }
+
+  /** Until an upstream has something, the metadata changes, or the next moment at which something is due. */
+  async #wait(): Promise<void> {
+    let dueAtMs = Math.min(this.#heartbeatAtMs, this.endAtMs);
+    for (const reader of this.#state.ownedBy(undefined)) dueAtMs = Math.min(dueAtMs, reader.retryAtMs);
+    const { signal, draining } = this.#context;
+    const stopListening = whenAborted(draining, () => this.#wake?.());
+    await this.#upstreams.pause(Math.max(0, dueAtMs - this.#nowMs()), signal, (wake) => {
+      this.#wake = wake;
+      return () => {
+        this.#wake = undefined;
+      };
+    });
+    stopListening();
+  }
+}
+
+/** The broker needed the memory, and has reset the stream; a refusal would have a status, and leave nothing open. */
+function wasGivenUp({ code, outcomeUnknown }: DomainError): boolean {
+  return code === 'LIMIT_EXCEEDED' && outcomeUnknown;
+}
