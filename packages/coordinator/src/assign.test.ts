@@ -10,7 +10,7 @@ const partitionCounts = fc
   .array(fc.nat(9), { minLength: 3, maxLength: 4 })
   .map((counts) => new Map(counts.map((count, index) => [topicNames[index] as string, count])));
 const partition = fc.record({ topic: fc.constantFrom(...topicNames), partition: fc.nat(12) });
-/** Targets as they may be found: of topics that are gone, not subscribed to any more, or somebody else's too. */
+/** Previous targets may include deleted topics, unsubscribed topics and partitions that another member has too. */
 const target = fc.array(partition, { maxLength: 12 }).map(setOf);
 const subscribers = fc
   .array(fc.record({ topics: fc.subarray(topicNames), target }), { minLength: 1, maxLength: 6 })

@@ -1,23 +1,23 @@
 /**
- * Computes a group's target assignment. Every partition of a subscribed topic goes to exactly one member that subscribes to
- * that topic.
+ * Computes a group's target assignment. Every partition of a subscribed topic goes to exactly one member that
+ * subscribes to that topic.
  *
- * `uniform` and `sticky` are the same rule: members keep their partitions, unassigned ones go to the members with the fewest,
- * and partitions then move from members with more to members with fewer until no move improves the balance. With equal
- * subscriptions, no two members differ by more than one partition. `range` ignores the previous assignment and hands out
- * consecutive partitions in order of member ID.
+ * `uniform` and `sticky` are the same rule: members keep their partitions, unassigned ones go to the members with the
+ * fewest, and partitions then move from members with more to members with fewer until no move improves the balance.
+ * With equal subscriptions, no two members differ by more than one partition. `range` ignores the previous assignment
+ * and hands out consecutive partitions in order of member ID.
  *
- * Racks break ties. Among the partitions that are unassigned or must move, a member gets those whose leader is in its rack, as
- * far as its share allows. No partition moves for rack affinity alone.
+ * Racks break ties. Among the partitions that are unassigned or must move, a member gets those whose leader is in its
+ * rack, as far as its share allows. No partition moves for rack affinity alone.
  */
 import { formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
 import type { Assignor, Member, PartitionSet } from './values.ts';
 
 type Subscriber = Pick<Member, 'memberId' | 'topics' | 'target'> & Partial<Pick<Member, 'instanceId' | 'rackId'>>;
-/** Where the partition is led as a rule; empty: not known. */
+/** Returns the rack of a partition's preferred leader, or an empty string if it is unknown. */
 export type RackView = (partition: TopicPartitionName) => string;
 
-/** The targets by member id. `partitionCounts`: of every subscribed topic that exists. */
+/** Returns the target assignments by member ID. `partitionCounts` covers every subscribed topic that exists. */
 export function assignPartitions(
   assignor: Assignor,
   subscribers: readonly Subscriber[],
@@ -44,18 +44,18 @@ export function assignPartitions(
   return new Map(shares.map(({ memberId, partitions }) => [memberId, partitions]));
 }
 
-/** A static member comes back under a new member id, and is to find its old place in the order. */
+/** A static member rejoins with a new member ID, but must keep its position in the sort order. */
 function lastingIdOf({ instanceId, memberId }: Subscriber): string {
   return instanceId || memberId;
 }
 
-/** What one member gets. */
+/** The partitions that are being assigned to one member. */
 class Share {
   readonly memberId: string;
   readonly rackId: string;
   readonly topics: ReadonlySet<string>;
   readonly before: PartitionSet;
-  /** Those that it would rather give away come first. */
+  /** Ordered so that the partitions that the member should lose first come first. */
   readonly partitions = new Map<string, TopicPartitionName>();
 
   constructor({ memberId, rackId = '', target }: Subscriber, topics: ReadonlySet<string>) {
@@ -89,7 +89,7 @@ function assignRanges(
   }
 }
 
-/** Everybody keeps what he had and may still have. Returns the keys of all that is taken by it. */
+/** Lets each member keep those partitions of its previous target that are still valid. Returns their keys. */
 function keepTargets(shares: readonly Share[], partitionCounts: ReadonlyMap<string, number>): ReadonlySet<string> {
   const taken = new Set<string>();
   for (const { topics, before, partitions } of shares) {
@@ -103,7 +103,7 @@ function keepTargets(shares: readonly Share[], partitionCounts: ReadonlyMap<stri
   return taken;
 }
 
-/** What nobody has. */
+/** Returns the partitions that are still unassigned. */
 function leftovers(partitionCounts: ReadonlyMap<string, number>, taken: ReadonlySet<string>): TopicPartitionName[] {
   const left: TopicPartitionName[] = [];
   for (const [topic, count] of partitionCounts) {
@@ -117,11 +117,11 @@ function leftovers(partitionCounts: ReadonlyMap<string, number>, taken: Readonly
 interface RackPreferences {
   readonly sharesOf: ReadonlyMap<string, readonly Share[]>;
   readonly rackOf: RackView;
-  /** Up to which a member gets more because of its rack. */
+  /** A member gets partitions for rack affinity only until it has this many. */
   readonly sizeMax: number;
 }
 
-/** To a member in the rack of the leader, if one has room; whether it has. */
+/** Assigns a partition to a member in its leader's rack, if one has capacity. Returns whether it did. */
 function giveLocally(target: TopicPartitionName, { sharesOf, rackOf, sizeMax }: RackPreferences): boolean {
   const rack = rackOf(target);
   const local = rack === '' ? [] : (sharesOf.get(target.topic) ?? []).filter(({ rackId }) => rackId === rack);
@@ -131,7 +131,10 @@ function giveLocally(target: TopicPartitionName, { sharesOf, rackOf, sizeMax }: 
   return true;
 }
 
-/** Who has too many gives those of other racks first: to members there, and whatever else it has to give after that. */
+/**
+ * Moves a member's surplus partitions whose leaders are in other racks to members in those racks. Also moves its local
+ * partitions to the end of its list, so that further balancing takes the remote ones first.
+ */
 function handOverLocally(share: Share, places: RackPreferences): void {
   for (const [key, target] of [...share.partitions]) {
     const isLocal = places.rackOf(target) === share.rackId;
@@ -147,8 +150,9 @@ function fairSize(shares: readonly Share[], partitionCounts: ReadonlyMap<string,
 }
 
 /**
- * One round of moves; whether there were any. Each makes the sum of the squares smaller, so there is a last round. Those with the most
- * give one each before anybody else does: so nobody gives what he gets back later.
+ * Runs one round of moves and returns whether any partition moved. Each move reduces the sum of the squared share
+ * sizes, so the rounds terminate. The largest shares each lose one partition before any smaller share does, so no
+ * member loses a partition that it would get back later.
  */
 function evenOut(shares: readonly Share[], sharesOf: ReadonlyMap<string, readonly Share[]>, rackOf: RackView): boolean {
   let givenAt: number | undefined;
@@ -161,7 +165,7 @@ function evenOut(shares: readonly Share[], sharesOf: ReadonlyMap<string, readonl
   return givenAt !== undefined;
 }
 
-/** To the smallest that may have it, if that makes them more even. */
+/** Moves one partition to the smallest share that subscribes to its topic, if that improves the balance. */
 function giveOne(share: Share, sharesOf: ReadonlyMap<string, readonly Share[]>, rackOf: RackView): boolean {
   const seen = new Set<string>();
   for (const [key, target] of share.partitions) {
@@ -176,7 +180,7 @@ function giveOne(share: Share, sharesOf: ReadonlyMap<string, readonly Share[]>, 
   return false;
 }
 
-/** Of equals the first in this rack, or else the first. */
+/** Returns the smallest share. A tie goes to the first share in `rack`, or else to the first share. */
 function smallest(shares: readonly Share[], rack = ''): Share | undefined {
   let least: Share | undefined;
   for (const share of shares) {

@@ -1,8 +1,8 @@
 /**
- * Decides where a group starts in a partition without a committed offset. A baseline records a topic as it was when the group
- * first subscribed to it. A member's own start position applies only to the partitions that existed then. All others contain
- * only records that were written since, and are read from the beginning: those of a topic that was created later or recreated,
- * and those that were added to a topic.
+ * Decides where a group starts in a partition without a committed offset. A baseline records a topic as it was when the
+ * group first subscribed to it. A member's own start position applies only to the partitions that existed then. All
+ * others contain only records that were written since, and are read from the beginning: those of a topic that was
+ * created later or recreated, and those that were added to a topic.
  *
  * Baselines are stored with the group, so the decision never depends on which member or coordinator saw a change.
  */
@@ -30,8 +30,8 @@ function hasOffsetOfPredecessor(
 }
 
 /**
- * Returns the baselines that must be stored for these members, whose `topics` include those that match their patterns. Topics
- * come before patterns: if only the pattern were stored, the topics that it already matches would count as new.
+ * Returns the baselines that must be stored for these members, whose `topics` include those that match their patterns.
+ * Topics come before patterns: if only the pattern were stored, the topics that it already matches would count as new.
  */
 export function changedBaselines(
   group: Group,

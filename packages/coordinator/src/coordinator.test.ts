@@ -1,4 +1,4 @@
-/** Any history of calls, late and doubled ones among them: what must hold of groups at every step. */
+/** Checks the group invariants after every step of random call histories, including delayed and duplicate calls. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
@@ -11,7 +11,7 @@ import type { CommittedOffset } from './values.ts';
 const groupId = 'g';
 const topicNames = ['a', 'b', 'c'];
 
-/** A client as it should be: it reads what it was told, and owns what it reads. */
+/** A well-behaved client, which reads what it is assigned and reports those partitions as owned. */
 interface Client {
   readonly slot: number;
   memberId: string;
@@ -107,7 +107,7 @@ class History {
     );
   }
 
-  /** A member comes or goes, but the coordinator is lost when only the first records of that are stored. */
+  /** A member joins or leaves, but the coordinator fails after storing only a prefix of the records. */
   #tear(slot: number, value: number): void {
     const { live, moment } = this.held;
     const client = this.clients.get(slot);
@@ -149,7 +149,8 @@ class History {
         client.owned = [...(answer.assignment ?? owned)];
       }
     } catch (error) {
-      // Expired: it stops reading before it does anything else. Nobody took its place, so no epoch of its own is stale.
+      // The member has expired, and stops reading before it does anything else. No other client has replaced it, so it
+      // never gets STALE_EPOCH.
       assert.ok(isDomainError(error) && error.code === 'UNKNOWN_MEMBER', String(error));
       this.clients.delete(client.slot);
     }
@@ -168,7 +169,7 @@ class History {
     }
   }
 
-  /** Refused if the group has members; then nothing changes. */
+  /** Expects the call to be rejected, without any change of state, if the group has members. */
   #expectRefusal(code: string, call: () => Parameters<ReplayingCoordinator['carryOut']>[0]): void {
     const isInUse = (this.held.live.groups.get(groupId)?.members.size ?? 0) > 0;
     try {
@@ -192,10 +193,10 @@ class History {
     for (const decision of this.held.live.expire(this.held.moment)) this.held.carryOut(decision);
   }
 
-  /** P19. Clients that expired stop by themselves: their own session is over before the coordinator's. */
+  /** Checks P19. An expired client stops on its own, because its session ends before the coordinator's timeout. */
   check(): void {
     const group = this.held.live.groups.get(groupId);
-    // A group that comes again begins anew, its epochs too.
+    // A recreated group restarts its epochs.
     if (group === undefined) this.#seen.clear();
     const holders = new Map<string, string>();
     for (const { memberId, held } of group?.members.values() ?? []) {
@@ -216,7 +217,7 @@ class History {
     }
   }
 
-  /** Under one holder an offset moves by its own commits alone, and never back. */
+  /** While a partition has the same owner, only that owner's commits move its offset, and never backwards. */
   #checkOffset(key: string, sinceEpoch: number, committed: CommittedOffset | undefined): void {
     const before = this.#seen.get(key);
     this.#seen.set(key, { sinceEpoch, committed });
@@ -227,7 +228,9 @@ class History {
     if (memberEpoch >= sinceEpoch) assert.ok(committed.offset >= offset, `${key} goes back to ${committed.offset}`);
   }
 
-  /** Everybody goes on calling: every partition that somebody wants finds its one owner. */
+  /**
+   * Keeps all clients sending heartbeats, and checks that every subscribed partition ends up with exactly one owner.
+   */
   settle(): void {
     for (let round = 0; round < 8; round++) {
       for (const client of [...this.clients.values()]) this.#act('beat', client, 0);
@@ -256,7 +259,7 @@ describe('groups, in any history', () => {
         }
         const [slot] = history.clients.keys();
         if (slot !== undefined) history.run({ kind: 'torn', slot, value: steps[0]?.value ?? 0 });
-        // Members without a client are gone after this; the others have to be heard meanwhile.
+        // This expires the members that have no client. The others must keep sending heartbeats meanwhile.
         for (let i = 0; i < 8; i++) {
           for (const client of [...history.clients.values()])
             history.run({ kind: 'beat', slot: client.slot, value: 0 });

@@ -1,10 +1,10 @@
 /**
- * The consumer group coordinator (KIP-848). Each call returns a `Decision`. The caller stores its records and applies them, and
- * may send the response once they are durable. Applying the stored records to a new coordinator rebuilds the same state, which
- * is how another broker takes over.
+ * The consumer group coordinator (KIP-848). Each call returns a `Decision`. The caller stores its records and applies
+ * them, and may send the response once they are durable. Applying the stored records to a new coordinator rebuilds the
+ * same state, which is how another broker takes over.
  *
- * Pure: no I/O, clock or randomness. A rejected call throws a DomainError and changes nothing. The only state that is not stored
- * is the members' deadlines (`sessions.ts`).
+ * Pure: no I/O, clock or randomness. A rejected call throws a DomainError and changes nothing. The only state that is
+ * not stored is the members' deadlines (`sessions.ts`).
  */
 import { DomainError, formatTopicPartition, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
 import { outdatedBaselines } from './baselines.ts';
@@ -42,14 +42,13 @@ import { GroupState, newGroup } from './state.ts';
 import { hasLostTopic, haveTopicsChanged, subscribedBy } from './subscriptions.ts';
 import { type Group, type GroupRecord, type Member, owesPartitions, readableBy, type TopicsView } from './values.ts';
 
-/** Old offsets are looked for this often. */
+/** The interval between scans for expired offsets. */
 const sweepMs = 60_000;
 
 export class GroupCoordinator {
   readonly #limits: GroupLimits;
   readonly #state = new GroupState();
   readonly #sessions: Sessions;
-  /** When old offsets are looked for again. */
   #nextSweepMs = 0;
 
   constructor(limits: GroupLimits) {
@@ -69,14 +68,14 @@ export class GroupCoordinator {
   }
 
   /**
-   * A new member, or one that begins anew under its id or its instance id; then it is taken to read nothing at the moment.
-   * INVALID_REQUEST, LIMIT_EXCEEDED.
+   * Adds a new member, or restarts the one with the same member ID or instance ID. A restarted member is assumed to
+   * have stopped reading all its partitions. Throws INVALID_REQUEST or LIMIT_EXCEEDED.
    */
   join(request: JoinRequest, moment: CallMoment): Decision<Membership> {
     const { groupId, instanceId, clientId, rackId, topicPattern } = request;
     assertId(groupId, 'group_id');
     assertId(instanceId, 'instance_id', 0);
-    // Stored with the member: what is longer than a record may be could never be read again.
+    // These are stored with the member, and a string over the codec's length limit could never be decoded.
     assertId(clientId, 'client_id', 0);
     assertId(rackId, 'rack_id', 0);
     const memberId = request.memberId === '' ? request.newMemberId : request.memberId;
@@ -103,14 +102,17 @@ export class GroupCoordinator {
     });
     change.assign(moment);
     change.restart(change.member(memberId) as Member);
-    // The time of a new one begins when it is stored and first looked at: whoever never is leaves nothing behind.
+    // A new member's session starts when `expire` first sees it stored, so a join that is never stored leaks nothing.
     if (group.members.has(memberId)) this.#sessions.touch(groupId, memberId, moment.nowMs);
     const member = change.member(memberId) as Member;
     const answer = { memberId, ...this.#memberStatus(member, moment), assignment: readableBy(member) };
     return { answer, records: change.records() };
   }
 
-  /** UNKNOWN_MEMBER; STALE_EPOCH for who shows an epoch that is over, or was never given. Both have to join again. */
+  /**
+   * Throws UNKNOWN_MEMBER, or STALE_EPOCH if the epoch is outdated or was never issued. In both cases the member must
+   * rejoin.
+   */
   heartbeat(request: HeartbeatRequest, moment: CallMoment): Decision<HeartbeatAnswer> {
     const { groupId, memberId, memberEpoch } = request;
     const { group, member } = this.#memberOf(request);
@@ -127,7 +129,7 @@ export class GroupCoordinator {
 
     const owned = new Set(request.owned.map(({ topic, partition }) => formatTopicPartition(topic, partition)));
     const current = change.member(memberId) as Member;
-    // What came in an epoch that the member does not know yet it cannot have given up.
+    // The member cannot have released a partition that was assigned in an epoch that it has not seen yet.
     change.reconcile(
       current,
       (held) => held.sinceEpoch <= memberEpoch && !owned.has(formatTopicPartition(held.topic, held.partition)),
@@ -141,13 +143,16 @@ export class GroupCoordinator {
     return { answer, records: change.records() };
   }
 
-  /** Its partitions are free at once. UNKNOWN_MEMBER, STALE_EPOCH. */
+  /** Removes a member and frees its partitions immediately. Throws UNKNOWN_MEMBER or STALE_EPOCH. */
   leave(request: LeaveRequest, moment: CallMoment): Decision<void> {
     const { group, member } = this.#memberOf(request);
     return { answer: undefined, records: withoutMembers(group, [member.memberId], moment) };
   }
 
-  /** UNKNOWN_MEMBER for who is none in a group that has members; what is wrong with single partitions is in their answers. */
+  /**
+   * Commits offsets. Throws UNKNOWN_MEMBER if the caller is not a member, unless it gives no member ID and the group
+   * has no members. Errors that affect a single partition are returned in that partition's result.
+   */
   commit(request: CommitRequest, moment: CallMoment): Decision<OffsetAnswer[]> {
     const { groupId, memberId, memberEpoch } = request;
     assertId(groupId, 'group_id');
@@ -161,7 +166,10 @@ export class GroupCoordinator {
     return decideCommit(group, member, request, moment, this.#roomOf(group));
   }
 
-  /** `partitions` empty: all that the group has. NOT_AVAILABLE for who wants them stable while a transaction has some of them open. */
+  /**
+   * Returns the committed offsets of `partitions`, or all of the group's offsets if the list is empty. With `isStable`,
+   * throws NOT_AVAILABLE while an open transaction has staged any of them.
+   */
   offsets(
     groupId: string,
     partitions: readonly TopicPartitionName[],
@@ -173,15 +181,16 @@ export class GroupCoordinator {
     return committedOffsets(group, partitions, topics);
   }
 
-  /** A transaction in which offsets of this group were committed has ended. */
+  /** Applies the outcome of a transaction that staged offsets for this group. */
   endTransaction(groupId: string, end: TransactionEnd): Decision<void> {
     const group = this.groups.get(groupId);
     return group === undefined ? { answer: undefined, records: [] } : decideEnd(group, end);
   }
 
   /**
-   * Sets offsets as they are given, also back: for a group without members, which may be new.
-   * GROUP_NOT_EMPTY; what is wrong with single partitions is in their answers.
+   * Sets offsets to the given values, even backwards. The group may be new, but must have no members and no staged
+   * offsets, or this throws GROUP_NOT_EMPTY. Errors that affect a single partition are returned in that partition's
+   * result.
    */
   reset(groupId: string, offsets: readonly OffsetToCommit[], moment: CallMoment): Decision<OffsetAnswer[]> {
     assertId(groupId, 'group_id');
@@ -196,25 +205,25 @@ export class GroupCoordinator {
     );
   }
 
-  /** By id. */
+  /** Returns one page of groups, sorted by ID. */
   list(page: GroupPage): GroupSummary[] {
     return pageOf(this.groups, page);
   }
 
-  /** GROUP_NOT_FOUND. */
+  /** Throws GROUP_NOT_FOUND. */
   describe(groupId: string, topics: TopicsView): GroupDescription {
     const group = this.#existing(groupId);
     return { ...summaryOf(group), members: membersOf(group), offsets: committedOffsets(group, [], topics) };
   }
 
-  /** GROUP_NOT_FOUND, GROUP_NOT_EMPTY. */
+  /** Throws GROUP_NOT_FOUND or GROUP_NOT_EMPTY. */
   deleteGroup(groupId: string): Decision<readonly string[]> {
     const group = this.#existing(groupId);
     assertEmpty(group);
     return withoutOffsets(group, [...group.offsets.values()], [...group.baselines.keys()]);
   }
 
-  /** Deletes a group's offsets for one topic. INVALID_REQUEST, GROUP_NOT_FOUND, GROUP_NOT_EMPTY. */
+  /** Deletes a group's offsets for one topic. Throws INVALID_REQUEST, GROUP_NOT_FOUND or GROUP_NOT_EMPTY. */
   deleteOffsets(groupId: string, topic: string, moment: CallMoment): Decision<OffsetAnswer[]> {
     if (!isTopicName(topic))
       throw new DomainError('INVALID_REQUEST', `"${topic.slice(0, 260)}" is not a valid topic name`);
@@ -222,8 +231,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * Removes who has been silent for too long, or has not given up in time what was taken away, and offsets that are too old. Answers
-   * name what goes: members by their ids, offsets by their partitions.
+   * Removes members whose session has timed out or that did not release a revoked partition in time, and removes
+   * expired offsets. Each decision lists what it removes: members by ID and offsets by partition.
    */
   *expire(moment: CallMoment): Generator<Decision<readonly string[]>, void> {
     const { nowMs } = moment;
@@ -290,7 +299,7 @@ export class GroupCoordinator {
     return Math.min(rebalanceTimeoutMaxMs, Math.max(rebalanceTimeoutMinMs, askedMs || rebalanceTimeoutMs));
   }
 
-  /** Who waits for partitions, or is to give some up, is to call again soon. */
+  /** A member that is waiting for partitions, or must release some, gets the shorter heartbeat interval. */
   #memberStatus(member: Member, { topics }: CallMoment): Omit<HeartbeatAnswer, 'assignment'> {
     const { heartbeatMs, handoverHeartbeatMs } = this.#limits;
     const isSettled = member.held.size === member.target.size && !owesPartitions(member);
@@ -299,7 +308,10 @@ export class GroupCoordinator {
   }
 }
 
-/** Whose place somebody takes who joins with these ids. INVALID_REQUEST when they are two members'. */
+/**
+ * Returns the member that a join with these IDs replaces. Throws INVALID_REQUEST if the IDs belong to different
+ * members.
+ */
 function predecessor({ members }: Group, memberId: string, instanceId: string): Member | undefined {
   const sameId = members.get(memberId);
   if (instanceId === '') return sameId;

@@ -1,10 +1,12 @@
 /**
- * Computes one change to a group's members without modifying the group. It takes effect when all of its records are applied.
+ * Computes one change to a group's members without modifying the group. It takes effect when all of its records are
+ * applied.
  *
- * A partition moves in two steps (KIP-848). It is first revoked from its old owner, and the new owner gets it only after the old
- * one has confirmed, left or expired. Members whose partitions do not move are unaffected.
+ * A partition moves in two steps (KIP-848). It is first revoked from its old owner, and the new owner gets it only
+ * after the old one has confirmed, left or expired. Members whose partitions do not move are unaffected.
  *
- * Invariants: no partition is held by two members, and a member's epoch increases whenever it gains or releases a partition.
+ * Invariants: no partition is held by two members, and a member's epoch increases whenever it gains or releases a
+ * partition.
  */
 import type { TopicPartitionName } from '@fleetmq/shared';
 import { assignPartitions } from './assign.ts';
@@ -49,7 +51,7 @@ export class GroupChange {
     this.#changed.add(memberId);
   }
 
-  /** Shares the partitions out anew, as they are now. What members hold does not change by it. */
+  /** Recomputes the target assignment from the current topics. This does not change what members hold. */
   assign(moment: CallMoment): void {
     const members = [...this.#members.values()];
     const subscribers = members.map((member) => ({ ...member, topics: subscribedBy(member, moment) }));
@@ -71,9 +73,9 @@ export class GroupChange {
   }
 
   /**
-   * Takes from the member what it has let go, and gives it what it is to have and nobody else holds. That may be the same partition, which
-   * it had to give up and gets back: it has that anew, so that an old message, which does not name it, cannot take it away.
-   * `shownEpoch`: the member's, as it has said it.
+   * Removes the partitions that the member has released, and grants it those of its target that no other member holds.
+   * A partition can be released and granted in the same step. It then gets a new epoch, so that a delayed heartbeat
+   * that omits it cannot release it again. `shownEpoch` is the epoch that the member sent.
    */
   reconcile(member: Member, hasLetGo: (held: HeldPartition) => boolean, shownEpoch: number): void {
     const { memberId, held: before, target } = member;
@@ -87,7 +89,9 @@ export class GroupChange {
     this.put({ ...member, epoch: sinceEpoch, knownEpoch: shownEpoch, held });
   }
 
-  /** The member begins anew: it has let go everything, and whoever still uses its older epochs is refused. */
+  /**
+   * Restarts a member that has rejoined. It is treated as having released everything, and its older epochs are fenced.
+   */
   restart(member: Member): void {
     const epoch = this.#nextEpoch();
     const held = new Map<string, HeldPartition>();
@@ -101,7 +105,7 @@ export class GroupChange {
     this.put({ ...member, epoch, knownEpoch: epoch, held });
   }
 
-  /** What has to be stored before anybody is told. */
+  /** Returns the records that must be stored before any response is sent. */
   records(): GroupRecord[] {
     const { groupId, head, offsets, members, staged } = this.#group;
     const records = [...this.#baselines].map(
@@ -111,11 +115,12 @@ export class GroupChange {
       const value = this.#members.get(memberId);
       if (value !== undefined || members.has(memberId)) records.push({ kind: 'member', groupId, memberId, value });
     }
-    // Offsets of an open transaction show member epochs, too: those that come must be higher.
+    // Staged offsets carry member epochs too, so they keep the group alive: later members must get higher epochs.
     const isGone = this.#members.size + offsets.size + staged.size === 0 && !awaitsTopics(this.#group);
     if (isGone) return [...records, ...withoutGroup(this.#group)];
     if (this.#head === head) return records;
-    // Until all is stored the targets rest on nothing: who takes over in between shares out anew. No epoch is given twice.
+    // The first head has no partition counts, so a coordinator that takes over after a partial write recomputes the
+    // targets. It already has the new epoch, so no epoch is issued twice.
     const begun: GroupHead = { ...this.#head, partitionCounts: new Map() };
     return [{ kind: 'group', groupId, value: begun }, ...records, { kind: 'group', groupId, value: this.#head }];
   }
@@ -126,7 +131,7 @@ export class GroupChange {
     return epoch;
   }
 
-  /** Those that nobody holds, but for `memberId`. */
+  /** Returns those of the wanted partitions that no member other than `memberId` holds. */
   #freeOf(wanted: readonly [string, TopicPartitionName][], memberId?: string): readonly [string, TopicPartitionName][] {
     if (wanted.length === 0) return wanted;
     const taken = new Set<string>();
@@ -138,7 +143,7 @@ export class GroupChange {
   }
 }
 
-/** The one that most members ask for; of equals the first by name. */
+/** Returns the assignor that most members request. A tie goes to the first by name. */
 function wantedAssignor(members: readonly Member[]): Assignor {
   const votes = new Map<Assignor, number>();
   for (const { assignor } of members) votes.set(assignor, (votes.get(assignor) ?? 0) + 1);

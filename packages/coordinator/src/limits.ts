@@ -1,27 +1,30 @@
 /** A group coordinator's limits. A call that exceeds one fails with LIMIT_EXCEEDED and changes nothing. */
 export interface GroupLimits {
-  /** Groups of one coordinator. Default 10,000. */
+  /** The maximum number of groups per coordinator. Default 10,000. */
   readonly groupsMax: number;
-  /** Members of one group. Default 1,000. */
+  /** The maximum number of members per group. Default 1,000. */
   readonly membersMax: number;
-  /** Topics that one member subscribes to. Default 1,000. */
+  /** The maximum number of topics that one member subscribes to by name. Default 1,000. */
   readonly topicsMax: number;
-  /** Partitions with a committed offset of one group. Default 100,000. */
+  /** The maximum number of partitions with a committed offset per group. Default 100,000. */
   readonly offsetsMax: number;
-  /** Memory of the offsets of all groups of one coordinator, with their metadata, as `memoryOf` reckons it. Default 64 MiB. */
+  /**
+   * The maximum memory for the offsets of all the coordinator's groups, including their metadata, as estimated by
+   * `memoryOf`. Default 64 MiB.
+   */
   readonly offsetBytesMax: number;
-  /** A member that has not been heard of for so long is removed. Default 45 s. */
+  /** A member that sends no heartbeat or commit for this long is removed. Default 45 s. */
   readonly sessionTimeoutMs: number;
-  /** How often members are to call. Default 1 s. */
+  /** The heartbeat interval that members are told to use. Default 1 s. */
   readonly heartbeatMs: number;
-  /** The same while partitions change hands. Default 200 ms. */
+  /** The heartbeat interval while a member is waiting for partitions or releasing them. Default 200 ms. */
   readonly handoverHeartbeatMs: number;
-  /** How long a member that names no time may take to give up a partition. Default 60 s. */
+  /** How long a member may take to release a revoked partition, unless it requests its own timeout. Default 60 s. */
   readonly rebalanceTimeoutMs: number;
-  /** What members ask for is moved between these. Default 1 s and 10 min. */
+  /** Rebalance timeouts are clamped to this range. Defaults 1 s and 10 min. */
   readonly rebalanceTimeoutMinMs: number;
   readonly rebalanceTimeoutMaxMs: number;
-  /** Offsets that are as old, and that no member has needed for so long, are removed. Default 7 days. */
+  /** An offset expires once it is this old and no member has needed it for this long. Default 7 days. */
   readonly offsetsRetentionMs: number;
 }
 

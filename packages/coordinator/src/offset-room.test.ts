@@ -14,7 +14,7 @@ test('offsets have a bound of memory: what is new or grows is refused above it, 
   const long = memoryOf({ ...kept, metadata: 'x'.repeat(4_000) });
   const held = new ReplayingCoordinator({ offsetBytesMax: long + 2 * short });
   held.topics.set('t', { topicId: 't', partitionCount: 9 });
-  /** What each partition is told: its offset, or why not. */
+  /** Commits, and returns each partition's offset or error code. */
   const commit = (groupId: string, partitions: readonly number[], metadata = '', transaction?: Transaction) => {
     const offsets = partitions.map((partition) => ({ ...plain, partition, offset: 5, metadata }));
     const request = { groupId, memberId: '', memberEpoch: 0, offsets, transaction };
@@ -27,7 +27,7 @@ test('offsets have a bound of memory: what is new or grows is refused above it, 
   held.moveOn();
   assert.deepEqual(commit('c', [0]), ['LIMIT_EXCEEDED']);
   held.carryOut(held.live.deleteGroup('a'));
-  // Those of open transactions count, and once they are committed they count once.
+  // Staged offsets count towards the limit, and are not counted twice once their transaction commits.
   assert.deepEqual(commit('c', [0], 'x'.repeat(4_000), { producerId: 7n, producerEpoch: 0 }), [5]);
   assert.deepEqual(commit('d', [0]), ['LIMIT_EXCEEDED']);
   held.carryOut(held.live.endTransaction('c', { producerId: 7n, nextEpoch: 1, isCommitted: true }));

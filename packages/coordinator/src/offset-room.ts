@@ -6,12 +6,12 @@ import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import type { GroupLimits } from './limits.ts';
 import type { CommittedOffset, Group } from './values.ts';
 
-/** Of an offset without its texts: the object, its entry in a table, numbers, and the id of the topic. */
+/** The size of an offset without its name and metadata: the object, its map entry, its numbers and the topic ID. */
 const plainBytes = 300;
 
-/** Of an offset, rather too much than too little, in bytes; 0 for none. */
+/** Estimates an offset's memory use in bytes, erring on the high side. Returns 0 for undefined. */
 export function memoryOf(offset: CommittedOffset | undefined): number {
-  // The name of the topic is in the key, too; other letters than those of Latin-1 take two bytes.
+  // The topic name is also stored in the key, and characters outside Latin-1 take two bytes.
   return offset === undefined ? 0 : plainBytes + 2 * (offset.topic.length + offset.metadata.length);
 }
 
@@ -21,7 +21,7 @@ export class OffsetRoom {
   #count: number;
   #bytes: number;
 
-  /** `bytes`: of all groups, as `memoryOf` reckons them. */
+  /** `bytes` is the memory that the offsets of all groups currently use, as estimated by `memoryOf`. */
   constructor({ groupId, offsets, staged }: Group, limits: GroupLimits, bytes: number) {
     this.#groupId = groupId;
     this.#limits = limits;
@@ -29,7 +29,7 @@ export class OffsetRoom {
     this.#bytes = bytes;
   }
 
-  /** `offset` takes the place of `before`. LIMIT_EXCEEDED. */
+  /** Reserves capacity for `offset`, which replaces `before`. Throws LIMIT_EXCEEDED. */
   take(offset: CommittedOffset, before: CommittedOffset | undefined): void {
     const { offsetsMax, offsetBytesMax } = this.#limits;
     const isNew = before === undefined;

@@ -1,6 +1,7 @@
 /**
- * Committed offsets. While a group has members, only a partition's owner may commit for it, with an epoch no older than its
- * assignment (KIP-1251). An offset never decreases within one assignment, so a commit that was delayed in transit is harmless.
+ * Committed offsets. While a group has members, only a partition's owner may commit for it, with an epoch no older than
+ * its assignment (KIP-1251). An offset never decreases within one assignment, so a commit that was delayed in transit
+ * is harmless.
  */
 import { assertSameTopic, DomainError, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
 import { isNewPartition, withoutBaselines, withoutGroup } from './baselines.ts';
@@ -21,7 +22,7 @@ import type {
 
 const metadataMax = 4_096;
 
-/** `member` undefined: the group has none. */
+/** `member` is undefined for a commit to a group without members. */
 export function decideCommit(
   group: Group,
   member: Member | undefined,
@@ -32,7 +33,8 @@ export function decideCommit(
   const { groupId } = group;
   const records: GroupRecord[] = [];
   const seen = new Set<string>();
-  // Without a member, in a transaction or beside one: above the epochs of all commits before it, and below those of all that come after it.
+  // A commit without a member gets an epoch of its own if it is transactional or a transaction has staged offsets. That
+  // epoch orders it after all earlier commits and before all later ones.
   const nextEpoch = group.head.epoch + 1;
   const isMemberless = member === undefined && (transaction !== undefined || group.staged.size > 0);
   const ownEpoch = isMemberless ? nextEpoch : member === undefined ? 0 : memberEpoch;
@@ -64,13 +66,13 @@ export function decideCommit(
   return { answer, records };
 }
 
-/** What the same transaction has said of this partition before. */
+/** Returns the offset that the same transaction has already staged for this partition. */
 function stagedBefore({ staged }: Group, wanted: StagedOffset): StagedOffset | undefined {
   const before = staged.get(stagedKey(wanted));
   return before?.producerEpoch === wanted.producerEpoch ? before : undefined;
 }
 
-/** What is committed for `partitions`; of all that the group has, if there are none. */
+/** Returns the committed offsets of `partitions`, or all of the group's offsets if the list is empty. */
 export function committedOffsets(
   group: Group | undefined,
   partitions: readonly TopicPartitionName[],
@@ -92,7 +94,7 @@ export function committedOffsets(
   });
 }
 
-/** Deletes the group's offsets for one topic, and answers them. Throws GROUP_NOT_EMPTY while they are in use. */
+/** Deletes the group's offsets for one topic and returns them. Throws GROUP_NOT_EMPTY while they are in use. */
 export function decideDeletion(group: Group, topic: string, moment: CallMoment): Decision<OffsetAnswer[]> {
   const { groupId, members, offsets, staged, baselines } = group;
   const isOfTopic = (entry: TopicPartitionName): boolean => entry.topic === topic;
@@ -111,7 +113,10 @@ export function decideDeletion(group: Group, topic: string, moment: CallMoment):
   return { answer: deleted.map(answerOf), records };
 }
 
-/** NOT_AVAILABLE while an open transaction has offsets of these partitions; of any, if there are none. */
+/**
+ * Throws NOT_AVAILABLE while an open transaction has staged an offset for one of `partitions`, or for any partition if
+ * the list is empty.
+ */
 export function assertStable({ groupId, staged }: Group, partitions: readonly TopicPartitionName[]): void {
   const asked = new Set(partitions.map(({ topic, partition }) => formatTopicPartition(topic, partition)));
   for (const { topic, partition } of staged.values()) {
@@ -126,7 +131,7 @@ function answerOf({ topic, partition, offset, metadata, topicId }: OffsetToCommi
   return { target: { topic, partition }, offset, metadata, topicId };
 }
 
-/** The same holder has committed more since: this is an old message. */
+/** Whether the same owner has already committed a higher offset, which means that this commit was delayed. */
 function isAhead(known: CommittedOffset, wanted: OffsetToCommit, held: HeldPartition | undefined): boolean {
   return held !== undefined && known.memberEpoch >= held.sinceEpoch && known.offset > wanted.offset;
 }
@@ -152,22 +157,24 @@ function longMetadata({ metadata }: OffsetToCommit): DomainError {
 }
 
 /**
- * Of a group without open transactions: those that nobody has needed since `untilMs` (wall clock). Members need those of the topics that they
- * read (KIP-211): others were deleted, or are not wanted any more.
+ * Returns the offsets that no member has needed since `untilMs` (wall clock), or none while a transaction has staged
+ * offsets. Members need the offsets of the topics that they subscribe to (KIP-211), but not those of topics that were
+ * deleted or dropped from the subscription.
  */
 export function outdatedOffsets({ head, members, offsets, staged }: Group, untilMs: number): CommittedOffset[] {
   if (staged.size > 0) return [];
   return [...offsets.values()].filter(({ topic, committedAtMs }) => {
     if (members.size > 0 && head.partitionCounts.has(topic)) return false;
     const neededAtMs = Math.max(committedAtMs, head.emptySinceMs);
-    // 0: stored before times were.
+    // 0 means that the offset was stored before timestamps were recorded.
     return neededAtMs > 0 && neededAtMs <= untilMs;
   });
 }
 
 /**
- * Dates those anew that members need: from a quiet topic nothing is committed for long, and its place has to outlast a reader that is away for a
- * while. Not at each look, but when an eighth of `retentionMs` is over.
+ * Refreshes the timestamps of the offsets that members need. An idle topic gets no commits for a long time, but its
+ * offsets must survive a temporary outage of its consumer. An offset is refreshed only when it is an eighth of
+ * `retentionMs` old, not on every scan.
  */
 export function renewedOffsets(
   { groupId, head, members, offsets }: Group,
@@ -184,7 +191,7 @@ export function renewedOffsets(
 }
 
 /**
- * Removes these offsets and baselines, and also the group if nothing else remains of it. The answer names the offsets'
+ * Removes these offsets and baselines, and also the group if nothing else remains of it. The result lists the offsets'
  * partitions.
  */
 export function withoutOffsets(

@@ -3,7 +3,7 @@ import { loadGroupPrefix, type TopicPartitionName } from '@fleetmq/shared';
 import type { OffsetAnswer } from './requests.ts';
 import { type Group, type Member, owesPartitions, readableBy } from './values.ts';
 
-/** `reconciling`: partitions change hands. */
+/** A group is `reconciling` while partitions are moving between members. */
 export type GroupStage = 'empty' | 'reconciling' | 'stable';
 
 export interface GroupSummary {
@@ -18,16 +18,16 @@ export interface GroupDescription extends GroupSummary {
 }
 
 export interface MemberDescription extends Pick<Member, 'memberId' | 'instanceId' | 'clientId' | 'epoch'> {
-  /** What it may read. */
+  /** The partitions that the member may read. */
   readonly assignment: readonly TopicPartitionName[];
 }
 
 export interface GroupPage {
-  /** Groups whose id begins so. */
+  /** Lists only groups whose ID starts with this prefix. */
   readonly prefix: string;
-  /** Groups behind this id. */
+  /** Lists only groups whose ID sorts after this one. */
   readonly after: string;
-  /** At most so many. */
+  /** The maximum number of groups to return. */
   readonly size: number;
 }
 
@@ -42,7 +42,10 @@ export function membersOf({ members }: Group): MemberDescription[] {
   });
 }
 
-/** The next groups by ID. The groups of bulk loads have no consumers, and are listed only if the prefix asks for them. */
+/**
+ * Returns the next page of groups in ID order. The groups of bulk loads have no consumers, and are listed only if the
+ * prefix selects them.
+ */
 export function pageOf(groups: ReadonlyMap<string, Group>, { prefix, after, size }: GroupPage): GroupSummary[] {
   const wantsLoads = prefix.startsWith(loadGroupPrefix);
   return [...groups.values()]

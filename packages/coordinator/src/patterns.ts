@@ -1,21 +1,21 @@
 /**
- * Matches topic names against members' patterns. Patterns use RE2 (https://github.com/google/re2/wiki/Syntax), which matches in
- * linear time without backtracking, so no pattern has exponential cost. The length and compiled size of a pattern are limited,
- * and each topic is matched only once: a new topic costs one match per pattern.
+ * Matches topic names against members' patterns. Patterns use RE2 (https://github.com/google/re2/wiki/Syntax), which
+ * matches in linear time without backtracking, so no pattern has exponential cost. The length and compiled size of a
+ * pattern are limited, and each topic is matched only once: a new topic costs one match per pattern.
  */
 import { DomainError } from '@fleetmq/shared';
 import { RE2JS } from 're2js';
 
 const lengthMax = 249;
 const instructionsMax = 250;
-/** Patterns that are remembered; others are worked out anew. */
+/** The size of the pattern cache. An evicted pattern is compiled and matched again when it is next used. */
 const patternsMax = 500;
-/** Instructions times characters between two pauses: about 2 ms. */
+/** The work allowed between two yields, in instructions times characters. It takes about 2 ms. */
 const sliceCostMax = 500_000;
 
 interface Pattern {
   readonly program: RE2JS;
-  /** What `found` was worked out from. */
+  /** The topic names from which `found` was computed. */
   seen: readonly string[];
   found: readonly string[];
 }
@@ -23,13 +23,19 @@ interface Pattern {
 export class TopicPatterns {
   readonly #patterns = new Map<string, Pattern>();
 
-  /** Those of `names` that match as a whole, in their order. `names`: rising, and the same array as long as they are the same. */
+  /**
+   * Returns the names that match the pattern in full, in their original order. `names` must be sorted in ascending
+   * order, and must be the same array for as long as its contents are unchanged.
+   */
   matching(text: string, names: readonly string[]): readonly string[] {
     for (const _ of this.lookAhead(text, names));
     return this.#patternOf(text).found;
   }
 
-  /** Does the work of `matching` in slices, so that the call itself costs nothing. INVALID_REQUEST for what is no pattern. */
+  /**
+   * Does the work of `matching` ahead of time and in slices, so that the later call only reads the cache. Throws
+   * INVALID_REQUEST for an invalid pattern.
+   */
   *lookAhead(text: string, names: readonly string[]): Generator<void, void> {
     const pattern = this.#patternOf(text);
     const { program, seen } = pattern;
@@ -53,7 +59,7 @@ export class TopicPatterns {
     pattern.seen = names;
   }
 
-  /** The one that was used last is forgotten last. */
+  /** Returns the cached pattern, or compiles it and evicts the least recently used one if the cache is full. */
   #patternOf(text: string): Pattern {
     const pattern = this.#patterns.get(text) ?? { program: compile(text), seen: [], found: [] };
     this.#patterns.delete(text);

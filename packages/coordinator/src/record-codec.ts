@@ -1,6 +1,6 @@
 /**
- * The stored form of group records. Keys and values use the protobuf wire format, so that later versions can add fields. A record
- * without a value is a tombstone for its key. The key's first field is the kind of record.
+ * The stored form of group records. Keys and values use the protobuf wire format, so that later versions can add
+ * fields. A record without a value is a tombstone for its key. The key's first field is the kind of record.
  *
  *     key    1 kind (1 group, 2 member, 3 offset, 4 barrier, 5 staged, 6 baseline)   2 group id
  *            3 member id, topic or name of the baseline   4 partition   5 producer id
@@ -32,21 +32,21 @@ import type { Baseline, CommittedOffset, GroupHead, GroupRecord, HeldPartition, 
 
 export interface StoredRecord {
   readonly key: Uint8Array;
-  /** Undefined: a tombstone. */
+  /** Undefined for a tombstone. */
   readonly value: Uint8Array | undefined;
 }
 
 const kindNumbers = { group: 1, member: 2, offset: 3, barrier: 4, staged: 5, baseline: 6 } as const;
-/** Texts are bounded where they come in. */
+/** This limit is generous because string lengths are checked when a request arrives. */
 const textMax = 65_536;
 
-/** Changes nothing: who has stored it knows that nobody else has taken the log over before. */
+/** A record that changes no state. Storing it proves to a coordinator that no other has taken over the log. */
 export const barrierRecord: StoredRecord = {
   key: new WireWriter(2).varintField(1, kindNumbers.barrier).finish(),
   value: undefined,
 };
 
-/** How the key of every member record starts, as text. */
+/** The prefix of every member record's key, as a string. */
 export const memberKeyPrefix: string = String.fromCharCode(
   ...new WireWriter(2).varintField(1, kindNumbers.member).finish(),
 );
@@ -55,7 +55,10 @@ export function encodeGroupRecord(record: GroupRecord): StoredRecord {
   return { key: encodeKey(record), value: encodeValue(record) };
 }
 
-/** Undefined for a barrier, and for a kind of a later version. INVALID_REQUEST for what is no such record. */
+/**
+ * Returns undefined for a barrier, and for a record kind from a later version. Throws INVALID_REQUEST for a malformed
+ * record.
+ */
 export function decodeGroupRecord({ key, value }: StoredRecord): GroupRecord | undefined {
   const { kind, groupId, name, partition, producerId } = decodeKey(key);
   const reader = value && new WireReader(value);

@@ -1,10 +1,12 @@
-/** The group coordinator's requests and responses. Times are monotonic milliseconds unless their name says otherwise. */
+/**
+ * The group coordinator's requests and responses. Times are monotonic milliseconds unless their name says otherwise.
+ */
 import { DomainError, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
 import type { RackView } from './assign.ts';
 import type { GroupLimits } from './limits.ts';
 import type { Assignor, GroupRecord, TopicsView } from './values.ts';
 
-/** The world at the time of a call. */
+/** The time and the cluster state at the moment of a call. */
 export interface CallMoment {
   readonly nowMs: number;
   /** The time to store, in milliseconds since 1970-01-01 UTC. It may jump, but is never earlier than the true time. */
@@ -12,36 +14,36 @@ export interface CallMoment {
   /** The time that decides what has expired, which is never later than the true time. Defaults to `wallMs`. */
   readonly earliestMs?: number;
   readonly topics: TopicsView;
-  /** Topics whose name matches, in order. INVALID_REQUEST for what is no pattern. */
+  /** Returns the sorted names of the topics that match. Throws INVALID_REQUEST for an invalid pattern. */
   readonly matching: (topicPattern: string) => readonly string[];
   readonly rackOf: RackView;
   /** Whether the cluster's feature level allows baseline records. */
   readonly storesBaselines?: boolean;
 }
 
-/** An answer that may leave once the records are stored for good, and not before those of earlier decisions are. */
+/** A response and its records. The response may be sent once these and all earlier decisions' records are durable. */
 export interface Decision<Answer, Record = GroupRecord> {
   readonly answer: Answer;
   /**
-   * To be stored and applied in this order. What one batch does not take goes in several, so that who takes over may find the first ones alone:
-   * they must do no harm.
+   * The records must be stored and applied in this order. If they do not fit in one batch they are split, so a
+   * coordinator that takes over may find only a prefix of them. Every prefix must therefore be safe.
    */
   readonly records: readonly Record[];
 }
 
 export interface JoinRequest {
   readonly groupId: string;
-  /** Empty: a new member. */
+  /** Empty for a new member. */
   readonly memberId: string;
-  /** The id that a new member gets; random. */
+  /** A random ID, which is used if the member is new. */
   readonly newMemberId: string;
   readonly instanceId: string;
   readonly clientId: string;
   readonly rackId: string;
   readonly topics: readonly string[];
-  /** Empty: none. */
+  /** Empty if the member has no pattern. */
   readonly topicPattern: string;
-  /** Empty: uniform. */
+  /** Empty selects `uniform`. */
   readonly assignor: string;
   readonly rebalanceTimeoutMs: number | undefined;
 }
@@ -52,7 +54,7 @@ export interface Membership {
   readonly assignment: readonly TopicPartitionName[];
   /** The topics that the member subscribes to by name and that do not exist. */
   readonly missingTopics: readonly string[];
-  /** Until the next heartbeat. */
+  /** The delay until the next heartbeat. */
   readonly heartbeatMs: number;
 }
 
@@ -61,13 +63,13 @@ export interface HeartbeatRequest {
   readonly memberId: string;
   readonly memberEpoch: number;
   readonly owned: readonly TopicPartitionName[];
-  /** Empty: as before. */
+  /** An empty list leaves the subscription unchanged. */
   readonly topics: readonly string[];
 }
 
 export interface HeartbeatAnswer {
   readonly memberEpoch: number;
-  /** Undefined: what the member owns is what it may read. */
+  /** Undefined if the member's epoch is current and it already owns exactly the partitions that it may read. */
   readonly assignment: readonly TopicPartitionName[] | undefined;
   readonly missingTopics: readonly string[];
   readonly heartbeatMs: number;
@@ -83,27 +85,33 @@ export interface OffsetToCommit extends TopicPartitionName {
   readonly offset: number;
   readonly leaderEpoch: number;
   readonly metadata: string;
-  /** As the caller knows it: an offset of a topic that was made anew under the name is refused. Empty: not checked. */
+  /**
+   * The topic ID that the caller knows. The commit is rejected if the topic has since been recreated. An empty ID skips
+   * the check.
+   */
   readonly topicId: string;
 }
 
 export interface CommitRequest {
   readonly groupId: string;
-  /** Empty: none, for a group without members. */
+  /** Empty for a commit to a group without members. */
   readonly memberId: string;
   readonly memberEpoch: number;
   readonly offsets: readonly OffsetToCommit[];
-  /** They count when this transaction, which the group takes part in, is committed. Undefined: at once. */
+  /**
+   * The transaction in which the group is enlisted. The offsets take effect when it commits, or immediately if this is
+   * undefined.
+   */
   readonly transaction?: { readonly producerId: bigint; readonly producerEpoch: number } | undefined;
 }
 
-/** About one partition: the offset that is committed now, or why it could not be. */
+/** The result for one partition: its committed offset, or the reason why the commit failed. */
 export interface OffsetAnswer {
   readonly target: TopicPartitionName;
-  /** Undefined: none is committed. */
+  /** Undefined if no offset is committed. */
   readonly offset?: number;
   readonly metadata?: string;
-  /** Of the topic that has the name now; undefined: there is none. */
+  /** The ID of the topic that currently has this name, or undefined if there is none. */
   readonly topicId?: string | undefined;
   /** There is no offset, and the partition was created after the group subscribed to its topic. */
   readonly isNew?: boolean;
@@ -114,14 +122,14 @@ export interface OffsetAnswer {
 
 const idMax = 249;
 
-/** INVALID_REQUEST for an id that no group, member or instance can have. `lengthMin` 0: there may be none. */
+/** Throws INVALID_REQUEST for a group, member or instance ID of invalid length. With `lengthMin` 0, it is optional. */
 export function assertId(value: string, name: string, lengthMin = 1): void {
   if (value.length >= lengthMin && value.length <= idMax) return;
   const text = `${name} has ${value.length} characters; ${lengthMin} to ${idMax} are allowed`;
   throw new DomainError('INVALID_REQUEST', text);
 }
 
-/** The names in order, each once. INVALID_REQUEST, LIMIT_EXCEEDED. */
+/** Returns the topic names sorted and without duplicates. Throws INVALID_REQUEST or LIMIT_EXCEEDED. */
 export function subscriptionOf(topics: readonly string[], { topicsMax }: GroupLimits): readonly string[] {
   const wrong = topics.find((topic) => !isTopicName(topic));
   if (wrong !== undefined)
@@ -131,7 +139,7 @@ export function subscriptionOf(topics: readonly string[], { topicsMax }: GroupLi
   throw new DomainError('LIMIT_EXCEEDED', `the subscription has ${names.length} topics; the limit is ${topicsMax}`);
 }
 
-/** INVALID_REQUEST for one that does not exist. */
+/** Throws INVALID_REQUEST for an unknown assignor. */
 export function assignorOf(name: string): Assignor {
   if (name === '') return 'uniform';
   if (name === 'uniform' || name === 'range' || name === 'sticky') return name;

@@ -1,16 +1,16 @@
 /**
- * Tracks each member's session deadline and its deadlines for releasing revoked partitions. None of this is stored, so a
- * coordinator that takes over gives every member the full timeouts again.
+ * Tracks each member's session deadline and its deadlines for releasing revoked partitions. None of this is stored, so
+ * a coordinator that takes over gives every member the full timeouts again.
  */
 import type { Group, Member } from './values.ts';
 
 interface Session {
   aliveUntilMs: number;
-  /** By `topic-partition`: what it has to give up, and until when. */
+  /** The deadline for releasing each revoked partition, keyed by `topic-partition`. */
   releases: ReadonlyMap<string, number>;
-  /** The first of them; infinity: there is none. */
+  /** The earliest deadline in `releases`, or infinity if there is none. */
   releaseUntilMs: number;
-  /** What `releases` was worked out from. */
+  /** The member state from which `releases` was computed. */
   member: Member | undefined;
 }
 
@@ -22,7 +22,7 @@ export class Sessions {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** The member has been heard of. */
+  /** Extends a member's session. */
   touch(groupId: string, memberId: string, nowMs: number): void {
     this.#sessionOf(groupId, memberId, nowMs).aliveUntilMs = nowMs + this.#timeoutMs;
   }
@@ -33,7 +33,10 @@ export class Sessions {
     if (sessions?.size === 0) this.#groups.delete(groupId);
   }
 
-  /** Members whose time is over. To be called every second or so: a time begins with the first call that sees its cause. */
+  /**
+   * Returns the members that have missed a deadline. Call this about once a second, because a timeout starts at the
+   * first call that observes its cause.
+   */
   overdue({ groupId, members }: Group, nowMs: number): string[] {
     const overdue: string[] = [];
     for (const [memberId, member] of members) {
@@ -68,7 +71,7 @@ export class Sessions {
   }
 }
 
-/** Each partition has the full time from when it was taken away, whatever else the member has to give up. */
+/** Each partition gets the full timeout from its own revocation, whatever else the member has to release. */
 function releasesOf({ held, target, rebalanceTimeoutMs }: Member, known: ReadonlyMap<string, number>, nowMs: number) {
   const releases = new Map<string, number>();
   for (const key of held.keys()) {

@@ -3,7 +3,10 @@ import { test } from 'node:test';
 import { decideEnd } from './staged.ts';
 import type { CommittedOffset, Group } from './values.ts';
 
-/** What stands for a partition when a transaction is committed that has staged offset 7 in member epoch 3, for the topic 'old'. */
+/**
+ * Returns a partition's committed offset after the commit of a transaction that staged offset 7 in member epoch 3, for
+ * the topic ID 'old'.
+ */
 function standing(known: Partial<CommittedOffset> | undefined): number | undefined {
   const value = { topic: 't', partition: 0, topicId: 'old', offset: 7, leaderEpoch: 0, metadata: '', committedAtMs: 1 };
   const staged = { ...value, memberEpoch: 3, producerId: 5n, producerEpoch: 1 };

@@ -1,16 +1,17 @@
 /**
- * Offsets committed inside a transaction are staged as separate records until the transaction ends. They then take effect
- * together, or are discarded. An offset that the partition's current owner has committed in the meantime takes precedence.
+ * Offsets committed inside a transaction are staged as separate records until the transaction ends. They then take
+ * effect together, or are discarded. An offset that the partition's current owner has committed in the meantime takes
+ * precedence.
  */
 import { formatTopicPartition } from '@fleetmq/shared';
 import { awaitsTopics, withoutGroup } from './baselines.ts';
 import type { Decision } from './requests.ts';
 import type { CommittedOffset, Group, GroupRecord, StagedOffset } from './values.ts';
 
-/** How a transaction has ended. */
+/** The outcome of a transaction. */
 export interface TransactionEnd {
   readonly producerId: bigint;
-  /** Above the epoch of the transaction. */
+  /** An epoch higher than the transaction's own. */
   readonly nextEpoch: number;
   readonly isCommitted: boolean;
 }
@@ -19,7 +20,10 @@ export function stagedKey({ producerId, topic, partition }: Pick<StagedOffset, '
   return `${producerId} ${formatTopicPartition(topic, partition)}`;
 }
 
-/** To be repeated without harm: what was staged is there once. With the last of it goes a group that has nothing else. */
+/**
+ * Commits or discards a transaction's staged offsets. This is idempotent, because it also removes them. A group that
+ * has nothing else is deleted with its last staged offset.
+ */
 export function decideEnd(group: Group, end: TransactionEnd): Decision<void> {
   const { groupId, members, staged, offsets } = group;
   const records: GroupRecord[] = [];

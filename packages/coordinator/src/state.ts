@@ -1,4 +1,6 @@
-/** Builds groups from their records. State changes only here, both for live calls and for the replay after a failover. */
+/**
+ * Builds groups from their records. State changes only here, both for live calls and for the replay after a failover.
+ */
 import { formatTopicPartition } from '@fleetmq/shared';
 import { memoryOf } from './offset-room.ts';
 import { stagedKey } from './staged.ts';
@@ -7,7 +9,7 @@ import type { Baseline, CommittedOffset, Group, GroupHead, GroupRecord, Member, 
 const baselineOverheadBytes = 200;
 const newHead: GroupHead = { epoch: 0, partitionCounts: new Map(), emptySinceMs: 0 };
 
-/** One of which nothing is known. */
+/** Returns an empty group, for an ID that has no records yet. */
 export function newGroup(groupId: string): Group {
   return newEntry(groupId);
 }
@@ -42,7 +44,7 @@ export class GroupState {
     return this.#groups;
   }
 
-  /** Memory of all offsets, those of open transactions among them. */
+  /** An estimate of the memory that all offsets use, including staged ones. */
   get offsetBytes(): number {
     return this.#offsetBytes;
   }
@@ -52,7 +54,7 @@ export class GroupState {
     return this.#baselineBytes;
   }
 
-  /** A group is there as long as anything is known of it, in whatever order its records come. */
+  /** A group exists as long as it has any live record, regardless of the order in which its records are applied. */
   apply(record: GroupRecord): void {
     const { groupId } = record;
     const group = this.#groups.get(groupId) ?? this.#add(groupId);

@@ -2,7 +2,9 @@
 import type { CallMoment } from './requests.ts';
 import type { Group, Member, TopicsView } from './values.ts';
 
-/** In order, each once. Members with the same pattern and no names get the same array. */
+/**
+ * Returns the topics sorted and without duplicates. Members with the same pattern and no named topics share one array.
+ */
 export function subscribedBy(
   { topics, topicPattern }: Pick<Member, 'topics' | 'topicPattern'>,
   { matching }: Pick<CallMoment, 'matching'>,
@@ -12,7 +14,7 @@ export function subscribedBy(
   return topics.length === 0 ? found : [...new Set([...topics, ...found])].sort();
 }
 
-/** Whether the targets of the group rest on topics that are otherwise now: new, grown or gone. */
+/** Whether a topic has been created, expanded or deleted since the group's target assignment was computed. */
 export function haveTopicsChanged({ head }: Group, subscribed: readonly string[], topics: TopicsView): boolean {
   const { partitionCounts } = head;
   if (subscribed.some((topic) => topics(topic)?.partitionCount !== partitionCounts.get(topic))) return true;

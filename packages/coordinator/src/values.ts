@@ -1,67 +1,76 @@
 /**
- * Consumer group state as plain values. Members, offsets and group heads are immutable and are replaced as a whole. Each has its
- * own record, and the state is the result of applying the records in order.
+ * Consumer group state as plain values. Members, offsets and group heads are immutable and are replaced as a whole.
+ * Each has its own record, and the state is the result of applying the records in order.
  */
 import type { TopicPartitionName } from '@fleetmq/shared';
 
-/** By `topic-partition`. */
+/** Keyed by `topic-partition`. */
 export type PartitionSet = ReadonlyMap<string, TopicPartitionName>;
 
-/** A partition that a member has: nobody else of the group may read it. */
+/** A partition that a member holds. No other member of the group may read it. */
 export interface HeldPartition extends TopicPartitionName {
-  /** Member epoch with which it came; what shows an older one is about an earlier time (KIP-1251). */
+  /** The member epoch in which it was assigned. A request with an older epoch predates the assignment (KIP-1251). */
   readonly sinceEpoch: number;
 }
 
 export type HeldPartitions = ReadonlyMap<string, HeldPartition>;
 
-/** How partitions are shared out. `uniform` and `sticky`: evenly, and as few as possible move. `range`: neighbours together, per topic. */
+/**
+ * The assignment strategy. `uniform` and `sticky` balance partitions evenly and move as few as possible. `range`
+ * assigns consecutive partitions of each topic.
+ */
 export type Assignor = 'uniform' | 'range' | 'sticky';
 
 export interface Member {
   readonly memberId: string;
-  /** Of a static member; empty: none. */
+  /** Identifies a static member. Empty for other members. */
   readonly instanceId: string;
   readonly clientId: string;
   readonly rackId: string;
-  /** Rising by name, each once. */
+  /** Sorted by name, without duplicates. */
   readonly topics: readonly string[];
-  /** Of further topics, in RE2 syntax; empty: none. */
+  /** An RE2 pattern that subscribes to further topics. Empty if there is none. */
   readonly topicPattern: string;
   readonly assignor: Assignor;
-  /** How long it may take to give up what was taken away. */
+  /** How long the member may take to release a revoked partition. */
   readonly rebalanceTimeoutMs: number;
-  /** Rises with each change of what it holds; no two members of a group ever have the same one. */
+  /** Increases whenever `held` changes. No two members of a group ever have the same epoch. */
   readonly epoch: number;
-  /** One that it certainly knows: answers with later ones may be on their way, or lost. Who shows an older one is refused. */
+  /**
+   * An epoch that the member is known to have received. Responses with later epochs may be in flight or lost. A
+   * heartbeat or leave request with an older epoch is rejected.
+   */
   readonly knownEpoch: number;
-  /** What it is to have in the end. */
+  /** The assignment that the member is converging to. */
   readonly target: PartitionSet;
-  /** What it has now; what is not in `target` it has been told to give up. */
+  /** The partitions that the member holds now. It must release those that are not in `target`. */
   readonly held: HeldPartitions;
 }
 
 export interface CommittedOffset extends TopicPartitionName {
-  /** Of the topic at that time: one that was made anew under the name begins without offsets. */
+  /** The topic's ID at the time of the commit. A topic that is recreated with the same name starts without offsets. */
   readonly topicId: string;
-  /** The next one to read. */
+  /** The offset of the next record to read. */
   readonly offset: number;
-  /** Of the last record that was read; 0: not known. */
+  /** The leader epoch of the last record that was read, or 0 if it is unknown. */
   readonly leaderEpoch: number;
   readonly metadata: string;
-  /** With which it was committed; 0: by nobody of the group, and no transaction was open. */
+  /** The member epoch of the commit, or 0 if it came from a non-member while no transaction was open. */
   readonly memberEpoch: number;
-  /** When, by the wall clock. */
+  /** The wall-clock time of the commit, or of the last refresh by `renewedOffsets`. */
   readonly committedAtMs: number;
 }
 
-/** An offset that counts once its transaction is committed. */
+/** An offset that takes effect when its transaction commits. */
 export interface StagedOffset extends CommittedOffset {
   readonly producerId: bigint;
   readonly producerEpoch: number;
 }
 
-/** A topic as it was when the group first subscribed to it, or the fact that it subscribed to a pattern. See `baselines.ts`. */
+/**
+ * A topic as it was when the group first subscribed to it, or the fact that it subscribed to a pattern. See
+ * `baselines.ts`.
+ */
 export interface Baseline {
   /** Empty if the topic did not exist, and for a pattern. */
   readonly topicId: string;
@@ -70,13 +79,13 @@ export interface Baseline {
   readonly unsubscribedAtMs: number;
 }
 
-/** What a group has besides its members and offsets. */
+/** The group-wide state, as opposed to that of members and offsets. */
 export interface GroupHead {
-  /** The highest member epoch that was ever given. */
+  /** The highest member epoch that was ever issued. */
   readonly epoch: number;
-  /** Partition counts of the subscribed topics, on which the targets rest. */
+  /** The partition counts of the subscribed topics, from which the target assignment was computed. */
   readonly partitionCounts: ReadonlyMap<string, number>;
-  /** When its last member went, by the wall clock; 0: it has members, or never had any. */
+  /** The wall-clock time at which the last member left, or 0 if the group has members or never had any. */
   readonly emptySinceMs: number;
 }
 
@@ -84,15 +93,15 @@ export interface Group {
   readonly groupId: string;
   readonly head: GroupHead;
   readonly members: ReadonlyMap<string, Member>;
-  /** By `topic-partition`. */
+  /** Keyed by `topic-partition`. */
   readonly offsets: ReadonlyMap<string, CommittedOffset>;
-  /** By producer and `topic-partition`. */
+  /** Keyed by producer ID and `topic-partition`. */
   readonly staged: ReadonlyMap<string, StagedOffset>;
-  /** By topic name, or by a slash and the pattern. */
+  /** Keyed by topic name, or by a slash followed by the pattern. */
   readonly baselines: ReadonlyMap<string, Baseline>;
 }
 
-/** One change of the state: the value under its key, or its end. What is made of them in order is the state. */
+/** One state change: the new value of a key, or undefined for a tombstone. Applying them in order yields the state. */
 export type GroupRecord =
   | { readonly kind: 'group'; readonly groupId: string; readonly value: GroupHead | undefined }
   | { readonly kind: 'baseline'; readonly groupId: string; readonly name: string; readonly value: Baseline | undefined }
@@ -121,16 +130,16 @@ export interface TopicView {
   readonly partitionCount: number;
 }
 
-/** The topics as the coordinator's node knows them; undefined: there is none of this name. */
+/** Looks up a topic in the metadata of the coordinator's node. Returns undefined if the topic does not exist. */
 export type TopicsView = (name: string) => TopicView | undefined;
 
-/** Whether the member still has what is to go to others. */
+/** Whether the member still holds partitions that it must release. */
 export function owesPartitions({ held, target }: Member): boolean {
   for (const key of held.keys()) if (!target.has(key)) return true;
   return false;
 }
 
-/** What the member may read. */
+/** Returns the partitions that the member may read: those that it holds and that are still in its target. */
 export function readableBy({ held, target }: Member): TopicPartitionName[] {
   const readable: TopicPartitionName[] = [];
   for (const [key, { topic, partition }] of held) if (target.has(key)) readable.push({ topic, partition });

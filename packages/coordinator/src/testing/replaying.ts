@@ -7,12 +7,12 @@ import type { CallMoment } from '../requests.ts';
 import type { GroupRecord, TopicView } from '../values.ts';
 import { StoredLog } from './stored-log.ts';
 
-/** By the wall clock. */
+/** The wall-clock time at which `nowMs` is 0. */
 const startedAtMs = 1_700_000_000_000;
 
 export class ReplayingCoordinator extends StoredLog<GroupCoordinator, GroupRecord> {
   readonly topics = new Map<string, TopicView>();
-  /** Of the leaders, by topic and partition. */
+  /** The racks of the partition leaders, by topic and partition. */
   readonly racks = new Map<string, readonly string[]>();
   nowMs = 0;
   storesBaselines = true;

@@ -7,7 +7,7 @@ interface Means<Coordinator, Record> {
   readonly create: () => Coordinator;
   readonly encode: (record: Record) => StoredRecord;
   readonly decode: (stored: StoredRecord) => Record | undefined;
-  /** What has to be equal. */
+  /** Returns the state that must be equal after a replay. */
   readonly stateOf: (coordinator: Coordinator) => unknown;
 }
 
@@ -21,7 +21,7 @@ export class StoredLog<Coordinator extends { apply(record: Record): void }, Reco
     this.live = means.create();
   }
 
-  /** Stores and applies what was decided, and compares the state with that of its log. */
+  /** Stores and applies a decision's records, and checks that replaying the log yields the same state. */
   carryOut<Answer>({ answer, records }: Decision<Answer, Record>): Answer {
     for (const record of records) {
       this.#log.push(structuredClone(this.#means.encode(record)));
@@ -31,12 +31,14 @@ export class StoredLog<Coordinator extends { apply(record: Record): void }, Reco
     return answer;
   }
 
-  /** Another node takes over: it has the log and nothing else. */
+  /** Simulates a failover to a node that has only the compacted log. */
   moveOn(): void {
     this.live = this.#replay(this.#compacted());
   }
 
-  /** The live state is what the log says. So after a refusal, which stores nothing, it is as it was. */
+  /**
+   * Asserts that the live state matches the log. A rejected call stores nothing, so it must leave the state unchanged.
+   */
   assertSame(): void {
     const { stateOf } = this.#means;
     const live = stateOf(this.live);
@@ -54,7 +56,7 @@ export class StoredLog<Coordinator extends { apply(record: Record): void }, Reco
     return coordinator;
   }
 
-  /** The last record of each key, in its place. */
+  /** Returns the last record of each key, in log order. */
   #compacted(): StoredRecord[] {
     const last = new Map(this.#log.map(({ key }, index) => [key.toString(), index]));
     return this.#log.filter(({ key }, index) => last.get(key.toString()) === index);

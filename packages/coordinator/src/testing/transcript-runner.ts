@@ -1,13 +1,23 @@
 /**
- * The commands of transcripts. Partitions are written `orders-0`; members get the ids m1, m2 ... as they join.
+ * Runs the commands of group transcripts. Partitions are written as `orders-0`. Members get the IDs m1, m2 and so on as
+ * they join.
  *
- *     topic orders 3 [id=x] [racks=(a,b,a)] (of the leaders)        delete-topic orders        wait 1000 (ms, then the overdue expire)        move (another coordinator)
+ *     topic orders 3 [id=x] [racks=(a,b,a)]       racks are those of the partition leaders
+ *     delete-topic orders
+ *     wait 1000                                   advances the clock by 1000 ms and expires whatever is overdue
+ *     move                                        fails over to another coordinator
  *     join g topics=(orders) [pattern=ord.*] [member=m1] [instance=i] [assignor=range] [timeout=ms] [rack=a]
- *     heartbeat g m1 epoch=1 owned=(orders-0) [topics=(...)]        leave g m1 epoch=1
- *     commit g [m1] [epoch=1] offsets=(orders-0:7[:id of the topic]) [transaction=1/0]        end g 1/0 committed | aborted (the transaction of producer 1, epoch 0)
- *     offsets g [orders-0 ...] [stable=yes]        delete g        state g
- *     reset g offsets=(orders-0:7)        list [prefix=a] [after=b] [size=10]
- *     delete-offsets g orders        baselines on | off (whether the feature level allows them)
+ *     heartbeat g m1 epoch=1 owned=(orders-0) [topics=(...)]
+ *     leave g m1 epoch=1
+ *     commit g [m1] [epoch=1] offsets=(orders-0:7[:topic ID]) [transaction=1/0]
+ *     end g 1/0 committed | aborted               ends the transaction of producer 1 in epoch 0
+ *     offsets g [orders-0 ...] [stable=yes]
+ *     delete g
+ *     state g
+ *     reset g offsets=(orders-0:7)
+ *     list [prefix=a] [after=b] [size=10]
+ *     delete-offsets g orders
+ *     baselines on | off                          sets whether the feature level allows baselines
  */
 
 import { isDomainError, type TopicPartitionName } from '@fleetmq/shared';
@@ -120,7 +130,7 @@ export class TranscriptRunner {
     const held = this.#held;
     const until = held.nowMs + ms;
     const removed: string[] = [];
-    // As often as a node looks, so that times begin when they should; of days it is enough to see some moments.
+    // Check once a second, as a node does, so that timeouts start on time. Waits of days use larger steps.
     const stepMs = Math.max(1_000, ms / 1_000);
     while (held.nowMs < until) {
       held.nowMs = Math.min(until, held.nowMs + stepMs);

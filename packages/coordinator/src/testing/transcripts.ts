@@ -1,7 +1,8 @@
 /**
- * Runs the transcripts in a directory. A transcript lists calls to one coordinator and their responses. After each command, the
- * stored records are replayed into a new coordinator, once in full and once compacted to the last record of each key. Both must
- * match the live state, even after a rejected call. `npm test` with UPDATE_TRANSCRIPTS=1 rewrites the expected output.
+ * Runs the transcripts in a directory. A transcript lists calls to one coordinator and their responses. After each
+ * command, the stored records are replayed into a new coordinator, once in full and once compacted to the last record
+ * of each key. Both must match the live state, even after a rejected call. `npm test` with UPDATE_TRANSCRIPTS=1
+ * rewrites the expected output.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

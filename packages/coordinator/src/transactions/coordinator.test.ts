@@ -1,4 +1,7 @@
-/** Any history of calls, late and doubled ones among them: an epoch has one end, and nobody but its owner meets it. */
+/**
+ * Runs random call histories, including delayed and duplicate calls. Each epoch must have exactly one outcome, and only
+ * its owner may end it.
+ */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { isDomainError } from '@fleetmq/shared';
@@ -15,18 +18,18 @@ const step = fc.record({
     ...(['init', 'renew', 'write', 'write', 'write', 'commit', 'commit', 'abort'] as const),
     ...(['finish', 'finish', 'settle', 'force', 'time', 'move'] as const),
   ),
-  /** How old the identity is that a call shows. */
+  /** How many identities back the call's identity is. 0 is the latest. */
   age: fc.nat(3),
   value: fc.nat(4),
 });
 
 class History {
   readonly #stored = storedTransactions({ timeoutMs: 5_000 });
-  /** Every identity that was given out, in order. */
+  /** Every identity that was issued, in order. */
   readonly #given: ProducerIdentity[] = [];
-  /** What the owner of an identity was given in its place. */
+  /** Maps each identity to the next one that its owner received. */
   readonly #successors = new Map<string, string>();
-  /** What somebody was told of an epoch, or what was decided. */
+  /** The outcome of each epoch, as reported to a caller or as decided. */
   readonly #outcomes = new Map<string, string>();
   #ids = 0n;
   #nowMs = 0;
@@ -51,7 +54,7 @@ class History {
     } else if (kind === 'write') {
       const partitions = [{ topic: 'a', topicId: 'a', partition: value }];
       const code = this.#refusalOf(() => live.enlist({ ...caller, partitions, groups: [] }));
-      // Nobody has come after it, and its end was not asked for: whatever else is wrong, it is who it says.
+      // The latest identity, whose transaction has not been ended, may get other errors but must not be fenced.
       const isNewest = age === 0 && this.#given.length > 0 && !this.#outcomes.has(keyOf(identity));
       if (isNewest) assert.notEqual(code, 'PRODUCER_FENCED');
     } else {
@@ -85,7 +88,10 @@ class History {
     }
   }
 
-  /** `shown`: as whom it was asked for. A doubled call may get the answer of its time, however old that is by now; every other answer is new. */
+  /**
+   * `shown` is the identity that the request carried. A duplicate call may get its original response, however outdated
+   * that is by now. Every other response must be a new identity.
+   */
   #note(identity: ProducerIdentity | undefined, shown: ProducerIdentity | undefined): void {
     if (identity === undefined) return;
     const before = shown && this.#successors.get(keyOf(shown));
@@ -113,7 +119,7 @@ function keyOf({ producerId, producerEpoch }: ProducerIdentity): string {
   return `${producerId}/${producerEpoch}`;
 }
 
-/** The abort of epoch 0 comes once more, to a new coordinator that does not know yet that epoch 1 is over, too. */
+/** A duplicate of epoch 0's abort reaches a new coordinator, which does not yet know that epoch 1 has ended too. */
 const doubledAfterMove = (['init', 'abort', 'write', 'init', 'finish', 'abort', 'move', 'abort'] as const).map(
   (kind, index) => ({ kind, age: index === 7 ? 2 : 0, value: 0 }),
 );

@@ -1,12 +1,13 @@
 /**
- * The transaction coordinator (KIP-98, and KIP-890 part 2: the epoch increases with each transaction). Like the group coordinator,
- * it returns decisions whose records are stored and then applied, and a new coordinator that applies them has the same state.
+ * The transaction coordinator (KIP-98, and KIP-890 part 2: the epoch increases with each transaction). Like the group
+ * coordinator, it returns decisions whose records are stored and then applied, and a new coordinator that applies them
+ * has the same state.
  *
- * A transaction opens when its first partition or group is enlisted, which happens before anything is written there. Its outcome
- * is decided once, by the `committing` or `aborting` record, and no later coordinator can change it. Every partition and group is
- * then notified with the next transaction's epoch, and `finish` makes the producer idle. That step is stored with the next change
- * or by `settle`; a coordinator that has not seen it repeats the notifications. A late request carries an old epoch, and gets
- * either the original response or an error.
+ * A transaction opens when its first partition or group is enlisted, which happens before anything is written there.
+ * Its outcome is decided once, by the `committing` or `aborting` record, and no later coordinator can change it. Every
+ * partition and group is then notified with the next transaction's epoch, and `finish` makes the producer idle. That
+ * step is stored with the next change or by `settle`; a coordinator that has not seen it repeats the notifications. A
+ * late request carries an old epoch, and gets either the original response or an error.
  *
  * Pure: no I/O, clock or randomness. A rejected call throws a DomainError and changes nothing.
  */
@@ -25,7 +26,7 @@ import type { EndedEpoch, TransactionalProducer, TransactionRecord } from './val
 
 type TransactionDecision<Answer> = Decision<Answer, TransactionRecord>;
 
-/** Epochs have 32 bits, and the last one is that of a marker. */
+/** Epochs have 32 bits, and the highest one is reserved for a transaction marker. */
 const epochMax = 2 ** 32 - 2;
 
 interface Watched {
@@ -37,16 +38,19 @@ export class TransactionCoordinator {
   readonly #limits: TransactionLimits;
   readonly #producers = new Map<string, TransactionalProducer>();
   readonly #ending = new Set<string>();
-  /** Those of which everybody has been told how their transaction has ended, while their records do not say so. */
+  /** The producers whose outcome has reached every participant, but whose records do not say so yet. */
   readonly #finished = new Set<string>();
-  /** Since when each is as it is. Not stored: who takes over gives everybody the full time anew. */
+  /**
+   * When each producer entered its current epoch and phase. This is not stored, so a coordinator that takes over
+   * restarts every timeout.
+   */
   readonly #watched = new Map<string, Watched>();
 
   constructor(limits: TransactionLimits) {
     this.#limits = limits;
   }
 
-  /** As they are stored; `find` says how they are. */
+  /** The producers as stored. `find` returns their current state, which includes the effect of `finish`. */
   get producers(): ReadonlyMap<string, TransactionalProducer> {
     return this.#producers;
   }
@@ -56,19 +60,19 @@ export class TransactionCoordinator {
     return stored !== undefined && this.#finished.has(transactionalId) ? finished(stored) : stored;
   }
 
-  /** As `find`. UNKNOWN_PRODUCER. */
+  /** Like `find`, but throws UNKNOWN_PRODUCER if there is none. */
   producerOf(transactionalId: string): TransactionalProducer {
     const known = this.find(transactionalId);
     if (known !== undefined) return known;
     throw unknownProducer(transactionalId);
   }
 
-  /** For how long a producer has been seen in its phase. */
+  /** Returns how long this coordinator has observed the producer in its current phase. */
   ageMs(producer: TransactionalProducer, nowMs: number): number {
     return nowMs - this.#sinceOf(producer, nowMs);
   }
 
-  /** Those whose transaction is decided, and not everybody has been told. */
+  /** Yields the producers whose outcome is decided but has not yet reached every participant. */
   *ending(): Generator<TransactionalProducer, void> {
     for (const transactionalId of this.#ending) yield this.#producers.get(transactionalId) as TransactionalProducer;
   }
@@ -83,9 +87,13 @@ export class TransactionCoordinator {
   }
 
   /**
-   * A producer begins, or begins anew: what an older one has open is aborted, and its epoch is over.
-   * INVALID_REQUEST for an id or a timeout out of bounds, LIMIT_EXCEEDED; PRODUCER_FENCED for who renews an epoch that is not the last;
-   * DUPLICATE_REQUEST for a late attempt of the producer that has the id.
+   * Initializes or reinitializes a producer. Any open transaction of the previous producer is aborted, and its epoch is
+   * fenced. Throws:
+   * - INVALID_REQUEST if an ID or the timeout is out of range.
+   * - LIMIT_EXCEEDED if the coordinator has too many transactional IDs.
+   * - UNKNOWN_PRODUCER if the caller renews the epoch of an unknown transactional ID.
+   * - PRODUCER_FENCED if the caller renews an epoch that is not the latest.
+   * - DUPLICATE_REQUEST for a late init attempt by the producer that already owns the ID.
    */
   init(request: InitRequest): TransactionDecision<NextIdentity> {
     const { transactionalId, newProducerId, incarnationId = '' } = request;
@@ -102,7 +110,7 @@ export class TransactionCoordinator {
     const { producerId, producerEpoch, ended } = known;
     if (request.producerId !== 0n) {
       const isSame = request.producerId === producerId;
-      // The answer to the same call was lost.
+      // This is a retry of a call whose response was lost.
       if (isSame && ended?.outcome === 'renewed' && ended.producerEpoch === request.producerEpoch) {
         return { answer: { producerId, producerEpoch }, records: [] };
       }
@@ -118,9 +126,9 @@ export class TransactionCoordinator {
   }
 
   /**
-   * To be called, and answered, before the first write of a transaction to a partition, and before offsets of a group are kept for it.
-   * False: the transaction before is being ended, and the same call is to be repeated when that is done.
-   * UNKNOWN_PRODUCER, PRODUCER_FENCED, TRANSACTION_ABORTED, LIMIT_EXCEEDED.
+   * Adds partitions and groups to a transaction. It must succeed before the transaction first writes to a partition or
+   * stages offsets for a group. A result of false means that the previous transaction is still ending, and the call
+   * must be retried afterwards. Throws UNKNOWN_PRODUCER, PRODUCER_FENCED, TRANSACTION_ABORTED or LIMIT_EXCEEDED.
    */
   enlist(request: EnlistRequest): TransactionDecision<boolean> {
     const owned = this.#ownerOf(request);
@@ -150,8 +158,9 @@ export class TransactionCoordinator {
   }
 
   /**
-   * Decides how a transaction ends. Repeated, also at another coordinator, it gives the same answer; what was decided before is told by
-   * TRANSACTION_ABORTED or TRANSACTION_COMMITTED. UNKNOWN_PRODUCER, PRODUCER_FENCED.
+   * Decides a transaction's outcome. A retry gets the same response, even from another coordinator. Throws
+   * TRANSACTION_ABORTED or TRANSACTION_COMMITTED if the opposite outcome was already decided, and may also throw
+   * UNKNOWN_PRODUCER or PRODUCER_FENCED.
    */
   end(request: EndRequest): TransactionDecision<NextIdentity> {
     const { producerEpoch, isCommit } = request;
@@ -168,11 +177,11 @@ export class TransactionCoordinator {
       return { answer: undefined, records: [] };
     }
     const next = { ...known, phase: isCommit ? 'committing' : 'aborting' } as const;
-    // Also where nothing was written the epoch is over: a write may still be on its way.
+    // The epoch ends even if nothing was enlisted, because a write may still be in flight.
     return known.phase === 'open' ? { answer: undefined, records: [recordOf(next)] } : ready(finished(next));
   }
 
-  /** Everybody who was enlisted in the transaction of this epoch knows how it has ended. */
+  /** Notes that every partition and group in this epoch's transaction has received the outcome. */
   finish({ transactionalId, producerEpoch }: Omit<TransactionCaller, 'producerId'>): void {
     const stored = this.#producers.get(transactionalId);
     if (stored === undefined || !isEnding(stored) || stored.producerEpoch !== producerEpoch) return;
@@ -180,14 +189,17 @@ export class TransactionCoordinator {
     this.#ending.delete(transactionalId);
   }
 
-  /** To be called every second or so: stores what `finish` has said of producers that have not gone on since. */
+  /** Stores the effect of `finish` for the producers that have not changed since. Call this about once a second. */
   *settle(): Generator<TransactionDecision<void>, void> {
     for (const transactionalId of this.#finished) {
       yield { answer: undefined, records: [recordOf(this.producerOf(transactionalId))] };
     }
   }
 
-  /** Aborts whatever is open, in the name of an operator. UNKNOWN_PRODUCER. True: there was something. */
+  /**
+   * Aborts the open transaction on behalf of an operator. The result is true if a transaction was open or already
+   * aborting. Throws UNKNOWN_PRODUCER.
+   */
   forceAbort(transactionalId: string): TransactionDecision<boolean> {
     assertId(transactionalId, 'transactional_id');
     const known = this.producerOf(transactionalId);
@@ -195,7 +207,10 @@ export class TransactionCoordinator {
     return { answer: true, records: [recordOf({ ...known, phase: 'aborting' })] };
   }
 
-  /** To be called every second or so: a time begins with the first call that sees its cause. Aborts what is open too long, forgets who is idle. */
+  /**
+   * Aborts transactions that have timed out and removes idle producers. Call this about once a second, because a
+   * timeout starts at the first call that observes its cause.
+   */
   *expire({ nowMs }: { readonly nowMs: number }): Generator<TransactionDecision<string>, void> {
     for (const producer of this.#producers.values()) {
       const { transactionalId, phase, timeoutMs } = producer;
@@ -233,7 +248,7 @@ export class TransactionCoordinator {
     );
   }
 
-  /** Who has the transactional id and this producer id. */
+  /** Returns the producer with the caller's transactional ID, provided that its producer ID matches too. */
   #ownerOf(caller: TransactionCaller): TransactionalProducer {
     assertId(caller.transactionalId, 'transactional_id');
     const known = this.producerOf(caller.transactionalId);
@@ -242,7 +257,7 @@ export class TransactionCoordinator {
   }
 }
 
-/** Whose epoch it is. */
+/** Returns the producer if the caller's epoch is its current one, and throws otherwise. */
 function current(known: TransactionalProducer, caller: TransactionCaller): TransactionalProducer {
   const { producerEpoch, ended, transactionalId } = known;
   if (producerEpoch === caller.producerEpoch) return known;
@@ -250,12 +265,18 @@ function current(known: TransactionalProducer, caller: TransactionCaller): Trans
   throw isAborted ? aborted(transactionalId, caller.producerEpoch) : fenced(known, caller);
 }
 
-/** It has been told that its transaction is over, by a coordinator that is gone: this one has to tell everybody once more. */
+/**
+ * Whether a previous coordinator already gave the caller its next epoch, without storing that the transaction had
+ * finished. This coordinator must then notify the participants again.
+ */
 function isAhead(known: TransactionalProducer, { producerId, producerEpoch }: ProducerIdentity): boolean {
   return isEnding(known) && known.producerId === producerId && known.producerEpoch + 1 === producerEpoch;
 }
 
-/** A producer that has gone on has had its answer; anybody else must not share its epoch. */
+/**
+ * Handles an init with the current incarnation ID. A producer that has made progress since must have received the first
+ * response, so the request is late or comes from another producer, which must not share the epoch.
+ */
 function repeatedInit(known: TransactionalProducer): TransactionDecision<NextIdentity> {
   const { transactionalId, producerId, producerEpoch, phase, ended } = known;
   if (phase === 'idle' && ended === undefined) return { answer: { producerId, producerEpoch }, records: [] };
@@ -263,7 +284,7 @@ function repeatedInit(known: TransactionalProducer): TransactionDecision<NextIde
   throw new DomainError('DUPLICATE_REQUEST', text);
 }
 
-/** In epoch 0, with nothing open or ended. */
+/** Returns a producer in epoch 0 with no open or ended transaction. */
 function idle(
   who: Pick<TransactionalProducer, 'transactionalId' | 'producerId' | 'incarnationId' | 'timeoutMs'>,
 ): TransactionalProducer {

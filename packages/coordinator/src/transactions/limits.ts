@@ -1,14 +1,14 @@
 /** A transaction coordinator's limits. */
 export interface TransactionLimits {
-  /** Transactional ids of one coordinator; new ones above it are LIMIT_EXCEEDED. Default 10,000. */
+  /** The maximum number of transactional IDs per coordinator. Further ones get LIMIT_EXCEEDED. Default 10,000. */
   readonly producersMax: number;
-  /** Partitions and groups of one transaction; further ones are LIMIT_EXCEEDED. Default 10,000. */
+  /** The maximum number of partitions and groups per transaction. Further ones get LIMIT_EXCEEDED. Default 10,000. */
   readonly partitionsMax: number;
-  /** Of a producer that names no timeout. Default 60 s. */
+  /** The transaction timeout of a producer that does not request one. Default 60 s. */
   readonly timeoutMs: number;
-  /** A longer timeout is INVALID_REQUEST. Default 15 min. */
+  /** Requesting a longer timeout fails with INVALID_REQUEST. Default 15 min. */
   readonly timeoutMaxMs: number;
-  /** A transactional id that is not used for so long is forgotten. Default 7 days. */
+  /** A transactional ID expires when it has been unused for this long. Default 7 days. */
   readonly idleMaxMs: number;
 }
 

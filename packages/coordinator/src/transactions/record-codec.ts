@@ -27,7 +27,7 @@ import type {
 
 const phases: readonly TransactionPhase[] = ['idle', 'open', 'committing', 'aborting'];
 const outcomes: readonly (EndedEpoch['outcome'] | undefined)[] = [undefined, 'committed', 'aborted', 'renewed'];
-/** Texts are bounded where they come in. */
+/** This limit is generous because string lengths are checked when a request arrives. */
 const textMax = 65_536;
 
 export function encodeTransactionRecord({ transactionalId, value }: TransactionRecord): StoredRecord {
@@ -35,11 +35,11 @@ export function encodeTransactionRecord({ transactionalId, value }: TransactionR
   return { key, value: value && encodeProducer(value) };
 }
 
-/** Undefined for a barrier. INVALID_REQUEST for what is no such record. */
+/** Returns undefined for a barrier. Throws INVALID_REQUEST for a malformed record. */
 export function decodeTransactionRecord({ key, value }: StoredRecord): TransactionRecord | undefined {
   let transactionalId = '';
   visitFields(new WireReader(key), (field, reader) => {
-    // The barrier's key has a number there.
+    // In a barrier's key, field 1 is a varint.
     if (field === 1 && reader.wireType === 2) transactionalId = readText(reader, 'transactional_id', textMax);
   });
   if (transactionalId === '') return undefined;

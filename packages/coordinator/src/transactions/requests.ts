@@ -1,7 +1,7 @@
 /** The requests that producers and partition leaders send to a transaction coordinator, and its responses. */
 import type { EnlistedPartition } from './values.ts';
 
-/** Who a producer says that it is. */
+/** The identity that a producer claims in a request. */
 export interface ProducerIdentity {
   readonly producerId: bigint;
   readonly producerEpoch: number;
@@ -12,13 +12,16 @@ export interface TransactionCaller extends ProducerIdentity {
 }
 
 export interface InitRequest extends TransactionCaller {
-  /** `producerId` 0: whoever had the transactional id before is fenced. Otherwise only its own epoch is renewed. */
+  /** With 0, the previous owner of the transactional ID is fenced. Otherwise the caller only renews its own epoch. */
   readonly producerId: bigint;
-  /** The same in all attempts of one producer to begin. Default empty: each is another producer's. */
+  /**
+   * The same in all init attempts of one producer. If it is empty (the default), each attempt counts as a different
+   * producer.
+   */
   readonly incarnationId?: string;
-  /** The id that a new producer gets; nobody else has it. */
+  /** A unique ID, which is used if the producer is new. */
   readonly newProducerId: bigint;
-  /** Undefined: the default. */
+  /** Undefined selects the default. */
   readonly timeoutMs: number | undefined;
 }
 
@@ -31,5 +34,8 @@ export interface EndRequest extends TransactionCaller {
   readonly isCommit: boolean;
 }
 
-/** The identity for the next transaction; undefined: one is being ended, and the same call is to be repeated when that is done. */
+/**
+ * The identity for the next transaction. Undefined means that a transaction is still ending, and the call must be
+ * retried afterwards.
+ */
 export type NextIdentity = ProducerIdentity | undefined;

@@ -1,19 +1,21 @@
-/** A transaction coordinator's state: one immutable value per transactional ID, which each record replaces as a whole. */
+/**
+ * A transaction coordinator's state: one immutable value per transactional ID, which each record replaces as a whole.
+ */
 import type { TopicPartitionName } from '@fleetmq/shared';
 
 /**
- * idle -> open, with the first write; open -> committing | aborting, when the end is decided; these -> idle, when every partition and group
- * has been told, with the next epoch.
+ * A producer goes from `idle` to `open` with its first write, and on to `committing` or `aborting` when the outcome is
+ * decided. It returns to `idle`, with the next epoch, once every partition and group has been notified.
  */
 export type TransactionPhase = 'idle' | 'open' | 'committing' | 'aborting';
 
-/** A partition that was written to. */
+/** A partition that the transaction writes to. */
 export interface EnlistedPartition extends TopicPartitionName {
-  /** One that was made anew under the name is not meant. */
+  /** Distinguishes the topic from one that is recreated with the same name. */
   readonly topicId: string;
 }
 
-/** What became of an epoch that is over. `renewed`: its producer asked for another one. */
+/** How a past epoch ended. `renewed` means that its producer requested a new epoch. */
 export interface EndedEpoch {
   readonly producerEpoch: number;
   readonly outcome: 'committed' | 'aborted' | 'renewed';
@@ -22,22 +24,25 @@ export interface EndedEpoch {
 export interface TransactionalProducer {
   readonly transactionalId: string;
   readonly producerId: bigint;
-  /** Of the call by which the producer took the id; may be empty. */
+  /** The incarnation ID of the init call with which the producer acquired the transactional ID. It may be empty. */
   readonly incarnationId: string;
-  /** Of the open transaction, or of the next one. Rises with each transaction (KIP-890). */
+  /** The epoch of the open transaction, or of the next one. It increases with each transaction (KIP-890). */
   readonly producerEpoch: number;
-  /** So long a transaction may be open. */
+  /** How long a transaction may stay open. */
   readonly timeoutMs: number;
   readonly phase: TransactionPhase;
-  /** By `topic-partition`. */
+  /** Keyed by `topic-partition`. */
   readonly partitions: ReadonlyMap<string, EnlistedPartition>;
-  /** Consumer groups that offsets were committed for. */
+  /** The consumer groups for which the transaction commits offsets. */
   readonly groups: ReadonlySet<string>;
-  /** The epoch before, so that a call that is repeated gets its answer again. Undefined: somebody else has taken over since. */
+  /**
+   * The previous epoch, which is kept so that a retry gets the original response. Undefined if there is none, or if
+   * another producer has taken over since.
+   */
   readonly ended: EndedEpoch | undefined;
 }
 
-/** A value under its key; undefined: it is gone. */
+/** A producer's new state. An undefined value is a tombstone. */
 export interface TransactionRecord {
   readonly transactionalId: string;
   readonly value: TransactionalProducer | undefined;

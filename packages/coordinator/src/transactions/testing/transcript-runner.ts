@@ -1,9 +1,17 @@
 /**
- * The commands of transcripts. Producer ids are 1, 2 ... as they are given out; a producer is written `id:producer/epoch`.
+ * Runs the commands of transaction transcripts. Producer IDs are issued as 1, 2 and so on. A producer is written as
+ * `id:producer/epoch`.
  *
- *     init orders [timeout=ms] [known=1/0] [incarnation=a]      enlist orders:1/0 [partitions=(a-0,b-1)] [groups=(g)]
- *     commit orders:1/0       abort orders:1/0       finish orders epoch=0 (everybody has been told)      force-abort orders
- *     wait 1000 (ms, then what is open too long is aborted)       settle (stores who is finished)       move (another coordinator)       state
+ *     init orders [timeout=ms] [known=1/0] [incarnation=a]
+ *     enlist orders:1/0 [partitions=(a-0,b-1)] [groups=(g)]
+ *     commit orders:1/0
+ *     abort orders:1/0
+ *     finish orders epoch=0     notes that every participant has received the outcome
+ *     force-abort orders
+ *     wait 1000                 advances the clock by 1000 ms and aborts transactions that have timed out
+ *     settle                    stores the state of finished producers
+ *     move                      fails over to another coordinator
+ *     state
  */
 import { isDomainError } from '@fleetmq/shared';
 import type { Command } from '@fleetmq/shared/transcript';
@@ -74,7 +82,7 @@ export class TransactionTranscript {
   #wait(ms: number): string {
     const untilMs = this.#nowMs + ms;
     const expired: string[] = [];
-    // As often as a node looks, so that times begin when they should.
+    // Check once a second, as a node does, so that timeouts start on time.
     while (this.#nowMs < untilMs) {
       this.#nowMs = Math.min(untilMs, this.#nowMs + 1_000);
       for (const decision of this.#stored.live.expire({ nowMs: this.#nowMs })) {
