@@ -2,7 +2,7 @@
 import { DomainError } from '@fleetmq/shared';
 
 export interface ControllerAddress {
-  /** Undefined while it is not known. */
+  /** Undefined if the ID is unknown. */
   readonly controllerId: number | undefined;
   readonly host: string;
   readonly port: number;
@@ -10,7 +10,7 @@ export interface ControllerAddress {
 
 const addressGrammar = /^(?:([1-9]\d{0,9})@)?(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):(\d{1,5})$/;
 
-/** Undefined for what is no address. */
+/** Returns undefined if the text is not a valid address. */
 export function parseAddress(text: string): ControllerAddress | undefined {
   const match = addressGrammar.exec(text.trim());
   if (match === null) return undefined;
@@ -20,7 +20,7 @@ export function parseAddress(text: string): ControllerAddress | undefined {
   return { controllerId: match[1] === undefined ? undefined : Number(match[1]), host, port };
 }
 
-/** A list with commas in between; INVALID_CONFIG if it is empty, has a double, or something is no address. */
+/** Parses a comma-separated list. Throws INVALID_CONFIG if it is empty or has a duplicate or invalid address. */
 export function parseControllers(text: string): readonly ControllerAddress[] {
   const addresses = text.split(',').map((item) => {
     const address = parseAddress(item);
@@ -37,12 +37,12 @@ export function parseControllers(text: string): readonly ControllerAddress[] {
   return addresses;
 }
 
-/** `host:port`, IPv6 in brackets: what stands in a URL. */
+/** Returns `host:port` as it appears in a URL, with an IPv6 address in brackets. */
 export function authorityOf(address: { readonly host: string; readonly port: number }): string {
   return address.host.includes(':') ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`;
 }
 
-/** `first`, then those of `second` that are reached elsewhere. */
+/** Returns `first`, followed by the addresses of `second` whose host and port are not in `first`. */
 export function joinAddresses(
   first: readonly ControllerAddress[],
   second: readonly ControllerAddress[],

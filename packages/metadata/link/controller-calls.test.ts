@@ -20,7 +20,7 @@ const lost: Behaviour = () => {
   throw new ConnectError('the connection is lost', Code.Unavailable);
 };
 
-/** Controllers by their port; each call takes the next behaviour, and the last one stays. */
+/** Creates controllers keyed by port. Each call uses the controller's next behaviour, and the last one repeats. */
 function cluster(behaviours: Record<number, Behaviour[]>, options: Partial<ControllerCallsOptions> = {}) {
   const asked: number[] = [];
   const transports = new Map<number, Transport>();

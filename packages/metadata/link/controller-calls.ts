@@ -24,13 +24,16 @@ import { errorOf } from './errors.ts';
 import { Refusals } from './refusals.ts';
 
 export interface ControllerCallsOptions {
-  /** At least one. */
+  /** Must not be empty. */
   readonly controllers: readonly ControllerAddress[];
-  /** All of them as the metadata watch knows them; not empty. Default: `controllers`. */
+  /** Returns all the controllers that the metadata watch knows, at least one. Defaults to `controllers`. */
   readonly known?: () => readonly ControllerAddress[];
-  /** The transport to one address; it stays the caller's. */
+  /** Returns the transport for an address. The caller keeps ownership of it. */
   readonly transportOf: (address: ControllerAddress) => Transport;
-  /** Who leads as far as the metadata watch knows; 0: nobody. Used only with addresses whose id is known. */
+  /**
+   * Returns the leader's ID according to the metadata watch, or 0 if there is none. It is matched only against
+   * addresses that have an ID.
+   */
   readonly leaderId?: () => number;
   /** Returns an error for a controller of another cluster, which then receives no calls. */
   readonly foreignError?: (address: ControllerAddress) => DomainError | undefined;
@@ -38,19 +41,22 @@ export interface ControllerCallsOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger?: Logger;
-  /** Of a call that names no timeout. Default 30 s. */
+  /** The timeout of a call that does not specify one. Default 30 s. */
   readonly timeoutMs?: number;
-  /** Of one attempt of an idempotent call, so that a leader that hangs does not use up the whole deadline. Default 3 s. */
+  /**
+   * The timeout of one attempt of an idempotent call, so that a hung leader does not use up the whole deadline. Default
+   * 3 s.
+   */
   readonly attemptTimeoutMs?: number;
-  /** Between two attempts. Default 20 ms to 500 ms. */
+  /** The delay between attempts. Default 20 ms to 500 ms. */
   readonly backoff?: BackoffOptions;
 }
 
 export interface ControllerCallOptions {
   readonly signal?: AbortSignal | undefined;
-  /** For all attempts together. */
+  /** The total timeout across all attempts. */
   readonly timeoutMs?: number | undefined;
-  /** Repeating the call does no harm, even if it was carried out before. Default false. */
+  /** Whether the call is safe to retry even if an earlier attempt took effect. Default false. */
   readonly idempotent?: boolean | undefined;
   readonly headers?: HeadersInit | undefined;
 }
@@ -59,7 +65,7 @@ export class ControllerCalls {
   readonly #options: ControllerCallsOptions;
   readonly #logger: Logger;
   #next = 0;
-  /** Who answered last, or whom the last NOT_LEADER named. */
+  /** The controller that last served a call, or the one that the last NOT_LEADER response named. */
   #leader: ControllerAddress | undefined;
   readonly #refusals = new Refusals();
 
@@ -69,14 +75,18 @@ export class ControllerCalls {
     this.#logger = options.logger ?? silentLogger;
   }
 
-  /** For how long nobody has listened at any controller's address, as far as calls were made; 0: one may be there. */
+  /**
+   * Returns how long every controller's address has been refusing connections, judging by the calls made so far. 0
+   * means that a controller may be reachable.
+   */
   refusedMs(): number {
     return this.#refusals.ageMs(this.#controllers, this.#options.clock.monotonicMs());
   }
 
   /**
-   * The leader's answer. Throws its error as a DomainError; NOT_AVAILABLE when no leader was found by the deadline;
-   * TIMEOUT when the outcome is unknown; CANCELLED or the signal's own DomainError when the caller gave up.
+   * Returns the leader's response, or throws its error as a DomainError. Also throws NOT_AVAILABLE if no leader was
+   * found by the deadline, TIMEOUT if the outcome is unknown, and CANCELLED or the signal's own DomainError if the
+   * caller aborts.
    */
   async unary<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
@@ -136,7 +146,7 @@ export class ControllerCalls {
     return this.#options.known?.() ?? this.#options.controllers;
   }
 
-  /** Who led last, else who leads as far as the metadata says, else the next in turn. */
+  /** Picks the last known leader, or else the leader according to the metadata watch, or else the next in turn. */
   #choose(attempt: number): ControllerAddress {
     if (this.#leader !== undefined) return this.#leader;
     const { leaderId } = this.#options;
@@ -147,14 +157,14 @@ export class ControllerCalls {
   }
 }
 
-/** Whom NOT_LEADER names, unless it is the one that has just said so. */
+/** Returns the leader that a NOT_LEADER error names, unless it is the controller that sent the error. */
 function hintedBy(error: DomainError, address: ControllerAddress): ControllerAddress | undefined {
   if (error.code !== 'NOT_LEADER' || error.leaderHint === undefined) return undefined;
   const hinted = parseAddress(error.leaderHint);
   return hinted === undefined || authorityOf(hinted) === authorityOf(address) ? undefined : hinted;
 }
 
-/** What follows a failed attempt. `unknown`: it may have been carried out and must not be repeated. */
+/** Decides what follows a failed attempt. `unknown` means that it may have taken effect and must not be retried. */
 export function nextStep(error: DomainError, idempotent: boolean): 'repeat' | 'throw' | 'unknown' {
   switch (error.code) {
     case 'NOT_LEADER':

@@ -27,15 +27,15 @@ export interface LatestMetadataOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger?: Logger;
-  /** Between the beginnings of two questions. Default 50 ms. */
+  /** The minimum interval between the starts of two requests. Default 50 ms. */
   readonly pauseMs?: number;
-  /** For a question and for the changes that it tells of. Default 2 s. */
+  /** The timeout for a request plus the wait for the version that it returns. Default 2 s. */
   readonly patienceMs?: number;
 }
 
 export class LatestMetadata {
   readonly #options: LatestMetadataOptions;
-  /** Not asked yet: whoever comes before it is may share the answer. */
+  /** The request that has not been sent yet. Callers that arrive before it is sent share its result. */
   #next: Promise<boolean> | undefined;
   #last: Promise<unknown> = Promise.resolve();
   #askedAtMs = Number.NEGATIVE_INFINITY;
@@ -44,7 +44,10 @@ export class LatestMetadata {
     this.#options = options;
   }
 
-  /** True when the metadata here has everything that was acknowledged before this call; false when no controller tells. */
+  /**
+   * Resolves with true once the local metadata includes every change that was acknowledged before this call, or with
+   * false if that cannot be confirmed in time.
+   */
   reach(): Promise<boolean> {
     this.#next ??= this.#askAfter(this.#last);
     return this.#next;
@@ -74,7 +77,7 @@ export class LatestMetadata {
     }
   }
 
-  /** The leader confirms with a quorum that it leads before it answers: its version is the newest. */
+  /** The leader confirms its leadership with a quorum before it responds, so the version it returns is the latest. */
   async #ask(signal: AbortSignal, timeoutMs: number): Promise<void> {
     const { watch, calls } = this.#options;
     const { getClusterConfig } = ControllerBrokerService.method;

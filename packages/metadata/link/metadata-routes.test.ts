@@ -10,7 +10,7 @@ import { ControllerCalls, LatestMetadata, MetadataWatch, metadataRoutes } from '
 import { FakeController } from './testing/fake-controller.ts';
 import { ports } from './testing/ports.ts';
 
-/** What a server does to every error: its code travels as a detail. */
+/** Attaches the error code as a detail, as a real server does for every error. */
 const withDetail: Interceptor = (next) => async (request) => {
   try {
     return await next(request);

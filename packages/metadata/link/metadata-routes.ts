@@ -24,13 +24,13 @@ export interface MetadataRoutesOptions {
   readonly watch: Pick<MetadataWatch, 'image' | 'leaderId' | 'controllers' | 'ageMs' | 'waitForVersion'>;
   readonly latest: Pick<LatestMetadata, 'reach'>;
   readonly timers: Timers;
-  /** Which addresses of brokers the answers carry. */
+  /** The listener whose broker addresses the responses contain. */
   readonly listener: ListenerName;
   readonly securityMode: string;
   readonly serverVersion: string;
-  /** Default: every caller sees every topic. */
+  /** By default, every caller sees every topic. */
   readonly accessOf?: (context: HandlerContext) => TopicAccess;
-  /** Longest wait for min_metadata_version, and for the first metadata of all. Default 5 s. */
+  /** The longest wait for min_metadata_version, and for the initial metadata. Default 5 s. */
   readonly waitMaxMs?: number;
 }
 
@@ -104,7 +104,7 @@ async function reachVersion(options: MetadataRoutesOptions, version: number, sig
   }
 }
 
-/** By id. A leader whose address is not known is listed without one. */
+/** Returns the controllers sorted by ID. A leader whose address is unknown is listed without one. */
 function knownControllers({ watch }: MetadataRoutesOptions): { controllerId: number; host: string; port: number }[] {
   const known = new Map<number, { controllerId: number; host: string; port: number }>();
   if (watch.leaderId !== 0) known.set(watch.leaderId, { controllerId: watch.leaderId, host: '', port: 0 });

@@ -64,7 +64,7 @@ describe('metadata watch', () => {
     second.goDown();
     third.append(4, ...topic);
     await watch.waitForVersion(4, soon());
-    // Who does not know says nothing, and nothing is forgotten.
+    // This controller reports no addresses, so the watch keeps the ones that it has.
     assert.deepEqual(watch.controllers, [address(2), address(3), address(1)]);
   });
 
@@ -72,7 +72,7 @@ describe('metadata watch', () => {
     const [first, second, third] = [new FakeController(), new FakeController(), new FakeController()];
     const address = (port: number) => ({ controllerId: port, host: 'controller', port });
     for (const each of [first, second, third]) each.append(3, cluster('c'), broker(1));
-    // They tell all they know to everybody who asks, and nothing more.
+    // These two send every watcher their complete but outdated snapshot, and nothing after it.
     for (const each of [first, second]) each.oldest = 100;
     first.controllers = [address(3)];
     second.controllers = [address(1), address(3)];

@@ -44,34 +44,41 @@ import { errorOf } from './errors.ts';
 import { VersionWaiters } from './version-waiters.ts';
 
 export interface MetadataWatchOptions {
-  /** At least one; asked in turn, until a controller has named them all, and behind those from then on. */
+  /**
+   * The bootstrap controllers, at least one, which are tried in turn. Once a controller has reported the full list,
+   * they are tried after those in it.
+   */
   readonly controllers: readonly ControllerAddress[];
-  /** The transport to one address; it stays the caller's. */
+  /** Returns the transport for an address. The caller keeps ownership of it. */
   readonly transportOf: (address: ControllerAddress) => Transport;
-  /** `broker-1`, `gateway`: for the controllers' logs. */
+  /** This node's name in the controllers' logs, such as `broker-1` or `gateway`. */
   readonly watcher: string;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
   readonly logger?: Logger;
-  /** Without any message for so long the next controller is asked. Controllers send one every 2 s. Default 6 s. */
+  /**
+   * The watch switches to the next controller after this long without a message. Controllers send one every 2 s.
+   * Default 6 s.
+   */
   readonly silenceMaxMs?: number;
-  /** Between two attempts. Default 50 ms to 1 s. */
+  /** The delay between attempts. Default 50 ms to 1 s. */
   readonly backoff?: BackoffOptions;
-  /** Brokers, topics and partitions of one snapshot. Default 5,000,000. */
+  /** The maximum number of brokers, topics and partitions in one snapshot. Default 5,000,000. */
   readonly snapshotItemsMax?: number;
-  /** Callers of `waitForVersion` at one time. Default 10,000. */
+  /** The maximum number of concurrent `waitForVersion` calls. Default 10,000. */
   readonly waitersMax?: number;
   /**
    * Called, perhaps repeatedly, when the cluster has been replaced: all of `controllers` belong to another cluster, and
-   * that cluster has brokers. Controllers that have merely lost their disks have none, since our brokers cannot register there.
+   * that cluster has brokers. Controllers that have merely lost their disks have none, since our brokers cannot
+   * register there.
    */
   readonly onOtherCluster?: ((error: DomainError) => void) | undefined;
 }
 
 /**
- * Called after the image has changed. Must not throw and must not wait. Events from a `snapshot` are inferred: a removal
- * among them means only that the controllers do not have the item, which they may have lost.
+ * Called after the image has changed. Must not throw and must not wait. Events from a `snapshot` are inferred: a
+ * removal among them means only that the controllers do not have the item, which they may have lost.
  */
 export type MetadataListener = (
   events: readonly MetadataEvent[],
@@ -82,7 +89,7 @@ export type MetadataListener = (
 /** Receives UNSUPPORTED_VERSION when this node is too old to follow the metadata, and undefined if it follows again. */
 type SupportListener = (error: DomainError | undefined) => void;
 
-/** More controllers than any quorum has are not believed. */
+/** No real quorum is this large, so any further controllers in a message are ignored. */
 const controllersMax = 64;
 
 export class MetadataWatch implements AsyncDisposable {
@@ -93,18 +100,18 @@ export class MetadataWatch implements AsyncDisposable {
   readonly #waiters: VersionWaiters;
   readonly #stopping = new AbortController();
   #running: Promise<void> | undefined;
-  /** How many controllers had been asked when each was asked last. */
+  /** The value of `#asked` when each controller was last tried. */
   #askedAt = new Map<string, number>();
   #asked = 0;
   #heardAtMs: number | undefined;
   #term = 0;
   #leaderId = 0;
   #parts: MetadataSnapshotImage[] = [];
-  /** Controllers that belong to another cluster, as they said since the last news of this one. */
+  /** The controllers that have reported WRONG_CLUSTER since the last message from our own cluster. */
   readonly #strangers = new Map<string, DomainError>();
   readonly #supportListeners = new Set<SupportListener>();
   #isUnsupported = false;
-  /** As a controller has named them; those that are configured follow. */
+  /** The controllers that a controller last reported, followed by the configured ones. */
   #controllers: readonly ControllerAddress[];
 
   constructor(options: MetadataWatchOptions) {
@@ -115,34 +122,34 @@ export class MetadataWatch implements AsyncDisposable {
     this.#waiters = new VersionWaiters(options.waitersMax ?? 10_000);
   }
 
-  /** For reading only: the watch alone applies events. The same object for life. */
+  /** Callers must only read the image, because the watch alone applies events. It is always the same object. */
   get image(): MetadataImage {
     return this.#image;
   }
 
-  /** 0 until the first snapshot is there. */
+  /** 0 until the first snapshot has arrived. */
   get version(): MetadataVersion {
     return this.#image.version;
   }
 
-  /** Leader of the controllers as far as is known; 0: none. */
+  /** The ID of the last known controller leader, or 0 if there is none. */
   get leaderId(): number {
     return this.#leaderId;
   }
 
-  /** Where controllers are: all of them as they were last named, then those that are configured. At least one. */
+  /** The controller addresses that were last reported, followed by the configured ones. Never empty. */
   get controllers(): readonly ControllerAddress[] {
     return this.#controllers;
   }
 
-  /** Since a controller was last heard; Infinity if none ever was. */
+  /** Returns the time since the last message from a controller, or Infinity if there has been none. */
   ageMs(): number {
     return this.#heardAtMs === undefined
       ? Number.POSITIVE_INFINITY
       : Math.max(0, this.#options.clock.monotonicMs() - this.#heardAtMs);
   }
 
-  /** Calls `listener` after each change; the result ends that. */
+  /** Calls `listener` after each change. Returns a function that unsubscribes it. */
   onChange(listener: MetadataListener): () => void {
     this.#listeners.add(listener);
     return () => {
@@ -154,23 +161,26 @@ export class MetadataWatch implements AsyncDisposable {
     this.#supportListeners.add(listener);
   }
 
-  /** WRONG_CLUSTER if the controller at this address has reported it since the last message from our own cluster. */
+  /** Returns WRONG_CLUSTER if the controller at this address has reported it since our own cluster's last message. */
   foreignError(address: ControllerAddress): DomainError | undefined {
     return this.#strangers.get(authorityOf(address));
   }
 
-  /** Resolves when the image has at least this version. Rejects with the signal's reason, SHUTTING_DOWN or LIMIT_EXCEEDED. */
+  /**
+   * Resolves when the image has at least this version. Rejects with the signal's reason, SHUTTING_DOWN or
+   * LIMIT_EXCEEDED.
+   */
   waitForVersion(version: number, signal: AbortSignal): Promise<void> {
     return this.#waiters.wait(this.version, version, signal);
   }
 
-  /** Begins to follow. Once. */
+  /** Starts the watch. It must be called only once. */
   start(): void {
     assert(this.#running === undefined, 'the metadata watch was started twice');
     this.#running = this.#run();
   }
 
-  /** Ends the stream and every wait. */
+  /** Closes the stream and rejects all pending waits. */
   async stop(): Promise<void> {
     const reason = new DomainError('SHUTTING_DOWN', 'the metadata watch has stopped');
     this.#stopping.abort(reason);
@@ -193,7 +203,7 @@ export class MetadataWatch implements AsyncDisposable {
     }
   }
 
-  /** Whom nobody has asked for the longest time: with every answer the list may have another order. */
+  /** Picks the least recently tried controller. An index would not work, because any message may reorder the list. */
   #choose(): ControllerAddress {
     const askedAt = new Map(this.#controllers.map((each) => [each, this.#askedAt.get(authorityOf(each)) ?? 0]));
     const oldest = Math.min(...askedAt.values());
@@ -203,7 +213,10 @@ export class MetadataWatch implements AsyncDisposable {
     return chosen;
   }
 
-  /** One stream to one controller, until it ends. Whether anything came. Throws only for bugs of ours. */
+  /**
+   * Follows one controller's stream until it ends, and returns whether any message was accepted. It throws only if our
+   * own code has a bug.
+   */
   async #follow(address: ControllerAddress): Promise<boolean> {
     const { timers, transportOf, watcher, silenceMaxMs = 6_000 } = this.#options;
     const silence = new AbortController();
@@ -225,7 +238,7 @@ export class MetadataWatch implements AsyncDisposable {
       heard = true;
       timer = timers.after(silenceMaxMs, onSilence);
     }
-    // A transport may keep the rest of the stream waiting for its end: only the signal is sure to end it.
+    // A transport may keep an abandoned stream open until the server ends it. Only the signal reliably closes it.
     silence.abort();
     return heard;
   }
@@ -243,7 +256,7 @@ export class MetadataWatch implements AsyncDisposable {
     }
   }
 
-  /** False: the stream is of no use. */
+  /** Returns false if the stream must be abandoned. */
   #accept(message: WatchMetadataResponse, address: ControllerAddress): boolean {
     if (this.#stopping.signal.aborted) return false;
     try {
@@ -319,7 +332,7 @@ export class MetadataWatch implements AsyncDisposable {
     this.#receiveControllers(message.controllers);
   }
 
-  /** A controller that has not been told an address leaves it empty. */
+  /** A controller leaves an address empty if it does not know it. */
   #receiveControllers(controllers: WatchMetadataResponse['controllers']): void {
     const named = controllers.filter(({ host, port }) => host !== '' && port > 0).slice(0, controllersMax);
     if (named.length === 0) return;

@@ -2,20 +2,20 @@
 import type { DomainError } from '@fleetmq/shared';
 import { authorityOf, type ControllerAddress } from './addresses.ts';
 
-/** What the system says of a connection that was never made. */
+/** The system error codes for a connection that was never established. */
 const errnos: ReadonlySet<unknown> = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'EHOSTUNREACH', 'ENETUNREACH']);
 
 export class Refusals {
   readonly #sinceMs = new Map<string, number>();
 
-  /** `error` undefined: it has answered. */
+  /** Records the result of an attempt. `error` is undefined if the controller responded. */
   note(address: ControllerAddress, error: DomainError | undefined, nowMs: number): void {
     const authority = authorityOf(address);
     if (!errnos.has((error?.cause as { code?: unknown } | undefined)?.code)) this.#sinceMs.clear();
     else if (!this.#sinceMs.has(authority)) this.#sinceMs.set(authority, nowMs);
   }
 
-  /** For how long all of them have refused; 0: at least one has not. */
+  /** Returns how long all these addresses have been refusing connections, or 0 if at least one has not. */
   ageMs(addresses: readonly ControllerAddress[], nowMs: number): number {
     return Math.min(...addresses.map((address) => nowMs - (this.#sinceMs.get(authorityOf(address)) ?? nowMs)));
   }

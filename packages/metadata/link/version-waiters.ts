@@ -19,7 +19,7 @@ export class VersionWaiters {
     this.#waitersMax = waitersMax;
   }
 
-  /** Rejects with the signal's reason, LIMIT_EXCEEDED when too many wait, or the reason of `close`. */
+  /** Rejects with the signal's reason, the reason given to `close`, or LIMIT_EXCEEDED if too many callers wait. */
   wait(current: number, version: number, signal: AbortSignal): Promise<void> {
     if (version <= current) return Promise.resolve();
     if (this.#closed !== undefined) return Promise.reject(this.#closed);
@@ -51,7 +51,7 @@ export class VersionWaiters {
     });
   }
 
-  /** Wakes everyone who waits for this version or an older one. */
+  /** Resolves every wait for this version or an older one. */
   reach(version: number): void {
     for (const waiter of this.#waiters) if (waiter.version <= version) waiter.resolve();
   }

@@ -70,11 +70,11 @@ describe('cursor', () => {
     };
     const topicId = new Array<number>(16).fill(1);
     for (const lie of [
-      sealed(1, 0), // another version
-      sealed(2, 1), // a topic that is not there
-      sealed(2, 1, ...topicId, 2, 0, 0), // a partition that is not there
-      sealed(2, 1, ...topicId, 0xff, 0xff, 0xff, 0xff, 0x0f), // a count as an attack
-      sealed(2, 0, 0), // something behind the end
+      sealed(1, 0), // an unsupported version
+      sealed(2, 1), // a missing topic
+      sealed(2, 1, ...topicId, 2, 0, 0), // a missing partition
+      sealed(2, 1, ...topicId, 0xff, 0xff, 0xff, 0xff, 0x0f), // a maliciously large count
+      sealed(2, 0, 0), // trailing bytes
     ]) {
       assert.throws(() => decodeCursor(lie, tableChecksum), { code: 'INVALID_REQUEST' });
     }

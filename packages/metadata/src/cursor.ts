@@ -31,10 +31,10 @@ const cursorVersion = 2;
 const topicIdBytes = 16;
 const checksumBytes = 4;
 
-/** Entries of a cursor, above which it is refused. */
+/** A cursor with more entries than this is rejected. */
 export const cursorEntriesMax = 100_000;
 
-/** The bytes of a cursor; no entries give a cursor that knows no partition. */
+/** Encodes a cursor. Without entries, the result is a valid cursor that covers no partition. */
 export function encodeCursor(entries: Iterable<CursorEntry>, checksum: Checksum): Uint8Array {
   const writer = writeEntries(entries);
   return writer.fixed32(checksum.crc32(writer.finish())).finish();
@@ -62,13 +62,13 @@ type CursorKey = Omit<CursorEntry, 'nextOffset'>;
 
 interface PlacedEntry extends CursorKey {
   nextOffset: number;
-  /** Where the offset is in the encoded cursor. */
+  /** The byte position of the offset in the encoded cursor. */
   position: number;
 }
 
 /**
- * The cursor of a stream, which sends one in every response although few offsets change between two. It overwrites those
- * offsets in the previous encoding, and encodes all entries again only when the layout changes.
+ * The cursor of a stream, which sends one in every response although few offsets change between two. It overwrites
+ * those offsets in the previous encoding, and encodes all entries again only when the layout changes.
  */
 export class CursorEncoder {
   readonly #checksum: Checksum;
@@ -114,7 +114,7 @@ export class CursorEncoder {
   }
 }
 
-/** The reverse of `encodeCursor`, entries grouped by topic. INVALID_REQUEST for what no server of ours has made. */
+/** Reverses `encodeCursor`, and returns the entries grouped by topic. Throws INVALID_REQUEST for a malformed cursor. */
 export function decodeCursor(cursor: Uint8Array, checksum: Checksum): CursorEntry[] {
   const end = cursor.length - checksumBytes;
   if (end < 1 || viewOf(cursor).getUint32(end, true) !== checksum.crc32(cursor.subarray(0, end))) throw damaged();

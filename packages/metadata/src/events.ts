@@ -1,9 +1,9 @@
 /**
- * Changes of the metadata. An event carries the new whole value of one thing, so that applying it is deterministic and
- * applying it again does no harm. Commands decide (in the controllers); events only report.
+ * Metadata change events. An event carries the complete new value of one object, so applying it is deterministic and
+ * idempotent. Commands in the controllers make the decisions, and events only report them.
  *
- * `differenceOf` finds events that lead from one snapshot to another: what a watcher needs when it is handed a snapshot
- * in place of the events that it missed.
+ * `differenceOf` computes the events that lead from one snapshot to another. A watcher needs them when it receives a
+ * snapshot instead of the events that it missed.
  */
 import type { BrokerId, TopicId } from '@fleetmq/shared';
 import { equalValues } from './equal.ts';
@@ -21,7 +21,7 @@ export type MetadataEvent =
   | { readonly kind: 'broker-changed'; readonly broker: BrokerImage }
   | { readonly kind: 'broker-removed'; readonly brokerId: BrokerId }
   | { readonly kind: 'topic-changed'; readonly topic: TopicImage }
-  /** Its partitions are gone with it. */
+  /** Also removes the topic's partitions. */
   | { readonly kind: 'topic-removed'; readonly topicId: TopicId }
   | { readonly kind: 'partition-changed'; readonly partition: PartitionImage }
   | { readonly kind: 'cluster-changed'; readonly cluster: ClusterImage }
@@ -31,14 +31,16 @@ export type MetadataEvent =
   | { readonly kind: 'security-removed'; readonly key: string };
 
 /**
- * Events that turn `before` into `after`, in an order that keeps every step valid: removed topics first (a name may have
- * moved to a new id), partitions behind their topics, removed brokers last.
+ * Returns the events that turn `before` into `after`, in an order that keeps every step valid. Topics are removed
+ * first, because a name may have moved to a new ID. Partitions come after their topics, and brokers are removed after
+ * the partitions have changed.
  */
 export function differenceOf(before: MetadataSnapshotImage, after: MetadataSnapshotImage): MetadataEvent[] {
   const events: MetadataEvent[] = [];
   if (!equalValues(before.cluster, after.cluster)) events.push({ kind: 'cluster-changed', cluster: after.cluster });
 
-  // A recovered quorum may have lost a topic's newest partitions. No event removes a partition, so the topic is replaced.
+  // A recovered quorum may have lost a topic's newest partitions. No event removes a partition, so the topic is
+  // replaced.
   const topicsAfter = byKey(after.topics, (topic) => topic.topicId);
   const remaining = before.topics.filter(
     ({ topicId, partitionCount }) => (topicsAfter.get(topicId)?.partitionCount ?? -1) >= partitionCount,
@@ -78,7 +80,7 @@ export function differenceOf(before: MetadataSnapshotImage, after: MetadataSnaps
   return events;
 }
 
-/** Unambiguous: a topic id has no colon. */
+/** The key is unambiguous because a topic ID contains no colon. */
 export function partitionKey(partition: { readonly topicId: TopicId; readonly partition: number }): string {
   return `${partition.topicId}:${partition.partition}`;
 }
@@ -96,7 +98,7 @@ function changed<Value, Key>(
   return after.filter((value) => !equalValues(known.get(keyOf(value)), value));
 }
 
-/** As `changed`, for values of which there are many. */
+/** Like `changed`, but optimized for the large number of partitions. */
 function changedPartitions(
   before: readonly PartitionImage[],
   after: readonly PartitionImage[],
@@ -113,7 +115,7 @@ function changedPartitions(
   });
 }
 
-/** Of two values of one partition: every field counts. */
+/** Compares two values of the same partition. Every field that can change must be compared here. */
 function equalPartitions(left: PartitionImage, right: PartitionImage): boolean {
   return (
     left.leaderId === right.leaderId &&

@@ -1,18 +1,18 @@
 /**
- * Features: formats and behaviours of the whole cluster that have levels. A node knows levels up to the one in this table;
- * the cluster uses the level that its metadata name. A level comes into use by an operator's command, and only once every
- * node knows it (KIP-584); until then nothing is written that an older node would not understand, so that a fleet can be
- * upgraded one node at a time, and back again, until the level rises.
+ * Features are cluster-wide formats and behaviours that have levels. A node supports levels up to the one in this
+ * table, and the cluster uses the level that its metadata specifies. An operator raises a level with a command, which
+ * succeeds only once every node supports that level (KIP-584). Until then nothing is written that an older node cannot
+ * read, so a cluster can be upgraded one node at a time and rolled back.
  *
- * Invariants: levels in use only rise; a feature that the metadata do not name is at level 1.
+ * Invariants: levels in use never decrease, and a feature that is absent from the metadata is at level 1.
  */
 import { DomainError } from '@fleetmq/shared';
 import { compareText } from './values.ts';
 
 interface Feature {
-  /** Highest level that this version knows. */
+  /** The highest level that this version supports. */
   readonly level: number;
-  /** What each level brings, from level 2 on. */
+  /** What each level adds, starting with level 2. */
   readonly brings: readonly string[];
 }
 
@@ -35,7 +35,7 @@ export type FeatureLevels = ReadonlyMap<string, number>;
 
 const lowestLevel = 1;
 
-/** What this version knows, by name: what a node says of itself. */
+/** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(
   Object.entries(features)
     .map(([name, { level }]): [string, number] => [name, level])
@@ -46,13 +46,13 @@ export function levelOf(levels: FeatureLevels, name: string): number {
   return levels.get(name) ?? lowestLevel;
 }
 
-/** What a level brings, for people; empty for one that this version does not know. */
+/** Returns a human-readable description of what a level adds, or an empty string for an unknown level. */
 export function whatLevelBrings(name: string, level: number): string {
   const known: Readonly<Record<string, Feature>> = features;
   return known[name]?.brings[level - lowestLevel - 1] ?? '';
 }
 
-/** Of the levels `inUse`, the first that somebody who knows `supported` cannot work with. */
+/** Describes the first level in `inUse` that exceeds `supported`. Returns undefined if all are supported. */
 export function unsupportedFeature(inUse: FeatureLevels, supported: FeatureLevels): string | undefined {
   for (const [name, level] of inUse) {
     const known = levelOf(supported, name);
@@ -61,7 +61,7 @@ export function unsupportedFeature(inUse: FeatureLevels, supported: FeatureLevel
   return undefined;
 }
 
-/** UNSUPPORTED_VERSION while the cluster does not use this level: `what` is what needs it. */
+/** Throws UNSUPPORTED_VERSION if the cluster has not reached this level. `what` names the operation that needs it. */
 export function requireLevel(
   inUse: FeatureLevels,
   { name, level, what }: { readonly name: FeatureName; readonly level: number; readonly what: string },

@@ -8,16 +8,16 @@ import { compareText, type PartitionImage } from './values.ts';
 
 /** How many partitions a broker has. */
 export interface BrokerHolding {
-  /** Of which it is a replica. */
+  /** The number of partitions of which the broker is a replica. */
   readonly replicaCount: number;
-  /** Of which it is the preferred leader. */
+  /** The number of partitions of which the broker is the preferred leader. */
   readonly preferredCount: number;
 }
 
 interface Counts {
   replicaCount: number;
   preferredCount: number;
-  /** Partitions of a topic of which it is a replica; never 0. */
+  /** The broker's replica count per topic. A count is never 0. */
   readonly topics: Map<TopicId, number>;
 }
 
@@ -32,7 +32,7 @@ export class Holdings {
     return { replicaCount: counts.replicaCount, preferredCount: counts.preferredCount };
   }
 
-  /** Of which it has partitions, by id. Sorts on each call. */
+  /** Returns the topics of which the broker has replicas, sorted by ID. It sorts on each call. */
   topicsOf(brokerId: BrokerId): readonly TopicId[] {
     return [...(this.#brokers.get(brokerId)?.topics.keys() ?? [])].sort(compareText);
   }
@@ -41,7 +41,7 @@ export class Holdings {
     this.#count(partition, 1);
   }
 
-  /** Of a partition that was added with these replicas. */
+  /** The partition must have been added with the same replicas. */
   remove(partition: PartitionImage): void {
     this.#count(partition, -1);
   }

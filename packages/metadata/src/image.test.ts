@@ -17,7 +17,7 @@ function fold(steps: readonly Step[], image = new MetadataImage()): MetadataImag
   return image;
 }
 
-/** Every reader against a full scan of the snapshot: what an index answers is what a search finds. */
+/** Asserts that every indexed lookup agrees with a full scan of the snapshot. */
 function assertIndexesAgree(image: MetadataImage): void {
   const { topics, partitions, brokers, reassignments } = image.snapshot();
   for (const topic of topics) {

@@ -1,11 +1,15 @@
 /**
- * The metadata image: the fold of all metadata events up to one version, with the indexes that its readers need. The
- * controllers' state machine, every broker and every gateway hold one. It decides nothing; it has one owner, who alone
- * calls `apply`, and hands out immutable values.
+ * The metadata image is the result of applying all metadata events up to one version, with the indexes that its readers
+ * need. The controllers' state machine, every broker and every gateway each hold one. It makes no decisions and returns
+ * immutable values. Only its single owner calls `apply`.
  *
- * Invariants: `version` never goes back; a name belongs to one topic; the partitions of a topic are numbered 0, 1, 2 ...
- * without a gap; every iteration has an order that depends on the content alone, never on its history, so that two nodes
- * of the same version walk it alike. Breaking them is a bug in the events, hence an assertion.
+ * Invariants:
+ * - `version` never decreases.
+ * - A name belongs to one topic.
+ * - A topic's partitions are numbered from 0 without gaps.
+ * - Iteration order depends only on the content, never on its history, so nodes at the same version iterate alike.
+ *
+ * A violation means a bug in the events, so it fails an assertion.
  */
 import { assert, type BrokerId, type MetadataVersion, type TopicId, unreachable } from '@fleetmq/shared';
 import { type MetadataEvent, partitionKey } from './events.ts';
@@ -25,7 +29,7 @@ import {
 } from './values.ts';
 
 const noPartitions: readonly PartitionImage[] = [];
-/** Topics that are put at their places one by one; with more, all are sorted. */
+/** Up to this many changed topics are inserted into the sorted list one by one. With more, the list is sorted again. */
 const unsortedMax = 64;
 
 export class MetadataImage {
@@ -34,20 +38,19 @@ export class MetadataImage {
   readonly #brokers = new Map<BrokerId, BrokerImage>();
   readonly #topics = new Map<TopicId, TopicImage>();
   readonly #topicsByName = new Map<string, TopicImage>();
-  /** By number. */
+  /** Each array is indexed by partition number. */
   readonly #partitions = new Map<TopicId, PartitionImage[]>();
   #partitionCount = 0;
   readonly #holdings = new Holdings();
-  /** The partitions that move, by their keys. */
+  /** The partitions that are being reassigned, keyed by `partitionKey`. */
   readonly #moving = new Map<string, PartitionImage>();
   readonly #reassignments = new Map<string, ReassignmentImage>();
   readonly #security = new SecurityImage();
   #sortedBrokers: readonly BrokerImage[] | undefined;
   #sortedTopics: readonly TopicImage[] | undefined;
-  /** Names of topics that have changed since they were sorted. */
+  /** The names of the topics that have changed since the list was last sorted. */
   readonly #unsorted = new Set<string>();
 
-  /** The image that `snapshot` describes. */
   static fromSnapshot(snapshot: MetadataSnapshotImage): MetadataImage {
     const image = new MetadataImage();
     const brokers = snapshot.brokers.map((broker): MetadataEvent => ({ kind: 'broker-changed', broker }));
@@ -69,7 +72,7 @@ export class MetadataImage {
     return image;
   }
 
-  /** Version after the last events that were applied; 0: nothing yet. */
+  /** The version of the last `apply`, or 0 if nothing has been applied. */
   get version(): MetadataVersion {
     return this.#version;
   }
@@ -87,7 +90,7 @@ export class MetadataImage {
     return this.#brokers.get(brokerId);
   }
 
-  /** By id. The same array until a broker changes. */
+  /** Returns the brokers sorted by ID. The array is the same until a broker changes. */
   brokers(): readonly BrokerImage[] {
     this.#sortedBrokers ??= [...this.#brokers.values()].sort((left, right) => left.brokerId - right.brokerId);
     return this.#sortedBrokers;
@@ -105,7 +108,7 @@ export class MetadataImage {
     return this.#topics.size;
   }
 
-  /** By name. The same array until a topic changes. */
+  /** Returns the topics sorted by name. The array is the same until a topic changes. */
   topics(): readonly TopicImage[] {
     if (this.#sortedTopics === undefined) {
       this.#sortedTopics = [...this.#topics.values()].sort((left, right) => compareText(left.name, right.name));
@@ -120,35 +123,41 @@ export class MetadataImage {
     return this.#partitions.get(topicId)?.[partition];
   }
 
-  /** Of all topics. */
+  /** The total number of partitions across all topics. */
   get partitionCount(): number {
     return this.#partitionCount;
   }
 
-  /** By number; empty for a topic that does not exist. */
+  /** Returns a topic's partitions in order, or an empty array if the topic does not exist. */
   partitions(topicId: TopicId): readonly PartitionImage[] {
     return this.#partitions.get(topicId) ?? noPartitions;
   }
 
-  /** Replicas that the topic's partitions have, or are to have once they have moved; 0 for one that does not exist. */
+  /**
+   * Returns the number of replicas of the topic's first partition, or of its target replicas during a reassignment.
+   * Returns 0 if the topic does not exist.
+   */
   replicationFactor(topicId: TopicId): number {
     const first = this.partition(topicId, 0);
     return (first?.move?.targetReplicas ?? first?.replicas ?? []).length;
   }
 
-  /** The partitions that this broker is a replica of, by topic id, then number. Looks through their topics on each call. */
+  /**
+   * Returns the partitions of which this broker is a replica, sorted by topic ID and then number. It scans their topics
+   * on each call.
+   */
   partitionsOfBroker(brokerId: BrokerId): readonly PartitionImage[] {
     return this.#holdings
       .topicsOf(brokerId)
       .flatMap((topicId) => this.partitions(topicId).filter(({ replicas }) => replicas.includes(brokerId)));
   }
 
-  /** How many partitions this broker has; zeroes for one that has none. */
+  /** Returns the broker's replica counts, which are 0 if it has no partitions. */
   holding(brokerId: BrokerId): BrokerHolding {
     return this.#holdings.of(brokerId);
   }
 
-  /** The partitions that move to other brokers now, by topic id, then number. Sorts on each call. */
+  /** Returns the partitions that are being reassigned, sorted by topic ID and then number. It sorts on each call. */
   movingPartitions(): readonly PartitionImage[] {
     return [...this.#moving.values()].sort(comparePartitions);
   }
@@ -157,19 +166,19 @@ export class MetadataImage {
     return this.#reassignments.get(reassignmentId);
   }
 
-  /** Running ones and some that ended, by start. Sorts on each call. */
+  /** Returns the running reassignments and some finished ones, sorted by start time. It sorts on each call. */
   reassignments(): readonly ReassignmentImage[] {
     return [...this.#reassignments.values()].sort(compareReassignments);
   }
 
-  /** Applies the events in their order; afterwards the image has `version`, which is not below the one it had. */
+  /** Applies the events in order and sets the image's version to `version`, which must not be lower than before. */
   apply(version: MetadataVersion, events: readonly MetadataEvent[]): void {
     assert(version >= this.#version, `metadata version ${version} is older than ${this.#version}`);
     for (const event of events) this.#applyOne(event);
     this.#version = version;
   }
 
-  /** All of it, sorted by ids. */
+  /** Returns the complete metadata, sorted by ID. */
   snapshot(): MetadataSnapshotImage {
     const topics = [...this.#topics.values()].sort((left, right) => compareText(left.topicId, right.topicId));
     const security = this.#security.all();
@@ -269,14 +278,14 @@ export class MetadataImage {
     this.#noteMove(before, partition);
   }
 
-  /** Many changes are sorted with all the others; so nothing piles up where nobody asks for the order. */
+  /** After many changes the sorted list is dropped, so that `#unsorted` stays bounded if `topics` is never called. */
   #noteUnsorted(name: string): void {
     if (this.#sortedTopics === undefined) return;
     this.#unsorted.add(name);
     if (this.#unsorted.size > unsortedMax) this.#sortedTopics = undefined;
   }
 
-  /** Each topic that has changed at its place. */
+  /** Returns a copy of the sorted list with each changed topic inserted, replaced or removed. */
   #sortedAnew(sorted: readonly TopicImage[]): readonly TopicImage[] {
     const topics = [...sorted];
     for (const name of this.#unsorted) {
@@ -294,7 +303,7 @@ export class MetadataImage {
   }
 }
 
-/** Of the first topic whose name is not below this one. */
+/** Returns the index of the first topic whose name does not sort before `name`. */
 function positionOf(topics: readonly TopicImage[], name: string): number {
   let low = 0;
   let high = topics.length;

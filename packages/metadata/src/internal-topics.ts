@@ -5,9 +5,9 @@
  */
 import { tableChecksum } from '@fleetmq/shared';
 
-/** Consumer groups, by group id. */
+/** Stores consumer groups, partitioned by group ID. */
 export const groupsTopic = '__groups';
-/** Producers with their transactions, by transactional id. */
+/** Stores producers and their transactions, partitioned by transactional ID. */
 export const transactionsTopic = '__transactions';
 
 const encoder = new TextEncoder();
@@ -16,7 +16,7 @@ export function isInternalTopic(name: string): boolean {
   return name === groupsTopic || name === transactionsTopic;
 }
 
-/** The partition of an id: CRC-32 of its UTF-8, modulo the number of partitions. */
+/** Maps an ID to a partition: the CRC-32 of its UTF-8 bytes, modulo the partition count. */
 export function partitionOfId(id: string, partitionCount: number): number {
   return tableChecksum.crc32(encoder.encode(id)) % partitionCount;
 }

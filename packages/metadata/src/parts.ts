@@ -1,11 +1,11 @@
 /**
- * A snapshot in parts, so that no message that carries one grows with the cluster. The parts are snapshots themselves,
- * each with some of the items, in the snapshot's order; every part carries the version and the cluster-wide values.
+ * Splits a snapshot into parts, so that the messages that carry it do not grow with the cluster. Each part is itself a
+ * snapshot with some of the items, in the original order. Every part carries the version and the cluster-wide values.
  */
 import { assert } from '@fleetmq/shared';
 import type { MetadataSnapshotImage } from './values.ts';
 
-/** At least one part, each of at most `itemsMax` brokers, topics, partitions and other items in total. */
+/** Yields at least one part. Each has at most `itemsMax` brokers, topics, partitions and other items in total. */
 export function* snapshotParts(snapshot: MetadataSnapshotImage, itemsMax = 1_000): Generator<MetadataSnapshotImage> {
   assert(Number.isSafeInteger(itemsMax) && itemsMax > 0, `a part cannot hold ${itemsMax} items`);
   const { version, cluster, brokers, topics, partitions, reassignments, security = [] } = snapshot;
@@ -28,7 +28,7 @@ export function* snapshotParts(snapshot: MetadataSnapshotImage, itemsMax = 1_000
   }
 }
 
-/** The reverse of `snapshotParts`: what several parts of one snapshot describe together. */
+/** Reverses `snapshotParts`. */
 export function joinSnapshotParts(parts: readonly MetadataSnapshotImage[]): MetadataSnapshotImage {
   const last = parts.at(-1);
   assert(last !== undefined, 'a snapshot has at least one part');

@@ -22,7 +22,9 @@ export class SecurityImage {
     return this.#entries.get(securityKey(id)) as EntryOf<Id['kind']> | undefined;
   }
 
-  /** ACLs in the order of creation, and other kinds by key. Returns the same array until an entry of this kind changes. */
+  /**
+   * ACLs in the order of creation, and other kinds by key. Returns the same array until an entry of this kind changes.
+   */
   list<Kind extends SecurityKind>(kind: Kind): readonly EntryOf<Kind>[] {
     let list = this.#lists.get(kind);
     if (list === undefined) {

@@ -44,7 +44,9 @@ export interface UserEntry {
   readonly version: number;
 }
 
-/** An empty `user` is the default for all users, and an empty `clientId` covers all clients. A limit of 0 is unlimited. */
+/**
+ * An empty `user` is the default for all users, and an empty `clientId` covers all clients. A limit of 0 is unlimited.
+ */
 export interface QuotaEntry {
   readonly kind: 'quota';
   readonly user: string;

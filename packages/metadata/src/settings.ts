@@ -1,11 +1,11 @@
 /**
  * The topic settings, as one table of kinds, defaults, ranges and descriptions. A value comes from the topic, then the
- * cluster-wide defaults, then this table. Controllers normalize and validate changes with it; brokers and describe calls read
- * through it. Names follow Kafka's topic configs where the meaning is the same.
+ * cluster-wide defaults, then this table. Controllers normalize and validate changes with it; brokers and describe
+ * calls read through it. Names follow Kafka's topic configs where the meaning is the same.
  *
- * Invariants: values are stored only in normal form (plain decimal numbers and exact choices), which every release can read.
- * A topic's own min.insync.replicas never exceeds its replication factor, and a cluster-wide one is capped at it, so that a
- * topic with one replica stays writable.
+ * Invariants: values are stored only in normal form (plain decimal numbers and exact choices), which every release can
+ * read. A topic's own min.insync.replicas never exceeds its replication factor, and a cluster-wide one is capped at it,
+ * so that a topic with one replica stays writable.
  */
 import { DomainError, isDomainError, parseByteSize, parseCount, parseDuration } from '@fleetmq/shared';
 import type { ClusterImage, TopicImage } from './values.ts';
@@ -20,7 +20,7 @@ interface IntegerSetting {
   readonly kind: keyof typeof quantities;
   readonly min: number;
   readonly max: number;
-  /** Stands for "no limit", where the setting has such a value. */
+  /** The value that means "no limit", if the setting has one. */
   readonly unlimited?: -1;
 }
 
@@ -164,7 +164,7 @@ export interface TopicConfig {
   readonly segmentBytes: number;
   readonly segmentMs: number;
   readonly maxMessageBytes: number;
-  /** 1 to the replication factor. */
+  /** Between 1 and the replication factor. */
   readonly minInsyncReplicas: number;
   readonly flushPolicy: FlushPolicy;
   readonly flushIntervalMs: number;
@@ -203,7 +203,10 @@ export function validateClusterConfig(config: ReadonlyMap<string, string>): void
   normalizeTopicConfig(config);
 }
 
-/** Throws INVALID_CONFIG if a topic's own settings are invalid, or its min.insync.replicas exceeds its replication factor. */
+/**
+ * Throws INVALID_CONFIG if a topic's own settings are invalid, or its min.insync.replicas exceeds its replication
+ * factor.
+ */
 export function validateTopicConfig(config: ReadonlyMap<string, string>, replicationFactor: number): void {
   const minInsync = normalizeTopicConfig(config).get('min.insync.replicas');
   if (minInsync !== undefined && Number(minInsync) > replicationFactor) {
@@ -216,7 +219,7 @@ export function unknownTopicSetting(name: string): DomainError {
   return new DomainError('INVALID_CONFIG', text);
 }
 
-/** All settings of a topic, typed. `config` values have been validated before. */
+/** Returns all of a topic's settings as typed values. The `config` values must already have been validated. */
 export function effectiveTopicConfig(
   topic: Pick<TopicImage, 'config'>,
   cluster: Pick<ClusterImage, 'config'>,
@@ -242,7 +245,7 @@ export function effectiveTopicConfig(
   };
 }
 
-/** All settings of a topic with their sources, by name. */
+/** Returns all of a topic's settings with their sources, sorted by name. */
 export function describeTopicConfig(
   topic: Pick<TopicImage, 'config'>,
   cluster: Pick<ClusterImage, 'config'>,
@@ -255,7 +258,7 @@ export function describeTopicConfig(
   }));
 }
 
-/** The cluster-wide defaults with their sources, by name. */
+/** Returns the cluster-wide defaults with their sources, sorted by name. */
 export function describeClusterConfig(cluster: Pick<ClusterImage, 'config'>): TopicConfigEntry[] {
   return describeTopicConfig({ config: new Map() }, cluster, Number.POSITIVE_INFINITY);
 }

@@ -1,9 +1,13 @@
 /**
- * The values that the metadata is made of: brokers, topics, partitions, and what holds for the whole cluster. All are
- * immutable; a change is a new value. `controller/metadata_log.proto` has the same shapes on the wire.
+ * The values that make up the metadata: brokers, topics, partitions and cluster-wide state. All are immutable, so a
+ * change produces a new value. `controller/metadata_log.proto` defines the same shapes on the wire.
  *
- * Invariants: ids are unique; `leaderId` is 0 or one of `replicas`; `inSyncReplicas` and `eligibleReplicas` are subsets of
- * `replicas` without a common member; while a partition moves, `replicas` are its target replicas and, behind them, the source replicas that are to go (KIP-455).
+ * Invariants:
+ * - IDs are unique.
+ * - `leaderId` is 0 or one of `replicas`.
+ * - `inSyncReplicas` and `eligibleReplicas` are disjoint subsets of `replicas`.
+ * - During a reassignment, `replicas` lists the target replicas, followed by the source replicas that will be removed
+ *   (KIP-455).
  */
 import type {
   BrokerEpoch,
@@ -27,39 +31,48 @@ export interface EndpointImage {
 }
 
 /**
- * `fenced`: registered, but not heard of lately or not caught up; leads nothing and counts for no ISR. `active`: in
- * service. `draining`: hands over its leaderships, because it is about to stop or an operator wants it.
+ * A broker is in one of these states:
+ * - `fenced`: it is registered, but has missed its heartbeats or has not caught up. It leads no partition and does not
+ *   count towards any ISR.
+ * - `active`: it is in service.
+ * - `draining`: it is transferring its leaderships, because it is about to stop or an operator has drained it.
  */
 export type BrokerState = 'fenced' | 'active' | 'draining';
 
 export interface BrokerImage {
   readonly brokerId: BrokerId;
-  /** Raft index of its registration. */
+  /** The Raft index of the broker's registration. */
   readonly brokerEpoch: BrokerEpoch;
-  /** Random id of its process. */
+  /** A random ID of the broker's process. */
   readonly incarnationId: string;
-  /** Empty: none. */
+  /** Empty if the broker has no rack. */
   readonly rackId: string;
   readonly endpoints: readonly EndpointImage[];
   readonly state: BrokerState;
-  /** Random id of its data folder. */
+  /** A random ID of the broker's data directory. */
   readonly diskId: string;
-  /** Highest level of each feature that it knows. */
+  /** The highest level of each feature that the broker supports. */
   readonly features: ReadonlyMap<string, number>;
-  /** This life began with logs that were closed in order, or with none. Absent: not known, or before metadata.version 3. */
+  /**
+   * This incarnation started with cleanly closed logs, or with no logs. Absent if that is unknown, and before
+   * metadata.version 3.
+   */
   readonly cleanStart?: true;
-  /** By an operator, until it is cancelled: `draining` whenever it is in service. From metadata.version 3 on. */
+  /**
+   * An operator has drained the broker. Until that is cancelled, it is `draining` whenever it is in service. Requires
+   * metadata.version 3.
+   */
   readonly drained?: true;
-  /** About to stop: it joins no ISR. From metadata.version 3 on. */
+  /** The broker is about to stop, and joins no ISR. Requires metadata.version 3. */
   readonly stopping?: true;
 }
 
 export interface TopicImage {
   readonly topicId: TopicId;
   readonly name: string;
-  /** Settings that differ from the cluster's defaults; see `settings.ts`. */
+  /** The settings that override the cluster's defaults. See `settings.ts`. */
   readonly config: ReadonlyMap<string, string>;
-  /** Made and written by the cluster itself. */
+  /** Whether the cluster itself creates and writes the topic. */
   readonly internal: boolean;
   readonly partitionCount: number;
 }
@@ -67,67 +80,73 @@ export interface TopicImage {
 export interface PartitionImage {
   readonly topicId: TopicId;
   readonly partition: PartitionId;
-  /** 0: nobody leads it at the moment. */
+  /** 0 while the partition has no leader. */
   readonly leaderId: BrokerId;
   readonly leaderEpoch: LeaderEpoch;
   /** The first is the preferred leader. */
   readonly replicas: readonly BrokerId[];
   readonly inSyncReplicas: readonly BrokerId[];
   readonly partitionEpoch: PartitionEpoch;
-  /** Not in sync, but with every committed record (KIP-966). Absent: none, or before metadata.version 3. */
+  /**
+   * The replicas that are not in the ISR but have every committed record (KIP-966). Absent if there are none, and
+   * before metadata.version 3.
+   */
   readonly eligibleReplicas?: readonly BrokerId[];
-  /** Absent: its replicas stay where they are. */
+  /** Absent unless the partition is being reassigned. */
   readonly move?: PartitionMove;
-  /** The last one. Absent: it never had any. */
+  /** The latest unclean election. Absent if there has never been one. */
   readonly uncleanElection?: UncleanElection;
 }
 
-/** An operator let the partition go on with the log of a replica that was not in sync. */
+/** An election in which an operator let an out-of-sync replica lead, so that the partition continued from its log. */
 export interface UncleanElection {
   readonly leaderId: BrokerId;
-  /** The epoch that began so. */
+  /** The leader epoch that the election started. */
   readonly leaderEpoch: LeaderEpoch;
 }
 
-/** A partition on its way to other brokers. */
+/** One partition's reassignment to other brokers. */
 export interface PartitionMove {
   readonly reassignmentId: string;
-  /** Replicas as before. */
+  /** The replicas before the reassignment. */
   readonly sourceReplicas: readonly BrokerId[];
-  /** Replicas once all of these are in sync. */
+  /** The replicas that the partition will have once all of them are in sync. */
   readonly targetReplicas: readonly BrokerId[];
 }
 
-/** Moves of replicas that were asked for together. */
+/** A set of partition moves that were requested together. */
 export interface ReassignmentImage {
   /** 32 hexadecimal digits. */
   readonly reassignmentId: string;
-  /** By the wall clock of the leader that proposed it. */
+  /** Measured by the wall clock of the controller leader that proposed the reassignment. */
   readonly startedAtMs: number;
   readonly totalPartitions: number;
   readonly donePartitions: number;
-  /** Back on their source replicas, or deleted with their topic. */
+  /** The partitions that were returned to their source replicas, or deleted with their topic. */
   readonly cancelledPartitions: number;
-  /** 0: it runs. */
+  /** 0 while the reassignment is running. */
   readonly endedAtMs: number;
-  /** What each broker may send a second to the replicas that it brings. Absent: all it can. */
+  /** The rate at which each broker may send to the replicas that this reassignment adds. Absent if unthrottled. */
   readonly bytesPerSecondMax?: number;
 }
 
 export interface ClusterImage {
-  /** Empty until the cluster has been named. */
+  /** Empty until the cluster has been given an ID. */
   readonly clusterId: string;
-  /** Defaults of topic settings that differ from the built-in ones. */
+  /** The cluster-wide defaults for topic settings, which override the built-in ones. */
   readonly config: ReadonlyMap<string, string>;
-  /** First producer id that was not given out. */
+  /** The first producer ID that has not been allocated. */
   readonly nextProducerId: bigint;
-  /** Levels in use; see `features.ts`. */
+  /** The feature levels in use. See `features.ts`. */
   readonly features: ReadonlyMap<string, number>;
-  /** Version of the last change of `config`; 0 before metadata.version 2. */
+  /** The metadata version at which `config` last changed. It is 0 before metadata.version 2. */
   readonly configVersion: MetadataVersion;
 }
 
-/** All of the metadata as of one version: brokers and topics by id, partitions by topic id and number, reassignments by start. */
+/**
+ * The complete metadata at one version. Brokers and topics are sorted by ID, partitions by topic ID and number, and
+ * reassignments by start time.
+ */
 export interface MetadataSnapshotImage {
   readonly version: MetadataVersion;
   readonly cluster: ClusterImage;
@@ -151,44 +170,44 @@ export const emptyCluster: ClusterImage = {
 };
 
 /**
- * How many replicas its settings and acknowledgments may count on. While it moves: as many as it had or is to have, whichever is less,
- * for nobody is to wait until those that come have been copied.
+ * Returns the number of replicas that a partition's settings and acknowledgments may rely on. During a reassignment it
+ * is the smaller of the source and target counts, so that no write waits for new replicas to catch up.
  */
 export function replicationFactorOf({ replicas, move }: Pick<PartitionImage, 'replicas' | 'move'>): number {
   return move === undefined ? replicas.length : Math.min(move.sourceReplicas.length, move.targetReplicas.length);
 }
 
-/** Replicas that a move brings. */
+/** Returns the replicas that the partition's reassignment adds. */
 export function addingReplicas({ move }: PartitionImage): readonly BrokerId[] {
   return move === undefined ? [] : move.targetReplicas.filter((brokerId) => !move.sourceReplicas.includes(brokerId));
 }
 
-/** Replicas that a move takes away in the end. */
+/** Returns the replicas that the partition's reassignment removes when it completes. */
 export function removingReplicas({ move }: PartitionImage): readonly BrokerId[] {
   return move === undefined ? [] : move.sourceReplicas.filter((brokerId) => !move.targetReplicas.includes(brokerId));
 }
 
-/** Whether a leader may take the broker into its ISR. */
+/** Whether a leader may add the broker to its ISR. */
 export function mayJoinIsr({ state, drained, stopping }: BrokerImage): boolean {
   return state === 'active' || (state === 'draining' && drained === true && stopping !== true);
 }
 
-/** The broker's address of this kind, if it has one. */
+/** Returns the broker's endpoint for this listener, if it has one. */
 export function endpointOf(broker: BrokerImage, listener: ListenerName): EndpointImage | undefined {
   return broker.endpoints.find((endpoint) => endpoint.listener === listener);
 }
 
-/** Order of plain strings by UTF-16 code units: the same on every node, whatever its locale. */
+/** Compares strings by UTF-16 code units, so the order is the same on every node, whatever its locale. */
 export function compareText(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
-/** Order of partitions: by topic id, then by number. */
+/** Compares by topic ID, then by partition number. */
 export function comparePartitions(left: PartitionImage, right: PartitionImage): number {
   return compareText(left.topicId, right.topicId) || left.partition - right.partition;
 }
 
-/** Order of reassignments: by start, then by id. */
+/** Compares by start time, then by ID. */
 export function compareReassignments(left: ReassignmentImage, right: ReassignmentImage): number {
   return left.startedAtMs - right.startedAtMs || compareText(left.reassignmentId, right.reassignmentId);
 }

@@ -1,8 +1,9 @@
 /**
- * The answers of MetadataService, as functions of the image: brokers and gateways serve the same. Names and pages are
- * checked here; waiting for a version and access rules are the caller's.
+ * Builds MetadataService responses from the image, so that brokers and gateways serve the same ones. Names and page
+ * parameters are validated here. The caller waits for a metadata version and supplies the access rules.
  *
- * What a request names and does not exist is an error code in the body. What is malformed as a whole is thrown.
+ * A topic or partition that does not exist is reported by an error code in the response body. A request that is
+ * malformed as a whole causes an exception.
  */
 import { create } from '@bufbuild/protobuf';
 import {
@@ -30,17 +31,17 @@ import { DomainError, type ErrorName, isTopicName, toResultError } from '@fleetm
 import { brokerToProto, durationToProto, topicToProto } from './common.ts';
 import { partitionToProto } from './values.ts';
 
-/** Names in one GetTopicMetadata. */
+/** The maximum number of topic names in one GetTopicMetadata request. */
 export const namesMax = 1_000;
-/** Topics in an answer that was asked for all of them, and in a page of ListTopics. */
+/** The maximum number of topics in a response to a request for all topics, and in a page of ListTopics. */
 export const topicsMax = 10_000;
 const pageSizeDefault = 1_000;
 
 /** Which topics the caller may know about. */
 export interface TopicAccess {
-  /** For listings. */
+  /** Whether the topic appears in listings. */
   isVisible(topic: string): boolean;
-  /** For a topic that the caller has named, whether or not it exists. */
+  /** Returns the error for a topic that the caller has named but may not see, whether or not the topic exists. */
   denial(topic: string): DomainError | undefined;
 }
 
@@ -56,7 +57,7 @@ export function topicMetadataAnswer(
   if (names.length > namesMax) {
     throw new DomainError('INVALID_REQUEST', `${names.length} topics are asked for, ${namesMax} can be`);
   }
-  // Each once: a short request must not make a long answer of one large topic.
+  // Remove duplicates, so that a short request cannot get a huge response by repeating one large topic.
   const visible = names.length > 0 ? new Set(names) : firstNames(image, access);
   return create(GetTopicMetadataResponseSchema, {
     topics: [...visible].map((name) => topicResult(image, name, access)),
@@ -79,7 +80,7 @@ function topicResult(image: MetadataImage, name: string, access: TopicAccess): T
   return create(TopicMetadataResultSchema, { name, ...missingTopic(name) });
 }
 
-/** A page of topics in the order of their names. A page size above the bound is cut to it. */
+/** Returns a page of topics sorted by name. The page size is capped at `topicsMax`. */
 export function listTopicsAnswer(
   image: MetadataImage,
   request: ListTopicsRequest,
@@ -115,7 +116,7 @@ export function listTopicsAnswer(
 
 const tokenPrefix = '1.';
 
-/** The last name of the page before. Names are safe in URLs, so the token is the name behind a version mark. */
+/** Returns the last name of the previous page. Names are URL-safe, so a token is a version prefix plus the name. */
 function nameOfToken(token: string): string {
   if (token === '') return '';
   const name = token.slice(tokenPrefix.length);
@@ -125,7 +126,10 @@ function nameOfToken(token: string): string {
   return name;
 }
 
-/** Of the first topic behind `after` that is not before `prefix`, by bisection: topics are sorted by name. */
+/**
+ * Returns the index of the first topic whose name sorts after `after` and not before `prefix`. It uses binary search,
+ * so the topics must be sorted by name.
+ */
 function firstIndex(topics: readonly TopicImage[], after: string, prefix: string): number {
   let low = 0;
   let high = topics.length;
@@ -154,7 +158,7 @@ export function partitionLeaderAnswer(
   const { topicPartition } = request;
   const metadataVersion = BigInt(image.version);
   if (topicPartition === undefined) {
-    // In band: the request of the first contract has no fields, and its clients must be able to make the call.
+    // The error is in band because this request had no fields in the first contract, whose clients must still work.
     const missing = inBand('INVALID_REQUEST', 'topic_partition is missing: name a topic and a partition');
     return create(GetPartitionLeaderResponseSchema, { ...missing, metadataVersion });
   }
@@ -180,15 +184,15 @@ export function partitionLeaderAnswer(
   return create(GetPartitionLeaderResponseSchema, { leader: brokerToProto(broker, listener), ...found });
 }
 
-/** What an answer about the cluster needs besides the image. */
+/** What a GetClusterMetadata response needs besides the image. */
 export interface ClusterAnswerContext {
   readonly listener: ListenerName;
   readonly controllers: readonly { readonly controllerId: number; readonly host: string; readonly port: number }[];
-  /** 0: not known. */
+  /** 0 if the leader is unknown. */
   readonly controllerLeaderId: number;
   readonly securityMode: string;
   readonly serverVersion: string;
-  /** Since the server last heard from the controllers. */
+  /** The time since the server last received a message from a controller. */
   readonly ageMs: number;
 }
 
@@ -219,12 +223,12 @@ interface InBandError {
   readonly errorMessage: string;
 }
 
-/** The two fields of an error in a body. */
+/** Returns the two fields that report an error in a response body. */
 export function inBand(code: ErrorName, message: string): InBandError {
   return toResultError({ code, message }) as InBandError;
 }
 
-/** Why there is no topic of this name: TOPIC_NOT_FOUND, or INVALID_REQUEST for what cannot be a name. */
+/** Returns the error for a missing topic: TOPIC_NOT_FOUND, or INVALID_REQUEST if the name is invalid. */
 export function missingTopic(name: string): InBandError {
   if (isTopicName(name)) return inBand('TOPIC_NOT_FOUND', `there is no topic ${name}`);
   return inBand('INVALID_REQUEST', 'a topic name is 1 to 249 characters of A-Z a-z 0-9 . _ - and neither "." nor ".."');

@@ -1,4 +1,7 @@
-/** Image values -> the messages that clients see (`common/metadata.proto`), and small conversions that all services share. */
+/**
+ * Converts image values to the messages that clients see (`common/metadata.proto`). Also holds small conversions that
+ * all services share.
+ */
 import { create } from '@bufbuild/protobuf';
 import { type Duration, DurationSchema } from '@bufbuild/protobuf/wkt';
 import {
@@ -23,7 +26,7 @@ import { assertMajor, effectiveTopicConfig, endpointOf } from '@fleetmq/metadata
 import { DomainError } from '@fleetmq/shared';
 import { brokerStateToProto, endpointToProto, partitionToProto } from './values.ts';
 
-/** UNSUPPORTED_VERSION for a major above ours. An absent version is 1.0.0, and 0 counts as absent. */
+/** Throws UNSUPPORTED_VERSION for a major version above ours. An absent version, or a major of 0, means 1.0.0. */
 export function checkVersion(version: Pick<ApiVersion, 'major'> | undefined): void {
   assertMajor(version?.major ?? 0);
 }
@@ -41,7 +44,7 @@ export function topicToProto(image: MetadataImage, topic: TopicImage): TopicMeta
   });
 }
 
-/** A broker with the one listener that the reader may know of; without an endpoint if it has no such listener. */
+/** Converts a broker, exposing only the given listener's endpoint. It has no endpoint if it lacks that listener. */
 export function brokerToProto(broker: BrokerImage, listener: ListenerName): BrokerMetadata {
   const endpoint = endpointOf(broker, listener);
   return create(BrokerMetadataSchema, {
@@ -53,7 +56,7 @@ export function brokerToProto(broker: BrokerImage, listener: ListenerName): Brok
   });
 }
 
-/** `id@host:port` of the partition's leader on this listener; undefined while there is none that can be reached. */
+/** Returns the partition leader's `id@host:port` on this listener, or undefined if no leader is reachable on it. */
 export function leaderHintOf(
   image: MetadataImage,
   partition: PartitionImage,
@@ -74,14 +77,14 @@ export function configEntryToProto(entry: TopicConfigEntry): ConfigEntry {
   return create(ConfigEntrySchema, { ...entry, source: sources[entry.source] });
 }
 
-/** Milliseconds, 0 or more, as a Duration. */
+/** Converts a non-negative number of milliseconds to a Duration. */
 export function durationToProto(durationMs: number): Duration {
   const seconds = Math.floor(durationMs / 1_000);
   const nanos = Math.floor((durationMs - seconds * 1_000) * 1_000_000);
   return create(DurationSchema, { seconds: BigInt(seconds), nanos });
 }
 
-/** A Duration in milliseconds; undefined when it is absent. INVALID_REQUEST for a negative one. */
+/** Converts a Duration to milliseconds, or to undefined if it is absent. Throws INVALID_REQUEST if it is negative. */
 export function durationFromProto(duration: Duration | undefined, what: string): number | undefined {
   if (duration === undefined) return undefined;
   const durationMs = Number(duration.seconds) * 1_000 + duration.nanos / 1_000_000;

@@ -1,4 +1,7 @@
-/** Events to bytes, for whoever sends the same ones to many: they are encoded once, as fields of the message that carries them. */
+/**
+ * Encodes events once for a sender that has many recipients. The bytes are fields of the message that carries the
+ * events.
+ */
 import { toBinary } from '@bufbuild/protobuf';
 import { MetadataEventSchema } from '@fleetmq/gen/controller/metadata_log';
 import type { MetadataEvent } from '@fleetmq/metadata';
@@ -6,7 +9,7 @@ import { WireWriter } from '@fleetmq/shared';
 import { eventToProto } from './log.ts';
 import { PartitionWriter } from './partition-bytes.ts';
 
-/** One field of this number and of type MetadataEvent for each event, in their order. */
+/** Encodes each event, in order, as a MetadataEvent field with the number `field`. */
 export function encodeEvents(field: number, events: readonly MetadataEvent[]): Uint8Array {
   const writer = new WireWriter(256);
   const partitions = new PartitionWriter(writer);

@@ -1,6 +1,6 @@
 /**
- * Events and snapshots of the metadata log: proto <-> image, both ways. An event that this version does not know is
- * refused with UNSUPPORTED_VERSION: to skip it would leave an image that silently differs from everybody else's.
+ * Converts the metadata log's events and snapshots between protobuf messages and image values. An unknown event is
+ * rejected with UNSUPPORTED_VERSION, because skipping it would make this image silently diverge from the others.
  */
 import { create } from '@bufbuild/protobuf';
 import {
@@ -58,7 +58,7 @@ function eventCase(event: MetadataEvent): EventMessage['event'] {
   }
 }
 
-/** UNSUPPORTED_VERSION for an unknown event, INVALID_REQUEST for a malformed value. */
+/** Throws UNSUPPORTED_VERSION for an unknown event, and INVALID_REQUEST for a malformed value. */
 export function eventFromProto(message: EventMessage): MetadataEvent {
   const { event } = message;
   switch (event.case) {

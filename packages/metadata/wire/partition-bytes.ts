@@ -1,7 +1,7 @@
 /**
- * Partitions to bytes without a message each: they are most of every snapshot, and of the news when a broker comes or goes. The
- * bytes are those that protobuf makes of `partitionStateMessage`; a partition that moves, has eligible replicas or had an unclean
- * election, which is rare, goes that way itself.
+ * Encodes partitions without allocating a message for each, because they make up most of every snapshot and of the
+ * events when a broker joins or leaves. The bytes equal the protobuf encoding of `partitionStateMessage`. The rare
+ * partition that is being reassigned, has eligible replicas or had an unclean election is encoded through that message.
  */
 import { toBinary } from '@bufbuild/protobuf';
 import { PartitionStateSchema } from '@fleetmq/gen/controller/metadata_log';
@@ -9,7 +9,7 @@ import type { PartitionImage } from '@fleetmq/metadata';
 import { type BrokerId, type TopicId, varintSize, type WireWriter } from '@fleetmq/shared';
 import { partitionStateMessage } from './values.ts';
 
-/** Partitions of a topic follow each other: the bytes of its id are made once. */
+/** A topic's partitions are consecutive, so the writer encodes the topic ID once for all of them. */
 export class PartitionWriter {
   readonly #writer: WireWriter;
   #topicId: TopicId | undefined;
@@ -19,7 +19,7 @@ export class PartitionWriter {
     this.#writer = writer;
   }
 
-  /** A field of type PartitionState. */
+  /** Writes a PartitionState field. */
   writeField(field: number, partition: PartitionImage): void {
     const writer = this.#writer;
     if (!isPlain(partition)) {
@@ -36,7 +36,7 @@ export class PartitionWriter {
     writer.varintField(6, partition.partitionEpoch);
   }
 
-  /** A field of type MetadataEvent: the partition has changed. */
+  /** Writes a MetadataEvent field that reports a change of the partition. */
   writeEventField(field: number, partition: PartitionImage): void {
     if (!isPlain(partition)) {
       const state = toBinary(PartitionStateSchema, partitionStateMessage(partition));
@@ -51,7 +51,7 @@ export class PartitionWriter {
   #stateSize(topicId: TopicId, innerBytes: number): number {
     if (topicId !== this.#topicId) {
       this.#topicId = topicId;
-      // Hexadecimal digits.
+      // A topic ID consists of hexadecimal digits, so each character is one byte.
       this.#topicIdBytes = Uint8Array.from(topicId, (digit) => digit.charCodeAt(0));
     }
     const { length } = this.#topicIdBytes;
@@ -59,14 +59,14 @@ export class PartitionWriter {
   }
 }
 
-/** Number of the field in MetadataEvent. */
+/** The field's number in MetadataEvent. */
 const partitionChanged = 5;
 
 function isPlain({ move, eligibleReplicas, uncleanElection }: PartitionImage): boolean {
   return move === undefined && eligibleReplicas === undefined && uncleanElection === undefined;
 }
 
-/** Of PartitionMetadata. */
+/** Returns the encoded size of the partition's PartitionMetadata. */
 function sizeOf(partition: PartitionImage): number {
   const { leaderId, leaderEpoch, replicas, inSyncReplicas, partitionEpoch } = partition;
   return (
@@ -79,7 +79,7 @@ function sizeOf(partition: PartitionImage): number {
   );
 }
 
-/** Tag and length of a field with a number below 16. */
+/** Returns the size of the tag and length prefix of a field whose number is below 16. */
 function headerSize(length: number): number {
   return 1 + varintSize(length);
 }

@@ -1,4 +1,4 @@
-/** Security entries of the metadata log, to and from their messages. */
+/** Converts the metadata log's security entries to and from protobuf messages. */
 import { create, type Message } from '@bufbuild/protobuf';
 import { type SecurityEntry as EntryMessage, SecurityEntrySchema } from '@fleetmq/gen/controller/security_state';
 import type { AclOperation, ResourceType, SecurityEntry } from '@fleetmq/metadata';

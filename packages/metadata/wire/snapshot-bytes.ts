@@ -1,7 +1,7 @@
 /**
- * Snapshots from their bytes. Partitions are most of one: they are read field by field, without a message each, and what many
- * of them have in common (the topic's id, the brokers) is there once. Everything else goes the way of messages.
- * The values are those of `snapshotFromProto`, and so is what is refused.
+ * Decodes snapshots. Partitions make up most of a snapshot, so they are read field by field without allocating a
+ * message for each, and they share their common values (topic IDs and replica lists). Everything else is decoded
+ * through messages. The results, and the inputs that are rejected, are the same as with `snapshotFromProto`.
  */
 import { fromBinary } from '@bufbuild/protobuf';
 import { UncleanElectionSchema } from '@fleetmq/gen/common/metadata';
@@ -32,17 +32,17 @@ import { snapshotFromProto } from './log.ts';
 import { brokerIdFromProto, moveFromProto, topicIdFromProto, uncleanElectionFromProto } from './values.ts';
 
 const partitionsField = 5;
-/** So many bytes make a number that is exact. */
+/** A key built from up to this many bytes is still a safe integer. */
 const sharedBytesMax = 6;
 const noBytes: Uint8Array = new Uint8Array(0);
 
 export interface DecodedSnapshot {
   readonly snapshot: MetadataSnapshotImage;
-  /** As it came, but for the partitions. */
+  /** The decoded message, without its partitions. */
   readonly message: MetadataSnapshot;
 }
 
-/** INVALID_REQUEST for bytes that are no snapshot. */
+/** Throws INVALID_REQUEST if the bytes are not a valid snapshot. */
 export function decodeSnapshot(bytes: Uint8Array): DecodedSnapshot {
   const partitions: PartitionImage[] = [];
   const shared = new Shared();
@@ -59,14 +59,14 @@ export function decodeSnapshot(bytes: Uint8Array): DecodedSnapshot {
   return { message, snapshot: { ...snapshotFromProto(message), partitions } };
 }
 
-/** What one snapshot has many times. */
+/** Interns the values that occur many times in one snapshot. */
 class Shared {
-  /** By their bytes, read as one number. */
+  /** Keyed by the list's bytes, read as one number. */
   readonly #replicas = new Map<number, readonly BrokerId[]>();
   #topicIdBytes: Uint8Array | undefined;
   #topicId = '' as TopicId;
 
-  /** Partitions of a topic follow each other. */
+  /** A topic's partitions are consecutive, so it is enough to cache the last ID. */
   topicId(bytes: Uint8Array): TopicId {
     if (this.#topicIdBytes === undefined || !equalBytes(bytes, this.#topicIdBytes)) {
       this.#topicId = topicIdFromProto(String.fromCharCode(...bytes.subarray(0, 64)));
@@ -105,7 +105,7 @@ interface PartitionFields {
   uncleanElection: UncleanElection | undefined;
 }
 
-/** PartitionMetadata. What a move adds and removes is in the move itself. */
+/** The fields of PartitionMetadata. The adding and removing replicas are skipped, because the move implies them. */
 const partitionFields: FieldTable<PartitionFields> = {
   1: property('partition', 'partition', readUint32),
   2: property('leaderId', 'leader_id', readUint32),

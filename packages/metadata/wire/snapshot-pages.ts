@@ -1,9 +1,10 @@
 /**
- * The bytes of an image's snapshot, kept in pages, so that a snapshot of much metadata does not hold up whoever makes it: pages
- * are encoded some at a time, between other work, and only those that have changed; the snapshot itself then is their sum.
+ * Caches an image's encoded snapshot in pages, so that a large snapshot does not stall the node that takes it. Only
+ * changed pages are encoded, a few at a time and between other work. The snapshot is then a concatenation of pages.
  *
- * A page is what the topics have whose ids begin alike. Pages in their order, topics by id within each of them, are the order
- * of the snapshot: its bytes are those that protobuf makes of `snapshotToProto`, whatever was encoded when.
+ * A page holds the topics whose IDs share a prefix. Pages are ordered by prefix and their topics by ID, which is the
+ * snapshot's order. The bytes therefore equal the protobuf encoding of `snapshotToProto`, regardless of when each page
+ * was encoded.
  */
 import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { type MetadataSnapshot, MetadataSnapshotSchema } from '@fleetmq/gen/controller/metadata_log';
@@ -21,11 +22,11 @@ import { brokerStateMessage, clusterStateMessage, reassignmentStateMessage, topi
 
 interface Page {
   readonly topics: Uint8Array;
-  /** In pieces of a bounded number of partitions. */
+  /** Split into pieces of at most `piecePartitions` partitions. */
   readonly partitions: readonly Uint8Array[];
 }
 
-/** Number of the field in MetadataSnapshot. */
+/** The field's number in MetadataSnapshot. */
 const partitionsField = 5;
 const piecePartitions = 1_000;
 const pieceSecurityEntries = 200;
@@ -33,9 +34,9 @@ const pieceSecurityEntries = 200;
 export class SnapshotPages {
   readonly #image: MetadataImage;
   readonly #topicIds = new Map<number, Set<TopicId>>();
-  /** Those that are up to date. */
+  /** The pages that are up to date. */
   readonly #pages = new Map<number, Page>();
-  /** The others. */
+  /** The pages that must be encoded again. */
   readonly #stale = new Set<number>();
   /** Undefined after a security entry has changed. */
   #security: readonly Uint8Array[] | undefined;
@@ -45,12 +46,12 @@ export class SnapshotPages {
     for (const { topicId } of image.topics()) this.#noteTopic(topicId);
   }
 
-  /** The image has these. */
+  /** Invalidates the pages that these events affect. The image must already have applied them. */
   changed(events: readonly MetadataEvent[]): void {
     let noted: TopicId | undefined;
     for (const event of events) {
       if (event.kind === 'partition-changed') {
-        // Many of one topic come one behind the other.
+        // Events for one topic often come in long runs.
         const { topicId } = event.partition;
         if (topicId !== noted) this.#noteStale(pageOf(topicId));
         noted = topicId;
@@ -60,7 +61,10 @@ export class SnapshotPages {
     }
   }
 
-  /** Encodes pages that have changed, until it has done about `itemsMax` topics and partitions. How many it did; 0: nothing was left. */
+  /**
+   * Encodes stale pages until about `itemsMax` topics and partitions are done. Returns the number of items encoded,
+   * which is 0 if no page was stale.
+   */
   prepare(itemsMax: number): number {
     let items = 0;
     for (const page of this.#stale) {
@@ -70,7 +74,7 @@ export class SnapshotPages {
     return items;
   }
 
-  /** The whole snapshot, as of now. `membership`: of the quorum, in the controllers' own snapshots. */
+  /** Returns the complete current snapshot. Controllers pass the quorum's `membership` for their own snapshots. */
   encode(membership?: MetadataSnapshot['membership']): Uint8Array {
     const pages = this.#upToDate();
     return concatBytes([
@@ -86,8 +90,9 @@ export class SnapshotPages {
   }
 
   /**
-   * The same in parts of about `bytesMax`, at least one, for messages that must not grow with the cluster: each is a snapshot
-   * in pieces, with some of the items. They share memory with each other and with later calls, and never change.
+   * Returns the snapshot in one or more parts of about `bytesMax` bytes, for messages that must not grow with the
+   * cluster. Each part is a list of pieces that together encode a snapshot with some of the items. The pieces share
+   * memory across parts and calls, and are never modified.
    */
   parts(bytesMax: number): readonly (readonly Uint8Array[])[] {
     const head = this.#head([]);
@@ -129,13 +134,13 @@ export class SnapshotPages {
     });
   }
 
-  /** All pages in their order. */
+  /** Encodes any stale pages and returns all pages in order. */
   #upToDate(): readonly Page[] {
     this.prepare(Number.POSITIVE_INFINITY);
     return [...this.#pages].sort(([left], [right]) => left - right).map(([, page]) => page);
   }
 
-  /** The number of its topics and partitions, and 1 for the page itself. */
+  /** Returns the number of topics and partitions encoded, plus 1 for the page itself. */
   #encodePage(page: number): number {
     const image = this.#image;
     const topicIds = [...(this.#topicIds.get(page) ?? [])].sort(compareText);
@@ -168,14 +173,14 @@ export class SnapshotPages {
     this.#noteStale(page);
   }
 
-  /** What was encoded of it is of no use any more. */
+  /** Marks a page as stale and discards its bytes. */
   #noteStale(page: number): void {
     this.#stale.add(page);
     this.#pages.delete(page);
   }
 }
 
-/** The first three hexadecimal digits: 4,096 pages. */
+/** The page number is the ID's first three hexadecimal digits, which gives 4,096 pages. */
 function pageOf(topicId: TopicId): number {
   return Number.parseInt(topicId.slice(0, 3), 16);
 }

@@ -1,7 +1,7 @@
 /**
- * Brokers, topics, partitions and cluster-wide values: `controller/metadata_log.proto` <-> image values, both ways. What
- * comes from the wire is checked for shape (ids in range, known enum values) and refused with INVALID_REQUEST; whether a
- * change is allowed is not decided here.
+ * Converts brokers, topics, partitions and cluster-wide values between `controller/metadata_log.proto` and image
+ * values. Incoming values are checked for shape (IDs in range, known enum values) and rejected with INVALID_REQUEST.
+ * Whether a change is allowed is decided elsewhere.
  */
 import { create } from '@bufbuild/protobuf';
 import {
@@ -74,7 +74,7 @@ export function endpointToProto(endpoint: EndpointImage): Endpoint {
   return create(EndpointSchema, endpoint);
 }
 
-/** INVALID_REQUEST for an unknown listener, an empty host or a port outside 1 to 65535. */
+/** Throws INVALID_REQUEST for an unknown listener, an empty host or a port outside 1 to 65535. */
 export function endpointFromProto(endpoint: Endpoint): EndpointImage {
   const { listener, host, port, tls } = endpoint;
   if (!isListenerName(listener)) throw new DomainError('INVALID_REQUEST', `there is no listener "${listener}"`);
@@ -119,7 +119,7 @@ export function brokerFromMessage(message: BrokerMessage): BrokerImage {
   };
 }
 
-/** A broker number of 1 to 2^31-1. INVALID_REQUEST for anything else. */
+/** Throws INVALID_REQUEST unless the ID is between 1 and 2^31-1. */
 export function brokerIdFromProto(brokerId: number): BrokerId {
   if (brokerId < 1 || brokerId > 2 ** 31 - 1) {
     throw new DomainError('INVALID_REQUEST', `broker id ${brokerId} is outside 1..2^31-1`);
@@ -143,7 +143,7 @@ export function topicFromMessage(message: TopicState): TopicImage {
 
 const topicIdGrammar = /^[0-9a-f]{32}$/;
 
-/** 32 hexadecimal digits in lower case. INVALID_REQUEST for anything else. */
+/** Throws INVALID_REQUEST unless the ID is 32 lowercase hexadecimal digits. */
 export function topicIdFromProto(topicId: string): TopicId {
   if (!topicIdGrammar.test(topicId)) {
     throw new DomainError('INVALID_REQUEST', `topic id "${topicId.slice(0, 64)}" is not 32 hexadecimal digits`);
@@ -191,7 +191,7 @@ export function partitionFromMessage(message: PartitionState): PartitionImage {
     leaderId: partition.leaderId as BrokerId,
     leaderEpoch: partition.leaderEpoch as LeaderEpoch,
     replicas,
-    // Mostly all are in sync: one array for both.
+    // Usually all replicas are in sync, so both fields can share one array.
     inSyncReplicas: isWhole ? replicas : inSyncReplicas,
     partitionEpoch: partition.partitionEpoch as PartitionEpoch,
     ...(partition.eligibleReplicas.length === 0

@@ -1,6 +1,6 @@
 /**
- * A controller as far as WatchMetadata goes, served in the process by Connect: a history of events that can be continued or
- * sent as a snapshot, a switch to go down, and a way to fall silent.
+ * An in-process fake of a controller's WatchMetadata, served through Connect. It keeps a history of events, which a
+ * watcher can resume or receive as a snapshot. Tests can make it go down or fall silent.
  */
 import { Code, ConnectError, createRouterTransport, type Transport } from '@connectrpc/connect';
 import { ErrorCode, ErrorResponseSchema } from '@fleetmq/gen/common/errors';
@@ -20,18 +20,18 @@ export class FakeController {
   readonly #image = new MetadataImage();
   readonly #history: Entry[] = [];
   #changed = Promise.withResolvers<void>();
-  /** Versions before this one are no longer in the history: who asks for them gets a snapshot. */
+  /** Versions before this one are no longer in the history, so a watcher that requests them gets a snapshot. */
   oldest = 0;
   itemsPerPart = 1_000;
   term = 1;
   leaderId = 1;
-  /** What it says of where controllers are. */
+  /** The controller addresses that it reports. */
   controllers: { readonly controllerId: number; readonly host: string; readonly port: number }[] = [];
   isDown = false;
   isSilent = false;
-  /** How often it was asked for the newest version. */
+  /** The number of requests for the latest version. */
   versionCalls = 0;
-  /** Answers about the newest version wait for it. */
+  /** Responses with the latest version wait for this promise. */
   beforeVersion: Promise<void> = Promise.resolve();
 
   constructor() {

@@ -1,4 +1,4 @@
-/** Real time for the tests of this folder, and a seeded random source. */
+/** A real clock, real timers and a seeded random source for the tests in this directory. */
 import { type Clock, seededRandom, type Timers } from '@fleetmq/shared';
 
 const clock: Clock = { monotonicMs: () => performance.now(), wallMs: () => Date.now() };

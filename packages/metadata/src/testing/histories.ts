@@ -1,4 +1,4 @@
-/** Random, valid histories of metadata events for the properties of this package. */
+/** Generates random, valid histories of metadata events for this package's property tests. */
 import type {
   BrokerEpoch,
   BrokerId,
@@ -58,7 +58,7 @@ const choice = fc.record({
   value: fc.nat(1_000),
 }) as fc.Arbitrary<Choice>;
 
-/** Steps that can be applied to an empty image in their order; versions rise, some steps are empty. */
+/** Steps that can be applied in order to an empty image. Versions increase, and some steps have no events. */
 export const histories: fc.Arbitrary<readonly Step[]> = fc.array(choice, { maxLength: 60, size: 'max' }).map(stepsOf);
 
 function stepsOf(choices: readonly Choice[]): readonly Step[] {
