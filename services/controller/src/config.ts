@@ -1,4 +1,6 @@
-/** The controller's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own. */
+/**
+ * The controller's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own.
+ */
 import { controllerSecuritySettings, listenAddress, logLevels, setting } from '@fleetmq/shared/runtime';
 import { tracingSettings } from '@fleetmq/telemetry';
 import { z } from 'zod';
@@ -33,7 +35,9 @@ export const controllerSchema = z.strictObject({
     'heartbeat-ms': duration({ default: '100ms', min: '5ms', max: '10s' }),
     /** Log entries between metadata snapshots. */
     'snapshot-entries': count({ default: 10_000, min: 10, max: 10_000_000 }),
-    /** Size at which a log file is rolled. Startup reads each file at once, including the write that overshot this size. */
+    /**
+     * Size at which a log file is rolled. Startup reads each file at once, including the write that overshot this size.
+     */
     'segment-bytes': size({ default: '16 MiB', min: '4 KiB', max: '128 MiB' }),
     /** Snapshot transfer rate to each peer. */
     'snapshot-bytes-per-second': rate({ default: '64 MiB', min: '64 KiB', max: '1 TiB' }),

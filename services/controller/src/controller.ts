@@ -46,11 +46,11 @@ export interface ControllerPorts {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
-  /** The node cannot go on; it takes no part any more and should be disposed of. Called once. */
+  /** Called once, when the node cannot continue. It has stopped participating and should be disposed of. */
   readonly onFatal: (error: unknown) => void;
-  /** Takes the place of the files of its data folder: for fleets in memory. Default: none does. */
+  /** Replaces the files of the data directory, for in-memory clusters. By default, real files are used. */
   readonly disk?: Disk;
-  /** Between the steps of the Raft driver, for tests. Default off. */
+  /** Hooks that tests run between the steps of the Raft driver. Disabled by default. */
   readonly failpoint?: Failpoints;
 }
 
@@ -64,7 +64,7 @@ export interface Controller extends AsyncDisposable {
   readonly node: ControllerNode;
   /** Whether a leader is known. */
   readonly isReady: boolean;
-  /** `handOver` false: as if it had been killed, but for open files. Idempotent. */
+  /** With `handOver` false, stops as if the process had been killed, except that files are closed. Idempotent. */
   stop(options?: { readonly handOver?: boolean }): Promise<void>;
 }
 
@@ -117,7 +117,7 @@ export async function createController(
   });
   opened.use(server);
   const { host, port } = server.address;
-  // Where this node is reached, if its own entry leaves the port open.
+  // If this node's own peer entry has port 0, replace it with the address that the listener was given.
   if (peers.get(config.node.id)?.port === 0) peers.set(config.node.id, { controllerId: config.node.id, host, port });
   const hostGuard = security.hostGuard(config.listen.ops.host);
   const ops = opened.use(await startOps({ ...config.listen.ops, readiness, metrics, hostGuard }));
@@ -168,15 +168,16 @@ async function openFolder(
   const { random, disk } = ports;
   const options = { path: config.data.folder, role: 'controller', nodeId: config.node.id, random, disk } as const;
   const folder = opened.use(await openDataFolder(options));
-  // No other program can fill a disk that is in memory.
+  // An in-memory disk needs no ballast, because no other program can fill it.
   if (disk === undefined) opened.use(await keepBallast({ ...ports, disk: folder.disk }));
   return folder;
 }
 
-/** Connections to the other controllers. */
+/** Opens the pool of connections to the other controllers. */
 function openPool({ raft }: ControllerConfig, security: TransportSecurity, opened: AsyncDisposableStack) {
   const electionTimeoutMs = raft['election-timeout-ms'];
-  // After a network partition, reconnecting is faster than waiting for the old connection, and an election may depend on it.
+  // After a network partition, reconnecting is faster than waiting for the old connection, and an election may depend
+  // on it.
   const keepalive = { intervalMs: Math.max(100, electionTimeoutMs / 2), timeoutMs: Math.max(500, electionTimeoutMs) };
   const pool = opened.use(security.createPool({ connectTimeoutMs: electionTimeoutMs, keepalive }));
   return (address: ListenerAddress) => pool.get(`http://${authorityOf(address)}`);
@@ -250,10 +251,10 @@ function addRaftMetrics(metrics: MetricsRegistry, node: ControllerNode): void {
   metrics.observed({ name: 'fleetmq_metadata_watchers', help: 'Open metadata watches.' }, () => feed.watchers);
 }
 
-/** As far as this controller knows: the leader has it first, and one that is cut off stays behind. */
+/** These metrics reflect this controller's metadata. The leader's is the newest, and an isolated node's is stale. */
 function addClusterMetrics(metrics: MetricsRegistry, { stateMachine }: ControllerNode): void {
   let known: (PartitionHealth & { readonly version: number }) | undefined;
-  /** Looks at all partitions once per version of the metadata, which may hold hundreds of thousands. */
+  /** Scans the partitions only once per metadata version, because there may be hundreds of thousands. */
   const health = (): PartitionHealth => {
     const { view } = stateMachine;
     if (known?.version !== view.version) known = { ...partitionHealth(view), version: view.version };

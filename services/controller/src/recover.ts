@@ -21,7 +21,7 @@ import { AddressBook } from './shell/quorum/address-book.ts';
 import type { DiskRaftStorage } from './shell/storage/raft-storage.ts';
 import { encodeImage } from './wire/snapshot.ts';
 
-/** INVALID_CONFIG when the folder holds no metadata, or is that of a controller that was removed. */
+/** Throws INVALID_CONFIG if the data directory has no metadata or belongs to a removed controller. */
 export async function recoverQuorum(config: ControllerConfig, logger: Logger): Promise<void> {
   const { id } = config.node;
   const endpoints = parsePeers(config.quorum.peers, id, true);
@@ -31,7 +31,7 @@ export async function recoverQuorum(config: ControllerConfig, logger: Logger): P
   const storage = await openStorage({ config, folder, endpoints, ports: { checksum: nodeChecksum, logger }, opened });
   const { hardState, confState } = storage.initialState();
   const stateMachine = withWholeLog(storage);
-  // One that was added later need not be in quorum.peers.
+  // A controller that was added later need not appear in quorum.peers.
   const { host = '', port = 0 } = new AddressBook(endpoints, stateMachine.membership).get(id) ?? {};
   const survivor = { controllerId: id, host, port, diskId: folder.diskId };
   requireMember(stateMachine, survivor, config);
@@ -44,7 +44,7 @@ export async function recoverQuorum(config: ControllerConfig, logger: Logger): P
   );
 }
 
-/** As if all of the log were committed: whoever had been elected with it would have committed it. */
+/** Applies the whole log as if it were committed. A leader elected with this log would have committed all of it. */
 function withWholeLog(storage: DiskRaftStorage): StateMachine {
   const stateMachine = new StateMachine(storage.currentSnapshot());
   const from = (stateMachine.appliedIndex + 1) as LogIndex;

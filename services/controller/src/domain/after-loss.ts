@@ -8,12 +8,12 @@ import type { LeaderEpoch, LogIndex, PartitionEpoch } from '@fleetmq/shared';
 import { type Member, type Membership, withMember, withoutMember } from './membership.ts';
 import type { MetadataView } from './view.ts';
 
-/** Far more than the others can have written while this one was behind. */
+/** Far more entries than the other controllers can have written while the survivor was lagging. */
 const skippedEntries = 1_000_000;
 const skippedEpochs = 1_000;
 const skippedProducerIds = 1_000_000_000n;
 
-/** Where the log goes on, and with it the version of the metadata and the epochs of brokers. */
+/** The index at which the log resumes. Metadata versions and broker epochs derive from it, so they skip too. */
 export function indexAfterLoss(lastIndex: LogIndex): LogIndex {
   return (lastIndex + skippedEntries) as LogIndex;
 }
@@ -31,7 +31,7 @@ export function eventsAfterLoss(view: MetadataView): readonly MetadataEvent[] {
   ];
 }
 
-/** `survivor` alone; the disks of all others never come back. */
+/** Leaves `survivor` as the only member, and permanently retires the disks of all the others. */
 export function membersAfterLoss(membership: Membership, survivor: Member): Membership {
   const others = membership.members.filter(({ controllerId }) => controllerId !== survivor.controllerId);
   const alone = others.reduce((rest, { controllerId }) => withoutMember(rest, controllerId), membership);

@@ -6,7 +6,7 @@
  * Source: Ongaro, dissertation (2014), section 4.2.1.
  */
 export interface CatchUpRound {
-  /** Last index of the log when the round began. */
+  /** The log's last index when the round began. */
   readonly target: number;
   readonly startedAtMs: number;
 }
@@ -20,7 +20,7 @@ export interface LearnerState {
 
 export type CatchUpVerdict = { readonly kind: 'ready' } | { readonly kind: 'wait'; readonly round: CatchUpRound };
 
-/** To be asked again and again, each time with the round that the last answer gave. */
+/** Call this repeatedly, each time with the round that the previous call returned. */
 export function judgeLearner(
   round: CatchUpRound | undefined,
   { matchIndex, isActive, lastIndex, nowMs }: LearnerState,

@@ -1,9 +1,10 @@
 /**
- * The commands of the metadata state machine as plain values, and what each of them answers. They are the data of the
- * controllers' log (`controller/metadata_log.proto`); `wire/commands.ts` maps both ways.
+ * The commands of the metadata state machine and their results, as plain values. Commands are the payload of the
+ * controllers' log (`controller/metadata_log.proto`), and `wire/commands.ts` encodes and decodes them.
  *
- * A command says what shall happen and under which condition (epochs, counts); `apply.ts` decides. It holds everything
- * that was chosen at random or by a clock when it was proposed (ids, assignments), so that every node decides alike.
+ * A command states a change and its preconditions, such as epochs and counts, and `apply.ts` decides the outcome. The
+ * command carries everything that depended on randomness or a clock when it was proposed, such as IDs and assignments,
+ * so that every node reaches the same result.
  */
 import type { EndpointImage, FeatureLevels, PartitionImage, SecurityEntry } from '@fleetmq/metadata';
 import type {
@@ -16,26 +17,26 @@ import type {
   TopicId,
 } from '@fleetmq/shared';
 
-/** The brokers of one partition; the first is the preferred leader. */
+/** The brokers that hold one partition. The first is the preferred leader. */
 export type Assignment = readonly BrokerId[];
 
 export interface RegisterBroker {
   readonly kind: 'register-broker';
   readonly brokerId: BrokerId;
-  /** Random id of the process; the same one again changes nothing. */
+  /** The random ID of the broker process. Registering again with the same ID has no effect. */
   readonly incarnationId: string;
   readonly rackId: string;
   readonly endpoints: readonly EndpointImage[];
-  /** Random id of the data folder. */
+  /** The random ID of the data directory. */
   readonly diskId: string;
-  /** The folder was closed cleanly, so that its logs are whole. */
+  /** The data directory was closed cleanly, so its logs are intact. */
   readonly cleanShutdown: boolean;
-  /** Of the life that was closed so; 0: not known. */
+  /** The epoch of the incarnation that shut down cleanly, or 0 if it is unknown. */
   readonly previousBrokerEpoch: BrokerEpoch;
   readonly features: ReadonlyMap<string, number>;
 }
 
-/** Names one life of a broker: a command for another life is refused. */
+/** Identifies one incarnation of a broker. A command for any but the current incarnation is rejected. */
 export interface BrokerLife {
   readonly brokerId: BrokerId;
   readonly brokerEpoch: BrokerEpoch;
@@ -45,10 +46,10 @@ export interface FenceBroker extends BrokerLife {
   readonly kind: 'fence-broker';
 }
 
-/** Puts a fenced or draining broker in service; one that an operator has drained goes on draining. */
+/** Puts a fenced or draining broker into service. A broker that an operator has drained keeps draining. */
 export interface UnfenceBroker extends BrokerLife {
   readonly kind: 'unfence-broker';
-  /** It is drained no more; a fenced one stays fenced. */
+  /** Cancels the operator's drain. A fenced broker stays fenced. */
   readonly cancelDrain?: true;
 }
 
@@ -59,9 +60,9 @@ export interface UnregisterBroker {
 
 export interface DrainBroker extends BrokerLife {
   readonly kind: 'drain-broker';
-  /** It is about to stop, and leaves each ISR that is large enough without it. */
+  /** The broker is about to stop, and leaves every ISR that is large enough without it. */
   readonly stopping?: true;
-  /** It stays drained, over restarts, until that is cancelled. */
+  /** The broker stays drained across restarts, until the drain is canceled. */
   readonly keep?: true;
 }
 
@@ -82,18 +83,18 @@ export interface DeleteTopic {
 export interface AddPartitions {
   readonly kind: 'add-partitions';
   readonly topicId: TopicId;
-  /** Compare-and-set. */
+  /** Precondition: the topic has this many partitions. */
   readonly currentCount: number;
   readonly assignments: readonly Assignment[];
 }
 
 export interface AlterConfig {
   readonly kind: 'alter-config';
-  /** Undefined: the cluster's defaults. */
+  /** If undefined, the command changes the cluster defaults. */
   readonly topicId: TopicId | undefined;
   readonly set: ReadonlyMap<string, string>;
   readonly remove: readonly string[];
-  /** Compare, for the cluster's defaults: they have not changed after this version. Undefined: do not. */
+  /** Optional precondition, for cluster defaults only: they have not changed after this version. */
   readonly expectedVersion?: MetadataVersion | undefined;
 }
 
@@ -110,9 +111,9 @@ export interface ElectLeader {
   readonly kind: 'elect-leader';
   readonly topicId: TopicId;
   readonly partition: PartitionId;
-  /** 0: the preferred leader. */
+  /** 0 selects the preferred leader. */
   readonly targetId: BrokerId;
-  /** Compare; undefined: do not. */
+  /** Optional precondition: the partition has this leader epoch. */
   readonly leaderEpoch: LeaderEpoch | undefined;
 }
 
@@ -124,9 +125,9 @@ export interface AllocateProducerIds extends BrokerLife {
 export interface SetClusterId {
   readonly kind: 'set-cluster-id';
   readonly clusterId: string;
-  /** Levels that the new cluster begins with. */
+  /** The feature levels that the new cluster starts with. */
   readonly features: FeatureLevels;
-  /** Where its producer ids begin. Undefined: at 1, as in older clusters. */
+  /** If undefined, producer IDs start at 1, as in older clusters. */
   readonly firstProducerId?: bigint | undefined;
 }
 
@@ -134,7 +135,7 @@ export interface ReplicaMove {
   readonly topicId: TopicId;
   readonly partition: PartitionId;
   readonly targetReplicas: Assignment;
-  /** Compare: the replicas that the plan was made for. */
+  /** Precondition: the partition still has these replicas, which the plan was made for. */
   readonly sourceReplicas: Assignment;
 }
 
@@ -142,7 +143,7 @@ export interface StartReassignment {
   readonly kind: 'start-reassignment';
   readonly reassignmentId: string;
   readonly moves: readonly ReplicaMove[];
-  /** What each broker may send a second to the new replicas. Absent: all it can. */
+  /** Limits the rate at which each broker sends to the new replicas. If absent, there is no throttle. */
   readonly bytesPerSecondMax?: number;
 }
 
@@ -156,11 +157,11 @@ export interface SetFeatures {
   readonly levels: FeatureLevels;
 }
 
-/** A replica whose log was found whole in this life of its broker. */
+/** A replica whose log was verified as intact by this incarnation of its broker. */
 export interface ProvenReplica extends BrokerLife {
   readonly topicId: TopicId;
   readonly partition: PartitionId;
-  /** Compare. */
+  /** Precondition: the partition has this leader epoch. */
   readonly leaderEpoch: LeaderEpoch;
 }
 
@@ -169,24 +170,24 @@ export interface ElectProven {
   readonly replicas: readonly ProvenReplica[];
 }
 
-/** The replica's log is closed after an error. */
+/** Reports that a replica's log was closed after an error. */
 export interface FailReplica extends BrokerLife {
   readonly kind: 'fail-replica';
   readonly topicId: TopicId;
   readonly partition: PartitionId;
-  /** Its log is whole and can go on in a new leader epoch. */
+  /** The log is intact and can resume in a new leader epoch. */
   readonly needsNewEpoch: boolean;
-  /** Other replicas whose logs are known to have failed: none of them takes over. Empty before metadata.version 5. */
+  /** Other replicas whose logs are known to have failed, so none is elected. Empty below metadata.version 5. */
   readonly alsoFailed: readonly BrokerId[];
 }
 
-/** A replica leads that may lack committed records. */
+/** Elects a replica that may lack committed records. */
 export interface ElectUnclean {
   readonly kind: 'elect-unclean';
   readonly topicId: TopicId;
   readonly partition: PartitionId;
   readonly targetId: BrokerId;
-  /** Compare. */
+  /** Precondition: the partition has this partition epoch. */
   readonly partitionEpoch: PartitionEpoch;
 }
 
@@ -227,13 +228,13 @@ export interface ProducerIdBlock {
   readonly count: number;
 }
 
-/** How many partitions go back to their source replicas, and how many cannot. */
+/** Counts the partitions that revert to their source replicas, and those that cannot. */
 export interface CancelledMoves {
   readonly cancelled: number;
   readonly remaining: number;
 }
 
-/** What a command answers beyond "done". */
+/** The result types of the commands that return a value. */
 export interface CommandResults {
   'register-broker': BrokerEpoch;
   'change-isr': PartitionImage;

@@ -13,7 +13,7 @@ import type { MetadataView } from './view.ts';
 
 export interface CopiedBytes {
   readonly copiedBytes: number;
-  /** 0: nothing is known yet. */
+  /** 0 until a leader has reported a size. */
   readonly totalBytes: number;
 }
 
@@ -29,11 +29,11 @@ interface ToldPartition extends MovingPartition {
 const nothing: CopiedBytes = { copiedBytes: 0, totalBytes: 0 };
 
 export class CopyProgress {
-  /** By reassignment: what was told of its partitions, by their keys. */
+  /** The latest report for each partition, by reassignment ID and then by partition key. */
   readonly #running = new Map<string, Map<string, ToldPartition>>();
   readonly #ended = new Map<string, CopiedBytes>();
 
-  /** What a broker tells of partitions that it leads. Whether it is news. */
+  /** Records a broker's progress on the partitions that it leads. Returns whether anything changed. */
   note(view: MetadataView, { brokerId }: Pick<BrokerLife, 'brokerId'>, moving: readonly MovingPartition[]): boolean {
     let isNews = false;
     for (const each of moving) {
@@ -75,7 +75,7 @@ export class CopyProgress {
   }
 }
 
-/** Also while another move has begun. */
+/** Whether the partition is assigned to `replicas`. If a later reassignment is running, its source is compared. */
 function livesOn(partition: PartitionImage | undefined, replicas: readonly BrokerId[]): boolean {
   return equalValues(partition?.move?.sourceReplicas ?? partition?.replicas, replicas);
 }

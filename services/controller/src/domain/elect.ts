@@ -18,19 +18,19 @@ import { type BrokerState, noBroker, type PartitionImage, type PartitionMove } f
 import type { BrokerId, LeaderEpoch, PartitionEpoch } from '@fleetmq/shared';
 import type { FailReplica } from './commands.ts';
 
-/** State of a broker as it will be after the command; undefined for one that is not registered. */
+/** Returns a broker's state after the command, or undefined if the broker is not registered. */
 export type StateOf = (brokerId: BrokerId) => BrokerState | undefined;
 
-/** What is known of the brokers as they will be after the command. */
+/** The state of the brokers after the command. */
 export interface BrokerStates {
   readonly stateOf: StateOf;
-  /** Whether its logs are as they were when it left: it has not stopped uncleanly since. */
+  /** Whether the broker's logs are as it left them, which means that it has had no unclean shutdown since. */
   readonly isProven: (brokerId: BrokerId) => boolean;
 }
 
 /**
- * The first in-sync replica in the order of the assignment that is active; else the first that is draining, since it can
- * still serve; else 0.
+ * Returns the first active in-sync replica in assignment order. If there is none, returns the first draining one, which
+ * can still serve, or else 0.
  */
 export function chooseLeader(
   partition: Pick<PartitionImage, 'replicas' | 'inSyncReplicas'>,
@@ -42,10 +42,13 @@ export function chooseLeader(
   return inState('active') ?? inState('draining') ?? noBroker;
 }
 
-/** What a broker takes along: `nothing`, its place in the ISR (unless it is alone there), or that and its log for ever. */
+/**
+ * What a departing broker loses: `nothing`; with `sync`, its ISR membership, unless it is the only member; with `log`,
+ * that membership and, permanently, its log.
+ */
 export type Leaving = 'nothing' | 'sync' | 'log';
 
-/** The broker is fenced, begins a new life or is removed: it leads nothing. */
+/** Removes leadership from a broker that is fenced, registers a new incarnation or is unregistered. */
 export function withoutBroker(
   partition: PartitionImage,
   brokerId: BrokerId,
@@ -60,15 +63,16 @@ export function withoutBroker(
   return changePartition(partition, { inSyncReplicas, eligibleReplicas, ...leader });
 }
 
-/** The broker came into service: it leads what has no leader and what it is in sync with, or eligible for. */
+/** Runs when a broker enters service. It can lead a leaderless partition for which it is in sync or eligible. */
 export function withBroker(partition: PartitionImage, brokers: BrokerStates): PartitionImage {
   if (partition.leaderId !== noBroker) return partition;
   return changePartition(partition, elected(partition, partition.inSyncReplicas, brokers));
 }
 
 /**
- * Who leads next, of the in-sync replicas that are left or else of the eligible ones, and what is in sync then. A member that
- * has company in the ISR is proven: an unclean stop would have taken it out.
+ * Chooses the next leader from the remaining in-sync replicas, or else from the eligible ones, and returns any
+ * resulting change to the ISR. Members of an ISR of two or more need no verification, because an unclean shutdown would
+ * have removed them.
  */
 function elected(
   { replicas, inSyncReplicas: before, eligibleReplicas = [] }: PartitionImage,
@@ -83,9 +87,9 @@ function elected(
 }
 
 /**
- * The broker's log of this partition has failed: an active replica leads in its place if one can, in sync or eligible; and it is
- * not eligible itself while there is a leader, from whom it may then get its records anew. A leader that nobody can replace, and
- * whose log only needs a new epoch, gets that.
+ * Handles a failure of the broker's log for this partition. If the broker leads, an active in-sync or eligible replica
+ * replaces it where possible. A failed follower loses its eligibility while the partition has a leader, from which it
+ * can then fetch its records again. A leader that cannot be replaced gets a new epoch if that is all its log needs.
  */
 export function withFailedLog(
   partition: PartitionImage,
@@ -104,11 +108,11 @@ export function withFailedLog(
   const eligible = eligibleReplicas.find((replica) => couldLead(replica) && brokers.isProven(replica));
   if (eligible !== undefined) return changePartition(partition, { leaderId: eligible, inSyncReplicas: [eligible] });
   if (needsNewEpoch) return withNewEpoch(partition);
-  // One that came back from an unclean stop can take over once it has told how far its log goes (`apply-proven.ts`).
+  // A replica that had an unclean shutdown can take over once it has reported its log end (`apply-proven.ts`).
   return eligibleReplicas.some(couldLead) ? changePartition(partition, { leaderId: noBroker }) : partition;
 }
 
-/** The same leader in a new epoch: what it undid in the old one is cut wherever it was stored. */
+/** Keeps the leader but starts a new epoch, so that every replica truncates what it rolled back in the old one. */
 function withNewEpoch(partition: PartitionImage): PartitionImage {
   const { leaderEpoch, partitionEpoch } = partition;
   return {
@@ -118,14 +122,14 @@ function withNewEpoch(partition: PartitionImage): PartitionImage {
   };
 }
 
-/** The broker hands its leadership over, if an active in-sync replica can take it. */
+/** Transfers the broker's leadership to an active in-sync replica, if there is one. */
 export function handedOver(partition: PartitionImage, brokerId: BrokerId, stateOf: StateOf): PartitionImage {
   if (partition.leaderId !== brokerId) return partition;
   const target = chooseLeader(partition, stateOf);
   return stateOf(target) === 'active' ? changePartition(partition, { leaderId: target }) : partition;
 }
 
-/** The broker is about to stop: it hands over, and leaves the ISR if `minInsync` others are in it. */
+/** A broker that is about to stop transfers leadership, and leaves the ISR if `minInsync` other members remain. */
 export function withStopping(
   partition: PartitionImage,
   brokerId: BrokerId,
@@ -138,17 +142,17 @@ export function withStopping(
   return changePartition(partition, { leaderId, ...(mayLeave ? { inSyncReplicas: others } : {}) });
 }
 
-/** What becomes of a partition. Absent: as it was. */
+/** A change to a partition. Absent fields keep their values. */
 export interface PartitionChange {
   readonly leaderId?: BrokerId;
   readonly inSyncReplicas?: readonly BrokerId[];
   readonly replicas?: readonly BrokerId[];
   readonly eligibleReplicas?: readonly BrokerId[];
-  /** `none`: it moves no more. */
+  /** `none` ends the partition's reassignment. */
   readonly move?: PartitionMove | 'none';
 }
 
-/** The partition with the fields that differ, epochs raised accordingly; the same value when nothing differs. */
+/** Applies the change and increments the affected epochs. Returns `before` itself if nothing differs. */
 export function changePartition(before: PartitionImage, change: PartitionChange): PartitionImage {
   const { leaderId = before.leaderId, replicas = before.replicas } = change;
   const inSyncReplicas = membersOf(replicas, change.inSyncReplicas ?? before.inSyncReplicas);
@@ -177,7 +181,10 @@ export function changePartition(before: PartitionImage, change: PartitionChange)
   };
 }
 
-/** Those of the replicas that are named, in the order of the assignment: equal sets are equal values, and all of them are `replicas`. */
+/**
+ * Returns the replicas that appear in `named`, in assignment order, so that equal sets compare equal. If all of them
+ * appear, returns the `replicas` array itself.
+ */
 export function membersOf(replicas: readonly BrokerId[], named: readonly BrokerId[]): readonly BrokerId[] {
   const members = replicas.filter((brokerId) => named.includes(brokerId));
   return members.length === replicas.length ? replicas : members;

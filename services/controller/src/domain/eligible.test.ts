@@ -1,4 +1,7 @@
-/** P14, KIP-966: who may lead when no in-sync replica can, as tables, and as a property with records on top of the metadata. */
+/**
+ * P14, KIP-966: who may lead when no in-sync replica can, as tables, and as a property with records on top of the
+ * metadata.
+ */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { ErrorName, PartitionId } from '@fleetmq/shared';
@@ -224,7 +227,9 @@ class Records {
     this.#settle();
   }
 
-  /** An older image of the disk, taken after a clean stop. The last in-sync replica has nobody who could know better. */
+  /**
+   * An older image of the disk, taken after a clean stop. The last in-sync replica has nobody who could know better.
+   */
   #restore(broker: number, end: number): void {
     const { inSyncReplicas } = this.machine.partition;
     if (inSyncReplicas.length === 1 && inSyncReplicas[0] === broker) return;

@@ -20,7 +20,7 @@ import { MinInsync } from './min-insync.ts';
 import { type MetadataView, metadataLevel } from './view.ts';
 
 /**
- * The events of a command with the eligible replicas that follow from them: in the partitions that it changes anyway, and in
+ * Updates the eligible replicas in a command's events. This covers the partitions that the command already changes, and
  * those whose settings it changes.
  */
 export function withEligible(
@@ -28,7 +28,7 @@ export function withEligible(
   command: MetadataCommand,
   events: readonly MetadataEvent[],
 ): readonly MetadataEvent[] {
-  // Those who were in sync before an unclean election have other records than its leader.
+  // After an unclean election, the former in-sync replicas have diverged from the new leader.
   if (metadataLevel(view) < 3 || command.kind === 'elect-unclean') return events;
   const minimum = new MinInsync(view, events);
   const lost = brokerWithoutLogs(view, command);
@@ -45,7 +45,7 @@ export function withEligible(
   return [...changed, ...forgetting(view, events, minimum)];
 }
 
-/** The partition with its eligible replicas, which are among `possible`. It has changed already: its epoch stays. */
+/** Sets the eligible replicas, chosen from `possible`. The command has already incremented the partition epoch. */
 function reckoned(
   before: PartitionImage | undefined,
   after: PartitionImage,
@@ -58,7 +58,7 @@ function reckoned(
   return eligible.length === 0 ? rest : { ...rest, eligibleReplicas: eligible };
 }
 
-/** Partitions whose leaders may commit again with the settings that these events bring. */
+/** Clears the eligible replicas of partitions that can commit again under the settings that these events introduce. */
 function forgetting(view: MetadataView, events: readonly MetadataEvent[], minimum: MinInsync): MetadataEvent[] {
   const isForAll = events.some(
     (event) => event.kind === 'cluster-changed' && event.cluster.config !== view.cluster.config,

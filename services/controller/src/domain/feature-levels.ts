@@ -13,26 +13,26 @@ import {
 import { DomainError } from '@fleetmq/shared';
 import type { SetFeatures } from './commands.ts';
 
-/** What a node says that it knows; undefined: it does not answer. */
+/** The feature levels that a node reports as supported. `features` is undefined if the node does not respond. */
 export interface NodeFeatures {
-  /** "controller 2", "broker 3". */
+  /** For example, "controller 2" or "broker 3". */
   readonly node: string;
   readonly features: FeatureLevels | undefined;
 }
 
 export interface FeatureReport {
   readonly name: string;
-  /** In use. */
+  /** The level in use. */
   readonly level: number;
-  /** What every node knows; 0 when a node does not answer. */
+  /** The highest level that every node supports, or 0 if a node does not respond. */
   readonly supportedLevel: number;
-  /** The nodes that know no more than that, when this one does; or that do not answer. */
+  /** The nodes that do not respond, or else those that keep `supportedLevel` below this node's own level. */
   readonly limitedBy: readonly string[];
-  /** What the next level brings; empty: there is none here. */
+  /** Describes what the next level adds. Empty if this node knows of no next level. */
   readonly next: string;
 }
 
-/** By name. */
+/** Returns one report per feature, sorted by name. */
 export function reportFeatures(inUse: FeatureLevels, nodes: readonly NodeFeatures[]): readonly FeatureReport[] {
   const names = new Set([...Object.keys(features), ...inUse.keys()]);
   return [...names].sort(compareText).map((name) => reportOne(name, inUse, nodes));
@@ -51,8 +51,9 @@ function reportOne(name: string, inUse: FeatureLevels, nodes: readonly NodeFeatu
 }
 
 /**
- * The command that brings `wanted` into use; empty: the highest levels that every node knows. INVALID_REQUEST for a feature
- * that does not exist and for a lower level; UNSUPPORTED_VERSION, NOT_AVAILABLE with the nodes that stand in the way.
+ * Returns the command that enables `wanted` or, if it is empty, the highest levels that every node supports. Throws
+ * INVALID_REQUEST for an unknown feature or a lower level. Throws UNSUPPORTED_VERSION or NOT_AVAILABLE, naming the
+ * nodes that prevent the change.
  */
 export function planFeatures(reports: readonly FeatureReport[], wanted: FeatureLevels): SetFeatures {
   const byName = new Map(reports.map((report) => [report.name, report]));

@@ -4,26 +4,26 @@ import type { BrokerLife } from './commands.ts';
 import type { MovingPartition } from './copy-progress.ts';
 import type { LogEnd } from './proven-logs.ts';
 
-/** A log that is closed, or that takes no more in this leader epoch. */
+/** A log that is closed, or that accepts no more writes in this leader epoch. */
 export interface FailedReplica {
   readonly topicId: TopicId;
   readonly partition: PartitionId;
-  /** For people. */
+  /** A human-readable explanation. */
   readonly reason: string;
-  /** The log is whole and can go on in a new leader epoch. */
+  /** The log is intact and can resume in a new leader epoch. */
   readonly needsNewEpoch: boolean;
 }
 
 export interface Heartbeat extends BrokerLife {
-  /** What the broker has applied. */
+  /** The version that the broker has applied. */
   readonly metadataVersion: number;
-  /** It wants to hand over its leaderships before it stops. */
+  /** The broker requests a controlled shutdown, which transfers its leadership before it stops. */
   readonly wantShutDown: boolean;
-  /** Logs that are closed after an error. */
+  /** Logs that were closed after an error. */
   readonly failedPartitions: readonly FailedReplica[];
-  /** Of partitions that nobody leads. */
+  /** The broker's log ends for leaderless partitions. */
   readonly logEnds: readonly LogEnd[];
-  /** Partitions that it leads and that move. */
+  /** The progress of the partitions that the broker leads and that are being reassigned. */
   readonly moving: readonly MovingPartition[];
   /** Set only while the broker's disk is too full for producers. */
   readonly fullDiskFreeBytes?: number;
@@ -31,9 +31,12 @@ export interface Heartbeat extends BrokerLife {
 
 export interface HeartbeatAnswer {
   readonly fenced: boolean;
-  /** It has applied everything up to its registration. */
+  /** The broker has applied the metadata up to its own registration. */
   readonly caughtUp: boolean;
-  /** It leads nothing that another replica could lead, and is in no ISR but those for which no other replica is on its way. */
+  /**
+   * The broker leads no partition that another replica could lead, and remains only in ISRs that no other replica is
+   * catching up to join.
+   */
   readonly mayShutDown: boolean;
   readonly metadataVersion: MetadataVersion;
 }

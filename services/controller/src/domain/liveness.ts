@@ -24,26 +24,26 @@ export class Liveness {
     this.#sessionTimeoutMs = options.sessionTimeoutMs;
   }
 
-  /** This node leads from now on. */
+  /** Call this when the node becomes the leader. */
   restart(nowMs: number): void {
     this.#heard.clear();
     this.#startMs = nowMs;
   }
 
-  /** The broker registered or sent a heartbeat. */
+  /** Records that the broker registered or sent a heartbeat. */
   heard(life: BrokerLife, nowMs: number): void {
     const known = this.#heard.get(life.brokerId);
     if (known !== undefined && known.brokerEpoch > life.brokerEpoch) return;
     this.#heard.set(life.brokerId, { brokerEpoch: life.brokerEpoch, atMs: nowMs });
   }
 
-  /** Whether this leader has heard the broker in this life, and less than so long ago. */
+  /** Whether this leader has heard from this incarnation of the broker within the last `withinMs`. */
   isHeard({ brokerId, brokerEpoch }: BrokerLife, withinMs: number, nowMs: number): boolean {
     const heard = this.#heard.get(brokerId);
     return heard !== undefined && heard.brokerEpoch === brokerEpoch && nowMs - heard.atMs < withinMs;
   }
 
-  /** Milliseconds since the broker was heard of in this life, or since this node leads. */
+  /** Returns the time since this incarnation was last heard from or, if it never was, since this node became leader. */
   silenceMs(life: BrokerLife, nowMs: number): number {
     const heard = this.#heard.get(life.brokerId);
     const since = heard !== undefined && heard.brokerEpoch === life.brokerEpoch ? heard.atMs : this.#startMs;
@@ -51,15 +51,19 @@ export class Liveness {
   }
 
   /**
-   * Whether all brokers in service are silent, two or more, and no fenced one is heard either: it may be this node that is cut off.
+   * Whether this node may itself be isolated: at least two brokers are in service, and no broker, fenced or not, has
+   * been heard from for half a session timeout.
    */
   isDeaf(brokers: readonly BrokerImage[], nowMs: number): boolean {
-    // One that has said that it stops is silent for that.
+    // A broker that has announced its shutdown is expected to be silent.
     const served = brokers.filter(({ state, stopping }) => state !== 'fenced' && stopping !== true).length;
     return served > 1 && brokers.every((broker) => this.silenceMs(broker, nowMs) >= this.#sessionTimeoutMs / 2);
   }
 
-  /** The brokers to fence now, in the order of `brokers`. Forgets what is not registered any more: the table stays bounded. */
+  /**
+   * Returns the brokers to fence now, in the order of `brokers`. It also drops brokers that are no longer registered,
+   * which bounds the table.
+   */
   overdue(brokers: readonly BrokerImage[], nowMs: number): readonly BrokerImage[] {
     const registered = new Set(brokers.map(({ brokerId }) => brokerId));
     for (const brokerId of this.#heard.keys()) if (!registered.has(brokerId)) this.#heard.delete(brokerId);

@@ -9,14 +9,17 @@ import type { MetadataCommand, RegisterBroker } from './commands.ts';
 import type { Leaving } from './elect.ts';
 import { type MetadataView, metadataLevel } from './view.ts';
 
-/** What a broker that registers has lost since its life `before`. An unclean stop is followed by recovery, which proves the log. */
+/**
+ * Returns what a registering broker has lost since its incarnation `before`. An unclean shutdown does not lose the log,
+ * because recovery verifies it.
+ */
 export function lostSince(before: BrokerImage | undefined, command: RegisterBroker, level: number): Leaving {
   if (before?.diskId !== command.diskId) return 'log';
   if (!command.cleanShutdown) return 'sync';
   return level < 4 || before.brokerEpoch === command.previousBrokerEpoch ? 'nothing' : 'log';
 }
 
-/** The broker whose logs count for nothing any more after the command: a command is about one broker. */
+/** Returns the broker whose logs the command invalidates, if any. A command concerns at most one broker. */
 export function brokerWithoutLogs(view: MetadataView, command: MetadataCommand): BrokerId | undefined {
   if (command.kind === 'unregister-broker') return command.brokerId;
   if (command.kind !== 'register-broker') return undefined;

@@ -15,31 +15,31 @@
 import { DomainError } from '@fleetmq/shared';
 import type { PeerAddress } from './peers.ts';
 
-/** A first voter has no address here, host empty and port 0, until the members change: `quorum.peers` says where it is. */
+/** An initial voter has an empty host and port 0 until the membership changes. `quorum.peers` has its address. */
 export interface Member extends PeerAddress {
-  /** Empty: not known yet; the disk that it first speaks from counts. */
+  /** Empty until it is known. The disk that the member first sends a message from is the one that counts. */
   readonly diskId: string;
 }
 
 export interface Membership {
-  /** By id. Empty until the first change. */
+  /** Sorted by ID. Empty until the first change. */
   readonly members: readonly Member[];
-  /** Learners that the leader promotes once they have caught up. By id. */
+  /** Learners that the leader promotes once they have caught up, sorted by ID. */
   readonly promoting: readonly number[];
-  /** Removed controllers, oldest first; at most `retiredMax`. */
+  /** Up to `retiredMax` removed controllers, oldest first. */
   readonly retired: readonly Member[];
-  /** Voters that leave in the step in which a learner is promoted. */
+  /** Voters that are removed in the same step that promotes a learner. */
   readonly replacing: readonly Replacement[];
 }
 
-/** A learner that takes the place of a voter. */
+/** A learner that replaces a voter. */
 export interface Replacement {
   readonly controllerId: number;
   readonly replacedId: number;
 }
 
 export const retiredMax = 1_000;
-/** Voters and learners together. */
+/** The limit counts both voters and learners. */
 export const membersMax = 16;
 const controllerIdMax = 2 ** 31 - 1;
 
@@ -49,7 +49,7 @@ export function memberOf(membership: Membership, controllerId: number): Member |
   return membership.members.find((each) => each.controllerId === controllerId);
 }
 
-/** This disk was removed under this id. */
+/** Whether this disk was removed from the quorum under this controller ID. */
 export function isRetired(membership: Membership, controllerId: number, diskId: string): boolean {
   return membership.retired.some((each) => each.controllerId === controllerId && each.diskId === diskId);
 }
@@ -66,8 +66,9 @@ export function withMember(membership: Membership, member: Member, promote: bool
 }
 
 /**
- * With the disks of these members that are known by now; undefined when that is nothing new. Addresses stay as they are. Worth
- * an entry once any other member than `ownId` is known, or when there is no other.
+ * Fills in the disk IDs that are now known for these members, and leaves their addresses unchanged. Returns undefined
+ * if nothing is new. It also returns undefined until the disk of a member other than `ownId` is known, unless there is
+ * no other member, because the change is not yet worth a log entry.
  */
 export function withDisks(
   membership: Membership,
@@ -85,7 +86,7 @@ export function withDisks(
   return isNew && isWorthIt ? { ...membership, members } : undefined;
 }
 
-/** The learner has become a voter, or shall not become one. */
+/** Clears the pending promotion of a learner that has become a voter or should no longer become one. */
 export function withoutPromotion(membership: Membership, controllerId: number): Membership {
   const { promoting, replacing } = membership;
   return {
@@ -95,7 +96,7 @@ export function withoutPromotion(membership: Membership, controllerId: number): 
   };
 }
 
-/** The voter whose place this learner is to take. */
+/** Returns the voter that this learner will replace. */
 export function replacedBy(membership: Membership, controllerId: number): number | undefined {
   return membership.replacing.find((each) => each.controllerId === controllerId)?.replacedId;
 }
@@ -111,7 +112,7 @@ export function withoutMember(membership: Membership, controllerId: number): Mem
   };
 }
 
-/** As in `quorum.peers`: a name or an IP address, IPv6 without brackets. */
+/** As in `quorum.peers`, a host is a name or an IP address, but IPv6 addresses have no brackets here. */
 const hostGrammar = /^[A-Za-z0-9._:-]{1,253}$/;
 
 export function refusalOfAddress({ host, port }: Pick<Member, 'host' | 'port'>): DomainError | undefined {
@@ -120,16 +121,16 @@ export function refusalOfAddress({ host, port }: Pick<Member, 'host' | 'port'>):
 }
 
 export type Addition =
-  /** It is there already, just so. */
+  /** The controller is already a member, exactly as requested. */
   | { readonly kind: 'nothing' }
-  /** It is there: its address changes, or it shall be promoted from now on. */
+  /** The controller is already a member, but its address changes or it is now to be promoted. */
   | { readonly kind: 'update'; readonly next: Membership }
   | { readonly kind: 'add'; readonly next: Membership }
   | { readonly kind: 'refused'; readonly error: DomainError };
 
 /**
- * What adding this controller means. A member with the same disk is the same member: it may be reached elsewhere, and a learner
- * may be promoted after all (`promote`); what votes goes on to vote.
+ * Plans the addition of a controller. A member with the same disk is the same member: its address may change, and
+ * `promote` may schedule a learner for promotion. A voter always remains a voter.
  */
 export function planAddition(
   membership: Membership,
@@ -155,7 +156,7 @@ export function planAddition(
   return isSame ? { kind: 'nothing' } : { kind: 'update', next: withMember(membership, member, willPromote) };
 }
 
-/** What putting this controller in the place of a voter means: it is added as a learner first, or is one already. */
+/** Plans the replacement of a voter by this controller, which is first added as a learner unless it already is one. */
 export function planReplacement(
   membership: Membership,
   member: Member,
@@ -212,11 +213,11 @@ export interface RemovalCase {
   readonly voters: readonly number[];
   readonly learners: readonly number[];
   readonly isActive: (controllerId: number) => boolean;
-  /** Even if the rest would have no active majority. */
+  /** Allows the removal even if the remaining voters would have no active majority. */
   readonly force: boolean;
 }
 
-/** Why this controller cannot be removed; undefined if it can. */
+/** Returns the reason why this controller cannot be removed, or undefined if it can. */
 export function refusalToRemove({
   controllerId,
   voters,

@@ -14,10 +14,10 @@ import type { BrokerId } from '@fleetmq/shared';
 import { changePartition, chooseLeader, equalIds, type StateOf } from './elect.ts';
 import type { MetadataView } from './view.ts';
 
-/** Reassignments that ended and are still known. */
+/** The number of finished reassignments that the metadata retains. */
 const endedMax = 100;
 
-/** The partition on its way to `targetReplicas`; or there already, when all of these are in sync. */
+/** Starts moving the partition to `targetReplicas`. The move completes at once if they are all in sync. */
 export function sentOff(
   partition: PartitionImage,
   { reassignmentId, targetReplicas }: { readonly reassignmentId: string; readonly targetReplicas: readonly BrokerId[] },
@@ -32,7 +32,7 @@ export function sentOff(
   return arrived(moving, stateOf);
 }
 
-/** The partition on its target replicas, if it has arrived; else as it is. */
+/** Completes the partition's reassignment if its target replicas are ready. Otherwise returns it unchanged. */
 export function arrived(partition: PartitionImage, stateOf: StateOf): PartitionImage {
   const { move, inSyncReplicas } = partition;
   if (move === undefined || !move.targetReplicas.every((brokerId) => inSyncReplicas.includes(brokerId))) {
@@ -41,13 +41,16 @@ export function arrived(partition: PartitionImage, stateOf: StateOf): PartitionI
   return placedOn(partition, move.targetReplicas, stateOf) ?? partition;
 }
 
-/** The partition back on its source replicas; undefined when none of these has everything, or none could go on leading it. */
+/**
+ * Reverts the partition to its source replicas. Returns undefined if none of them is in sync, or if none could take
+ * over from the current leader.
+ */
 export function broughtBack(partition: PartitionImage, stateOf: StateOf): PartitionImage | undefined {
   const { move, leaderId } = partition;
   if (move === undefined) return partition;
   const { sourceReplicas: replicas } = move;
   if (leaderId !== noBroker) return placedOn(partition, replicas, stateOf);
-  // Nobody leads it here either. Who is to, and when, is not for a move to say.
+  // A leaderless partition stays leaderless. A reassignment does not decide which replica leads it, or when.
   const inSyncReplicas = replicas.filter((brokerId) => partition.inSyncReplicas.includes(brokerId));
   return inSyncReplicas.length === 0
     ? undefined
@@ -67,11 +70,11 @@ function placedOn(
   return changePartition(partition, { replicas, inSyncReplicas, leaderId, move: 'none' });
 }
 
-/** What became of the partitions of reassignments in one command. */
+/** Counts the partitions that one command completes or cancels, per reassignment. */
 export class MoveTally {
   readonly #counts = new Map<string, { done: number; cancelled: number }>();
 
-  /** Compares a partition before and after the command; undefined when it is gone. */
+  /** Compares a partition before and after the command. `after` is undefined if the partition was deleted. */
   note(before: PartitionImage, after: PartitionImage | undefined): void {
     if (before.move === undefined || after?.move !== undefined) return;
     const { reassignmentId, targetReplicas } = before.move;
@@ -92,7 +95,7 @@ export class MoveTally {
   }
 }
 
-/** Of a command that changes one partition, and may end its move with that. */
+/** Returns the events of a command that changes one partition, which may also end that partition's reassignment. */
 export function eventsOfChange(
   view: MetadataView,
   before: PartitionImage,
@@ -104,7 +107,7 @@ export function eventsOfChange(
   return [{ kind: 'partition-changed', partition: after }, ...tally.events(view, nowMs)];
 }
 
-/** With more partitions done or cancelled; ended if these were the last. */
+/** Adds completed and canceled partitions to the counts, and ends the reassignment if they were the last. */
 export function counted(
   before: ReassignmentImage,
   { done, cancelled, nowMs }: { readonly done: number; readonly cancelled: number; readonly nowMs: number },
@@ -112,12 +115,12 @@ export function counted(
   const donePartitions = before.donePartitions + done;
   const cancelledPartitions = before.cancelledPartitions + cancelled;
   const hasEnded = donePartitions + cancelledPartitions >= before.totalPartitions;
-  // By a clock that may have gone back since, but never before its start.
+  // The clock may have moved backward, but the end time must not precede the start time.
   const endedAtMs = hasEnded ? Math.max(nowMs, before.startedAtMs, 1) : 0;
   return { ...before, donePartitions, cancelledPartitions, endedAtMs };
 }
 
-/** Of the reassignments that have ended the oldest go. */
+/** Removes the oldest finished reassignments, so that at most `endedMax` remain. */
 export function forgotten(view: MetadataView, changes: readonly MetadataEvent[]): MetadataEvent[] {
   const ending = changes.filter((event) => event.kind === 'reassignment-changed' && event.reassignment.endedAtMs > 0);
   if (ending.length === 0) return [];

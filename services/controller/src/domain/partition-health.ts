@@ -3,9 +3,12 @@ import { noBroker, replicationFactorOf } from '@fleetmq/metadata';
 import type { MetadataView } from './view.ts';
 
 export interface PartitionHealth {
-  /** Nobody leads them. */
+  /** Partitions without a leader. */
   readonly offline: number;
-  /** Fewer replicas are in sync than there should be. Those that a move brings lack nothing: the others stay until they are in sync. */
+  /**
+   * Partitions whose ISR is smaller than their replication factor. Replicas that a reassignment adds do not count as
+   * missing, because the old replicas stay until the new ones are in sync.
+   */
   readonly underReplicated: number;
 }
 

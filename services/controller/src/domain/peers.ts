@@ -10,9 +10,9 @@ export interface PeerAddress {
 const grammar = /^([1-9]\d{0,9})@(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):(\d{1,5})$/;
 
 /**
- * By id. INVALID_CONFIG when an entry is no address, an id or an address comes twice, or `ownId` is missing from those that begin a quorum
- * (`join` false). Port 0, "whatever the listener
- * gets", is for a node's own entry alone.
+ * Returns the peers, sorted by ID. Throws INVALID_CONFIG if an entry is not a valid address, if an ID or address
+ * appears twice, or if `ownId` is missing from the initial voters (`join` is false). Only a node's own entry may have
+ * port 0, which stands for the port that the listener is given.
  */
 export function parsePeers(text: string, ownId: number, join: boolean): ReadonlyMap<number, PeerAddress> {
   const peers = new Map<number, PeerAddress>();

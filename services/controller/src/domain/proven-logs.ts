@@ -15,9 +15,9 @@ import type { MetadataView } from './view.ts';
 export interface LogEnd {
   readonly topicId: TopicId;
   readonly partition: PartitionId;
-  /** Of the last batch; 0: the log is empty. */
+  /** The epoch of the last batch, or 0 if the log is empty. */
   readonly lastEpoch: LeaderEpoch;
-  /** Durable. */
+  /** The durable end offset. */
   readonly endOffset: Offset;
 }
 
@@ -30,13 +30,13 @@ interface Line {
   readonly told: Map<BrokerId, Told>;
 }
 
-/** Replicas of one command. */
+/** The maximum number of replicas in one command. */
 const replicasMax = 1_000;
 
 export class ProvenLogs {
   readonly #lines = new Map<string, Line>();
 
-  /** This node leads from now on. */
+  /** Call this when the node becomes the leader. */
   restart(): void {
     this.#lines.clear();
   }
@@ -52,7 +52,10 @@ export class ProvenLogs {
     }
   }
 
-  /** Who is to lead now; of the partitions of `ends` alone, if they are given. Forgets partitions that have a leader. */
+  /**
+   * Returns the replicas to elect now, considering only the partitions in `ends` if it is given. Partitions that have a
+   * leader are dropped from the table.
+   */
   due(view: MetadataView, nowMs: number, waitMs: number, ends?: readonly LogEnd[]): readonly ProvenReplica[] {
     const chosen: ProvenReplica[] = [];
     for (const key of ends === undefined ? this.#lines.keys() : new Set(ends.map(partitionKey))) {

@@ -10,9 +10,9 @@ export interface MemberStatus {
   readonly isVoter: boolean;
   /** A learner that is promoted once it has caught up. */
   readonly isPromoting: boolean;
-  /** Heard of within an election timeout; known to the leader alone. */
+  /** Whether the member was heard from within an election timeout. Only the leader knows this. */
   readonly isActive: boolean;
-  /** Durable up to here; known to the leader alone. */
+  /** The member's log is durable up to this index. Only the leader knows this. */
   readonly matchIndex: number;
 }
 
@@ -21,19 +21,19 @@ export interface MemberProgress {
   readonly state: ProgressState;
   readonly matchIndex: number;
   readonly isActive: boolean;
-  /** Undefined: never heard of. */
+  /** Undefined if the member has never been heard from. */
   readonly lastContactMs: number | undefined;
 }
 
 export interface QuorumReport {
-  /** The node that reports. */
+  /** The reporting node. */
   readonly controllerId: number;
   readonly confState: ConfState;
-  /** By id. */
+  /** Sorted by ID. */
   readonly members: readonly (MemberStatus & { readonly diskId: string })[];
-  /** By id; empty unless this node leads. */
+  /** Sorted by ID. Empty unless this node is the leader. */
   readonly progress: readonly MemberProgress[];
-  /** 0: not known. */
+  /** 0 if the leader is unknown. */
   readonly leaderId: number;
   readonly term: Term;
   readonly commitIndex: LogIndex;

@@ -10,11 +10,11 @@ import type { MetadataView } from './view.ts';
 
 export interface Removal {
   readonly brokerId: BrokerId;
-  /** Its replicas are given up; they count as replicas until they are moved to other brokers. */
+  /** Abandons the broker's replicas. They remain in their assignments until they are moved to other brokers. */
   readonly force: boolean;
 }
 
-/** BROKER_NOT_FOUND; INVALID_REQUEST while it holds replicas, unless that is forced. */
+/** Throws BROKER_NOT_FOUND, or INVALID_REQUEST if the broker holds replicas and the removal is not forced. */
 export function planRemoval(view: MetadataView, { brokerId, force }: Removal): UnregisterBroker {
   requireBroker(view, brokerId);
   const { replicaCount } = view.holding(brokerId);

@@ -1,6 +1,6 @@
 /**
- * Remembers which replicas committed commands have removed, so that a broker that missed the event can learn that its log
- * is obsolete. Absence from the metadata is no such proof, because the metadata may be older than the log.
+ * Remembers which replicas committed commands have removed, so that a broker that missed the event can learn that its
+ * log is obsolete. Absence from the metadata is no such proof, because the metadata may be older than the log.
  *
  * The record is bounded and rebuilt only from the Raft log. If a removal is forgotten, the broker keeps the log.
  */

@@ -18,8 +18,8 @@ import { type FailedLogs, type LeaderChoice, requireWorkingLog } from './plannin
 import type { Applied, ApplyContext, MetadataView } from './view.ts';
 
 /**
- * Undefined where it is not asked for, or where the partition can do without: then the choice is an ordinary one.
- * INVALID_REQUEST, NOT_AVAILABLE, UNSUPPORTED_VERSION.
+ * Returns undefined if an unclean election was not requested or is not needed, in which case an ordinary election
+ * applies. Throws INVALID_REQUEST, NOT_AVAILABLE or UNSUPPORTED_VERSION.
  */
 export function planUnclean(
   view: MetadataView,
@@ -36,7 +36,8 @@ export function planUnclean(
   const couldLead = (brokerId: BrokerId): boolean => isInService(view, brokerId) && !logs.hasFailed(brokerId, now);
   const complete = possibleLeaders(now);
   if (complete.includes(targetId) || complete.some(couldLead)) return undefined;
-  // An unclean election closes the other logs, whole as they are: one of them may be next, if its leader has never led.
+  // An unclean election closes the other logs even though they are intact. One of them may be elected next if the
+  // chosen leader never served.
   if (now.uncleanElection === undefined) requireWorkingLog(now, { targetId, topicPartition }, logs);
   const { topicId, partition, partitionEpoch } = now;
   return { kind: 'elect-unclean', topicId, partition, targetId, partitionEpoch };

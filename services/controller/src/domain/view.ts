@@ -14,9 +14,9 @@ import type { LogIndex, MetadataVersion } from '@fleetmq/shared';
 export type MetadataView = Omit<MetadataImage, 'apply'>;
 
 export interface ApplyContext {
-  /** Index of the command's log entry: the metadata version that it leads to, and the epoch of a broker that registers. */
+  /** The index of the command's log entry. It becomes the metadata version, and the epoch of a registering broker. */
   readonly index: LogIndex;
-  /** When the leader proposed it, by the leader's wall clock: the only clock that commands see. */
+  /** The leader's wall-clock time when it proposed the command. Commands see no other clock. */
   readonly timestampMs: number;
 }
 
@@ -25,15 +25,15 @@ export interface Applied<Result> {
   readonly result: Result;
 }
 
-/** A topic with its partitions, by number. */
+/** A topic and its partitions, sorted by number. */
 export interface TopicAnswer {
   readonly topic: TopicImage;
   readonly partitions: readonly PartitionImage[];
-  /** As of this version. */
+  /** The metadata version that this reflects. */
   readonly version: MetadataVersion;
 }
 
-/** The cluster's own settings, among the rest of what belongs to no topic. */
+/** The cluster-wide metadata, including the cluster's settings. */
 export type ClusterAnswer = Pick<MetadataImage, 'cluster' | 'version'>;
 
 /** The metadata.version that is in use. */

@@ -1,4 +1,7 @@
-/** The AdminService calls for users, ACLs and quotas. They also work in open mode, so that a cluster can be prepared for secured mode. */
+/**
+ * The AdminService calls for users, ACLs and quotas. They also work in open mode, so that a cluster can be prepared for
+ * secured mode.
+ */
 import type { ServiceImpl } from '@connectrpc/connect';
 import type { AdminService } from '@fleetmq/gen/controller/admin';
 import {

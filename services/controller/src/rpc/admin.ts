@@ -1,4 +1,4 @@
-/** AdminService: topics, the cluster's state, moves of replicas, controllers, features, users, ACLs and quotas. */
+/** AdminService: topics, cluster state, reassignments, controllers, features, users, ACLs and quotas. */
 import { create } from '@bufbuild/protobuf';
 import type { ServiceImpl } from '@connectrpc/connect';
 import {
@@ -190,7 +190,7 @@ function brokerCalls({ image, sessions, removal, reassignments }: AdminRoutesOpt
       if (cancel && moveReplicas) {
         throw new DomainError('INVALID_REQUEST', 'replicas that moved away stay away: cancel the reassignment instead');
       }
-      // First, since it may be refused.
+      // The reassignment starts before the drain, because it may be rejected.
       const { reassignmentId } = moveReplicas
         ? await reassignments.empty(brokerId, { signal, ...throttleFromProto(request.bytesPerSecondMax) })
         : noReassignment;
@@ -260,7 +260,7 @@ function featureCalls({ image, features }: AdminRoutesOptions): FeatureCalls {
   };
 }
 
-/** The quorum itself. */
+/** The calls that inspect and change the quorum. */
 function controllerCalls({ reads, quorum, members }: AdminRoutesOptions): ControllerCalls {
   return {
     async listControllers(_request, { signal }) {

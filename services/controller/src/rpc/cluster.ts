@@ -121,7 +121,7 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
         metadataVersion: BigInt(image().version),
       });
     },
-    /** For those who mount the handlers without a lane. */
+    /** Serves the watch when the handlers are mounted without a lane. */
     async *watchMetadata(request, { signal }) {
       for await (const pieces of watchMetadata(options, request, signal)) {
         yield fromBinary(WatchMetadataResponseSchema, Buffer.concat(pieces));
@@ -160,7 +160,7 @@ function revocationFromProto({ sessionId, principal, expiresAtMs }: RevokeSessio
   };
 }
 
-/** Begins moves, joins a watch of running ones, or takes them back; in the end all three watch. */
+/** Starts a reassignment, attaches to a running one, or cancels one. In each case, it then streams the progress. */
 async function* reassign(
   { image, reassignments, stopping }: ClusterRoutesOptions,
   request: ReassignPartitionsRequest,

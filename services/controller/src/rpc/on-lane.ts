@@ -38,7 +38,7 @@ function unaryRoute(method: DescMethodUnary, handler: Handler): RawRoute {
   });
 }
 
-/** INVALID_REQUEST for bytes that are no request of this method. */
+/** Throws INVALID_REQUEST if the bytes are not a valid request for this method. */
 export function decodeRequest<Input extends DescMessage>(
   { name, input }: { readonly name: string; readonly input: Input },
   bytes: Uint8Array,

@@ -92,7 +92,7 @@ export function applyUnfenceBroker(
   return { events: [inState(broker, state), ...servedAgain(view, broker, state, context)], result: undefined };
 }
 
-/** A broker that is fenced stays so, and is not drained when it comes into service. */
+/** A fenced broker stays fenced, but becomes active rather than draining when it is unfenced. */
 function applyCancelDrain(
   view: MetadataView,
   { drained: _, ...broker }: BrokerImage,
@@ -112,7 +112,10 @@ function servedAgain(
   return changedPartitions({ view, brokerId, brokers, context }, (partition) => withBroker(partition, brokers));
 }
 
-/** Repeating it hands over what has got a second in-sync replica meanwhile. A fenced broker leads nothing already. */
+/**
+ * Repeating the command transfers the partitions that have since gained a second in-sync replica. A fenced broker has
+ * no leadership to transfer.
+ */
 export function applyDrainBroker(view: MetadataView, command: DrainBroker, context: ApplyContext): Applied<undefined> {
   const before = requireLife(view, command);
   const { brokerId } = before;
@@ -138,7 +141,10 @@ function drainFlags(
   };
 }
 
-/** What a broker that drains leaves behind of a partition: its leadership, and its place in the ISR if it is about to stop. */
+/**
+ * Returns the rule by which a draining broker leaves a partition: it transfers leadership, and also leaves the ISR if
+ * it is about to stop.
+ */
 function leaving(
   view: MetadataView,
   { brokerId, stopping }: BrokerImage,
@@ -173,7 +179,7 @@ export function applyUnregisterBroker(
   return { events: [...partitions, { kind: 'broker-removed', brokerId }], result: undefined };
 }
 
-/** The registered broker, if the life is its current one. Throws BROKER_NOT_FOUND, STALE_BROKER_EPOCH. */
+/** Returns the broker if `life` is its current incarnation. Throws BROKER_NOT_FOUND or STALE_BROKER_EPOCH. */
 export function requireLife(view: MetadataView, life: BrokerLife): BrokerImage {
   const broker = requireBroker(view, life.brokerId);
   if (broker.brokerEpoch !== life.brokerEpoch) {
@@ -191,11 +197,11 @@ export function requireBroker(view: MetadataView, brokerId: BrokerId): BrokerIma
   return broker;
 }
 
-/** What a draining broker has still to do with its partitions. */
+/** Counts the partitions that a draining broker has yet to leave. */
 export interface DrainWork {
-  /** That it can leave now. */
+  /** Partitions that the broker can leave now. */
   readonly ready: number;
-  /** That it could leave once another replica is in sync, which is in service. For a broker that is about to stop. */
+  /** Partitions that a stopping broker could leave once another replica, which is in service, joins the ISR. */
   readonly awaited: number;
 }
 
@@ -248,7 +254,7 @@ function refuseIfLastInSync(view: MetadataView, brokerId: BrokerId, what: string
   );
 }
 
-/** REASSIGNMENT_IN_PROGRESS while a partition moves to the broker, which would hold it afterwards. */
+/** Throws REASSIGNMENT_IN_PROGRESS if the broker is a target replica of a running reassignment. */
 export function refuseIfTarget(view: MetadataView, brokerId: BrokerId, what: string): void {
   const first = view.partitionsOfBroker(brokerId).find(({ move }) => move?.targetReplicas.includes(brokerId));
   if (first?.move === undefined) return;
@@ -259,7 +265,7 @@ export function refuseIfTarget(view: MetadataView, brokerId: BrokerId, what: str
   );
 }
 
-/** UNSUPPORTED_VERSION when the broker does not know what the cluster uses. */
+/** Throws UNSUPPORTED_VERSION if the broker does not support a feature level that the cluster uses. */
 function checkFeatures(view: MetadataView, { brokerId, features }: RegisterBroker): void {
   const why = unsupportedFeature(view.cluster.features, features);
   if (why === undefined) return;
@@ -269,12 +275,12 @@ function checkFeatures(view: MetadataView, { brokerId, features }: RegisterBroke
 interface BrokerChange {
   readonly view: MetadataView;
   readonly brokerId: BrokerId;
-  /** As they will be. */
+  /** The broker states after the command. */
   readonly brokers: BrokerStates;
   readonly context: ApplyContext;
 }
 
-/** What follows for the partitions of the broker, and for their moves. */
+/** Applies `change` to the broker's partitions, and returns the events for them and for their reassignments. */
 function changedPartitions(
   { view, brokerId, brokers, context }: BrokerChange,
   change: (partition: PartitionImage) => PartitionImage,
@@ -290,12 +296,12 @@ function changedPartitions(
   return [...events, ...tally.events(view, context.timestampMs)];
 }
 
-/** The states of all brokers; of one of them as it will be. */
+/** Returns a lookup of broker states in which the broker `changed` already has its new `state`. */
 export function statesOf(view: MetadataView, changed?: BrokerId, state?: BrokerState): StateOf {
   return (brokerId) => (brokerId === changed ? state : view.broker(brokerId)?.state);
 }
 
-/** As `statesOf`, and whose logs are known to be whole. */
+/** Like `statesOf`, but also reports which brokers' logs are known to be intact. */
 export function brokerStatesOf(view: MetadataView, changed?: BrokerId, state?: BrokerState): BrokerStates {
   const isKept = metadataLevel(view) >= 3;
   return {
@@ -304,7 +310,7 @@ export function brokerStatesOf(view: MetadataView, changed?: BrokerId, state?: B
   };
 }
 
-/** Whoever is fenced has stopped. */
+/** Only a draining broker keeps its `stopping` flag. A fenced one has already stopped. */
 function inState({ stopping, ...broker }: BrokerImage, state: BrokerState): MetadataEvent {
   const isStopping = stopping === true && state === 'draining';
   return { kind: 'broker-changed', broker: { ...broker, state, ...(isStopping ? { stopping } : {}) } };

@@ -11,7 +11,7 @@ import type { AllocateProducerIds, ProducerIdBlock, SetClusterId, SetFeatures } 
 import type { Applied, MetadataView } from '../view.ts';
 import { requireLife } from './apply-brokers.ts';
 
-/** Producer ids are given out below this bound, so that they stay exact wherever a float carries them. */
+/** Producer IDs stay below this limit so that a float represents them exactly. */
 const producerIdMax = 2n ** 53n;
 
 export function applyAllocateProducerIds(view: MetadataView, command: AllocateProducerIds): Applied<ProducerIdBlock> {
@@ -27,7 +27,7 @@ export function applyAllocateProducerIds(view: MetadataView, command: AllocatePr
   };
 }
 
-/** Two leaders may both have tried to name a new cluster: the first one counts. */
+/** Two leaders may both have proposed an ID for a new cluster. The first one wins. */
 export function applySetClusterId(view: MetadataView, command: SetClusterId): Applied<undefined> {
   const { clusterId } = view.cluster;
   if (clusterId === command.clusterId) return { events: [], result: undefined };

@@ -41,8 +41,8 @@ export function applyChangeIsr(
 }
 
 /**
- * A leader that asks for the set that is there already voids its earlier proposals: whatever of them is still on its way
- * compares with an older partition epoch from now on. So a leader can stop to count a member that it once proposed.
+ * A request for the current ISR still increments the partition epoch, so the leader's earlier proposals that are in
+ * flight fail their comparison. The leader can then safely stop counting a replica that it once proposed.
  */
 function voided(before: PartitionImage, after: PartitionImage): PartitionImage {
   return after === before ? { ...before, partitionEpoch: (before.partitionEpoch + 1) as PartitionEpoch } : after;
@@ -84,7 +84,7 @@ export function applyFailReplica(
   return { events: eventsOfChange(view, partition, next, timestampMs), result: undefined };
 }
 
-/** Throws STALE_EPOCH. */
+/** Throws STALE_EPOCH unless the partition has the expected epoch. */
 export function requirePartitionEpoch(
   { partitionEpoch }: PartitionImage,
   expected: PartitionEpoch,
@@ -94,7 +94,7 @@ export function requirePartitionEpoch(
   throw new DomainError('STALE_EPOCH', `${name} has partition epoch ${partitionEpoch}, not ${expected}`);
 }
 
-/** Throws TOPIC_NOT_FOUND, PARTITION_NOT_FOUND. */
+/** Throws TOPIC_NOT_FOUND or PARTITION_NOT_FOUND. */
 export function requirePartition(
   view: MetadataView,
   topicId: TopicId,

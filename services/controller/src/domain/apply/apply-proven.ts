@@ -16,7 +16,7 @@ import { arrived, MoveTally } from '../moves.ts';
 import type { Applied, ApplyContext, MetadataView } from '../view.ts';
 import { statesOf } from './apply-brokers.ts';
 
-/** Replicas whose compare fails are left out: what they were chosen for has changed. */
+/** Skips any replica whose preconditions no longer hold, because the state that it was chosen for has changed. */
 export function applyElectProven(
   view: MetadataView,
   { replicas }: ElectProven,
@@ -51,7 +51,7 @@ function mayLead(view: MetadataView, partition: PartitionImage, replica: ProvenR
   );
 }
 
-/** Those who have all committed records, as far as their disks kept them. */
+/** Returns the replicas that have all committed records, provided that their disks kept them. */
 export function possibleLeaders({ inSyncReplicas, eligibleReplicas = [] }: PartitionImage): readonly BrokerId[] {
   return [...inSyncReplicas, ...eligibleReplicas];
 }

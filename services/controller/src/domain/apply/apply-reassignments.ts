@@ -103,7 +103,7 @@ function checkMove(view: MetadataView, move: ReplicaMove): PartitionImage {
   return partition;
 }
 
-/** REASSIGNMENT_IN_PROGRESS. */
+/** Throws REASSIGNMENT_IN_PROGRESS if the partition is being reassigned. */
 export function refuseIfMoving({ move }: PartitionImage, name: string): void {
   if (move === undefined) return;
   throw new DomainError(

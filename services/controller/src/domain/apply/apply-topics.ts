@@ -57,7 +57,7 @@ export function applyCreateTopic(view: MetadataView, command: CreateTopic): Appl
   };
 }
 
-/** What moves of its partitions counts as cancelled. */
+/** Any partitions of the topic that are being reassigned count as canceled. */
 export function applyDeleteTopic(
   view: MetadataView,
   command: DeleteTopic,
@@ -101,7 +101,7 @@ function alterClusterConfig(
     throw new DomainError(
       'STALE_EPOCH',
       `the settings changed at version ${cluster.configVersion}, after version ${expectedVersion}: read them again`,
-      // The same version would be refused each time.
+      // A retry with the same version would be rejected again.
       { retriable: false },
     );
   }
@@ -119,7 +119,7 @@ export function requireTopic(view: MetadataView, topicId: TopicId): TopicImage {
   return topic;
 }
 
-/** The settings after the change, by name. */
+/** Returns the settings after the change, sorted by name. */
 export function alteredConfig(
   config: ReadonlyMap<string, string>,
   change: Pick<AlterConfig, 'set' | 'remove'>,
@@ -191,7 +191,7 @@ function newPartition(
   };
 }
 
-/** Equal settings are equal bytes in snapshots, whatever order they were set in. */
+/** Sorting makes equal settings encode to the same snapshot bytes, whatever order they were set in. */
 function sortedMap(map: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   return new Map([...map].sort(([left], [right]) => compareText(left, right)));
 }

@@ -1,9 +1,11 @@
 /**
- * The metadata state machine: (image, command, place in the log) -> events and an answer, or a refusal.
+ * The metadata state machine. It maps an image, a command and the command's log position to events and a result, or to
+ * a rejection.
  *
- * Deterministic: it sees the image, the command and its context, nothing else; equal inputs give equal events on every
- * node and in every replay. It changes nothing itself: whoever calls it applies the events to the image as one step, with
- * the entry's index as the version. A refusal has no events. A bad command never throws; a broken invariant does.
+ * It is deterministic: it sees only the image, the command and its context, so equal inputs give equal events on every
+ * node and in every replay. It mutates nothing. The caller applies the events to the image in one step, with the
+ * entry's index as the version. A rejection has no events. An invalid command never throws, but a broken invariant
+ * does.
  */
 import type { MetadataEvent } from '@fleetmq/metadata';
 import { type DomainError, isDomainError, type LogIndex, unreachable } from '@fleetmq/shared';
@@ -45,7 +47,7 @@ export function applyCommand<Command extends MetadataCommand>(
   }
 }
 
-/** The events that the command would lead to now. Throws what it would be refused with. */
+/** Returns the events that the command would produce now, or throws the error that it would be rejected with. */
 export function previewCommand(
   view: MetadataView,
   command: MetadataCommand,

@@ -13,27 +13,28 @@ import { type BrokerId, DomainError, formatTopicPartition, type TopicPartition }
 import type { ElectLeader } from '../commands.ts';
 import type { MetadataView } from '../view.ts';
 
-/** An operator's wish. */
+/** An operator's request for an election. */
 export interface LeaderChoice {
   readonly topicPartition: TopicPartition;
-  /** 0: the preferred leader. */
+  /** 0 selects the preferred leader. */
   readonly targetId: BrokerId;
-  /** By an unclean election, if nothing else is left (`unclean.ts`). Default false. */
+  /** Allows an unclean election as a last resort (`unclean.ts`). Default false. */
   readonly unsafeLoseRecords?: boolean;
 }
 
-/** What became of it. */
+/** The outcome of a `LeaderChoice`. */
 export interface ElectedLeader {
   readonly topicPartition: TopicPartition;
   readonly oldLeaderId: BrokerId;
   readonly leaderId: BrokerId;
-  /** Why nothing has changed. */
+  /** The reason why the leader did not change. */
   readonly error?: DomainError;
 }
 
 /**
- * NOT_AVAILABLE for a partition that nobody leads. A replica that can lead it does so by itself; one that an operator chose might
- * have lost records in an unclean stop, which its log has to tell first (`apply-proven.ts`).
+ * Throws NOT_AVAILABLE for a leaderless partition. A replica that can lead is elected automatically. One that an
+ * operator chooses might have lost records in an unclean shutdown, so its log must be verified first
+ * (`apply-proven.ts`).
  */
 export function requireLed({ leaderId }: PartitionImage, { topic, partition }: TopicPartition): void {
   if (leaderId !== noBroker) return;
@@ -43,18 +44,19 @@ export function requireLed({ leaderId }: PartitionImage, { topic, partition }: T
   throw new DomainError('NOT_AVAILABLE', text);
 }
 
-/** What brokers tell with their heartbeats: a replica whose log has failed is in sync until its leader says otherwise. */
+/**
+ * The log failures that brokers report in heartbeats. A failed replica stays in the ISR until its leader removes it.
+ */
 export interface FailedLogs {
   hasFailed(brokerId: BrokerId, place: Pick<PartitionImage, 'topicId' | 'partition'>): boolean;
 }
 
-/** As `requireLed` and `requireWorkingLog`. */
 export function requireElectable(now: PartitionImage, choice: LeaderChoice, logs: FailedLogs): void {
   requireLed(now, choice.topicPartition);
   requireWorkingLog(now, choice, logs);
 }
 
-/** NOT_AVAILABLE for a target whose log has failed. */
+/** Throws NOT_AVAILABLE if the target's log has failed. */
 export function requireWorkingLog(now: PartitionImage, choice: LeaderChoice, logs: FailedLogs): void {
   const targetId = choice.targetId === noBroker ? now.replicas[0] : choice.targetId;
   if (targetId === undefined || !logs.hasFailed(targetId, now)) return;
@@ -62,14 +64,14 @@ export function requireWorkingLog(now: PartitionImage, choice: LeaderChoice, log
   throw new DomainError('NOT_AVAILABLE', `broker ${targetId} cannot lead ${name}: its log has failed`);
 }
 
-/** Leaderships that could go back to their preferred replicas, by topic name, then number. */
+/** Returns the elections that can restore a preferred leader, sorted by topic name and then partition number. */
 export function preferredElections(view: MetadataView): readonly ElectLeader[] {
   return view.topics().flatMap(({ topicId }) => view.partitions(topicId).flatMap((each) => electionOf(view, each)));
 }
 
 /**
- * Of `preferredElections` those of brokers that miss more than `percentMax` percent of the leaderships that are theirs, whether
- * these could go back or not.
+ * Returns the `preferredElections` of brokers that have lost leadership of more than `percentMax` percent of their
+ * preferred partitions. That share includes partitions whose leadership cannot be restored yet.
  */
 export function balancingElections(view: MetadataView, percentMax: number): readonly ElectLeader[] {
   const missing = new Map<BrokerId, number>();

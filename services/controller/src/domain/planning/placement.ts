@@ -19,34 +19,34 @@ export interface BrokerLoad {
   readonly brokerId: BrokerId;
   readonly rackId: string;
   readonly isActive: boolean;
-  /** Partitions of which it is a replica. */
+  /** The number of partitions that have a replica on this broker. */
   readonly replicaCount: number;
-  /** Partitions of which it is the preferred leader. */
+  /** The number of partitions that have this broker as their preferred leader. */
   readonly leaderCount: number;
 }
 
 export interface PlacementRequest {
-  /** Sorted by id. */
+  /** Sorted by ID. */
   readonly brokers: readonly BrokerLoad[];
   readonly partitionCount: number;
   readonly replicationFactor: number;
 }
 
 export interface Rack {
-  /** Replicas that it has of the partition that is being placed. */
+  /** The number of replicas chosen from this rack for the partition being placed. */
   chosen: number;
 }
 
-/** A broker while a plan is made: its counts include what was planned so far. */
+/** A broker during planning. Its counts include the replicas planned so far. */
 export interface Candidate {
   readonly load: BrokerLoad;
-  /** A broker without a rack is a rack of its own: nothing is known to fail together with it. */
+  /** A broker without a rack gets a rack of its own, because no other broker is known to fail with it. */
   readonly rack: Rack;
   replicaCount: number;
   leaderCount: number;
 }
 
-/** Below 0: the left one is better. */
+/** Returns a negative number if `left` is the better candidate. */
 type Comparison = (left: Candidate, right: Candidate) => number;
 
 /** Throws INVALID_REPLICATION_FACTOR when there are not enough brokers. */
@@ -73,7 +73,7 @@ export function candidatesOf(brokers: readonly BrokerLoad[]): Candidate[] {
   }));
 }
 
-/** What the brokers hold now; by id. */
+/** Returns the current load of each broker, sorted by ID. */
 export function brokerLoads(view: MetadataView): readonly BrokerLoad[] {
   return view.brokers().map(({ brokerId, rackId, state }) => {
     const { replicaCount, preferredCount } = view.holding(brokerId);
@@ -98,7 +98,7 @@ function activeFirst(left: Candidate, right: Candidate): number {
   return left.load.isActive ? -1 : 1;
 }
 
-/** One after the other, so that `compare` sees what the racks and brokers have got by then. */
+/** Chooses brokers one at a time, so that `compare` sees the rack and broker counts that earlier choices updated. */
 export function chooseSet(candidates: readonly Candidate[], count: number, compare: Comparison): Candidate[] {
   const chosen: Candidate[] = [];
   while (chosen.length < count) {
@@ -112,8 +112,8 @@ export function chooseSet(candidates: readonly Candidate[], count: number, compa
 }
 
 /**
- * The candidate that `compare` puts first; the first of equal ones. It compares every broker for every replica of every
- * partition, while nothing else runs: a comparison should make no objects.
+ * Returns the candidate that `compare` ranks first, or the earliest one in a tie. `compare` runs for every broker and
+ * every replica of every partition while blocking the event loop, so it should not allocate.
  */
 export function bestOf(
   candidates: readonly Candidate[],

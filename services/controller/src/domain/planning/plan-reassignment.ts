@@ -19,23 +19,23 @@ import { requireLed } from './balance.ts';
 import { bestOf, brokerLoads, type Candidate, candidatesOf, chooseSet } from './placement.ts';
 import { requireTopicByName } from './plan.ts';
 
-/** Partitions of one reassignment. */
+/** The maximum number of partitions in one reassignment. */
 const movesMax = 10_000;
 
 export interface ReassignmentTarget {
   readonly topicPartition: TopicPartition;
-  /** The first is the preferred leader. Empty: to be chosen. */
+  /** The first is the preferred leader. If the list is empty, the planner chooses the replicas. */
   readonly replicas: Assignment;
-  /** How many to choose; undefined: as many as now. */
+  /** The number of replicas to choose. Defaults to the current replication factor. */
   readonly replicationFactor: number | undefined;
 }
 
-/** A move with the name of its topic, for people. */
+/** A move with its topic name, for display. */
 export interface PlannedMove extends ReplicaMove {
   readonly topic: string;
 }
 
-/** Partitions that would stay as they are are left out. In the order of the wishes. */
+/** Returns the moves in request order, omitting partitions that would not change. */
 export function planReassignment(view: MetadataView, wishes: readonly ReassignmentTarget[]): readonly PlannedMove[] {
   if (wishes.length < 1 || wishes.length > movesMax) {
     throw new DomainError(
@@ -56,16 +56,16 @@ export function planReassignment(view: MetadataView, wishes: readonly Reassignme
       replicas.length > 0 ? replicas : planner.choose(partition, replicationFactor ?? replicationFactorOf(partition));
     checkMinInsync(topic, target.length);
     refuseFenced(view, target, partition);
-    // It would be there at once: the others would go, and one of these lead, before any log is proven.
+    // This move would complete at once, dropping the other replicas and electing a leader before any log is verified.
     if (target.every((brokerId) => partition.inSyncReplicas.includes(brokerId))) requireLed(partition, topicPartition);
     return moveTo(topic, partition, target);
   });
 }
 
 /**
- * What empties a broker: each of its replicas goes to another one. Partitions that already move away are left alone;
- * REASSIGNMENT_IN_PROGRESS when one moves to the broker, or stays there while it moves; INVALID_REQUEST when it is away with the only
- * whole copy of one.
+ * Plans to move each of a broker's replicas to another broker, skipping partitions that are already moving off it.
+ * Throws REASSIGNMENT_IN_PROGRESS if a running reassignment adds or keeps a replica on the broker. Throws
+ * INVALID_REQUEST if the broker is down and has the only complete copy of a partition.
  */
 export function planEmptying(view: MetadataView, brokerId: BrokerId): readonly PlannedMove[] {
   refuseIfTarget(view, brokerId, 'emptied');
@@ -87,7 +87,7 @@ export function planEmptying(view: MetadataView, brokerId: BrokerId): readonly P
   });
 }
 
-/** A replica on a broker that is away would be waited for until it comes back, if it does. One that is there may stay. */
+/** A new replica on a fenced broker would stall the move until the broker returns, if ever. Existing ones may stay. */
 function refuseFenced(view: MetadataView, target: Assignment, { replicas }: PartitionImage): void {
   const away = target.find((brokerId) => !replicas.includes(brokerId) && view.broker(brokerId)?.state === 'fenced');
   if (away === undefined) return;
@@ -97,7 +97,7 @@ function refuseFenced(view: MetadataView, target: Assignment, { replicas }: Part
   );
 }
 
-/** Nobody could copy what the broker alone has while it is away: such a move would not end before it comes back, if it does. */
+/** If a fenced broker has the only copy of a partition, a move cannot finish until the broker returns, if ever. */
 function refuseIfNeeded(view: MetadataView, brokerId: BrokerId): void {
   if (view.broker(brokerId)?.state !== 'fenced') return;
   const needed = view
@@ -129,12 +129,15 @@ function checkMinInsync({ name, config }: TopicImage, replicationFactor: number)
   );
 }
 
-/** Between 0 and 1: who has it wins over whoever holds as much or one less beside it, and loses to whoever holds less. */
+/**
+ * The bonus is between 0 and 1. Not counting this partition, the current holder therefore wins against a broker with
+ * the same load, and loses to one with less.
+ */
 const stayBonus = 0.5;
 
 class Planner {
   readonly #candidates: readonly Candidate[];
-  /** Brokers that may get replicas. */
+  /** The brokers that may receive replicas. */
   readonly usable: readonly Candidate[];
 
   constructor(view: MetadataView, excluded?: BrokerId) {
@@ -157,7 +160,7 @@ class Planner {
     return this.#order(chosen, partition);
   }
 
-  /** One after the other: the one that fits best, where who has it already fits better than who has as much. */
+  /** Chooses the best broker for one replica at a time. At equal load, a broker that already has the partition wins. */
   #chooseSet(usable: readonly Candidate[], held: readonly Candidate[], count: number): Candidate[] {
     const loadOf = (candidate: Candidate): number =>
       candidate.replicaCount + (held.includes(candidate) ? 0 : stayBonus);
@@ -168,7 +171,10 @@ class Planner {
     );
   }
 
-  /** The preferred leader stays one unless it leads at least two partitions more than another; the others keep their order. */
+  /**
+   * Keeps the preferred leader unless it leads at least two more partitions than another replica. The followers keep
+   * their order.
+   */
   #order(chosen: readonly Candidate[], { replicas }: PartitionImage): Assignment {
     const [preferred] = replicas;
     const before = this.#candidates.find(({ load }) => load.brokerId === preferred);

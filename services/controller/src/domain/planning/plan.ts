@@ -1,9 +1,9 @@
 /**
- * Turns a request into a command: it applies defaults and limits, normalizes settings and places replicas. It runs on the leader
- * before the command is proposed, and `apply-topics.ts` rechecks whatever can change in between.
+ * Turns a request into a command: it applies defaults and limits, normalizes settings and places replicas. It runs on
+ * the leader before the command is proposed, and `apply-topics.ts` rechecks whatever can change in between.
  *
- * Limits and setting tables can differ between nodes during an upgrade, so everything that depends on them is decided once,
- * here, and never when the command is applied.
+ * Limits and setting tables can differ between nodes during an upgrade, so everything that depends on them is decided
+ * once, here, and never when the command is applied.
  */
 import {
   isInternalTopic,
@@ -25,13 +25,13 @@ import type { MetadataView } from '../view.ts';
 import { brokerLoads, placePartitions } from './placement.ts';
 
 export interface PlanLimits {
-  /** Partitions of one topic; at most 100,000. Default 10,000. */
+  /** The limit on partitions per topic, at most 100,000. Default 10,000. */
   readonly partitionsPerTopicMax: number;
-  /** Partitions of all topics together. Default 200,000. */
+  /** The limit on partitions across all topics. Default 200,000. */
   readonly partitionsMax: number;
-  /** Topics. Default 20,000. */
+  /** Default 20,000. */
   readonly topicsMax: number;
-  /** Replicas that a topic gets when its creator names no number and there are as many brokers. Default 3. */
+  /** Applies if a request specifies no replication factor and enough brokers are active. Default 3. */
   readonly replicationFactorDefault: number;
 }
 
@@ -44,14 +44,14 @@ export const defaultPlanLimits: PlanLimits = {
 
 export interface CreateTopicPlan {
   readonly name: string;
-  /** Undefined: 1, or as many as there are assignments. */
+  /** Defaults to the number of assignments, or to 1 if there are none. */
   readonly partitionCount: number | undefined;
-  /** Undefined: the smaller of 3 and the number of active brokers. */
+  /** Defaults to the smaller of 3 and the number of active brokers. */
   readonly replicationFactor: number | undefined;
   readonly config: ReadonlyMap<string, string>;
-  /** Empty: placed over racks and brokers. */
+  /** If empty, replicas are spread across racks and brokers. */
   readonly assignments: readonly Assignment[];
-  /** Random, 32 hexadecimal digits. */
+  /** 32 random hexadecimal digits. */
   readonly topicId: TopicId;
 }
 
@@ -79,9 +79,9 @@ export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limit
 
 export interface AddPartitionsPlan {
   readonly name: string;
-  /** How many it shall have. */
+  /** The partition count after the change. */
   readonly totalCount: number;
-  /** Empty: placed over racks and brokers. */
+  /** If empty, replicas are spread across racks and brokers. */
   readonly assignments: readonly Assignment[];
 }
 
@@ -109,7 +109,7 @@ export function planAddPartitions(view: MetadataView, plan: AddPartitionsPlan, l
   return { kind: 'add-partitions', topicId, currentCount, assignments };
 }
 
-/** `name` undefined: the cluster's defaults. */
+/** If `name` is undefined, the change applies to the cluster defaults. */
 export function planAlterConfig(
   view: MetadataView,
   change: Pick<AlterConfig, 'set' | 'remove' | 'expectedVersion'> & { readonly name: string | undefined },
@@ -125,7 +125,7 @@ export function planAlterConfig(
   const topic = name === undefined ? undefined : requireTopicByName(view, name);
   refuseUnknown(remove, (topic ?? view.cluster).config);
   if (topic === undefined) return { kind: 'alter-config', topicId: undefined, set, remove, expectedVersion };
-  // Partitions may have moved one by one, to different numbers of replicas.
+  // Partitions are reassigned individually, so their replication factors may differ.
   const fewest = view
     .partitions(topic.topicId)
     .reduce((least, each) => Math.min(least, replicationFactorOf(each)), Infinity);
@@ -133,7 +133,7 @@ export function planAlterConfig(
   return { kind: 'alter-config', topicId: topic.topicId, set, remove };
 }
 
-/** What another version has set can be removed, whether this one knows it or not. */
+/** A setting that another release has stored can be removed even if this release does not know it. */
 function refuseUnknown(names: readonly string[], config: ReadonlyMap<string, string>): void {
   const unknown = names.find((name) => !isTopicSettingName(name) && !config.has(name));
   if (unknown !== undefined) throw unknownTopicSetting(unknown);
@@ -146,7 +146,7 @@ export function requireTopicByName(view: MetadataView, name: string): TopicImage
   return topic;
 }
 
-/** UNAUTHORIZED for a topic that the cluster keeps for itself: what lies in which partition depends on their number. */
+/** Throws UNAUTHORIZED for an internal topic, because the partition count determines where its records are stored. */
 function assertChangeable({ name, internal }: TopicImage): void {
   if (!internal) return;
   throw new DomainError(
@@ -156,8 +156,8 @@ function assertChangeable({ name, internal }: TopicImage): void {
 }
 
 /**
- * As `assertChangeable`, unless the records of a partition are lost with the brokers that had them: nothing can bring the topic back
- * then, and the cluster makes it anew when it needs it.
+ * Like `assertChangeable`, but allows the deletion if a partition's records were lost with the brokers that held them.
+ * The topic cannot be recovered in that case, and the cluster recreates it when it is needed.
  */
 export function assertDeletable(view: MetadataView, topic: TopicImage): void {
   const isAway = (brokerId: BrokerId): boolean => (view.broker(brokerId)?.state ?? 'fenced') === 'fenced';
@@ -207,7 +207,7 @@ function checkPartitionCount(view: MetadataView, count: number, before: number, 
   }
 }
 
-/** No queue that gets shorter by itself: somebody has to delete something. */
+/** The error is not retriable, because capacity is freed only when an operator deletes something. */
 function full(text: string): DomainError {
   return new DomainError('LIMIT_EXCEEDED', text, { retriable: false });
 }
