@@ -113,7 +113,7 @@ type OperatorCalls = Pick<
   'addPeer' | 'removePeer' | 'getConfiguration' | 'readIndex' | 'transferControllerLeadership'
 >;
 
-/** What is asked by others than the controllers' cores. */
+/** The calls that come from outside the controllers' Raft cores. */
 function operatorCalls(options: RaftRoutesOptions): OperatorCalls {
   const { controllerId, driver, identity, reads, quorum, members, memberStatus, clusterName } = options;
   return {

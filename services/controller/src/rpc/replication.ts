@@ -30,7 +30,7 @@ export interface ReplicationRoutesOptions {
 }
 
 export function replicationRoutes({ image, proposals, leader, sessions }: ReplicationRoutesOptions): ServiceRoutes {
-  /** As it is now; absent when there is no such partition. */
+  /** Returns the partition's current state, or no field if the partition does not exist. */
   const current = (topicId: TopicId, number: number) => {
     const partition = image().partition(topicId, number);
     return partition === undefined ? {} : { partition: partitionToProto(partition) };

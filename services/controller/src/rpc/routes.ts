@@ -9,7 +9,7 @@ import { onLane } from './on-lane.ts';
 import { raftRoutes } from './raft.ts';
 import { replicationRoutes } from './replication.ts';
 
-/** `stopping` aborts when long calls have to end. */
+/** `stopping` aborts when long-running calls must end. */
 export function controllerRoutes(
   node: ControllerNode,
   config: ControllerConfig,

@@ -17,7 +17,7 @@ export interface WatchMetadataOptions {
   readonly feed: MetadataFeed;
   readonly gateways: GatewayWatches;
   readonly clusterName: Pick<ClusterName, 'refuseOther'>;
-  /** Aborts when the server closes: watches then end. */
+  /** Aborts when the server closes, which ends the watches. */
   readonly stopping: AbortSignal;
 }
 
@@ -34,7 +34,7 @@ export async function* watchMetadata(
   const watcher = request.watcher.slice(0, 64);
   using _counted = gateways.add({ watcher, features: known });
   for await (const message of feed.watch({ fromVersion, watcher }, signal)) {
-    // At the begin, and when a higher level comes into use meanwhile.
+    // Check before every message, because a feature level can be raised during the watch.
     const why = unsupportedFeature(image().cluster.features, known);
     if (why !== undefined) throw new DomainError('UNSUPPORTED_VERSION', `the watcher is too old: ${why}`);
     yield encodeWatchMessage(message);

@@ -10,7 +10,7 @@ export interface Patience {
 export class ConditionWaiters {
   readonly #looks = new Set<() => void>();
 
-  /** Resolves with whether `condition` came true before the time was up or the signal aborted. */
+  /** Resolves with whether `condition` became true before the timeout expired or the signal aborted. */
   wait(condition: () => boolean, { timers, timeoutMs, signal }: Patience): Promise<boolean> {
     if (condition()) return Promise.resolve(true);
     if (signal.aborted) return Promise.resolve(false);

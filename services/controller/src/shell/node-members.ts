@@ -19,7 +19,7 @@ import type { LinearReads } from './raft/linear-reads.ts';
 import type { RaftDriver } from './raft/raft-driver.ts';
 import type { RaftIdentity } from './raft/raft-identity.ts';
 
-/** Asks whoever runs at an address what it says of itself. INVALID_REQUEST when nobody answers in time. */
+/** Asks the controller at an address to describe itself. Throws INVALID_REQUEST if none responds in time. */
 export type AskAt = (address: Address, signal: AbortSignal) => ReturnType<typeof askController>;
 export type Address = Pick<PeerAddress, 'host' | 'port'>;
 

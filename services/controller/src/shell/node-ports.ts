@@ -13,26 +13,26 @@ export interface NodePorts {
   readonly random: Random;
   readonly checksum: Checksum;
   readonly logger: Logger;
-  /** The node cannot go on; it takes no part any more. Called once. */
+  /** Called once, when the node cannot continue. It has stopped participating. */
   readonly onFatal: (error: unknown) => void;
   readonly failpoint?: Failpoints | undefined;
-  /** How the other controllers are reached. Default: connections to their addresses. */
+  /** Overrides how the other controllers are reached. By default, the node connects to their addresses. */
   readonly transportTo?: ((controllerId: number) => Transport) | undefined;
   /** Reaches the controller at an address, whether or not it is a member. */
   readonly transportAt: (address: Pick<PeerAddress, 'host' | 'port'>) => Transport;
-  /** Replaces options of the Raft core, for tests. */
+  /** Overrides options of the Raft core, for tests. */
   readonly raftOptions?: Partial<Pick<RaftOptions, RaftRule>> | undefined;
 }
 
-/** Options of the core that switch rules of Raft on and off. */
+/** The options of the core that enable or disable rules of Raft. */
 type RaftRule = 'preVote' | 'checkQuorum' | 'readOnlyOption' | 'disableConfChangeValidation' | 'stepDownOnRemoval';
 
-/** What all steps of the start share. */
+/** The context that all startup steps share. */
 export interface Start {
   readonly config: ControllerConfig;
   readonly folder: DataFolder;
   readonly endpoints: ReadonlyMap<number, PeerAddress>;
   readonly ports: NodePorts;
-  /** What is open is closed in reverse. */
+  /** The resources opened so far, which are closed in reverse order. */
   readonly opened: AsyncDisposableStack;
 }

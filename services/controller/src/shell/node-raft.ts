@@ -47,7 +47,7 @@ export async function openStorage({
   return storage;
 }
 
-/** A node that waits to be added has nothing, not even a configuration: the leader's snapshot brings everything. */
+/** A joining node starts with nothing, not even a configuration. It gets everything from the leader's snapshot. */
 function firstState(join: boolean, voters: readonly number[]): RaftStorageOptions['first'] {
   const data = encodeImage(new MetadataImage());
   if (join) return { index: noIndex, term: noTerm, confState: emptyConfState, data };
@@ -68,7 +68,7 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
     storage,
     stateMachine,
     send: (message) => (RaftInbox.isAnswer(message) ? inbox.answer(message) : peers.send(message)),
-    // Somebody who lags may still lead one that was removed: that is no leader of this node any more.
+    // A lagging leader may still send to a removed node, which must not report it as its leader.
     onLeadership: (next) =>
       leadership.update(
         quorumMembers.memberStatus.state === 'removed' ? { ...next, role: 'StateFollower', leaderId: 0 } : next,
@@ -158,7 +158,7 @@ function openIdentity(
     readonly driver: RaftDriver;
     readonly membership: () => Membership;
     readonly clusterId: () => string;
-    /** False for a node that waits to be added. */
+    /** False for a node that is waiting to be added. */
     readonly hasFirstVoters: boolean;
   },
 ): Promise<RaftIdentity> {
@@ -213,7 +213,7 @@ function driverOptions({ config, ports }: Start) {
       electionTicks: Math.max(2, Math.round(raft['election-timeout-ms'] / raft['heartbeat-ms'])),
       heartbeatTicks: 1,
       maxSizePerMsg: appendBytesMax,
-      // They share the line, and have to arrive in time, too.
+      // In-flight appends share one link, and all of them must arrive before their calls time out.
       maxInflightBytes: 4 * appendBytesMax,
       ...ports.raftOptions,
     },
@@ -270,7 +270,7 @@ function addressOf(addresses: AddressBook, id: number): PeerAddress {
   return address;
 }
 
-/** The core's lines are for whoever debugs it, except what is wrong. */
+/** Only the core's warnings and errors matter to operators, so its info lines are logged at debug level. */
 function raftLogger(logger: Logger): RaftLogger {
   return {
     debug: () => undefined,

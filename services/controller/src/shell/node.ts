@@ -21,11 +21,11 @@ export type { NodePorts } from './node-ports.ts';
 
 export interface ControllerNode extends AsyncDisposable, RaftParts, ServiceParts {
   readonly controllerId: number;
-  /** For reading only: the driver alone writes. */
+  /** Read-only, because only the driver may write. */
   readonly storage: DiskRaftStorage;
   readonly stateMachine: StateMachine;
   readonly gate: AccessGate;
-  /** Begins to take part. Once, when the listeners are open. */
+  /** Starts participating in Raft. Call this once, after the listeners are open. */
   start(): void;
 }
 

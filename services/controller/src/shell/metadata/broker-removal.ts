@@ -17,7 +17,10 @@ export class BrokerRemoval {
     this.#options = options;
   }
 
-  /** The errors of `planRemoval`; INVALID_REQUEST while it is in service, or the last in-sync replica of a partition. */
+  /**
+   * Throws the errors of `planRemoval`, or INVALID_REQUEST if the broker is in service or is the last in-sync replica
+   * of a partition.
+   */
   async remove(removal: Removal, signal: AbortSignal): Promise<void> {
     const { leader, proposals, logger } = this.#options;
     const command = await leader.plan({ signal, validateOnly: false }, (image) => planRemoval(image, removal));

@@ -38,37 +38,40 @@ export interface BrokerSessionsOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** A broker without a heartbeat for so long is fenced. Default 3 s. */
+  /** A broker that sends no heartbeat for this long is fenced. Default 3 s. */
   readonly sessionTimeoutMs: number;
-  /** What brokers are told to send heartbeats by. */
+  /** The heartbeat interval that brokers are told to use. */
   readonly heartbeatMs: number;
-  /** A broker tells how far partitions have come that it leads. Must not throw. */
+  /** Receives a broker's reassignment progress for the partitions that it leads. Must not throw. */
   readonly onMoving: (beat: Heartbeat) => void;
-  /** Resolves with whether another controller leads. */
+  /** Transfers controller leadership, and resolves with whether another controller took over. */
   readonly handOver: () => Promise<boolean>;
 }
 
-/** A leader that hears no broker and is elected again within so many sessions has given every other controller its turn. */
+/**
+ * If a leader that hears no brokers is reelected within this many session timeouts, every other controller is assumed
+ * to have had its turn.
+ */
 const roundSessions = 10;
 
 export class BrokerSessions implements Disposable {
   readonly #options: BrokerSessionsOptions;
   readonly #liveness: Liveness;
   readonly #provenLogs = new ProvenLogs();
-  /** What each broker told with its last heartbeat. */
+  /** The failed replicas that each broker reported in its last heartbeat. */
   readonly #failures = new Map<
     BrokerId,
     { readonly brokerEpoch: BrokerEpoch; readonly replicas: readonly FailedReplica[] }
   >();
   readonly #fullDisks = new Map<BrokerId, { readonly brokerEpoch: BrokerEpoch; readonly freeBytes: number }>();
   #isElecting = false;
-  /** Brokers whose fencing is under way. */
+  /** Brokers whose fence command is in flight. */
   readonly #fencing = new Set<BrokerId>();
   readonly #checkMs: number;
   readonly #ticker: Timer;
   #checkedAtMs: number;
   #wasLeader = false;
-  /** The attempt to hand over, of a leader that hears nobody: one until it hears somebody. */
+  /** The leadership transfer attempted because no broker was heard. There is only one until a broker is heard. */
   #handingOver: { readonly atMs: number; wasInVain: boolean } | undefined;
 
   constructor(options: BrokerSessionsOptions) {
@@ -87,7 +90,7 @@ export class BrokerSessions implements Disposable {
     this.#ticker.cancel();
   }
 
-  /** NOT_AVAILABLE while another process runs as this broker. */
+  /** Throws NOT_AVAILABLE while another process is running as this broker. */
   async register(command: RegisterBroker, signal: AbortSignal): Promise<BrokerEpoch> {
     this.#refuseTwin(command);
     const brokerEpoch = await this.#options.proposals.propose(command, signal);
@@ -95,13 +98,13 @@ export class BrokerSessions implements Disposable {
     return brokerEpoch;
   }
 
-  /** BROKER_NOT_FOUND, STALE_BROKER_EPOCH: the broker must register again. */
+  /** Throws BROKER_NOT_FOUND or STALE_BROKER_EPOCH if the broker must register again. */
   async heartbeat(beat: Heartbeat, signal: AbortSignal): Promise<HeartbeatAnswer> {
     const { view, leader, clock } = this.#options;
     const before = await leader.plan({ signal, validateOnly: false }, (image) => requireLife(image, beat));
     this.#heard(beat);
     this.#noteFailures(beat);
-    // A dead disk fails every log at once: one after the other they would take longer than a heartbeat may.
+    // A dead disk fails every log at once. Handling them sequentially would exceed the heartbeat's deadline.
     await inTurns(beat.failedPartitions, (failed) => this.#giveUp(beat, failed, signal));
     const caughtUp = beat.metadataVersion >= before.brokerEpoch;
     if (beat.wantShutDown) await this.#drain(before, signal);
@@ -109,7 +112,7 @@ export class BrokerSessions implements Disposable {
 
     this.#provenLogs.note(view(), beat, beat.logEnds, clock.monotonicMs());
     this.#options.onMoving(beat);
-    // The other partitions have their turn at the next check: there may be very many, and heartbeats are.
+    // The other partitions wait for the next check, because there may be many and heartbeats are frequent.
     void this.#electProven(beat.logEnds);
     const broker = requireLife(view(), beat);
     const isFenced = broker.state === 'fenced';
@@ -117,21 +120,24 @@ export class BrokerSessions implements Disposable {
     return {
       fenced: isFenced,
       caughtUp,
-      // It looks at every partition of the broker: only for one that asks.
+      // This scans all of the broker's partitions, so it runs only for a broker that wants to shut down.
       mayShutDown: isGoing && (isFenced || hasNothingToDo(drainWork(view(), broker))),
       metadataVersion: view().version,
     };
   }
 
-  /** An operator's wish: hand over what can be, or, with `cancel`, serve again. How many partitions the broker still leads. */
+  /**
+   * Drains a broker at an operator's request, transferring all the leadership that can move. With `cancel`, returns the
+   * broker to service. Resolves with the number of partitions that the broker still leads.
+   */
   async drain(target: { readonly brokerId: BrokerId; readonly cancel: boolean }, signal: AbortSignal): Promise<number> {
     const { view, leader, proposals } = this.#options;
-    // Confirmed, since the answer may come without an entry in the log.
+    // The read must be confirmed, because this call may return without writing to the log.
     const broker = requireBroker(await leader.confirmed(signal), target.brokerId);
     const { brokerId, brokerEpoch, state, drained } = broker;
     const life = { brokerId, brokerEpoch };
     if (!target.cancel) {
-      // Whoever waits asks again and again: that is no reason to write to the log.
+      // Callers poll until the drain is done, and a poll that changes nothing must not write to the log.
       const isTold = metadataLevel(view()) < 3 ? state !== 'active' : drained === true;
       if (isTold && drainWork(view(), broker).ready === 0) return ledBy(view(), brokerId);
       await proposals.propose({ kind: 'drain-broker', ...life, keep: true }, signal);
@@ -141,7 +147,10 @@ export class BrokerSessions implements Disposable {
     return ledBy(view(), brokerId);
   }
 
-  /** Of brokers in their present lives. What a broker said stays true while it is fenced: nobody has repaired it. */
+  /**
+   * Returns the failures that the brokers' current incarnations reported. A report remains valid while its broker is
+   * fenced, because fencing repairs nothing.
+   */
   failedReplicas(): readonly (FailedReplica & { readonly brokerId: BrokerId })[] {
     const view = this.#options.view();
     return [...this.#failures].flatMap(([brokerId, { brokerEpoch, replicas }]) =>
@@ -155,7 +164,7 @@ export class BrokerSessions implements Disposable {
     return reported?.brokerEpoch === brokerEpoch ? reported.freeBytes : undefined;
   }
 
-  /** Whether the broker, in its present life, could do nothing with the lead of this partition. */
+  /** Whether the broker's current incarnation has a failed log that prevents it from leading this partition. */
   hasFailed(brokerId: BrokerId, { topicId, partition }: Pick<FailedReplica, 'topicId' | 'partition'>): boolean {
     const told = this.#failures.get(brokerId);
     if (told === undefined || told.brokerEpoch !== this.#options.view().broker(brokerId)?.brokerEpoch) return false;
@@ -165,8 +174,9 @@ export class BrokerSessions implements Disposable {
   }
 
   /**
-   * Of two processes with copies of one data folder the second would end the first, and lead with a log that may lack its records.
-   * One that has crashed is silent before it is there again, and one that has stopped in order says so.
+   * Rejects a second process that runs with a copy of the same data directory. It would displace the first, and could
+   * lead with a log that lacks the first one's records. A real restart passes: a crashed broker is silent before it
+   * returns, and one that shut down cleanly reports that.
    */
   #refuseTwin(command: RegisterBroker): void {
     const { view, clock, heartbeatMs } = this.#options;
@@ -211,7 +221,7 @@ export class BrokerSessions implements Disposable {
     this.#options.logger.info({ broker: brokerId, brokerEpoch }, 'broker unfenced');
   }
 
-  /** Once, and again while something can still be handed over or left. */
+  /** Proposes the drain once, and again whenever the broker can transfer more leadership or leave another ISR. */
   async #drain(broker: BrokerImage, signal: AbortSignal): Promise<void> {
     const { brokerId, brokerEpoch, state, stopping } = broker;
     const view = this.#options.view();
@@ -221,7 +231,7 @@ export class BrokerSessions implements Disposable {
     if (!isTold) this.#options.logger.info({ broker: brokerId }, 'broker draining; transferring its leaderships');
   }
 
-  /** The replica can do nothing for this partition any more: another one leads it, and it is not eligible. */
+  /** Moves leadership off a failed replica and removes its eligibility. */
   async #giveUp(life: BrokerLife, failed: FailedReplica, signal: AbortSignal): Promise<void> {
     const command = planGivingUp(this.#options.view(), life, failed, this);
     if (command !== undefined) await this.#tryPropose(command, signal);
@@ -234,7 +244,7 @@ export class BrokerSessions implements Disposable {
     this.#checkedAtMs = nowMs;
     if (!leadership.isReady) return;
     if (pauseMs > sessionTimeoutMs / 2) {
-      // Heartbeats may lie unread in our own sockets.
+      // This process was paused, so heartbeats may be waiting unread in its sockets.
       this.#liveness.restart(nowMs);
       return;
     }
@@ -246,8 +256,9 @@ export class BrokerSessions implements Disposable {
   }
 
   /**
-   * A leader that the brokers cannot reach would fence all of them, and no partition could be led until it is reached. So each of the
-   * other controllers has its turn first. Where nobody hears them, the leadership comes back soon, and they are fenced.
+   * Returns whether fencing should wait for a leadership transfer. A leader that the brokers cannot reach would fence
+   * all of them, leaving every partition leaderless, so each of the other controllers gets a turn first. If none of
+   * them hears the brokers either, leadership soon returns here and the brokers are fenced.
    */
   #handsOver(nowMs: number): boolean {
     if (this.#handingOver === undefined) {
@@ -261,7 +272,10 @@ export class BrokerSessions implements Disposable {
     return !this.#handingOver.wasInVain;
   }
 
-  /** Partitions that nobody leads get leaders among those who have told of their logs: all, or those of `ends`. */
+  /**
+   * Elects leaders for leaderless partitions from the replicas that have reported their log ends. If `ends` is given,
+   * only its partitions are considered.
+   */
   async #electProven(ends?: readonly LogEnd[]): Promise<void> {
     const { view, clock, sessionTimeoutMs, logger } = this.#options;
     if (this.#isElecting) return;
@@ -291,7 +305,7 @@ export class BrokerSessions implements Disposable {
     }
   }
 
-  /** Whether it was carried out. What is refused or lost is tried again at the next heartbeat or check. */
+  /** Returns whether the command was applied. A rejected or lost one is retried at the next heartbeat or check. */
   async #tryPropose(command: MetadataCommand, signal?: AbortSignal): Promise<boolean> {
     try {
       await this.#options.proposals.propose(command, signal);

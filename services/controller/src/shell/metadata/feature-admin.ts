@@ -29,7 +29,7 @@ export interface FeatureAdminOptions {
   readonly appliedIndex: () => LogIndex;
   /** All members of the quorum. */
   readonly members: () => readonly PeerAddress[];
-  /** Asks the controller at an address; it may fail. */
+  /** Queries the controller at an address. May reject. */
   readonly ask: (address: PeerAddress, signal: AbortSignal) => Promise<SupportedLevels>;
   readonly gateways: GatewayWatches;
   readonly leadership: LeadershipState;
@@ -45,13 +45,16 @@ export class FeatureAdmin {
     this.#options = options;
   }
 
-  /** Confirmed by a quorum; every controller is asked. */
+  /** Reads metadata that a quorum has confirmed, and queries every controller. */
   async list(signal: AbortSignal): Promise<readonly FeatureReport[]> {
     await this.#options.reads.read(signal);
     return await this.#report(signal);
   }
 
-  /** `levels` empty: the highest that every node knows. The features after the change, or as they are with `validateOnly`. */
+  /**
+   * If `levels` is empty, enables the highest levels that every node supports. Returns the features after the change,
+   * or their current state with `validateOnly`.
+   */
   async update(levels: FeatureLevels, { signal, validateOnly }: CallOptions): Promise<readonly FeatureReport[]> {
     const { leadership, proposals, image, appliedIndex, logger } = this.#options;
     leadership.requireReady();

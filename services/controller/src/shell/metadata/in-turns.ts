@@ -1,7 +1,7 @@
 /** Runs one command per item, with a limit on how many are in flight. */
 const underWayMax = 64;
 
-/** Results in the order of the items. */
+/** Returns the results in the order of the items. */
 export async function inTurns<Item, Result>(
   items: readonly Item[],
   run: (item: Item) => Promise<Result>,

@@ -22,7 +22,7 @@ import type { Proposals } from '../raft/propose.ts';
 import { inTurns } from './in-turns.ts';
 import type { LeaderView } from './leader-view.ts';
 
-/** Partitions of one call. */
+/** The maximum number of partitions in one call. */
 const choicesMax = 10_000;
 
 export interface LeaderAdminOptions {
@@ -32,9 +32,9 @@ export interface LeaderAdminOptions {
   readonly sessions: FailedLogs;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** Between two balances. 0: never. Default 5 minutes. */
+  /** The interval between automatic rebalances, or 0 to disable them. Default 5 minutes. */
   readonly balanceIntervalMs: number;
-  /** A broker may miss so many percent of the leaderships that are its own. Default 10. */
+  /** The percentage of its preferred partitions that a broker may lack before it is rebalanced. Default 10. */
   readonly imbalancePercentMax: number;
 }
 
@@ -54,7 +54,10 @@ export class LeaderAdmin implements Disposable {
     this.#stop();
   }
 
-  /** In the order of the choices; without any, all that are due. INVALID_REQUEST for too many. */
+  /**
+   * Returns the results in the order of `choices`. If there are none, runs the preferred elections that are due. Throws
+   * INVALID_REQUEST if there are too many.
+   */
   async elect(choices: readonly LeaderChoice[], signal: AbortSignal): Promise<readonly ElectedLeader[]> {
     if (choices.length > choicesMax) {
       throw new DomainError(
@@ -99,7 +102,7 @@ export class LeaderAdmin implements Disposable {
       requireElectable(now, choice, sessions);
       return { kind: 'elect-leader', topicId, partition, targetId, leaderEpoch };
     }
-    // Beforehand: it may be carried out although this node never hears of that.
+    // Log before proposing, because the command may be applied without this node ever learning of it.
     const fields = { audit: true, ...topicPartition, broker: targetId, inSyncReplicas };
     logger.warn(fields, 'unclean election requested; acknowledged records may be lost');
     return unclean;

@@ -17,7 +17,7 @@ export interface LeaderViewOptions {
 
 export interface CallOptions {
   readonly signal: AbortSignal;
-  /** Only say what would be done. */
+  /** Makes the call a dry run, which only reports what would be done. */
   readonly validateOnly: boolean;
 }
 
@@ -32,13 +32,16 @@ export class LeaderView {
     return this.#options.image();
   }
 
-  /** The metadata, confirmed by a quorum. */
+  /** Returns the metadata once a quorum has confirmed that it is current. */
   async confirmed(signal: AbortSignal): Promise<MetadataImage> {
     await this.#options.reads.read(signal);
     return this.image;
   }
 
-  /** What `plan` makes of the metadata here, or throws on confirmed ones. `validateOnly`: only these count. NOT_LEADER. */
+  /**
+   * Runs `plan` on the local metadata. If that throws, runs it again on confirmed metadata. With `validateOnly`, only
+   * confirmed metadata is used. Throws NOT_LEADER on a follower.
+   */
   async plan<Plan>({ validateOnly, signal }: CallOptions, plan: (image: MetadataImage) => Plan): Promise<Plan> {
     if (!validateOnly) {
       this.#options.leadership.requireReady();

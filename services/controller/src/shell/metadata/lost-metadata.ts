@@ -1,6 +1,6 @@
 /**
- * Detects that the quorum has lost committed metadata, as it has after a restore from backup: a running broker reports a
- * version that the leader has never reached. The leader then commits nothing for as long as such heartbeats arrive.
+ * Detects that the quorum has lost committed metadata, as it has after a restore from backup: a running broker reports
+ * a version that the leader has never reached. The leader then commits nothing for as long as such heartbeats arrive.
  * Otherwise it would fence those brokers, and its versions would overtake theirs with a different history.
  */
 import { type Clock, DomainError, type Logger } from '@fleetmq/shared';

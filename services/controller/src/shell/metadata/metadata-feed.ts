@@ -21,26 +21,29 @@ import type { LeadershipState } from '../raft/leadership.ts';
 
 export interface MetadataFeedOptions {
   readonly view: () => MetadataView;
-  /** Of the same image. */
+  /** The encoded pages of the same image as `view`. */
   readonly pages: () => SnapshotPages;
   readonly leadership: LeadershipState;
-  /** Where the controllers are, as far as this node knows. */
+  /** The controller addresses that this node knows. */
   readonly controllers: () => readonly PeerAddress[];
-  /** False: this one was removed, or waits to be added, and hears of no leader: nobody who has metadata waits for that. */
+  /**
+   * False if this controller was removed or is waiting to be added. It will not hear from a leader then, so a watcher
+   * that already has metadata must not wait for one.
+   */
   readonly isMember: () => boolean;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** Events that are kept for watchers. Default 100,000. */
+  /** The number of events kept for watchers. Default 100,000. */
   readonly historyEventsMax: number;
-  /** Size of one part of a snapshot, about. Default 256 KiB. */
+  /** The approximate size of one snapshot part. Default 256 KiB. */
   readonly partBytesMax: number;
-  /** Events in one answer. Default 1,000; those of one command stay together. */
+  /** The limit on events per response, except that one command's events are never split. Default 1,000. */
   readonly answerEventsMax: number;
-  /** Without news a watcher gets a heartbeat after this. Default 2 s. */
+  /** An idle watch gets a heartbeat at this interval. Default 2 s. */
   readonly heartbeatMs: number;
-  /** A watch ends when the node is behind the watcher, or knows no leader, for so long. Default 5 s. */
+  /** A watch ends if this node lags the watcher, or knows no leader, for this long. Default 5 s. */
   readonly patienceMs: number;
-  /** Open watches. Default 1,000. */
+  /** The limit on open watches. Default 1,000. */
   readonly watchersMax: number;
 }
 
@@ -51,21 +54,21 @@ interface Change {
   events: readonly MetadataEvent[] | Uint8Array;
 }
 
-/** Topics and partitions that are encoded for a snapshot in one go, and the pause until the next ones. */
+/** A snapshot is encoded in slices of this many topics and partitions, with a pause between slices. */
 const sliceItems = 2_000;
 const slicePauseMs = 1;
 
 export class MetadataFeed {
   readonly #options: MetadataFeedOptions;
-  /** By version. The first `#dropped` are gone. */
+  /** Sorted by version. The first `#dropped` entries have been evicted. */
   #history: Change[] = [];
   #dropped = 0;
   #eventCount = 0;
-  /** The history holds every change behind this version. */
+  /** The history holds every change after this version. */
   #floor: MetadataVersion;
   readonly #waiters = new ConditionWaiters();
   #watchers = 0;
-  /** Rises with each change of the controllers. */
+  /** Incremented on each change to the controller membership. */
   #memberChanges = 0;
 
   constructor(options: MetadataFeedOptions) {
@@ -78,7 +81,7 @@ export class MetadataFeed {
     return this.#watchers;
   }
 
-  /** The state machine has applied these. */
+  /** Records events that the state machine has applied. */
   add(events: readonly MetadataEvent[], version: MetadataVersion): void {
     this.#history.push({ version, eventCount: events.length, events });
     this.#eventCount += events.length;
@@ -94,13 +97,13 @@ export class MetadataFeed {
     this.#waiters.look();
   }
 
-  /** There are other controllers, or they are reached elsewhere. */
+  /** Call this when the set of controllers or their addresses change. */
   membersChanged(): void {
     this.#memberChanges++;
     this.#waiters.look();
   }
 
-  /** The image was replaced: what led to it is not known. */
+  /** Clears the history after the image was replaced, because the changes that led to the new image are unknown. */
   reset(): void {
     this.#history = [];
     this.#dropped = 0;
@@ -109,7 +112,10 @@ export class MetadataFeed {
     this.#waiters.look();
   }
 
-  /** `fromVersion` 0: a snapshot first. Ends with NOT_AVAILABLE, LIMIT_EXCEEDED, or when the signal aborts. */
+  /**
+   * If `fromVersion` is 0, the watch starts with a snapshot. It ends with NOT_AVAILABLE or LIMIT_EXCEEDED, or when the
+   * signal aborts.
+   */
   async *watch(request: { fromVersion: number; watcher: string }, signal: AbortSignal): AsyncGenerator<WatchMessage> {
     const { watchersMax, logger } = this.#options;
     if (this.#watchers >= watchersMax)
@@ -120,7 +126,8 @@ export class MetadataFeed {
       let cursor = request.fromVersion;
       if (cursor > 0) {
         await this.#catchUp(cursor, signal);
-        // A word from a node that is cut off would make old metadata look fresh. Who has nothing takes what there is.
+        // A response from an isolated node would make stale metadata look fresh. A watcher that has no metadata skips
+        // this check and takes whatever is available.
         await this.#requireLeader(signal);
       }
       if (cursor === 0 || cursor < this.#floor) {
@@ -129,7 +136,7 @@ export class MetadataFeed {
         yield* messages;
         cursor = snapshot;
       } else {
-        // Right away: the watcher learns that it is up to date, and who leads.
+        // Respond immediately, so that the watcher learns that it is up to date and which controller leads.
         yield this.#message(cursor as MetadataVersion, []);
       }
       yield* this.#follow(cursor, signal);
@@ -151,7 +158,7 @@ export class MetadataFeed {
         );
       }
       const next = this.#changesAfter(cursor);
-      // Otherwise this loop would look for them for ever.
+      // Otherwise this loop would spin forever, looking for the missing changes.
       assert(
         next !== undefined || this.#options.view().version <= cursor,
         'the feed is missing changes that the image has',
@@ -176,7 +183,7 @@ export class MetadataFeed {
     }
   }
 
-  /** The next changes behind `cursor`, as many as one answer may hold. */
+  /** Returns the next changes after `cursor`, as many as fit in one response. */
   #changesAfter(cursor: number): WatchMessage | undefined {
     const first = this.#firstAfter(cursor);
     const events: Uint8Array[] = [];
@@ -193,7 +200,7 @@ export class MetadataFeed {
     return version === undefined ? undefined : this.#message(version, events);
   }
 
-  /** Position of the first change with a version above `cursor`. */
+  /** Returns the position of the first change with a version above `cursor`. */
   #firstAfter(cursor: number): number {
     let low = this.#dropped;
     let high = this.#history.length;
@@ -205,10 +212,10 @@ export class MetadataFeed {
     return low;
   }
 
-  /** Most of the work for a snapshot, if nobody has done it yet: in slices, so that it holds up nothing else. */
+  /** Encodes the snapshot pages that are not ready yet, in slices so that other work is not blocked. */
   async #prepareSnapshot(signal: AbortSignal): Promise<void> {
     const { view, pages, timers } = this.#options;
-    // What changes meanwhile is done again, but not for ever.
+    // Pages that change in the meantime are encoded again, so the total work needs a limit.
     let items = view().topicCount + view().partitionCount;
     while (items >= 0 && !signal.aborted) {
       const done = pages().prepare(sliceItems);
@@ -218,7 +225,7 @@ export class MetadataFeed {
     }
   }
 
-  /** All of one moment, although its parts leave one after the other. */
+  /** The snapshot reflects a single version, although its parts are sent one at a time. */
   #snapshot(): { snapshot: MetadataVersion; messages: Generator<WatchMessage> } {
     const { view, pages, partBytesMax } = this.#options;
     const { version } = view();
@@ -259,7 +266,10 @@ export class MetadataFeed {
     throw new DomainError('NOT_AVAILABLE', `this controller has had no leader for ${patienceMs} ms`);
   }
 
-  /** Whether it has come to pass in time. NOT_AVAILABLE at once where it will not, since this controller is no member. */
+  /**
+   * Returns whether the condition became true in time. Throws NOT_AVAILABLE without waiting if it never will, because
+   * this controller is not a member.
+   */
   async #hasPatience(condition: () => boolean, signal: AbortSignal): Promise<boolean> {
     const { isMember, patienceMs } = this.#options;
     await this.#waitFor(() => condition() || !isMember(), patienceMs, signal);
@@ -268,7 +278,7 @@ export class MetadataFeed {
     throw new DomainError('NOT_AVAILABLE', 'this controller is not a member of the quorum: try another one');
   }
 
-  /** False when the time is up, or the signal aborts. */
+  /** Resolves with false if the timeout expires or the signal aborts. */
   #waitFor(condition: () => boolean, timeoutMs: number, signal: AbortSignal): Promise<boolean> {
     return this.#waiters.wait(condition, { timers: this.#options.timers, timeoutMs, signal });
   }

@@ -33,22 +33,25 @@ export interface ReassignmentAdminOptions {
   readonly timers: Timers;
 }
 
-/** `reassignmentId` empty: nothing was to be moved, or only the plan was asked for. */
+/** `reassignmentId` is empty if there was nothing to move, or for a dry run. */
 export interface StartedReassignment {
   readonly reassignmentId: string;
   readonly moves: readonly PlannedMove[];
 }
 
-/** With the bytes that were copied so far. */
+/** A reassignment with the number of bytes copied so far. */
 export interface WatchedReassignment extends CopiedBytes {
   readonly reassignment: ReassignmentImage;
 }
 
 export interface MoveOptions extends CallOptions, Pick<StartReassignment, 'bytesPerSecondMax'> {}
 
-/** Watches that may be open at once. */
+/** The limit on concurrent watches. */
 const watchersMax = 200;
-/** Between two looks of a watch, which adds up what is copied of all partitions: brokers tell news of them hundreds of times a second. */
+/**
+ * The pause between a watch's progress checks. Each check sums the bytes copied over all partitions, and brokers report
+ * progress hundreds of times per second.
+ */
 const lookPauseMs = 200;
 
 export class ReassignmentAdmin {
@@ -62,12 +65,12 @@ export class ReassignmentAdmin {
     options.leadership.addListener(() => this.#wake());
   }
 
-  /** The state machine has applied these. */
+  /** Receives the events that the state machine has applied. */
   onEvents(events: readonly MetadataEvent[]): void {
     if (events.some(({ kind }) => kind === 'reassignment-changed')) this.#wake();
   }
 
-  /** Another image took the place of the one before. */
+  /** Called when a snapshot has replaced the image. */
   onRestore(): void {
     this.#wake();
   }
@@ -76,23 +79,23 @@ export class ReassignmentAdmin {
     return await this.#carryOut(await this.#plan(call, (image) => planReassignment(image, wishes)), call);
   }
 
-  /** Moves every replica away from the broker. */
+  /** Moves every replica off the broker. */
   async empty(brokerId: BrokerId, options: Omit<MoveOptions, 'validateOnly'>): Promise<StartedReassignment> {
     const call = { ...options, validateOnly: false };
     return await this.#carryOut(await this.#plan(call, (image) => planEmptying(image, brokerId)), call);
   }
 
-  /** A broker tells how far the partitions have come that it leads. */
+  /** Records a broker's progress on the partitions that it leads. */
   onMoving(life: BrokerLife, moving: readonly MovingPartition[]): void {
     if (this.#copied.note(this.#options.leader.image, life, moving)) this.#wake();
   }
 
-  /** As far as this controller has heard of it. */
+  /** Returns the progress that has been reported to this controller. */
   copiedBytes(reassignmentId: string): CopiedBytes {
     return this.#copied.of(this.#options.leader.image, reassignmentId);
   }
 
-  /** What could not go back goes on. REASSIGNMENT_NOT_FOUND. */
+  /** Partitions that cannot revert continue their move. Throws REASSIGNMENT_NOT_FOUND. */
   async cancel(reassignmentId: string, signal: AbortSignal): Promise<CancelledMoves> {
     const { leader, proposals } = this.#options;
     await leader.plan({ signal, validateOnly: false }, (image) => requireReassignment(image, reassignmentId));
@@ -100,8 +103,9 @@ export class ReassignmentAdmin {
   }
 
   /**
-   * The reassignment now, and again when it has changed, until it has ended. REASSIGNMENT_NOT_FOUND; NOT_LEADER when
-   * this controller leads no more: the caller goes on at another one. LIMIT_EXCEEDED.
+   * Yields the reassignment's current state, and then each change until it ends. Throws REASSIGNMENT_NOT_FOUND or
+   * LIMIT_EXCEEDED. Throws NOT_LEADER if this controller loses leadership, and the caller then resumes at the new
+   * leader.
    */
   async *watch(reassignmentId: string, signal: AbortSignal): AsyncGenerator<WatchedReassignment> {
     if (this.#watchers >= watchersMax)
@@ -119,7 +123,7 @@ export class ReassignmentAdmin {
     let told: WatchedReassignment | undefined;
     for (;;) {
       await leader.plan({ signal, validateOnly: false }, (image) => requireReassignment(image, reassignmentId));
-      // As of now: what has changed since that look has woken nobody.
+      // Read the state again, because a change during the await above had no waiter to wake.
       leadership.requireReady();
       const reassignment = requireReassignment(leader.image, reassignmentId);
       const now = { reassignment, ...this.copiedBytes(reassignmentId) };

@@ -20,13 +20,13 @@ import { decodeMembership, membershipToProto } from '../../wire/membership.ts';
 import { decodeState } from '../../wire/snapshot.ts';
 
 export interface StateListener {
-  /** The image has these events; it is at `version`. Not called for commands that changed nothing. */
+  /** Called after the events have brought the image to `version`. Not called for commands that changed nothing. */
   onEvents?(events: readonly MetadataEvent[], version: MetadataVersion): void;
-  /** Another image took the place of the one before: a snapshot was installed. */
+  /** Called after an installed snapshot has replaced the image. */
   onRestore?(): void;
-  /** An entry of the log was applied; `outcome` is undefined for one that carries no command. */
+  /** Called after each log entry is applied. `outcome` is undefined if the entry carries no command. */
   onApplied?(entry: Pick<Entry, 'index' | 'term' | 'type'>, outcome: Outcome<unknown> | undefined): void;
-  /** The quorum has other members, addresses or disks: a configuration change was applied, or a snapshot installed. */
+  /** Called when a configuration change or a snapshot sets the quorum's members, addresses or disks. */
   onMembership?(membership: Membership): void;
 }
 
@@ -39,7 +39,7 @@ export class StateMachine {
   #appliedTerm: Term;
   readonly #listeners: StateListener[] = [];
 
-  /** UNSUPPORTED_VERSION when the snapshot uses levels of features that this version does not know. */
+  /** Throws UNSUPPORTED_VERSION if the snapshot uses a feature level that this release does not support. */
   constructor(snapshot: Snapshot) {
     ({ image: this.#image, membership: this.#membership } = decodeState(snapshot.data));
     this.#pages = new SnapshotPages(this.#image);
@@ -48,22 +48,22 @@ export class StateMachine {
     this.#appliedTerm = snapshot.term;
   }
 
-  /** For reading only. Ask again after every wait: a snapshot replaces the object. */
+  /** Read-only. Get it again after every await, because a snapshot replaces the object. */
   get view(): MetadataView {
     return this.#image;
   }
 
-  /** The same image, for functions that ask for the class. */
+  /** The same object as `view`, for functions that require the class. */
   get image(): MetadataImage {
     return this.#image;
   }
 
-  /** Its bytes. Ask again after every wait, as for the image. */
+  /** The encoded image. Like `view`, it must be read again after every await. */
   get pages(): SnapshotPages {
     return this.#pages;
   }
 
-  /** Empty until the quorum has changed for the first time. */
+  /** Empty until the first membership change. */
   get membership(): Membership {
     return this.#membership;
   }
@@ -76,12 +76,12 @@ export class StateMachine {
     return this.#appliedTerm;
   }
 
-  /** For life. Listeners are called in the order in which they came, and must not throw. */
+  /** Listeners cannot be removed. They are called in the order in which they were added, and must not throw. */
   addListener(listener: StateListener): void {
     this.#listeners.push(listener);
   }
 
-  /** A committed entry. A no-op only moves the index; a configuration change brings the membership along. */
+  /** Applies a committed entry. A no-op only advances the index, and a configuration change sets the membership. */
   apply(entry: Entry): void {
     assert(
       entry.index === this.#appliedIndex + 1,
@@ -106,12 +106,12 @@ export class StateMachine {
     for (const listener of this.#listeners) listener.onMembership?.(this.#membership);
   }
 
-  /** Bytes of the state as of `appliedIndex`; equal on every node. Takes little time once `pages` are prepared. */
+  /** Encodes the state at `appliedIndex`, identically on every node. This is fast once `pages` has been prepared. */
   snapshotBytes(): Uint8Array {
     return this.#pages.encode(this.#membership === noMembership ? undefined : membershipToProto(this.#membership));
   }
 
-  /** A change without a context leaves addresses and disks as they are. */
+  /** A change without a context leaves addresses and disks unchanged. */
   #applyMembership(entry: Entry): void {
     const { context } = entry.data.length === 0 ? { context: entry.data } : decodeConfChange(entry.type, entry.data);
     if (context.length === 0) return;
@@ -133,7 +133,7 @@ export class StateMachine {
     return outcome;
   }
 
-  /** A node that does not know what the others write would hold other metadata than they do. */
+  /** A node that does not understand what the others write would diverge from them. */
   #refuseUnknownFeatures(): void {
     const why = unsupportedFeature(this.#image.cluster.features, supportedFeatures);
     if (why !== undefined) throw new DomainError('UNSUPPORTED_VERSION', `this controller is too old: ${why}`);

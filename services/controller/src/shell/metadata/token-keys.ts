@@ -1,6 +1,7 @@
 /**
- * Decides when token keys are created and retired. A key signs for one day, and is kept until every token that it signed
- * has expired. Key IDs only increase, which lets a node tell a key that it has not received yet from a retired one.
+ * Decides when token keys are created and retired. A key signs for one day, and is kept until every token that it
+ * signed has expired. Key IDs only increase, which lets a node tell a key that it has not received yet from a retired
+ * one.
  */
 import type { TokenKeyEntry } from '@fleetmq/metadata';
 import { saltKeyId } from '@fleetmq/security/login';

@@ -1,7 +1,8 @@
 /**
- * Turns topic and settings requests into commands and proposes them. Commands are planned on the leader's metadata and checked
- * again by the state machine; `domain/planning/plan.ts` has the rules. A dry run takes the same path up to the log and returns
- * what would happen. Dry runs and rejections use metadata that a quorum has confirmed (`leader-view.ts`).
+ * Turns topic and settings requests into commands and proposes them. Commands are planned on the leader's metadata and
+ * checked again by the state machine; `domain/planning/plan.ts` has the rules. A dry run takes the same path up to the
+ * log and returns what would happen. Dry runs and rejections use metadata that a quorum has confirmed
+ * (`leader-view.ts`).
  */
 import type { MetadataEvent, MetadataImage, TopicImage } from '@fleetmq/metadata';
 import {
@@ -46,8 +47,8 @@ export class TopicAdmin {
   }
 
   /**
-   * The topic's id begins with `requestId`, by which a repeated call is known: it is answered with the topic that the first has made.
-   * Its end is new each time, so that an id never comes back, not even when the topic was deleted in between.
+   * The topic ID starts with `requestId`, so a retry is recognized and returns the topic that the first call created.
+   * The rest of the ID is random each time, so an ID is never reused, even if the topic was deleted in between.
    */
   async create(
     { requestId, ...plan }: Omit<CreateTopicPlan, 'topicId'> & { readonly requestId: string },
@@ -84,7 +85,7 @@ export class TopicAdmin {
     return this.#carryOut(planned.command, planned.topicId, call);
   }
 
-  /** `expectedVersion` undefined: whatever it is now. STALE_EPOCH when the settings have changed since. */
+  /** Throws STALE_EPOCH if the settings changed after `expectedVersion`. Without it, the change is unconditional. */
   async alterClusterConfig(
     change: Pick<AlterConfig, 'set' | 'remove' | 'expectedVersion'>,
     call: CallOptions,
@@ -97,7 +98,7 @@ export class TopicAdmin {
     return { ...now(), ...(changed !== undefined && { cluster: changed.cluster }) };
   }
 
-  /** `topicId` undefined: whatever id the name has now. */
+  /** If `topicId` is undefined, deletes whichever topic currently has the name. */
   async delete(
     target: { readonly name: string; readonly topicId: string | undefined },
     signal: AbortSignal,
@@ -113,7 +114,7 @@ export class TopicAdmin {
     return this.#options.leader.image.version;
   }
 
-  /** One after the other; whether each existed. */
+  /** Deletes the topics sequentially, and returns whether each one existed. */
   async deleteByIds(topicIds: readonly TopicId[], signal: AbortSignal): Promise<readonly boolean[]> {
     const { image } = this.#options.leader;
     for (const topic of topicIds.map((topicId) => image.topicById(topicId))) {
@@ -132,7 +133,7 @@ export class TopicAdmin {
     return existed;
   }
 
-  /** Confirmed by a quorum. */
+  /** Reads metadata that a quorum has confirmed. */
   async describe(name: string, signal: AbortSignal): Promise<TopicAnswer> {
     const image = await this.#options.leader.confirmed(signal);
     return answerOf(image, requireTopicByName(image, name));
@@ -145,7 +146,7 @@ export class TopicAdmin {
   ): Promise<TopicAnswer> {
     if (call.validateOnly) return this.#preview(command, topicId);
     const { leader, proposals } = this.#options;
-    // As of the very entry: the next one may delete it.
+    // Read the topic as soon as this entry is applied, because the next entry may delete it.
     return await proposals.proposeFor(command, call.signal, () => {
       const topic = leader.image.topicById(topicId);
       assert(topic !== undefined, `${command.kind} is carried out on topic ${topicId}, which is not there`);
@@ -153,7 +154,7 @@ export class TopicAdmin {
     });
   }
 
-  /** What the state machine would make of the command now. */
+  /** Returns the topic as it would be if the command were applied now. */
   #preview(command: CreateTopic | AddPartitions | AlterConfig, topicId: TopicId): TopicAnswer {
     const image = this.#options.leader.image;
     let topic = image.topicById(topicId);
@@ -166,7 +167,7 @@ export class TopicAdmin {
     return { topic, partitions, version: image.version };
   }
 
-  /** Throws what the state machine would refuse the command with now. */
+  /** Returns the command's events, or throws the error that the state machine would reject it with now. */
   #outcomeOf(command: MetadataCommand): readonly MetadataEvent[] {
     const index = (this.#options.appliedIndex() + 1) as LogIndex;
     return previewCommand(this.#options.leader.image, command, index);

@@ -9,7 +9,7 @@ export class AddressBook {
   readonly #given: ReadonlyMap<number, PeerAddress>;
   #agreed: ReadonlyMap<number, Member> = new Map();
 
-  /** `given` stays the caller's, who may correct it. */
+  /** `given` is not copied, so the caller can still correct it. */
   constructor(given: ReadonlyMap<number, PeerAddress>, membership: Membership) {
     this.#given = given;
     this.update(membership);
@@ -24,7 +24,7 @@ export class AddressBook {
     return agreed === undefined || agreed.port === 0 ? this.#given.get(controllerId) : agreed;
   }
 
-  /** By id. */
+  /** Returns the addresses, sorted by ID. */
   addresses(): readonly PeerAddress[] {
     const ids = this.#agreed.size > 0 ? this.#agreed.keys() : this.#given.keys();
     return [...ids].map((id) => this.get(id)).filter((address) => address !== undefined);

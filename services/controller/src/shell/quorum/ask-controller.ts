@@ -9,7 +9,7 @@ import type { SupportedLevels } from '../metadata/feature-admin.ts';
 import type { JoinerReport } from './member-changes.ts';
 import type { QuorumNews } from './member-status.ts';
 
-/** INVALID_REQUEST when nobody answers there within `timeoutMs`: asking again at once would not help. */
+/** Throws INVALID_REQUEST if there is no response within `timeoutMs`, because an immediate retry would not help. */
 export async function askController(
   transport: Transport,
   options: { readonly place: string; readonly timeoutMs: number; readonly signal: AbortSignal },

@@ -9,16 +9,16 @@ import type { LeadershipState } from '../raft/leadership.ts';
 import type { Proposals } from '../raft/propose.ts';
 
 export interface ClusterNameOptions {
-  /** Empty while the log has none. */
+  /** Empty until the log has a cluster ID. */
   readonly clusterId: () => string;
-  /** What the data folder belongs to; undefined while it is new. */
+  /** The cluster that the data directory belongs to, or undefined if the directory is new. */
   readonly boundTo: () => string | undefined;
   readonly bind: (clusterId: string) => Promise<void>;
   readonly proposals: Pick<Proposals, 'propose'>;
   readonly leadership: LeadershipState;
   readonly random: Random;
   readonly logger: Logger;
-  /** The log and the folder are of different clusters, or the folder cannot be written. */
+  /** Called if the log and the data directory belong to different clusters, or the directory cannot be written. */
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -32,17 +32,20 @@ export class ClusterName {
     options.leadership.addListener(() => this.#nameIfNobodyDid());
   }
 
-  /** What this node knows: the log's, else the folder's, else empty. */
+  /** The cluster ID from the log, or else from the data directory. Empty if neither has one. */
   get known(): string {
     return this.#options.clusterId() || (this.#options.boundTo() ?? '');
   }
 
-  /** The id, for a caller that believes to belong to `claimed` (empty: to none yet). NOT_AVAILABLE, WRONG_CLUSTER. */
+  /**
+   * Returns the cluster ID to a caller that claims to belong to `claimed`, which is empty if the caller has no cluster
+   * yet. Throws NOT_LEADER, NOT_AVAILABLE or WRONG_CLUSTER.
+   */
   require(claimed: string): string {
     this.#options.leadership.requireReady();
     const clusterId = this.#options.clusterId();
     if (clusterId === '') {
-      // This leader's first try may have failed, on a full disk.
+      // This leader's first attempt may have failed, for example on a full disk.
       this.#nameIfNobodyDid();
       throw new DomainError('NOT_AVAILABLE', 'the cluster has no ID yet: the quorum is still forming', {
         retryAfterMs: 100,
@@ -52,7 +55,7 @@ export class ClusterName {
     return clusterId;
   }
 
-  /** WRONG_CLUSTER for a caller of another cluster. It may know none yet, and so may this node. */
+  /** Throws WRONG_CLUSTER for a caller from another cluster. Passes if either side has no cluster ID yet. */
   refuseOther(claimed: string): void {
     const { known } = this;
     if (claimed === '' || known === '' || claimed === known) return;
@@ -62,14 +65,14 @@ export class ClusterName {
     );
   }
 
-  /** To be called at the start, and when the metadata's cluster values have changed. */
+  /** Call this at startup and whenever the cluster-wide metadata changes. */
   check(): void {
     const clusterId = this.#options.clusterId();
     if (clusterId === '' || clusterId === this.#options.boundTo() || this.#binding !== undefined) return;
     this.#binding = this.#options.bind(clusterId).catch(this.#options.onFatal);
   }
 
-  /** Waits for a write of the folder that is under way. */
+  /** Waits for any in-flight write to the data directory. */
   async settled(): Promise<void> {
     await this.#binding;
   }
@@ -89,7 +92,7 @@ export class ClusterName {
       this.#options.logger.info({ clusterId }, 'cluster ID assigned');
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      // Another leader was faster, this one leads no more, or it will be asked again.
+      // Another leader won, this node lost leadership, or a later request will trigger a retry.
       this.#options.logger.info({ error }, 'this node did not assign the cluster ID');
     } finally {
       this.#isNaming = false;
@@ -98,8 +101,9 @@ export class ClusterName {
 }
 
 /**
- * As random as the cluster's id, below 2^48. A producer may outlive its cluster and go on in one that was made anew under the address: if somebody had its
- * producer id there, the records of one would be taken for repetitions of the other's.
+ * Derives a random value below 2^48 from the cluster ID. A producer may outlive its cluster and continue in a new one
+ * at the same address. If another producer had the same ID there, the records of one would be taken for duplicates of
+ * the other's.
  */
 function firstProducerIdOf(clusterId: string): bigint {
   return BigInt(`0x${clusterId.slice(0, 12)}`) || 1n;

@@ -38,14 +38,14 @@ import type { RaftDriver } from '../raft/raft-driver.ts';
 import type { RaftIdentity } from '../raft/raft-identity.ts';
 import type { Quorum } from './quorum.ts';
 
-/** What a controller says of itself. */
+/** What a joining controller reports about itself. */
 export interface JoinerReport {
   readonly controllerId: number;
   readonly diskId: string;
-  /** Empty: none yet. */
+  /** Empty if it has no cluster yet. */
   readonly clusterId: string;
   readonly state: string;
-  /** What it knows. */
+  /** The feature levels that it supports. */
   readonly features: FeatureLevels;
 }
 
@@ -58,27 +58,26 @@ export interface MemberChangesOptions {
   readonly reads: Pick<LinearReads, 'read'>;
   readonly proposals: ConfProposals;
   readonly membership: () => Membership;
-  /** Levels that the cluster uses. */
   readonly featuresInUse: () => FeatureLevels;
   readonly addresses: { get(controllerId: number): PeerAddress | undefined };
   readonly clusterId: () => string;
-  /** Asks whoever runs at an address. */
+  /** Queries whichever controller runs at an address. */
   readonly askJoiner: (address: { host: string; port: number }, signal: AbortSignal) => Promise<JoinerReport>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** A round of catching up that is shorter is short enough. */
+  /** A learner has caught up once a replication round takes no longer than this. */
   readonly electionTimeoutMs: number;
-  /** How often learners are looked at. */
+  /** The interval at which learners are checked. */
   readonly checkMs: number;
 }
 
 interface JoinRequest {
-  /** 0: whichever runs at the address. */
+  /** 0 accepts whichever controller runs at the address. */
   readonly controllerId: number;
   readonly host: string;
   readonly port: number;
-  /** Empty: the controller at the address is asked. */
+  /** If empty, the controller at the address is queried for it. */
   readonly diskId: string;
 }
 
@@ -87,7 +86,7 @@ export interface AddRequest extends JoinRequest {
 }
 
 export interface ReplaceRequest extends JoinRequest {
-  /** The voter that goes. */
+  /** The voter to remove. */
   readonly replacedId: number;
 }
 
@@ -110,9 +109,11 @@ export class MemberChanges implements Disposable {
   }
 
   /**
-   * Resolves with the controller's id once the quorum has it as a learner. For a member with the same disk: once its address is
-   * known to the quorum, and that it is to be promoted; asking again, just so, changes nothing. INVALID_REQUEST, LIMIT_EXCEEDED, NOT_AVAILABLE (another change is under way, or nobody runs at the
-   * address), NOT_LEADER, WRONG_CLUSTER, TIMEOUT.
+   * Resolves with the controller's ID once it is a learner. For an existing member with the same disk, resolves once
+   * the quorum has recorded its address and whether to promote it. Repeating a request changes nothing.
+   *
+   * Throws INVALID_REQUEST (also if no controller responds at the address), LIMIT_EXCEEDED, NOT_AVAILABLE (another
+   * change is in progress), NOT_LEADER, WRONG_CLUSTER or TIMEOUT.
    */
   async add(request: AddRequest, signal: AbortSignal): Promise<number> {
     const member = await this.#newcomer(request, signal);
@@ -126,13 +127,13 @@ export class MemberChanges implements Disposable {
   }
 
   /**
-   * As `add`; later, once the new one has caught up, it votes in the place of the old one. UNSUPPORTED_VERSION below
+   * Like `add`, but the new controller replaces the old voter once it has caught up. Throws UNSUPPORTED_VERSION below
    * metadata.version 2.
    */
   async replace(request: ReplaceRequest, signal: AbortSignal): Promise<number> {
     const { replacedId } = request;
     const what = 'replacing a controller';
-    // A controller that lags, that waits to be added, or that was deposed without knowing it, knows no level to refuse by.
+    // Confirm leadership first. A lagging, joining or unknowingly deposed controller may have a stale feature level.
     await this.#options.reads.read(signal);
     requireLevel(this.#options.featuresInUse(), { name: 'metadata.version', level: 2, what });
     const member = await this.#newcomer(request, signal);
@@ -145,14 +146,16 @@ export class MemberChanges implements Disposable {
   }
 
   /**
-   * Resolves once the quorum is without it. INVALID_REQUEST (no member, or the only voter), NOT_ENOUGH_REPLICAS (the rest
-   * would have no active majority), NOT_LEADER with a hint after this controller has handed over because it is the one to be
-   * removed, NOT_AVAILABLE, TIMEOUT.
+   * Resolves once the controller has been removed. Throws:
+   * - INVALID_REQUEST if it is not a member, or is the only voter.
+   * - NOT_ENOUGH_REPLICAS if the remaining voters would have no active majority.
+   * - NOT_LEADER, with a hint, if this controller is the one to remove and has therefore transferred leadership.
+   * - NOT_AVAILABLE or TIMEOUT.
    */
   async remove(controllerId: number, options: { force: boolean; signal: AbortSignal }): Promise<void> {
     const { leadership, driver, quorum, reads, logger } = this.#options;
     const { force, signal } = options;
-    // A leader that is cut off must not judge who is active.
+    // An isolated leader must not decide which members are active.
     if (force) leadership.requireReady();
     else await reads.read(signal);
     const { voters, learners } = driver.confState;
@@ -173,7 +176,7 @@ export class MemberChanges implements Disposable {
     return request.diskId === '' ? await this.#identify(request, signal) : memberFrom(request);
   }
 
-  /** A refusal rests on what a quorum has confirmed: this controller may have been deposed without knowing it. */
+  /** A rejection is rechecked on confirmed state, because this controller may have been deposed without knowing it. */
   async #carryOut(planNow: () => Addition, controllerId: number, signal: AbortSignal): Promise<void> {
     let plan = planNow();
     if (plan.kind === 'refused') {
@@ -218,7 +221,7 @@ export class MemberChanges implements Disposable {
     return member;
   }
 
-  /** The agreed members, completed by the addresses that `quorum.peers` names and the disks that have spoken by now. */
+  /** Returns the replicated membership, completed with the addresses in `quorum.peers` and the disks seen so far. */
   #current(): Membership {
     const { membership, driver, addresses, identity } = this.#options;
     const members = memberIds(driver.confState).map((controllerId) => {
@@ -237,11 +240,11 @@ export class MemberChanges implements Disposable {
       logger.warn({ audit: true, error }, 'no controller took over; the leader is removing itself');
       return;
     }
-    // Its successor does the rest.
+    // The new leader performs the removal.
     throw leadership.notLeader();
   }
 
-  /** What the leader does by itself. */
+  /** Runs the leader's background work: leaving a joint configuration, recording disks and promoting learners. */
   #look(): void {
     const { leadership, driver, proposals } = this.#options;
     if (!leadership.isReady || driver.isStopped || proposals.isBusy) return;
@@ -286,7 +289,7 @@ export class MemberChanges implements Disposable {
     this.#propose(oneStep('ConfChangeAddNode', id), next, `promoting controller ${id}`);
   }
 
-  /** Enters the joint configuration. The old one stays a member of it, with its address, until it is left. */
+  /** Enters the joint configuration. The old voter remains a member, with its address, until it is left. */
   #takeThePlaceOf(replacedId: number, id: number): void {
     if (this.#isHandedOver(replacedId)) return;
     const step: ConfStep = {
@@ -309,7 +312,7 @@ export class MemberChanges implements Disposable {
     this.#propose(step, next, `leaving the joint configuration, without controller ${leaving.join(', ')}`);
   }
 
-  /** A leader that is to go lets another voter do the rest, if there is one. */
+  /** A leader that is being replaced transfers leadership, if another voter is active to finish the replacement. */
   #isHandedOver(replacedId: number): boolean {
     const { controllerId, quorum, logger } = this.#options;
     const hasSuccessor = quorum
@@ -327,7 +330,7 @@ export class MemberChanges implements Disposable {
     return true;
   }
 
-  /** A change that nobody waits for: if it does not come through, the next look sees that. */
+  /** Proposes a change without waiting for it. If it fails, the next check notices and retries. */
   #propose(step: ConfStep, next: Membership, what: string): void {
     const { proposals, logger } = this.#options;
     const failed = (error: unknown): void => logger.info({ error }, `${what} failed; will retry`);

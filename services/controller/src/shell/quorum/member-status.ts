@@ -14,7 +14,7 @@ import type { PeerAddress } from '../../domain/peers.ts';
 
 export type NodeState = 'member' | 'joining' | 'removed';
 
-/** What another controller knows of the quorum. */
+/** Another controller's view of the quorum. */
 export interface QuorumNews {
   readonly appliedIndex: number;
   readonly memberIds: readonly number[];
@@ -27,15 +27,15 @@ export interface MemberStatusOptions {
   readonly membership: () => Membership;
   readonly appliedIndex: () => LogIndex;
   readonly addresses: () => readonly PeerAddress[];
-  /** Asks a member; it may fail. */
+  /** Queries a member. May reject. */
   readonly ask: (address: PeerAddress, signal: AbortSignal) => Promise<QuorumNews>;
-  /** Since anybody's message came, in ms. */
+  /** The time since the last message from any controller. */
   readonly silenceMs: () => number;
-  /** Called once, when this node has found out. */
+  /** Called once, when this node learns that it was removed. */
   readonly onRemoved: () => void;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** A learner asks after this much silence, and as often. Default: three election timeouts. */
+  /** A learner queries the members after this much silence, and at this interval. Default: three election timeouts. */
   readonly askAfterMs: number;
 }
 
@@ -62,14 +62,14 @@ export class MemberStatus implements AsyncDisposable {
     return isMember(this.#options.confState(), this.#options.controllerId) ? 'member' : 'joining';
   }
 
-  /** To be called at the start and after each change of the quorum: has this node applied its own removal? */
+  /** Checks whether this node has applied its own removal. Call this at startup and after each membership change. */
   check(): void {
     const { controllerId, diskId, confState, membership } = this.#options;
     const isOut = confState().voters.length > 0 && !isMember(confState(), controllerId);
     if (isOut || isRetired(membership(), controllerId, diskId)) this.removed('applied its own removal');
   }
 
-  /** Somebody who must know says so. */
+  /** Marks this node as removed. The caller must have an authoritative source. */
   removed(why: string): void {
     if (this.#isRemoved) return;
     this.#isRemoved = true;
@@ -78,7 +78,7 @@ export class MemberStatus implements AsyncDisposable {
     this.#options.onRemoved();
   }
 
-  /** Voters learn it from those whom they ask for votes. */
+  /** Only learners need to ask. Voters learn of their removal from the responses to their vote requests. */
   #maybeAsk(): void {
     const { controllerId, confState, silenceMs, askAfterMs } = this.#options;
     const isLearner = confState().learners.includes(controllerId);
@@ -94,7 +94,7 @@ export class MemberStatus implements AsyncDisposable {
       if (address.controllerId === controllerId || this.#stopping.signal.aborted) continue;
       try {
         const { appliedIndex: theirs, memberIds } = await ask(address, this.#stopping.signal);
-        // One that counts this node may have been removed before it, and not know more: the others are asked, too.
+        // A member that still lists this node may have been removed earlier and be stale, so ask the others too.
         if (theirs < appliedIndex() || memberIds.length === 0 || memberIds.includes(controllerId)) continue;
         this.removed(`reported by controller ${address.controllerId}`);
         return;

@@ -23,41 +23,41 @@ export interface QuorumOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** A transfer that takes longer is given up by the core. */
+  /** The core abandons a leadership transfer that takes longer than this. */
   readonly electionTimeoutMs: number;
 }
 
-/** Controllers of which is kept when they were heard of. */
+/** The limit on controllers whose last contact is recorded. */
 const heardMax = 64;
 
 export class Quorum {
   readonly #options: QuorumOptions;
-  /** When each member was heard of, by the monotonic clock. */
+  /** When each member was last heard from, on the monotonic clock. */
   readonly #heardAtMs = new Map<number, number>();
 
   constructor(options: QuorumOptions) {
     this.#options = options;
   }
 
-  /** A message of this member has come. */
+  /** Records that a message has arrived from this member. */
   heard(controllerId: number): void {
-    // Who is behind hears from members that it does not know; more than there can be are not kept.
+    // A lagging node hears from members that it does not know, so the table needs its own limit.
     if (this.#heardAtMs.size >= heardMax && !this.#heardAtMs.has(controllerId)) this.#heardAtMs.clear();
     this.#heardAtMs.set(controllerId, this.#options.clock.monotonicMs());
   }
 
-  /** This node, or one that was heard of within an election timeout. Known to the leader alone. */
+  /** True for this node, and for a member heard from within an election timeout. Only the leader knows this. */
   isActive(controllerId: number): boolean {
     return this.#isActive(controllerId, this.#options.driver.status());
   }
 
-  /** Since a message of anybody came; Infinity if none ever has. */
+  /** Returns the time since the last message from any controller, or Infinity if none has arrived. */
   silenceMs(): number {
     const newest = Math.max(...this.#heardAtMs.values());
     return this.#options.clock.monotonicMs() - newest;
   }
 
-  /** Whether a log that ends with this entry has more than this node's. */
+  /** Whether a log that ends with this entry is more up to date than this node's. */
   isBehind({ index, term }: EntryId): boolean {
     const { storage } = this.#options;
     const lastIndex = storage.lastIndex();
@@ -69,7 +69,7 @@ export class Quorum {
     return this.#options.driver.status();
   }
 
-  /** By id. */
+  /** Returns the members, sorted by ID. */
   members(): readonly MemberStatus[] {
     const { driver, addresses, membership } = this.#options;
     const status = driver.status();
@@ -90,7 +90,7 @@ export class Quorum {
     });
   }
 
-  /** This node's own view. */
+  /** Returns this node's local view of the quorum. */
   report(): QuorumReport {
     const { driver, storage, identity, controllerId, appliedIndex } = this.#options;
     const { lead, term, commit, lastIndex } = driver.status();
@@ -108,14 +108,17 @@ export class Quorum {
     };
   }
 
-  /** WRONG_TARGET unless the sender leads the current term: a TimeoutNow of anybody else is old, or no leader's. */
+  /** Throws STALE_EPOCH unless the sender leads the current term. Any other TimeoutNow is stale or not a leader's. */
   requireLeaderOfTerm(message: Message): void {
     const { lead, term } = this.#options.driver.summary();
     if (message.from === lead && message.term === term) return;
     throw new DomainError('STALE_EPOCH', `controller ${message.from} is not the leader of term ${term}`);
   }
 
-  /** `target` 0: the most advanced voter. Resolves when another node leads. NOT_ENOUGH_REPLICAS, NOT_AVAILABLE: it does not. */
+  /**
+   * A `target` of 0 selects the most up-to-date voter. Resolves once another node leads. Throws NOT_ENOUGH_REPLICAS if
+   * no other voter is active, or NOT_AVAILABLE if the target does not take over.
+   */
   async transferLeadership(target: number, signal: AbortSignal): Promise<{ leaderId: number; term: Term }> {
     const { driver, leadership, controllerId, timers, electionTimeoutMs } = this.#options;
     leadership.requireReady();
@@ -127,14 +130,17 @@ export class Quorum {
     if (!voters.includes(chosen)) throw new DomainError('INVALID_REQUEST', `controller ${chosen} is not a voter`);
     if (chosen === controllerId) return { leaderId: controllerId, term: leadership.term };
     driver.transferLeader(chosen);
-    // The core gives up after an election timeout; the new leader may need as long again to be heard of.
+    // The core abandons the transfer after an election timeout, and hearing from the new leader may take as long again.
     const wait = { timers, timeoutMs: 2 * electionTimeoutMs, signal };
     const hasMoved = (): boolean => leadership.leaderId !== 0 && leadership.leaderId !== controllerId;
     if (await leadership.waitFor(hasMoved, wait)) return { leaderId: leadership.leaderId, term: leadership.term };
     throw new DomainError('NOT_AVAILABLE', `controller ${chosen} did not take over in time`);
   }
 
-  /** Lets another controller lead, if this one does and there is one. Resolves with whether this one leads no more; never fails. */
+  /**
+   * Transfers leadership if this node leads and another controller can take over. Resolves with whether this node no
+   * longer leads, and never rejects.
+   */
   async handOver(): Promise<boolean> {
     const { leadership, driver, logger } = this.#options;
     if (!leadership.isReady) return true;
@@ -155,7 +161,7 @@ export class Quorum {
     return others.sort((left, right) => right.matchIndex - left.matchIndex)[0]?.controllerId;
   }
 
-  /** The core forgets whom it has heard at each check of the quorum: what came since then counts, too. */
+  /** The core resets `recentActive` at each quorum check, so the time of the last contact counts too. */
   #isActive(id: number, { progress }: RaftStatus): boolean {
     const { controllerId, clock, electionTimeoutMs } = this.#options;
     const known = progress.get(id);

@@ -21,14 +21,14 @@ export interface ApplierOptions {
   readonly storage: DiskRaftStorage;
   readonly stateMachine: StateMachine;
   readonly logger: Logger;
-  /** The quorum has other members. */
+  /** Called when the quorum's members change. */
   readonly onMembers: () => void;
 }
 
 export class Applier {
   readonly #options: ApplierOptions;
   #confState: ConfState;
-  /** A snapshot that is being installed covers what is handed out to be applied: nothing is, until it is in. */
+  /** Set when an incoming snapshot covers the entries to apply. Nothing is applied until it is installed. */
   #isOvertaken = false;
 
   constructor(options: ApplierOptions) {
@@ -36,12 +36,12 @@ export class Applier {
     this.#confState = options.storage.initialState().confState;
   }
 
-  /** As of the last configuration change that was applied. */
+  /** The configuration after the last applied change. */
   get confState(): ConfState {
     return this.#confState;
   }
 
-  /** Configuration changes in the log that are not applied here, oldest first. Some may never be committed. */
+  /** Returns the log's unapplied configuration changes, oldest first. Some may never commit. */
   unappliedConfChanges(): readonly ConfChange[] {
     const { storage, stateMachine } = this.#options;
     const from = Math.max(stateMachine.appliedIndex + 1, storage.firstIndex()) as LogIndex;
@@ -54,9 +54,9 @@ export class Applier {
   }
 
   /**
-   * On the leader a change of members is known to be committed, also after a crash, before it takes effect: who was removed
-   * may be gone for good as soon as that is answered, and a leader that forgot would wait for its vote. The others need not
-   * wait for the disk; if the note fails, so does their next write.
+   * The leader durably records that a membership change is committed before the change takes effect. A removed member
+   * may disappear permanently as soon as the call returns, and a leader that forgot the commit in a crash would wait
+   * for its vote. Followers need not wait for the disk: if this write fails, so does their next one.
    */
   async noteConfChange(entries: readonly Entry[], isLeader: boolean): Promise<void> {
     const change = entries.findLast(({ type }) => type !== 'EntryNormal');
@@ -69,14 +69,14 @@ export class Applier {
   apply(entries: readonly Entry[]): void {
     const { stateMachine } = this.#options;
     for (const entry of entries) {
-      // A snapshot that was installed meanwhile holds it already, or will: see Raft.applyConfChange.
+      // A snapshot that is installed, or about to be, already covers this entry. See Raft.applyConfChange.
       if (entry.index <= stateMachine.appliedIndex || this.#isOvertaken) continue;
       if (entry.type !== 'EntryNormal') this.#applyConfChange(entry);
       if (!this.#isOvertaken) stateMachine.apply(entry);
     }
   }
 
-  /** A snapshot that is durable. */
+  /** Installs a snapshot, which must already be durable. */
   restore(snapshot: Snapshot): void {
     this.#options.stateMachine.restore(snapshot);
     this.#confState = snapshot.confState;
@@ -90,7 +90,7 @@ export class Applier {
       this.#isOvertaken = true;
       return;
     }
-    // Disks and addresses alone need no snapshot.
+    // A change to only disks or addresses needs no snapshot.
     const isUpdate = change.kind === 'one-step' && change.type === 'ConfChangeUpdateNode';
     if (!isUpdate) this.#options.onMembers();
     this.#confState = confState;

@@ -20,11 +20,11 @@ export interface ConfProposalsOptions {
   readonly leadership: LeadershipState;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** Longest wait for a change to be committed. Default 10 s. */
+  /** How long to wait for a change to commit. Default 10 s. */
   readonly timeoutMs?: number;
 }
 
-/** A change without its context, which is the membership. */
+/** A change without its context, which carries the membership. */
 export type ConfStep = Omit<OneStepConfChange, 'context'> | Omit<JointConfChange, 'context'>;
 
 interface Pending {
@@ -55,8 +55,9 @@ export class ConfProposals implements Disposable {
   }
 
   /**
-   * Resolves when the change is applied here. Throws at once when it cannot be proposed: NOT_LEADER, NOT_AVAILABLE (another
-   * change is under way), PROPOSAL_DROPPED. Rejects with PROPOSAL_DROPPED when it is certainly lost, with TIMEOUT when nobody knows.
+   * Resolves when this node applies the change. Throws synchronously if it cannot be proposed, with NOT_LEADER,
+   * NOT_AVAILABLE (another change is in progress) or PROPOSAL_DROPPED. Rejects with PROPOSAL_DROPPED if the change is
+   * certainly lost, or with TIMEOUT if the outcome is unknown.
    */
   propose(step: ConfStep, next: Membership, options: { what: string; signal: AbortSignal }): Promise<void> {
     const { driver, leadership, logger } = this.#options;
@@ -69,7 +70,7 @@ export class ConfProposals implements Disposable {
     return this.#settled(place, what, signal);
   }
 
-  /** An entry of the log was applied. */
+  /** Call this after each log entry is applied. */
   applied(entry: Pick<Entry, 'index' | 'term' | 'type'>): void {
     const pending = this.#pending;
     if (pending === undefined || entry.index < pending.index) return;
@@ -77,7 +78,7 @@ export class ConfProposals implements Disposable {
     else pending.fail(new DomainError('PROPOSAL_DROPPED', `${pending.what}: superseded by another change`));
   }
 
-  /** Another snapshot took the place of the log: what became of the change is not known. */
+  /** Call this when a snapshot replaces the log, which leaves the outcome of the pending change unknown. */
   restored(): void {
     this.#lost('this controller fell behind and installed a snapshot');
   }
@@ -98,7 +99,7 @@ export class ConfProposals implements Disposable {
   #settled(place: { index: LogIndex; term: Term }, what: string, signal: AbortSignal): Promise<void> {
     const { timers, timeoutMs = 10_000 } = this.#options;
     return new Promise((resolve, reject) => {
-      // The caller's wait may end before the change does: the place stays taken until the entry is applied.
+      // The caller may stop waiting first, but the change stays pending until its entry is applied.
       const giveUp = (why: string): void => {
         timer.cancel();
         reject(unknownOutcome(what, why));

@@ -6,15 +6,15 @@
 import type { Logger, Timer, Timers } from '@fleetmq/shared';
 
 export interface DiskStallWatchOptions {
-  /** How long the write under way has taken so far. */
+  /** How long the in-flight write has taken so far. */
   readonly writeMs: () => number;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** Lets another controller lead, if this one does. */
+  /** Transfers leadership if this node is the leader. */
   readonly handOver: () => Promise<unknown>;
 }
 
-/** No disk that is well takes so long, however busy it is. */
+/** A healthy disk never takes this long, however busy it is. */
 const patienceMs = 5_000;
 
 export class DiskStallWatch implements Disposable {

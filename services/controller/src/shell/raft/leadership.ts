@@ -15,7 +15,7 @@ export interface ControllerEndpoint {
   readonly port: number;
 }
 
-/** Who is reached where, as of now. */
+/** Resolves a controller's current address. */
 export interface ControllerEndpoints {
   get(controllerId: number): ControllerEndpoint | undefined;
 }
@@ -45,17 +45,20 @@ export class LeadershipState {
     return this.#now.role === 'StateLeader';
   }
 
-  /** Leads, and has applied what earlier leaders committed. */
+  /** Whether this node leads and has applied everything that earlier leaders committed. */
   get isReady(): boolean {
     return this.#isReady;
   }
 
-  /** How often another leader became known. */
+  /** The number of leader changes that this node has seen. */
   get changes(): number {
     return this.#changes;
   }
 
-  /** For life. Called after each change of leader, role or term, and when this node has become ready. Must not throw. */
+  /**
+   * The listener is called after each change of leader, role or term, and when this node becomes ready. It cannot be
+   * removed and must not throw.
+   */
   addListener(listener: (state: LeadershipState) => void): void {
     this.#listeners.push(listener);
   }
@@ -67,25 +70,25 @@ export class LeadershipState {
     this.#tell();
   }
 
-  /** An entry of this term was applied. */
+  /** Call this with the term of each applied entry. */
   applied(term: Term): void {
     if (this.#isReady || !this.isLeader || term !== this.#now.term) return;
     this.#isReady = true;
     this.#tell();
   }
 
-  /** Resolves with whether `condition` came true in time; it is looked at after each change. */
+  /** Resolves with whether `condition` became true in time. It is evaluated after each change. */
   waitFor(condition: () => boolean, patience: Patience): Promise<boolean> {
     return this.#waiters.wait(condition, patience);
   }
 
-  /** `id@host:port` of another node that leads. */
+  /** The leader's `id@host:port`, if the leader is another node. */
   get hint(): string | undefined {
     const endpoint = this.isLeader ? undefined : this.#endpoints.get(this.#now.leaderId);
     return endpoint && `${endpoint.controllerId}@${authority(endpoint)}`;
   }
 
-  /** NOT_LEADER with a hint, or NOT_AVAILABLE while this leader is not ready. */
+  /** Throws NOT_LEADER with a hint, or NOT_AVAILABLE if this node leads but is not ready yet. */
   requireReady(): void {
     if (this.#isReady) return;
     if (this.isLeader) {

@@ -18,7 +18,7 @@ export interface LinearReadsOptions {
 }
 
 interface Read {
-  /** Known once it is confirmed. */
+  /** Set once the read is confirmed. */
   index: LogIndex;
   done(index: LogIndex): void;
   fail(error: DomainError): void;
@@ -27,7 +27,7 @@ interface Read {
 export class LinearReads {
   readonly #options: LinearReadsOptions;
   readonly #reads = new Map<number, Read>();
-  /** Confirmed, but this node has not applied so much yet. By index, as reads are confirmed in their order. */
+  /** Confirmed reads whose index is not applied yet. They are sorted by index, because reads are confirmed in order. */
   readonly #confirmed = new Set<Read>();
   #next = 1;
 
@@ -38,7 +38,7 @@ export class LinearReads {
     });
   }
 
-  /** Resolves with the read index once this node has applied it. NOT_LEADER, NOT_AVAILABLE, LIMIT_EXCEEDED. */
+  /** Resolves with the read index once this node has applied it. Throws NOT_LEADER, NOT_AVAILABLE or LIMIT_EXCEEDED. */
   read(signal?: AbortSignal): Promise<LogIndex> {
     const { driver, leadership, timers, timeoutMs } = this.#options;
     return new Promise((resolve, reject) => {
@@ -73,7 +73,7 @@ export class LinearReads {
     });
   }
 
-  /** A quorum has confirmed this read. */
+  /** Call this when a quorum has confirmed a read. */
   confirmed({ index, context }: ReadState): void {
     const read = this.#reads.get(decodeNumber(context));
     if (read === undefined) return;
@@ -82,7 +82,7 @@ export class LinearReads {
     if (index <= this.#options.appliedIndex()) read.done(index);
   }
 
-  /** This node has applied up to here. */
+  /** Completes the confirmed reads up to the applied index. */
   applied(appliedIndex: LogIndex): void {
     for (const read of this.#confirmed) {
       if (read.index > appliedIndex) return;

@@ -23,21 +23,21 @@ import type { RaftDriver } from './raft-driver.ts';
 export interface ProposalsOptions {
   readonly driver: Pick<RaftDriver, 'propose'>;
   readonly leadership: LeadershipState;
-  /** As applied. Levels only increase, so a stale value errs on the safe side. */
+  /** The levels that this node has applied. Levels only increase, so a stale value errs on the safe side. */
   readonly featuresInUse: () => FeatureLevels;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Of brokers, and as many of everybody else. Default 1,000. */
+  /** The limit on pending commands, applied separately to broker commands and to all others. Default 1,000. */
   readonly pendingMax: number;
-  /** Longest wait for a proposal. Default 10 s. */
+  /** How long to wait for a proposal to be applied. Default 10 s. */
   readonly timeoutMs: number;
-  /** Largest command, in bytes. Default 8 MiB. */
+  /** The size limit for one command. Default 8 MiB. */
   readonly commandBytesMax: number;
-  /** Why the disk is too full for this command, if it is. */
+  /** Returns an error if the disk is too full for this command. */
   readonly refusal: (command: MetadataCommand) => DomainError | undefined;
 }
 
-/** They keep partitions led and writable. */
+/** The commands that keep partitions available for writes. */
 const brokerKinds: ReadonlySet<MetadataCommand['kind']> = new Set([
   'register-broker',
   'fence-broker',
@@ -53,7 +53,7 @@ interface Waiting {
   readonly kind: MetadataCommand['kind'];
   readonly place: { readonly index: LogIndex; readonly term: Term };
   readonly signal: AbortSignal | undefined;
-  /** Called when the command was carried out, at once. Must not throw. */
+  /** Called synchronously when the command has been applied successfully. Must not throw. */
   readonly onDone: (() => void) | undefined;
 }
 
@@ -67,7 +67,7 @@ interface Pending {
 export class Proposals {
   readonly #options: ProposalsOptions;
   readonly #pending = new Map<LogIndex, Pending>();
-  /** How many of `#pending` are of `brokerKinds`. */
+  /** The number of `#pending` commands that are in `brokerKinds`. */
   #ofBrokers = 0;
   #suspension: { readonly error: DomainError; readonly untilMs: number } | undefined;
 
@@ -78,14 +78,16 @@ export class Proposals {
     });
   }
 
-  /** What the state machine answered. Throws what it refused the command with, or as `submit`. */
+  /** Resolves with the command's result. Throws the state machine's rejection, or the errors of `submit`. */
   async propose<Command extends MetadataCommand>(command: Command, signal?: AbortSignal): Promise<ResultOf<Command>> {
     const outcome = await this.submit(command, signal);
     if ('error' in outcome) throw outcome.error;
     return outcome.result;
   }
 
-  /** As `propose`; answers what `answer` says in the moment in which the command is applied, before any later one is. */
+  /**
+   * Like `propose`, but resolves with the value of `answer`, called after this command is applied and before the next.
+   */
   async proposeFor<Command extends MetadataCommand, Answer>(
     command: Command,
     signal: AbortSignal | undefined,
@@ -101,10 +103,11 @@ export class Proposals {
   }
 
   /**
-   * The state machine's answer or refusal, once the command is applied. Throws only when there is none: NOT_LEADER,
-   * NOT_AVAILABLE, UNSUPPORTED_VERSION, LIMIT_EXCEEDED, DISK_FULL, REQUEST_TOO_LARGE and PROPOSAL_DROPPED (nothing
-   * happened), or TIMEOUT.
-   * `onDone` is called once it was carried out, before any later entry is applied; it must not throw.
+   * Resolves with the state machine's result or rejection once the command is applied, and throws only if there is
+   * neither. NOT_LEADER, NOT_AVAILABLE, UNSUPPORTED_VERSION, LIMIT_EXCEEDED, DISK_FULL, REQUEST_TOO_LARGE and
+   * PROPOSAL_DROPPED mean that nothing happened. TIMEOUT means that the outcome is unknown.
+   *
+   * `onDone` is called if the command succeeds, before any later entry is applied. It must not throw.
    */
   async submit<Command extends MetadataCommand>(
     command: Command,
@@ -142,7 +145,7 @@ export class Proposals {
     this.#suspension = { error, untilMs: this.#options.clock.monotonicMs() + durationMs };
   }
 
-  /** The entry at this place was applied. */
+  /** Settles the proposal, if any, at the position of an applied entry. */
   settle(entry: { readonly index: LogIndex; readonly term: Term }, outcome: Outcome<unknown> | undefined): void {
     const pending = this.#pending.get(entry.index);
     if (pending === undefined) return;

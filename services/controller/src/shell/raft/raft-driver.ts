@@ -38,7 +38,7 @@ import { TermGate } from './term-gate.ts';
 
 export interface Leadership {
   readonly role: Role;
-  /** 0: not known. */
+  /** 0 if the leader is unknown. */
   readonly leaderId: number;
   readonly term: Term;
 }
@@ -51,17 +51,20 @@ export interface RaftDriverOptions {
   readonly timers: Timers;
   readonly logger: Logger;
   readonly tickMs: number;
-  /** A snapshot is made every so many entries. Default 10,000. */
+  /** The number of entries between snapshots. Default 10,000. */
   readonly snapshotEntries: number;
-  /** Called for every message to another node. Must not throw and must not wait. */
+  /** Called for every message to another node. Must not throw or block. */
   readonly send: (message: Message) => void;
   readonly onLeadership: (leadership: Leadership) => void;
   readonly onReadState: (state: ReadState) => void;
-  /** The node cannot go on. Called once. */
+  /** Called once, when the node cannot continue. */
   readonly onFatal: (error: unknown) => void;
-  /** Default off. */
+  /** Disabled by default. */
   readonly failpoint?: Failpoints | undefined;
-  /** Writes that wait for the disk; more stop the node, since the core itself bounds what is under way. Default 16,384. */
+  /**
+   * The limit on writes waiting for the disk. The core already bounds what is in flight, so exceeding this stops the
+   * node. Default 16,384.
+   */
   readonly writesMax?: number;
 }
 
@@ -96,22 +99,22 @@ export class RaftDriver {
     this.#leadership = { role, leaderId: lead, term };
   }
 
-  /** Begins to tick. Once. */
+  /** Starts the loops and the ticker. Call this once. */
   start(): void {
     this.#running = Promise.all([this.#guarded(() => this.#loop()), this.#guarded(() => this.#writes.run())]);
     this.#ticker = this.#options.timers.every(this.#options.tickMs, () => this.#call(() => this.#tick()));
     const { voters, votersOutgoing } = this.confState;
-    // Alone there is nobody to wait for.
+    // A sole voter has no leader to wait for.
     const isAlone = voters.length === 1 && voters[0] === this.#raft.id && votersOutgoing.length === 0;
     if (isAlone) this.campaign();
   }
 
-  /** Wants to lead now, not when it has heard nothing for long enough: for whoever knows that nobody leads. */
+  /** Starts an election without waiting for the election timeout, for callers that know that there is no leader. */
   campaign(): void {
     if (!this.#isQuiet) this.#call(() => this.#raft.campaign());
   }
 
-  /** Ends the loops; writes under way are finished. Idempotent. */
+  /** Stops the loops, letting in-flight writes finish. Idempotent. */
   async stop(): Promise<void> {
     this.#halt();
     await this.#running;
@@ -126,22 +129,22 @@ export class RaftDriver {
     return this.#leadership;
   }
 
-  /** As of the last configuration change that was applied. */
+  /** The configuration after the last applied change. */
   get confState(): ConfState {
     return this.#applier.confState;
   }
 
-  /** How long the write under way has taken so far; 0: there is none. */
+  /** How long the in-flight write has taken so far, or 0 if there is none. */
   get writeMs(): number {
     return this.#writes.writeMs;
   }
 
-  /** Undefined until this process has made one. */
+  /** Undefined until this process has created a snapshot. */
   get lastSnapshot(): SnapshotFigures | undefined {
     return this.#snapshots.last;
   }
 
-  /** The newest term that a crash cannot take back. What this node tells of its term is this one, not that of `status`. */
+  /** The newest term that survives a crash. This node must report this term to others, not the one in `status`. */
   get durableTerm(): Term {
     return this.#gate.durableTerm;
   }
@@ -150,32 +153,32 @@ export class RaftDriver {
     return this.#raft.status();
   }
 
-  /** What of `status` costs nothing. */
+  /** Returns the parts of `status` that are cheap to compute. */
   summary(): RaftSummary {
     return this.#raft.summary();
   }
 
-  /** A message of another node. The error says why it is refused. */
+  /** Passes another node's message to the core. Returns an error if the core rejects it. */
   step(message: Message): DomainError | undefined {
     return this.#call(() => this.#raft.step(message));
   }
 
-  /** On the leader: the place that the entry has got in the log; it may still lose it to another leader's. */
+  /** On the leader, returns the entry's position in the log. Another leader's entry may still replace it. */
   propose(data: Uint8Array): EntryId | DomainError {
     return this.#call(() => this.#raft.propose(data) ?? this.#lastPlace());
   }
 
-  /** As `propose`. A change that comes before the one before it is applied becomes an empty entry at its place. */
+  /** Like `propose`. A change proposed before the previous one is applied becomes an empty entry at its position. */
   proposeConfChange(change: ConfChange): EntryId | DomainError {
     return this.#call(() => this.#raft.proposeConfChange(change) ?? this.#lastPlace());
   }
 
-  /** Configuration changes in the log that are not applied here, oldest first. Some may never be committed. */
+  /** Returns the log's unapplied configuration changes, oldest first. Some may never commit. */
   unappliedConfChanges(): readonly ConfChange[] {
     return this.#applier.unappliedConfChanges();
   }
 
-  /** It starts no elections any more, but answers. For one that was removed. */
+  /** Stops a removed node from starting elections. It still responds to messages. */
   quiet(): void {
     this.#isQuiet = true;
   }
@@ -188,7 +191,7 @@ export class RaftDriver {
     this.#call(() => this.#raft.transferLeader(target));
   }
 
-  /** No news for a driver that has stopped. */
+  /** Does nothing if the driver has stopped. */
   reportUnreachable(id: number): void {
     if (!this.#isStopped) this.#call(() => this.#raft.reportUnreachable(id));
   }
@@ -198,8 +201,8 @@ export class RaftDriver {
   }
 
   #tick(): void {
-    // Somebody who does not know of the removal yet may need its vote: no lease of a leader may keep it from that.
-    // If it was made leader all the same, it needs its ticks: without them it would neither be heard nor step down.
+    // A member that does not know of the removal yet may need this node's vote, so a leader's lease must not block it.
+    // If this node was elected anyway, it needs ticks, or it would neither send heartbeats nor step down.
     if (this.#isQuiet && this.#leadership.role !== 'StateLeader') this.#raft.forgetLeader();
     else this.#raft.tick();
     this.#snapshots.tick();
@@ -246,7 +249,7 @@ export class RaftDriver {
     }
   }
 
-  /** Answers that rest on these writes leave now: to peers, or back into the core. */
+  /** Releases the responses that depend on these writes, either to peers or back into the core. */
   #onDurable(writes: readonly Message[]): void {
     for (const { term, snapshot } of writes) {
       this.#gate.raise(term);

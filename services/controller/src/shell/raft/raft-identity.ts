@@ -23,29 +23,29 @@ import { isRetired, type Membership, memberOf } from '../../domain/membership.ts
 
 export interface RaftIdentityOptions {
   readonly controllerId: number;
-  /** Of this node's data folder. */
+  /** The ID of this node's data directory. */
   readonly diskId: string;
-  /** Empty while it is not known. */
+  /** Empty until it is known. */
   readonly clusterId: () => string;
-  /** Ids of the first voters; empty for a node that waits to be added. They count until the members change. */
+  /** The IDs of the initial voters, which apply until the membership changes. Empty for a joining node. */
   readonly members: ReadonlySet<number>;
-  /** What is agreed on, as far as this node has applied it. */
+  /** The replicated membership that this node has applied. */
   readonly membership: () => Membership;
-  /** As of changes in the log that this node has not applied yet. */
+  /** The membership in each change that is in the log but not yet applied. */
   readonly unapplied: () => readonly Membership[];
   readonly disk: Disk;
-  /** Of the file with the members' disks. */
+  /** The path of the file that records the members' disks. */
   readonly path: string;
   readonly checksum: Checksum;
   readonly logger: Logger;
 }
 
-/** What a message wants of this node, as far as it matters for whom it may come from. */
+/** The role that a message claims for its sender, which determines who may send it. */
 export type Claim =
   | { readonly kind: 'answer' }
-  /** Entries, heartbeats, snapshots. */
+  /** Appends, heartbeats and snapshots. */
   | { readonly kind: 'leader' }
-  /** `isAhead`: its log has more than this node's. */
+  /** `isAhead` means that the candidate's log is more up to date than this node's. */
   | { readonly kind: 'candidate'; readonly isAhead: boolean };
 
 const answer: Claim = { kind: 'answer' };
@@ -62,7 +62,7 @@ export class RaftIdentity {
     this.#disks = disks;
   }
 
-  /** CORRUPT_LOG when the file is damaged. */
+  /** Throws CORRUPT_LOG if the file is corrupt. */
   static async open(options: RaftIdentityOptions): Promise<RaftIdentity> {
     const bytes = await options.disk.readFile(options.path);
     return new RaftIdentity(options, bytes === undefined ? new Map() : decodeDisks(bytes, options));
@@ -73,8 +73,8 @@ export class RaftIdentity {
   }
 
   /**
-   * For an answer: to the disk that has asked. A node that is behind may know the leader's id with another disk, and is to
-   * catch up all the same.
+   * Addresses a response to the disk that sent the request. A lagging node may know the leader's ID with a different
+   * disk, and must still be able to catch up.
    */
   answerTo(asked: RaftEnvelope | undefined): RaftEnvelope {
     return this.#envelope(asked?.senderId ?? 0, asked?.senderDiskId ?? '');
@@ -91,19 +91,19 @@ export class RaftIdentity {
     });
   }
 
-  /** Id of the sender. WRONG_CLUSTER, WRONG_TARGET, UNAUTHORIZED (a stranger). */
+  /** Returns the sender's ID. Throws WRONG_CLUSTER, WRONG_TARGET, or UNAUTHORIZED if the sender is not a member. */
   async check(envelope: RaftEnvelope | undefined, claim: Claim = answer): Promise<number> {
     const { senderId, senderDiskId, clusterId } = this.#addressed(envelope);
     const status = await this.#statusOf(senderId, senderDiskId);
     if (status === 'member') return senderId;
-    // A cluster that is not known to the sender cannot have made it a member.
+    // A sender that does not know the cluster ID cannot have been added to the cluster.
     const isBelievable = clusterId !== '' && status !== 'retired' && senderId !== this.#options.controllerId;
     if (isBelievable && claim.kind === 'leader') return senderId;
     if (isBelievable && claim.kind === 'candidate' && claim.isAhead && status === 'unknown') return senderId;
     throw this.#refusal(senderId, senderDiskId, status);
   }
 
-  /** The sender was removed from the quorum, as this node has applied it. The same errors as `check` but for strangers. */
+  /** Whether this node has applied the sender's removal. Throws like `check`, except that it allows non-members. */
   isRetired(envelope: RaftEnvelope | undefined): boolean {
     const { senderId, senderDiskId } = this.#addressed(envelope);
     return isRetired(this.#options.membership(), senderId, senderDiskId);
@@ -161,8 +161,8 @@ export class RaftIdentity {
   }
 
   /**
-   * After a restart the log may name a disk in a change that is yet to be applied again: one that speaks from another disk
-   * speaks for the first time to this life alone.
+   * After a restart, the log may name a member's disk in a change that has not been reapplied yet. A message from
+   * another disk would otherwise look like that member's first, and be pinned.
    */
   #namedInLog(controllerId: number): string | undefined {
     const named = this.#options.unapplied().map((each) => memberOf(each, controllerId)?.diskId ?? '');
@@ -187,14 +187,14 @@ export class RaftIdentity {
     }
   }
 
-  /** As far as this node has applied it. */
+  /** Uses the membership that this node has applied. */
   isMember(controllerId: number): boolean {
     const membership = this.#options.membership();
     if (membership.members.length === 0) return this.#options.members.has(controllerId);
     return memberOf(membership, controllerId) !== undefined;
   }
 
-  /** Undefined while the member has not spoken, and for who is no member. */
+  /** Returns undefined for a non-member, and for a member whose disk has not been seen yet. */
   diskOf(controllerId: number): string | undefined {
     if (controllerId === this.#options.controllerId) return this.#options.diskId;
     const membership = this.#options.membership();
@@ -203,7 +203,7 @@ export class RaftIdentity {
     return agreed === undefined || agreed.diskId === '' ? this.#disks.get(controllerId) : agreed.diskId;
   }
 
-  /** The disk that counts from here on. */
+  /** Durably pins the sender to its first disk, and returns the pinned disk. */
   async #remember(senderId: number, diskId: string): Promise<string> {
     if (diskId === '') throw new DomainError('INVALID_REQUEST', `controller ${senderId} did not send its disk ID`);
     const saved = this.#saving.then(async () => {
@@ -217,14 +217,14 @@ export class RaftIdentity {
         'first message from a controller; recorded its disk ID',
       );
     });
-    // Whoever waits for this one sees its failure; the next one tries again.
+    // A failure is reported to this write's caller only. The next write tries again.
     this.#saving = saved.catch(() => undefined);
     await saved;
     return this.#disks.get(senderId) ?? diskId;
   }
 }
 
-/** JSON for people to read, with the CRC-32 of the disks in it. */
+/** Encodes the disks as human-readable JSON, with their CRC-32. */
 function encodeDisks(disks: ReadonlyMap<number, string>, checksum: Checksum): Uint8Array {
   const byId = Object.fromEntries(disks);
   const text = JSON.stringify({ disks: byId, crc32: crcOf(byId, checksum) }, undefined, 2);
@@ -236,7 +236,7 @@ function decodeDisks(
   { path, checksum }: Pick<RaftIdentityOptions, 'path' | 'checksum'>,
 ): Map<number, string> {
   const { disks, crc32 } = parse(bytes, path);
-  // One disk instead of another would let a wiped one in.
+  // A corrupt disk ID could let a wiped disk in.
   if (crc32 !== crcOf(disks, checksum)) throw damaged(path);
   return new Map(Object.entries(disks).map(([id, diskId]) => [Number(id), String(diskId)]));
 }

@@ -11,9 +11,9 @@ import { assert, DomainError, type Timers } from '@fleetmq/shared';
 export interface RaftInboxOptions {
   readonly step: (message: Message) => DomainError | undefined;
   readonly timers: Timers;
-  /** How long a call waits for the core's answer: an election timeout, as it is of no use later. */
+  /** How long a call waits for the core's reply. This is an election timeout, because a later reply is useless. */
   readonly answerTimeoutMs: number;
-  /** Calls of one sender and kind that wait. Default 512. */
+  /** The limit on waiting calls per sender and kind. Default 512. */
   readonly waitersMax?: number;
 }
 
@@ -21,7 +21,10 @@ interface Waiter {
   resolve(answer: Message): void;
 }
 
-/** Kinds of calls that an answer may end, in this order. An append's answer also says that a sender's term is over. */
+/**
+ * The kinds of call that each reply can complete, in order of preference. MsgAppResp also tells a stale leader that its
+ * term is over.
+ */
 const answered: Partial<Record<MessageType, readonly MessageType[]>> = {
   MsgVoteResp: ['MsgVote'],
   MsgPreVoteResp: ['MsgPreVote'],
@@ -37,12 +40,15 @@ export class RaftInbox {
     this.#options = options;
   }
 
-  /** Whether this message of the core answers a call, and does not make one. */
+  /** Whether this message from the core is a reply to a call, rather than a new request. */
   static isAnswer(message: Message): boolean {
     return answered[message.type] !== undefined;
   }
 
-  /** The core's answer. INVALID_REQUEST when the message is refused; PROPOSAL_DROPPED (aborted) when there is no answer. */
+  /**
+   * Resolves with the core's reply. Rejects with INVALID_REQUEST if the core rejects the message, or with
+   * PROPOSAL_DROPPED (aborted) if there is no reply.
+   */
   ask(message: Message, options: { signal: AbortSignal; timeoutMs?: number }): Promise<Message> {
     const { step, timers, answerTimeoutMs, waitersMax = 512 } = this.#options;
     const key = keyOf(message.from, message.type);
@@ -83,7 +89,7 @@ export class RaftInbox {
     });
   }
 
-  /** What the core sends back. */
+  /** Delivers a reply from the core to the oldest matching call. */
   answer(message: Message): void {
     const kinds = answered[message.type];
     assert(kinds !== undefined, `${message.type} is not a response to any call`);

@@ -10,22 +10,22 @@ import { type Message, payloadSize } from '@fleetmq/raft';
 import type { Timers } from '@fleetmq/shared';
 
 export interface RaftOutboxOptions {
-  /** One call; resolves when it has ended, whatever its outcome. Must not throw. */
+  /** Makes one call and resolves when it ends, whatever the outcome. Must not throw. */
   readonly call: (message: Message) => Promise<void>;
   readonly timers: Timers;
-  /** After this the next call need not wait for an answer any more. An interval of heartbeats. */
+  /** How long an unanswered call may delay the next one. This is one heartbeat interval. */
   readonly patienceMs: number;
-  /** Calls under way, old ones included. */
+  /** The limit on in-flight calls, including those older than `patienceMs`. */
   readonly callsMax: number;
 }
 
-/** Calls that others wait for: while one is on the follower's disk, the next one is on its way. */
+/** The limit on calls younger than `patienceMs`. While the follower writes one to disk, the next is in transit. */
 const youngCallsMax = 2;
-/** Messages that do not join, such as those of different terms. */
+/** The limit on queued messages that cannot be merged, such as those from different terms. */
 const waitingMax = 16;
 /**
- * Payload of one append; a single entry may exceed it. A call that takes longer than an election timeout is given up, and so is
- * what it carries: behind a slow line long ones would never arrive.
+ * The payload limit for one append, which a single entry may exceed. A call is abandoned with its entries after an
+ * election timeout, so large appends would never arrive over a slow link.
  */
 export const appendBytesMax: number = 64 * 1024;
 
@@ -40,7 +40,7 @@ export class RaftOutbox {
     this.#options = options;
   }
 
-  /** False when there is no room: the message is lost. */
+  /** Returns false, and drops the message, if the queue is full. */
   send(message: Message): boolean {
     const last = this.#waiting[this.#waiting.length - 1];
     const joined = last === undefined ? undefined : joinMessages(last, message);
@@ -51,7 +51,7 @@ export class RaftOutbox {
     return true;
   }
 
-  /** What waits is dropped. */
+  /** Drops the queued messages. */
   close(): void {
     this.#isClosed = true;
     this.#waiting = [];
@@ -85,7 +85,7 @@ export class RaftOutbox {
   }
 }
 
-/** One message that says what both say, `second` being the younger; undefined when there is none. */
+/** Merges two messages, of which `second` is the newer. Returns undefined if they cannot be merged. */
 export function joinMessages(first: Message, second: Message): Message | undefined {
   if (first.type !== second.type || first.term !== second.term) return undefined;
   if (first.type === 'MsgHeartbeat') return second;
