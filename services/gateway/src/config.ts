@@ -20,7 +20,9 @@ export const gatewaySchema = z.strictObject({
   security: securitySettings,
   listen: z.strictObject({
     client: listenAddress(7600).extend({
-      /** PEM files; set both or neither. The listener then serves only TLS, with this certificate instead of the node's. */
+      /**
+       * PEM files; set both or neither. The listener then serves only TLS, with this certificate instead of the node's.
+       */
       'tls-cert': z.string().min(1).optional(),
       'tls-key': z.string().min(1).optional(),
       /** Serves clients without TLS in secured mode, for a gateway behind an ingress that terminates TLS. */
@@ -38,7 +40,9 @@ export const gatewaySchema = z.strictObject({
     .strictObject({
       /** Serves the web console at `/`. */
       enabled: z.boolean().default(true),
-      /** Origins that the console may call besides the gateway and the OIDC issuer, such as that of a token endpoint. */
+      /**
+       * Origins that the console may call besides the gateway and the OIDC issuer, such as that of a token endpoint.
+       */
       'connect-origins': setting
         .list(origin.regex(/^https:\/\/[a-z\d.-]+(:\d+)?$/, 'expected an origin, such as https://login.example.com'))
         .default([]),
@@ -61,7 +65,10 @@ export const gatewaySchema = z.strictObject({
     'stream-requests': count({ default: 1_024, min: 1, max: 16_384 }),
     /** Bytes in flight on one ProduceStream. */
     'stream-bytes': size({ default: '8 MiB', min: '64 KiB', max: '256 MiB' }),
-    /** Read-ahead per subscription and broker, and how far a subscription may fall behind those that it shares a stream with. */
+    /**
+     * Read-ahead per subscription and broker, and how far a subscription may fall behind those that it shares a stream
+     * with.
+     */
     'subscription-buffer-bytes': size({ default: '256 KiB', min: '16 KiB', max: '64 MiB' }),
     /**
      * Lifetime of a group subscription over HTTP/1.1, which cannot detect a stalled consumer. A member that does not
@@ -84,15 +91,15 @@ export const gatewaySchema = z.strictObject({
     .strictObject({
       /** Open queries and StreamingService subscriptions. */
       concurrent: count({ default: 128, min: 1, max: 10_000 }),
-      /** The same for one principal, in secured mode. */
+      /** Open queries and subscriptions per principal, in secured mode. */
       'per-user': count({ default: 64, min: 1, max: 10_000 }),
       /** The default and maximum of `scan_bytes_max`. */
       'scan-bytes': size({ default: '64 GiB', min: '1 MiB', max: '1024 TiB' }),
-      /** The unsent matches and the groups of all queries together. */
+      /** Total memory for the unsent matches and aggregate groups of all queries. */
       'buffer-bytes': size({ default: '256 MiB', min: '1 MiB', max: '16 GiB' }),
       /** How long an expression may run on one record. Other queries wait meanwhile. */
       'evaluation-ms': duration({ default: '3s', min: '500ms', max: '1min' }),
-      /** The heap of the process that evaluates expressions. */
+      /** Heap size of the process that evaluates expressions. */
       'heap-bytes': size({ default: '256 MiB', min: '64 MiB', max: '4 GiB' }),
     })
     .prefault({}),

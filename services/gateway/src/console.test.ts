@@ -1,4 +1,4 @@
-/** How the gateway serves the console's files. test/console uses the console itself. */
+/** Tests how the gateway serves the console's files. The console itself is tested in test/console. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fastify } from 'fastify';

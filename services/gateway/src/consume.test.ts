@@ -37,7 +37,7 @@ describe('fetching through the gateway', () => {
       { topicPartition: second, fetchOffset: 1n },
     ];
     const polled = bench.consumer.fetch({ partitions, maxWait: longestWait, minBytes: 1 }, beforeMaxWait());
-    // Each leader is asked twice: for a first look, and to wait.
+    // Each leader is called twice: once without waiting, and once for the long poll.
     await waitFor('both poll', () => [1, 2].every((id) => bench.cluster.broker(id).calls.length === 2));
     bench.cluster.logs.append(first, [record('new')]);
     const answer = await polled;
@@ -82,7 +82,7 @@ describe('fetching through the gateway', () => {
       const partitions = places.map((topicPartition) => ({ topicPartition, fetchOffset: 0n }));
       return bench.consumer.fetch({ partitions, maxWait: seconds(20) });
     });
-    // The second one has asked each leader for a first look before.
+    // The second fetch has already called each leader once without waiting.
     await waitFor('both poll', () => bench.cluster.broker(1).calls.length === 3);
     const stopping = bench.gateway.stop();
     for (const { partitions } of await Promise.all(polled)) {

@@ -1,8 +1,8 @@
 /**
- * Assembles a gateway, the one address that every client can use. Its only state is a copy of the metadata, so any number of
- * gateways can run side by side. The code follows the startup order: broker connections, the node (shell/node.ts), the ops
- * listener and the client listener. It is ready from the first metadata for as long as it supports the cluster's feature
- * levels, and shuts down in reverse order.
+ * Assembles a gateway, the one address that every client can use. Its only state is a copy of the metadata, so any
+ * number of gateways can run side by side. The code follows the startup order: broker connections, the node
+ * (shell/node.ts), the ops listener and the client listener. It is ready from the first metadata for as long as it
+ * supports the cluster's feature levels, and shuts down in reverse order.
  */
 import { addMetadataMetrics } from '@fleetmq/metadata/link';
 import { ProcessEvaluator } from '@fleetmq/query/process';
@@ -46,14 +46,17 @@ import { createWeb } from './shell/http/web.ts';
 import { createGatewayNode } from './shell/node.ts';
 import type { Queries } from './shell/query/queries.ts';
 
-/** What a gateway wants from the world. */
+/** The gateway's external dependencies. */
 export interface GatewayPorts {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
   readonly checksum: Checksum;
   readonly logger: Logger;
-  /** All of its controllers belong to another cluster now: only a gateway that begins anew can serve that. */
+  /**
+   * Called when all of the gateway's controllers belong to a different cluster, which it can serve only after a
+   * restart.
+   */
   readonly onOtherCluster?: (error: DomainError) => void;
 }
 
@@ -64,7 +67,7 @@ export interface Listener {
 
 export interface Gateway extends AsyncDisposable {
   readonly listeners: { readonly client: Listener & { readonly url: string }; readonly ops: Listener };
-  /** Resolves when the first metadata has come; rejects with the signal's reason. */
+  /** Resolves when the first metadata has arrived. Rejects with the signal's reason if the signal aborts. */
   whenReady(signal: AbortSignal): Promise<void>;
   stop(): Promise<void>;
 }
@@ -76,7 +79,7 @@ export function nodePorts(logger: Logger): GatewayPorts {
   return { clock: nodeClock, timers: nodeTimers, random: nodeRandom, checksum: nodeChecksum, logger };
 }
 
-/** Opens the listeners. Rejects with INVALID_CONFIG. */
+/** Opens the listeners. Rejects with INVALID_CONFIG if the settings are invalid. */
 export async function createGateway(config: GatewayConfig, ports: GatewayPorts): Promise<Gateway> {
   checkOidcSettings(config.security);
   const { logger } = ports;
@@ -172,7 +175,9 @@ function addQueryMetrics(metrics: MetricsRegistry, queries: Queries, evaluator: 
   );
 }
 
-/** Connections to brokers and controllers: for calls, and for subscriptions with their small buffers. */
+/**
+ * Opens two connection pools: one for calls to brokers and controllers, and one with small buffers for subscriptions.
+ */
 function openPools(
   { limits }: GatewayConfig,
   security: TransportSecurity,
@@ -182,12 +187,12 @@ function openPools(
   const callsMax = limits['calls-per-broker'];
   const bufferBytes = limits['subscription-buffer-bytes'];
   const shared = { readMaxBytes: internalBytes, writeMaxBytes: internalBytes, callsMax };
-  // A produce stream never has more under way than its window: its requests always fit the buffer.
+  // A produce stream never has more bytes in flight than its window, so its requests always fit in the buffer.
   const sendBufferBytes = limits['stream-bytes'];
   const pool = stack.use(security.createPool({ limits: { ...shared, sendBufferBytes }, keepalive, buffers }));
   const subscriptionPool = stack.use(
     security.createPool({
-      // The window lets in as much as may wait; beside it there is only the message that the caller is to get next.
+      // The flow-control window is the whole read-ahead buffer. The only other data held is the caller's next message.
       limits: { ...shared, receiveBufferBytes: 0 },
       windows: { streamBytes: Math.max(65_535, bufferBytes) },
       keepalive,
@@ -197,7 +202,7 @@ function openPools(
   return { pool, subscriptionPool };
 }
 
-/** Largest message between nodes. */
+/** The maximum size of a message between nodes. */
 const internalBytes = 16 * 1024 * 1024;
 
 interface ClientListenerOptions {
@@ -238,7 +243,7 @@ async function openClientListener(options: ClientListenerOptions, stack: AsyncDi
   });
 }
 
-/** Brokers and controllers are near: one that is gone without a word is found within seconds. */
+/** Brokers and controllers are on a nearby network, so short timeouts can detect a dead peer within seconds. */
 const keepalive = { intervalMs: 5_000, timeoutMs: 5_000 };
 
 function clientListenerOf({ listen }: GatewayConfig): TlsFiles | 'plaintext' | undefined {

@@ -1,4 +1,4 @@
-/** Calls of consumer groups through a gateway: they find the coordinator, and may be repeated. */
+/** Tests that a gateway routes consumer group calls to the coordinator, and retries them safely. */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, test } from 'node:test';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
@@ -27,7 +27,7 @@ describe('calls of groups', () => {
     await bench.settled();
   });
 
-  /** The coordinator does what it is asked, and its answer is lost; what it says from then on. */
+  /** The coordinator handles the first request, but its response is lost. `next` handles the later requests. */
   const loseAnswer = (next: (request: Uint8Array) => Uint8Array): Uint8Array[] => {
     const seen: Uint8Array[] = [];
     bench.cluster.broker(1).onGroupCall = (_, request) => {

@@ -1,4 +1,4 @@
-/** Subscribe as a member of a group: what the gateway tells the coordinator, and when the member leaves. */
+/** Tests Subscribe as a group member: what the gateway reports to the coordinator, and when the member leaves. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, test } from 'node:test';
 import { create, fromBinary, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
@@ -30,7 +30,7 @@ describe('the membership of a subscription', () => {
   let assigned: readonly PartitionId[];
   let beats: GroupHeartbeatRequest[];
   let calls: string[];
-  /** Offsets are part of a transaction that is open, for who asks. */
+  /** Makes the next FetchOffsets that requires stable offsets fail, as if a transaction were open. */
   let isUnstable: boolean;
 
   beforeEach(async () => {
@@ -40,7 +40,7 @@ describe('the membership of a subscription', () => {
     await bench.settled();
     for (const place of [first, second]) bench.cluster.logs.append(place, [record('a'), record('b')]);
     [assigned, beats, calls, isUnstable] = [[first, second], [], [], false];
-    /** The epoch rises with each change, as it does at a coordinator. */
+    /** The epoch increases with each change, as it does at a real coordinator. */
     bench.cluster.broker(1).onGroupCall = (method, request) => {
       calls.push(method);
       if (method === 'FetchOffsets') {
@@ -64,7 +64,7 @@ describe('the membership of a subscription', () => {
 
   afterEach(() => bench[Symbol.asyncDispose]());
 
-  /** Reads until `isEnough`, and leaves the stream then. */
+  /** Reads until `isEnough` returns true, and then cancels the stream. */
   const read = async (
     request: Pick<
       MessageInitShape<typeof SubscribeRequestSchema>,
@@ -175,7 +175,7 @@ describe('the membership of a subscription', () => {
   test('has no heartbeats when the time of the stream is over, though its reader takes nothing', async () => {
     const windows = { streamBytes: 65_535 };
     await using transport = createLaneTransport({ baseUrl: bench.url, limits: { receiveBufferBytes: 0 }, windows });
-    // More than all buffers on the way to the reader take.
+    // This is more than all the buffers between the broker and the reader can hold.
     const long = record('x'.repeat(50_000));
     for (let count = 0; count < 400; count++) bench.cluster.logs.append(first, [long]);
     const request = create(SubscribeRequestSchema, { ...member, maxAge: { seconds: 1n } });
@@ -192,7 +192,7 @@ describe('the membership of a subscription', () => {
   });
 
   test('has more partitions than one call takes, of a coordinator or of a leader', async () => {
-    // The gateway has not heard of most of them yet.
+    // Most of the assigned partitions are not in the gateway's metadata yet.
     const known = 1_001;
     bench.cluster.createTopic('wide', Array(known).fill(1));
     assigned = Array.from({ length: 10_001 }, (_, partition) => ({ topic: 'wide', partition }));

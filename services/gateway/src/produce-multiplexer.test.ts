@@ -40,7 +40,7 @@ test('a large call, a traced call and one that finds the stream full are sent on
   const hung = Promise.withResolvers<void>();
   broker.before = (method) => (method === 'ProduceStream' ? hung.promise : undefined);
   const { streamed } = broker;
-  // The test's own connection has only 128 streams, so the first calls leave before the others start.
+  // The test's own connection has only 128 streams, so the first calls are canceled before the others start.
   for (let sent = 64; sent <= 256; sent += 64) {
     const leaving = new AbortController();
     const calls = Array.from({ length: 64 }, () => produce('waits', {}, { signal: leaving.signal }));

@@ -174,7 +174,7 @@ describe('a produce stream through the gateway', () => {
       answers.push([correlationId, errorCode]);
       if (correlationId === 1n) bench.cluster.announce(first, 1);
     }
-    // That of the other partition comes whenever it is ready.
+    // The other partition's response can arrive at any point.
     const ofFirst = answers.filter(([correlationId]) => correlationId !== 3n);
     assert.deepEqual(ofFirst, [
       [1n, ErrorCode.NOT_AVAILABLE],

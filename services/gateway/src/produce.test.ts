@@ -191,7 +191,7 @@ describe('producing through the gateway', () => {
     const ask = () => bench.producer.produceBatch({ partitions }, { timeoutMs: 500 });
     const askAgain = (error: unknown) =>
       isDomainError(error) && error.code === 'TIMEOUT' ? ask() : Promise.reject(error);
-    // The gateway keeps 50 ms for its answer. A busy machine may take them from it once, but not three times in a row.
+    // The gateway reserves 50 ms for its response. A busy machine may miss that once, but not three times in a row.
     const answer = await ask().catch(askAgain).catch(askAgain);
     assert.deepEqual(
       answer.partitions.map(({ errorCode }) => errorCode),

@@ -66,7 +66,7 @@ test('subscribers at the tail share one upstream, which sends each record once',
   for (let i = 1; i <= 5; i++) {
     partition.append(`${i}`);
     for (const { read } of subscribers) assert.deepEqual(await read(1), [`${i}`]);
-    // The last one to subscribe has opened the shared stream, which continues without it.
+    // The last subscriber opened the shared stream, which continues without it.
     await subscribers.pop().leave();
   }
   assert.equal(cluster.broker(1).pushed - pushed, 5);

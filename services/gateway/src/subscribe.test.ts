@@ -144,7 +144,7 @@ describe('subscribing through the gateway', () => {
     bench.cluster.move(first, 1);
     await waitFor('its leader is asked', () => reads() === 1);
     for (let i = 0; i < 3; i++) await iterator.next();
-    // The place is known from now on: what is written between two leaders is read, too.
+    // The start offset is now resolved, so a record that is written during a leader change is read too.
     bench.cluster.broker(1).cable.cut();
     bench.cluster.logs.append(first, [record('a')]);
     bench.cluster.move(first, 2);
@@ -181,7 +181,7 @@ describe('subscribing through the gateway', () => {
     const broker = bench.cluster.broker(1);
     let pushed = -1;
     let still = 0;
-    // It stands still once every buffer on the way is full, long before the 100 messages of the log.
+    // The broker stalls once all buffers are full, long before it has sent the log's 100 messages.
     await waitFor('the broker stands still', () => {
       still = pushed === broker.pushed ? still + 1 : 0;
       pushed = broker.pushed;

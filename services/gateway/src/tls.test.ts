@@ -1,6 +1,6 @@
 /**
- * A gateway that is given a certificate speaks TLS alone on its one port: ALPN chooses h2 (gRPC, gRPC-Web, Connect) or HTTP/1.1
- * (Connect, gRPC-Web, curl); old versions of TLS and plaintext are refused.
+ * A gateway with a certificate serves only TLS on its one port. ALPN selects h2 (gRPC, gRPC-Web, Connect) or HTTP/1.1
+ * (Connect, gRPC-Web, curl). Old TLS versions and plaintext are rejected.
  */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';

@@ -1,4 +1,4 @@
-/** ListTransactions through a gateway: what each coordinator knows a part of, as one list. */
+/** Tests that ListTransactions through a gateway merges the partial lists of all coordinators. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { create, toBinary } from '@bufbuild/protobuf';

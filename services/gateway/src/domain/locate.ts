@@ -2,21 +2,24 @@
 import { type BrokerState, endpointOf, type MetadataImage } from '@fleetmq/metadata';
 import { DomainError, isReplaced, isTopicName, type TopicPartitionName, topicReplaced } from '@fleetmq/shared';
 
-/** A broker that can be called. */
+/** A broker and the address at which the gateway calls it. */
 export interface Leader {
   readonly brokerId: number;
-  /** `http://host:port` of its internal listener. */
+  /** The URL of its internal listener, as `http(s)://host:port`. */
   readonly url: string;
 }
 
 export type Location =
   | { readonly kind: 'leader'; readonly leader: Leader }
-  /** It exists and nobody leads it at the moment, or its leader cannot be reached. */
+  /** The partition exists, but it currently has no leader, or the leader has no known address. */
   | { readonly kind: 'none' }
-  /** There is no such partition: TOPIC_NOT_FOUND, PARTITION_NOT_FOUND or INVALID_REQUEST. Before the first metadata: NOT_AVAILABLE. */
+  /**
+   * The partition does not exist. The error is TOPIC_NOT_FOUND, PARTITION_NOT_FOUND or INVALID_REQUEST, or
+   * NOT_AVAILABLE before the first metadata arrives.
+   */
   | { readonly kind: 'missing'; readonly error: DomainError };
 
-/** `knownId`: of the topic, as the caller knows it; empty: whichever has the name. */
+/** `knownId` is the topic ID that the caller expects. If it is empty, any topic with that name matches. */
 export function locate(
   image: MetadataImage,
   { topic: name, partition: number }: TopicPartitionName,
@@ -34,7 +37,7 @@ export function locate(
   return leader === undefined ? { kind: 'none' } : { kind: 'leader', leader };
 }
 
-/** To a caller who is denied, a partition is missing whether or not it exists. */
+/** Reports a partition as missing to a caller that is denied access, whether or not the partition exists. */
 export function deniedLocation(error: DomainError | undefined): Location | undefined {
   return error && { kind: 'missing', error };
 }
@@ -44,7 +47,7 @@ export function isKnown(image: MetadataImage, { topic, partition }: TopicPartiti
   return topicId !== undefined && image.partition(topicId, partition) !== undefined;
 }
 
-/** The address of a broker's internal listener, if it is registered with one. */
+/** Returns the address of a broker's internal listener, if the broker has registered one. */
 export function leaderOf(image: MetadataImage, brokerId: number): Leader | undefined {
   const broker = image.broker(brokerId as Parameters<MetadataImage['broker']>[0]);
   const endpoint = broker === undefined ? undefined : endpointOf(broker, 'internal');
@@ -53,7 +56,10 @@ export function leaderOf(image: MetadataImage, brokerId: number): Leader | undef
   return { brokerId, url: `${endpoint.tls ? 'https' : 'http'}://${host}:${endpoint.port}` };
 }
 
-/** Brokers that answer what any of them can, by id: one that is about to go, or that an operator has drained, only where there is no other. */
+/**
+ * Returns the brokers to use for requests that any broker can serve, ordered by ID. Draining brokers, which are
+ * shutting down or were drained by an operator, are returned only if no broker is active.
+ */
 export function brokersInService(image: MetadataImage): Leader[] {
   const inState = (state: BrokerState): Leader[] =>
     image

@@ -5,9 +5,9 @@
 import { formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
 
 export interface AssignmentChange {
-  /** Not to be read any more. */
+  /** The partitions that the member must stop reading. */
   readonly gone: readonly TopicPartitionName[];
-  /** To be read once it is known where they begin: see `begin`. */
+  /** The partitions to start reading once their start offsets are known. See `begin`. */
   readonly added: readonly TopicPartitionName[];
 }
 
@@ -29,18 +29,20 @@ export class MemberPartitions {
     return [...this.#reading.values()];
   }
 
-  /** What the coordinator is told that the member has. What is due by now is given up by it. */
+  /**
+   * Returns the partitions to report to the coordinator as owned, after releasing those whose grace period has ended.
+   */
   ownedAt(nowMs: number): TopicPartitionName[] {
     for (const [key, { atMs }] of this.#releasing) if (atMs <= nowMs) this.#releasing.delete(key);
     return [...this.reading, ...[...this.#releasing.values()].map(({ target }) => target)];
   }
 
-  /** When the next partition is to be given up; Infinity: none is. */
+  /** The time at which the next revoked partition is released, or Infinity if there is none. */
   get nextReleaseMs(): number {
     return Math.min(...[...this.#releasing.values()].map(({ atMs }) => atMs));
   }
 
-  /** `assignment`: all that the member may read. */
+  /** Applies a new assignment, which lists every partition that the member may read. */
   assign(assignment: readonly TopicPartitionName[], nowMs: number): AssignmentChange {
     const assigned = new Set(assignment.map(keyOf));
     const gone = this.reading.filter((target) => !assigned.has(keyOf(target)));
@@ -51,12 +53,15 @@ export class MemberPartitions {
     return { gone, added: assignment.filter((target) => !this.#reading.has(keyOf(target))) };
   }
 
-  /** The reading of these has ended. They count as given up, and come again. */
+  /** Marks partitions as no longer being read. They count as released, so the coordinator assigns them again. */
   end(targets: readonly TopicPartitionName[]): void {
     for (const target of targets) this.#reading.delete(keyOf(target));
   }
 
-  /** These are read from now on. Those that are not, although they were assigned, count as given up, and come again. */
+  /**
+   * Marks partitions as being read. An assigned partition that is not passed here counts as released, so the
+   * coordinator assigns it again.
+   */
   begin(targets: readonly TopicPartitionName[]): void {
     for (const { topic, partition } of targets) {
       const key = keyOf({ topic, partition });

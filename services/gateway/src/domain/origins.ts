@@ -5,7 +5,7 @@
  */
 import { DomainError } from '@fleetmq/shared';
 
-/** Pages of one's own machine: the default of an open gateway. */
+/** Origins on the local machine, which a gateway allows by default. */
 export const loopbackOrigins: readonly string[] = [
   'http://localhost:*',
   'http://127.0.0.1:*',
@@ -16,7 +16,7 @@ export const loopbackOrigins: readonly string[] = [
 
 const grammar = /^https?:\/\/(\[[0-9a-f:]+\]|[a-z0-9.-]+)(:(\d{1,5}|\*))?$/;
 
-/** A predicate for the `Origin` header. INVALID_CONFIG for an entry that is no origin. */
+/** Returns a predicate for the `Origin` header. Throws INVALID_CONFIG if an entry is not a valid origin. */
 export function originMatcher(allowed: readonly string[]): (origin: string) => boolean {
   const exact = new Set<string>();
   const anyPort = new Set<string>();

@@ -189,14 +189,16 @@ describe('a pipeline of a produce stream', () => {
   });
 });
 
-/** What was sent to a broker and not handled yet. */
+/** The requests that were sent to a broker and have not been handled yet. */
 interface Wire {
   readonly to: object;
   readonly queue: { readonly request: PipelinedRequest; readonly attempt: number }[];
 }
 
 describe('a pipeline under random faults', () => {
-  /** One partition with two brokers over one log; the true leader may differ from the one that is asked. */
+  /**
+   * Models one partition with two brokers that share a log. The actual leader may differ from the one that is called.
+   */
   class World {
     readonly log: number[] = [];
     readonly pipeline = newPipeline();
@@ -227,7 +229,7 @@ describe('a pipeline under random faults', () => {
       this.#collect();
     }
 
-    /** Faults are over: everything gets its answer. */
+    /** Stops the faults and runs until every request has a response. */
     heal(): void {
       this.#believed = this.#leader;
       for (let round = 0; round < 200 && !this.pipeline.isEmpty; round++) {
@@ -242,7 +244,10 @@ describe('a pipeline under random faults', () => {
       return this.#next;
     }
 
-    /** What is under way at a leader that leads no more may be given up. It stays on the wire: that broker may get to it later. */
+    /**
+     * Learns the current leader, and abandons the requests in flight to a former one if that is safe. They stay on the
+     * wire, so that broker may still handle them later.
+     */
     #learn(): void {
       this.#believed = this.#leader;
       const { upstream, isAllSafe } = this.pipeline;
@@ -256,7 +261,7 @@ describe('a pipeline under random faults', () => {
       if (request !== undefined) wire.queue.push({ request, attempt: request.attempt });
     }
 
-    /** The broker takes the next request on its wire; the answer may be lost with the wire. */
+    /** The broker handles the next request on its wire. The response may be lost with the connection. */
     #handle(broker: number, isAnswerLost: boolean): void {
       const sent = this.#wires[broker]?.queue.shift();
       if (sent === undefined) return;
@@ -313,7 +318,10 @@ describe('a pipeline under random faults', () => {
     { maxLength: 120, size: 'max' },
   );
 
-  /** What was given up at a leader is still on its way when it leads again: its answer comes late, or the records do. */
+  /**
+   * In these cases, a request that was abandoned at a leader is still in flight when that broker leads again, so its
+   * response or its records arrive late.
+   */
   const leadersThatComeBack = [
     'add send add send move:1 learn handle send send move handle move:1 add',
     'move:1 add time:268 time:259 add learn send send time:219 move learn time:254 send handle move:1 add',
@@ -332,7 +340,8 @@ describe('a pipeline under random faults', () => {
           for (const [kind, value] of sequence) world.step(kind, value);
           world.heal();
           assert.equal(world.answers.size, world.asked, 'every request has its answer');
-          // A plain write whose outcome is unknown may still be on its way, and land late: nobody can call it back.
+          // A non-idempotent write with an unknown outcome may still be in flight and be appended late, because it
+          // cannot be recalled.
           const inOrder = world.log.filter((number) => isSafe || world.answers.get(number) === 'OK');
           const sorted = [...inOrder].sort((left, right) => left - right);
           assert.deepEqual(inOrder, sorted, 'the log has their order');

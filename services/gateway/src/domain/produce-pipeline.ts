@@ -10,7 +10,7 @@
 import { assert, type DomainError, type TopicPartitionName } from '@fleetmq/shared';
 import { type Failure, isFinal, isOpen, type RetryStep, stepAtLeader, unansweredError, unknownError } from './retry.ts';
 
-/** The head of a ProduceRequest. */
+/** An encoded ProduceRequest, with the fields that the gateway needs to route and retry it. */
 export interface ProduceHead extends TopicPartitionName {
   readonly request: Uint8Array;
   readonly timeoutMs: number;
@@ -18,36 +18,39 @@ export interface ProduceHead extends TopicPartitionName {
   readonly isSafe: boolean;
 }
 
-/** One upstream, as far as the pipeline cares: an identity. */
+/** Identifies an upstream. The pipeline only compares these by identity. */
 export type UpstreamId = object;
 
 export interface PipelinedRequest {
   readonly head: ProduceHead;
   readonly takenAtMs: number;
   state: 'waiting' | 'sent' | 'failed' | 'answered';
-  /** How often it was sent. One that was given up may still be answered, and says nothing of those behind it. */
+  /**
+   * The number of times the request was sent. A response to an abandoned attempt may still arrive, and says nothing
+   * about later attempts.
+   */
   attempt: number;
-  /** Once it is answered. */
+  /** The encoded response, set once the request is answered. */
   answer: Uint8Array | undefined;
   failure: Failure | undefined;
-  /** An attempt may have been carried out. */
+  /** Whether an attempt had an unknown outcome, so that the records may have been written. */
   isOpen: boolean;
-  /** The broker has said that it is in the log. */
+  /** Whether the broker has confirmed that the records are in the log. */
   isWritten: boolean;
 }
 
-/** What a leader has said about a request. */
+/** A leader's response to one attempt of a request. */
 export interface PipelineResponse {
   readonly attempt: number;
-  /** Undefined: it is written. */
+  /** Undefined if the write succeeded. */
   readonly failure: Failure | undefined;
   readonly content: Uint8Array;
 }
 
 export interface ProducePipelineOptions {
-  /** An answer that is made here. */
+  /** Encodes an error response that originates in the gateway. */
   readonly refuse: (head: ProduceHead, error: DomainError) => Uint8Array;
-  /** How long the request after its timeout may be under way before its outcome counts as unknown. */
+  /** How long a request may stay in flight after its timeout before its outcome counts as unknown. */
   readonly graceMs: number;
 }
 
@@ -55,16 +58,16 @@ export class ProducePipeline implements TopicPartitionName {
   readonly topic: string;
   readonly partition: number;
   readonly #options: ProducePipelineOptions;
-  /** In order; the first one is not answered, or just about to be taken. */
+  /** The requests in arrival order. The first one is either unanswered or about to be returned by `answered`. */
   readonly #requests: PipelinedRequest[] = [];
   #upstream: UpstreamId | undefined;
   #sent = 0;
   #failed = 0;
-  /** Before it nothing waits; from it on everything waits or has expired. */
+  /** No request before this index is waiting. Every request from this index on is waiting or has expired. */
   #firstWaiting = 0;
-  /** Rounds of failure in a row. */
+  /** The number of consecutive failed rounds. */
   attempts = 0;
-  /** Nothing is sent before this (monotonic). */
+  /** Nothing is sent before this monotonic time. */
   retryAtMs = 0;
 
   constructor({ topic, partition }: TopicPartitionName, options: ProducePipelineOptions) {
@@ -77,12 +80,12 @@ export class ProducePipeline implements TopicPartitionName {
     return this.#requests.length === 0;
   }
 
-  /** Whether something waits to be sent. */
+  /** Whether any request is waiting to be sent. */
   get hasWaiting(): boolean {
     return this.#nextWaiting() !== undefined;
   }
 
-  /** Where requests are under way; undefined: none is. */
+  /** The upstream that has the in-flight requests, or undefined if none are in flight. */
   get upstream(): UpstreamId | undefined {
     return this.#sent === 0 ? undefined : this.#upstream;
   }
@@ -92,7 +95,10 @@ export class ProducePipeline implements TopicPartitionName {
     this.#requests.push({ head, takenAtMs: nowMs, state: 'waiting', ...plain });
   }
 
-  /** The next request for this upstream, which counts as sent; undefined: nothing may be sent there now. */
+  /**
+   * Returns the next request for this upstream and marks it as sent. Returns undefined if nothing may be sent there
+   * now.
+   */
   send(upstream: UpstreamId, nowMs: number): PipelinedRequest | undefined {
     if (this.#failed > 0 || nowMs < this.retryAtMs) return undefined;
     if (this.#sent > 0 && this.#upstream !== upstream) return undefined;
@@ -107,7 +113,7 @@ export class ProducePipeline implements TopicPartitionName {
     return request;
   }
 
-  /** The leader has answered. An attempt that is not under way any more was given up. */
+  /** Applies a leader's response. A response to an attempt that was abandoned is ignored. */
   take(request: PipelinedRequest, answer: PipelineResponse): void {
     if (request.state !== 'sent' || request.attempt !== answer.attempt) return;
     if (answer.failure === undefined) {
@@ -119,17 +125,20 @@ export class ProducePipeline implements TopicPartitionName {
     }
   }
 
-  /** Everything under way is lost, in the way that `failure` says. */
+  /** Fails every in-flight request with `failure`. */
   lose(failure: Failure): void {
     for (const request of this.#requests) if (request.state === 'sent') this.#fail(request, failure);
   }
 
-  /** Whether everything under way may be given up and sent to another leader. */
+  /** Whether every in-flight request can safely be abandoned and resent to another leader. */
   get isAllSafe(): boolean {
     return this.#requests.every((request) => request.state !== 'sent' || request.head.isSafe);
   }
 
-  /** Makes failed requests wait again once nothing is under way. True: there are some, and `retryAtMs` should be set. */
+  /**
+   * Requeues the failed requests once nothing is in flight. Returns true if it requeued any, in which case the caller
+   * should set `retryAtMs`.
+   */
   recover(): boolean {
     if (this.#failed === 0 || this.#sent > 0) return false;
     const lastWritten = this.#requests.findLastIndex(mayBeInLog);
@@ -150,7 +159,7 @@ export class ProducePipeline implements TopicPartitionName {
     return again > 0;
   }
 
-  /** The partition does not exist: everything that waits gets this error. */
+  /** Fails every waiting request with this error, for example because the partition does not exist. */
   refuseWaiting(error: DomainError): void {
     for (let request = this.#nextWaiting(); request !== undefined; request = this.#nextWaiting()) {
       if (request.isOpen && !isFinal(error.code)) this.#giveUp(request, 0);
@@ -158,7 +167,10 @@ export class ProducePipeline implements TopicPartitionName {
     }
   }
 
-  /** The stream ends: everything without an answer gets one that says what is known of it. */
+  /**
+   * Called when the stream ends. Fails every unanswered request with an error that says whether it may have been
+   * written.
+   */
   abandon(failure: Failure): void {
     for (const request of this.#requests) {
       if (request.state === 'answered') continue;
@@ -168,7 +180,7 @@ export class ProducePipeline implements TopicPartitionName {
     }
   }
 
-  /** Answers what has waited too long. Returns when to look again. */
+  /** Fails the requests that have timed out, and returns the time at which the next one will. */
   expire(nowMs: number): number {
     let dueAtMs = Number.POSITIVE_INFINITY;
     for (const request of this.#requests) {
@@ -185,7 +197,7 @@ export class ProducePipeline implements TopicPartitionName {
     return dueAtMs;
   }
 
-  /** The requests whose answers may go out now, in order; each is returned once. */
+  /** Removes and returns the requests whose responses may be sent now, in order. */
   answered(): PipelinedRequest[] {
     const end = this.#requests.findIndex((request) => request.state !== 'answered');
     const count = end < 0 ? this.#requests.length : end;
@@ -214,7 +226,10 @@ export class ProducePipeline implements TopicPartitionName {
     }
   }
 
-  /** A gap in the sequence behind a request that has failed is its doing: it closes when that one is sent again. */
+  /**
+   * OUT_OF_ORDER_SEQUENCE is retried if an earlier request has failed, because that failure caused the sequence gap and
+   * resending the request closes it.
+   */
   #stepAfter(request: PipelinedRequest, failure: Failure): RetryStep {
     const isGap = failure.code === 'OUT_OF_ORDER_SEQUENCE' && this.#failed > 0;
     return isGap ? 'retry' : stepAtLeader(failure, request.head.isSafe);
@@ -235,7 +250,7 @@ export class ProducePipeline implements TopicPartitionName {
   }
 }
 
-/** Whether it is written, or nobody will ever know. */
+/** Whether the request was written, or has completed with an unknown outcome. */
 function mayBeInLog(request: PipelinedRequest): boolean {
   return request.isWritten || (request.state === 'answered' && request.isOpen);
 }

@@ -5,7 +5,7 @@ import { failureInBody, isFinal, isOpen, type RetryStep, stepAfter, stepAtLeader
 
 describe('what follows a failed attempt', () => {
   const table: readonly (readonly [ErrorName, boolean, RetryStep, RetryStep])[] = [
-    // code, outcome unknown: step for a plain write, step for one that the broker recognises
+    // Columns: code, whether the outcome is unknown, step for a plain write, step for an idempotent write.
     ['NOT_LEADER', false, 'retry', 'retry'],
     ['NOT_AVAILABLE', false, 'retry', 'retry'],
     ['NOT_AVAILABLE', true, 'unknown', 'retry'],
@@ -40,7 +40,7 @@ describe('what follows a failed attempt', () => {
 
   test('an unknown outcome of a plain write is never retried', () => {
     for (const code of Object.keys(errorCatalogue) as ErrorName[]) {
-      if (code === 'NOT_LEADER') continue; // a leader that says so has written nothing
+      if (code === 'NOT_LEADER') continue; // NOT_LEADER guarantees that nothing was written.
       assert.notEqual(stepAfter({ code, message: '', outcomeUnknown: true }, false), 'retry', code);
     }
   });

@@ -6,20 +6,23 @@
  */
 import { DomainError, type ErrorName, errorCatalogue, isGone } from '@fleetmq/shared';
 
-/** `retry`: ask the leader again, after a look at the metadata. `answer`: pass the failure on. `unknown`: see above. */
+/**
+ * `retry` checks the metadata and calls the leader again, `answer` returns the failure to the caller, and `unknown`
+ * reports that the outcome is unknown.
+ */
 export type RetryStep = 'retry' | 'answer' | 'unknown';
 
 export interface Failure {
   readonly code: ErrorName;
   readonly message: string;
-  /** The attempt may have been carried out. */
+  /** Whether the attempt may have taken effect. */
   readonly outcomeUnknown: boolean;
 }
 
-/** Codes that leave it open whether the attempt was carried out, whoever says them. */
+/** These codes always mean that the attempt may have taken effect, whichever side reports them. */
 const openCodes: ReadonlySet<ErrorName> = new Set(['TIMEOUT', 'SHUTTING_DOWN', 'CANCELLED']);
 
-/** A failure that a broker named in the body of its answer. */
+/** Describes a failure that a broker reported in the body of its response. */
 export function failureInBody(code: ErrorName, message: string): Failure {
   return { code, message, outcomeUnknown: openCodes.has(code) };
 }
@@ -30,12 +33,12 @@ export function stepAfter(failure: Failure, isSafe: boolean): RetryStep {
       return 'retry';
     case 'NOT_AVAILABLE':
       return failure.outcomeUnknown && !isSafe ? 'unknown' : 'retry';
-    // A broker that stops, one that lost its leadership under a write, a connection of ours that was closed.
+    // The broker is stopping, it lost its leadership during the write, or the gateway's connection was closed.
     case 'SHUTTING_DOWN':
     case 'CANCELLED':
     case 'TIMEOUT':
       return isSafe ? 'retry' : 'unknown';
-    // This replica cannot go on; whether the batch is in its log decides nobody but the next leader.
+    // The replica has failed, and only the next leader determines whether the batch is in the log.
     case 'STORAGE_FAILED':
       return isSafe ? 'retry' : 'answer';
     default:
@@ -44,40 +47,53 @@ export function stepAfter(failure: Failure, isSafe: boolean): RetryStep {
 }
 
 /**
- * The same for what the leader of a partition says, as the metadata here has it. One that does not know the partition has not
- * heard of it yet, or was the first to hear that it is gone; then the gateway hears it, too.
+ * Like `stepAfter`, for a failure from the broker that the gateway's metadata names as the leader. If that broker does
+ * not know the partition, the call is retried: either the broker has not learned of the partition yet, or it learned of
+ * its deletion first and the gateway soon will.
  */
 export function stepAtLeader(failure: Failure, isSafe: boolean): RetryStep {
   return isGone(failure) ? 'retry' : stepAfter(failure, isSafe);
 }
 
-/** Whether a broker refused a request as a whole, for what stands in it beside its parts: every other one would, too. */
+/**
+ * Whether a broker rejected the whole request because of a field outside its entries. Every other broker would reject
+ * it too.
+ */
 export function isRefusedWhole(status: Failure): boolean {
   return status.code === 'INVALID_REQUEST';
 }
 
-/** Whether a failure leaves it open that the write is in the log. */
+/** Whether the write may be in the log despite this failure. */
 export function isOpen(failure: Failure): boolean {
   return failure.outcomeUnknown || openCodes.has(failure.code);
 }
 
-/** The earlier attempt may be written once the gap before it has closed, or was before the broker forgot its producer. */
+/**
+ * After these errors, an earlier attempt may still be written once the sequence gap closes, or may have been written
+ * before the broker forgot the producer.
+ */
 const sequenceCodes: ReadonlySet<ErrorName> = new Set(['OUT_OF_ORDER_SEQUENCE', 'UNKNOWN_PRODUCER']);
 
-/** Whether the answer to a later attempt still tells the truth behind one with unknown outcome: only what is final does. */
+/**
+ * Whether this error from a retry can be returned even though an earlier attempt had an unknown outcome. Only a
+ * permanent error can, because it applies to the earlier attempt too.
+ */
 export function isFinal(code: ErrorName): boolean {
   // The earlier attempt may have been written before its ACL was removed.
   if (code === 'UNAUTHORIZED') return false;
   return !errorCatalogue[code].retriable && !sequenceCodes.has(code);
 }
 
-/** For a partition that nobody could be asked for until the time was over. A leader hint would name an internal address. */
+/**
+ * Returns the error for a partition that no leader served before the deadline. It has no leader hint, because that
+ * would expose an internal address.
+ */
 export function unansweredError(what: string, waitedMs: number, last: string): DomainError {
   const text = `${what}: no leader could serve the request within ${Math.round(waitedMs)} ms (${last}): try again`;
   return new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 100 });
 }
 
-/** For a write that may or may not be in the log. */
+/** Returns the error for a write that may or may not be in the log. */
 export function unknownError(what: string, last: string): DomainError {
   return new DomainError('TIMEOUT', `${what}: ${last}; the outcome is unknown, and the records may have been written`);
 }

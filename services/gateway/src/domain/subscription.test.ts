@@ -79,7 +79,7 @@ describe('a subscription', () => {
     const unreadAt = (nowMs: number): number[] => state.takeUnread(nowMs).map(({ partition }) => partition);
     state.release(stuck, 1_000);
     state.release(stuck, 9_000);
-    // An upstream that has just been opened may have answered already.
+    // An upstream that has just been opened may have responded already.
     state.assign(stuck, owner);
     assert.deepEqual(unreadAt(11_000), []);
     state.assign(stuck, undefined);

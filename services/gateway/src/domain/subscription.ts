@@ -6,35 +6,38 @@
  * A partition ends when it fails permanently, because it does not exist or the offset is out of range. The reader is
  * notified once.
  *
- * Readers are indexed by owner, so that a response costs as much as its results and not as much as all partitions. Only
- * this class may therefore change a reader that it holds.
+ * Readers are indexed by owner, so the cost of a response depends on its results and not on the total number of
+ * partitions. Only this class may therefore modify a reader that it holds.
  */
 import { CursorEncoder, type CursorEntry } from '@fleetmq/metadata';
 import { type Checksum, type ErrorName, isGone, type TopicId, type TopicPartitionName } from '@fleetmq/shared';
 import { failureInBody, stepAfter } from './retry.ts';
 
-/** One upstream, as far as the state cares: an identity. */
+/** Identifies an upstream. The state only compares these by identity. */
 export type UpstreamId = object;
 
-/** A partition of a subscription. */
+/** The read state of one partition in a subscription. */
 export interface Reader extends TopicPartitionName {
   readonly topicId: TopicId;
-  /** Undefined: it begins at its start. */
+  /** If this is undefined, the partition is read from its start position. */
   nextOffset: number | undefined;
   owner: UpstreamId | undefined;
-  /** Failed attempts in a row. */
+  /** The number of consecutive failed attempts. */
   attempts: number;
-  /** It is not asked for again before this (monotonic). */
+  /** The partition is not requested again before this monotonic time. */
   retryAtMs: number;
-  /** The caller is told then that nobody reads it (monotonic). Undefined: somebody does, or did until now. */
+  /**
+   * The monotonic time at which to notify the caller that the partition is not being read. Undefined if it is being
+   * read, or was until now.
+   */
   tellAtMs: number | undefined;
   isOver: boolean;
 }
 
-/** A new leader is found within less. */
+/** A leader failover takes less time than this. */
 const tellAfterMs = 10_000;
 
-/** One that nobody reads yet. */
+/** Creates a reader that has no upstream yet. */
 export function readerAt(
   { topic, partition }: TopicPartitionName,
   topicId: TopicId,
@@ -45,9 +48,9 @@ export function readerAt(
 }
 
 export interface Accepted {
-  /** The parts of the answer that go to the reader, tags and lengths included. */
+  /** The fields of the response to forward to the caller, including their tags and lengths. */
   readonly fields: readonly Uint8Array[];
-  /** Partitions that the upstream has given up: they need another one. */
+  /** The partitions that the upstream has stopped serving, which need a new upstream. */
   readonly lost: readonly Reader[];
 }
 
@@ -63,7 +66,7 @@ export interface PartitionResult extends TopicPartitionName {
 
 export class SubscriptionState {
   readonly #readers = new Map<string, Reader>();
-  /** The readers that are not over. No set is empty. */
+  /** The readers that have not ended, by owner. No set is empty. */
   readonly #byOwner = new Map<UpstreamId | undefined, Set<Reader>>();
   readonly #cursor: CursorEncoder;
 
@@ -81,7 +84,7 @@ export class SubscriptionState {
     }
   }
 
-  /** Returns the upstreams that read them. */
+  /** Removes the partitions and returns the upstreams that were reading them. */
   remove(targets: Iterable<TopicPartitionName>): UpstreamId[] {
     const upstreams = new Set<UpstreamId>();
     for (const target of targets) {
@@ -95,12 +98,12 @@ export class SubscriptionState {
     return [...upstreams];
   }
 
-  /** Those that are not over. */
+  /** Yields the readers that have not ended. */
   *active(): Generator<Reader> {
     for (const reader of this.#readers.values()) if (!reader.isOver) yield reader;
   }
 
-  /** Those that are over, once: nothing is known of them from now on. */
+  /** Removes and returns the readers that have ended. */
   takeEnded(): Reader[] {
     const ended = [...this.#readers.values()].filter(({ isOver }) => isOver);
     this.remove(ended);
@@ -111,7 +114,7 @@ export class SubscriptionState {
     return this.#byOwner.size === 0;
   }
 
-  /** With undefined: the readers that need an upstream. */
+  /** Pass undefined to get the readers that need an upstream. */
   ownedBy(upstream: UpstreamId | undefined): Reader[] {
     return [...(this.#byOwner.get(upstream) ?? [])];
   }
@@ -126,7 +129,7 @@ export class SubscriptionState {
     this.#byOwner.set(owner, (this.#byOwner.get(owner) ?? new Set()).add(reader));
   }
 
-  /** The partition has failed permanently. */
+  /** Marks the partition as permanently failed. */
   end(reader: Reader): void {
     this.#unindex(reader);
     reader.isOver = true;
@@ -138,7 +141,7 @@ export class SubscriptionState {
     else this.#cursor.set(reader as CursorEntry);
   }
 
-  /** Takes the partition results of one response from an upstream. */
+  /** Applies the partition results of one response from an upstream. */
   accept(results: readonly PartitionResult[], upstream: UpstreamId): Accepted {
     const fields: Uint8Array[] = [];
     const lost: Reader[] = [];
@@ -150,19 +153,22 @@ export class SubscriptionState {
     return { fields, lost };
   }
 
-  /** An upstream reads the partitions that it still owns. */
+  /** Records that the upstream is reading the partitions that it still owns. */
   noteRead(upstream: UpstreamId): void {
     for (const reader of this.ownedBy(upstream)) reader.tellAtMs = undefined;
   }
 
-  /** Partitions that nobody has read for a while, each once. Where an upstream has just been opened, its answer may be here already. */
+  /**
+   * Returns the partitions that have not been read for a while, once per outage. Those with a newly opened upstream are
+   * left out, because its response may already have arrived.
+   */
   takeUnread(nowMs: number): Reader[] {
     const unread = this.ownedBy(undefined).filter(({ tellAtMs }) => tellAtMs !== undefined && tellAtMs <= nowMs);
     for (const reader of unread) reader.tellAtMs = Number.POSITIVE_INFINITY;
     return unread;
   }
 
-  /** A partition lets go of its upstream and may be asked for again at `retryAtMs`. */
+  /** Detaches a partition from its upstream. It may be requested again at `retryAtMs`. */
   release(reader: Reader, retryAtMs: number): void {
     this.assign(reader, undefined);
     reader.attempts++;
@@ -188,16 +194,18 @@ export class SubscriptionState {
       reader.attempts = 0;
       return 'forward';
     }
-    // The gateway knows it, and hears itself when it goes: this broker has not heard of it yet, or was the first to hear that it is gone.
+    // A partition that the broker does not know is retried. Either the broker has not learned of it yet, or it learned
+    // of its deletion first, and the gateway will see that in its own metadata.
     if (isPassing({ code, message }) || isGone({ code })) return reader;
     this.end(reader);
-    // Whoever resumes with a cursor that names it would be told the same for ever: without, the partition begins anew.
+    // Resuming from a cursor with this offset would fail forever. Without the entry, the partition restarts from its
+    // start position.
     if (code === 'OFFSET_OUT_OF_RANGE') this.moveTo(reader, undefined);
     return 'forward';
   }
 }
 
-/** Whether another attempt, at this leader or the next, may go better. */
+/** Whether a retry, at this leader or the next, may succeed. */
 export function isPassing(failure: { readonly code: ErrorName; readonly message: string }): boolean {
   return failure.code === 'STALE_EPOCH' || stepAfter(failureInBody(failure.code, failure.message), true) === 'retry';
 }

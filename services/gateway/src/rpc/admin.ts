@@ -17,14 +17,14 @@ export interface AdminDeps {
 }
 
 const timeoutDefaultMs = 30_000;
-/** Longest wait for the metadata to contain a change; it takes milliseconds unless the watch is broken. */
+/** The longest wait for a change to appear in the metadata. It takes milliseconds unless the watch is broken. */
 const catchUpMs = 2_000;
 
 type AdminMethod = keyof typeof AdminService.method;
 
 /**
- * A read is always safe to retry. A write is retried only when the previous attempt certainly did nothing; otherwise the
- * caller gets TIMEOUT. A new method of AdminService does not compile until it is listed here.
+ * A read is always safe to retry. A write is retried only when the previous attempt certainly did nothing; otherwise
+ * the caller gets TIMEOUT. A new method of AdminService does not compile until it is listed here.
  */
 const methodKinds: Readonly<Record<AdminMethod, 'read' | 'write'>> = {
   describeTopic: 'read',
@@ -73,7 +73,7 @@ function forward<I extends DescMessage, O extends DescMessage>(method: DescMetho
     const { signal, values } = context;
     const headers = forwardedHeaders({ values, header: (name) => context.requestHeader.get(name) ?? undefined });
     const timeoutMs = budgetMs(context.timeoutMs(), timeoutDefaultMs);
-    // A message of this shape is a valid initial value of itself.
+    // The cast is safe because a message is a valid initializer for its own type.
     const answer = await deps.calls.unary(method, request as never, { signal, timeoutMs, idempotent, headers });
     const { metadataVersion } = answer as { metadataVersion?: bigint };
     if (!idempotent && metadataVersion !== undefined) {

@@ -1,6 +1,6 @@
 /**
- * MonitoringService: asks every broker on the caller's behalf and adds up their shares. A broker that does not respond is
- * named instead of failing the call, because these figures are needed most while something is broken.
+ * MonitoringService: queries every broker on the caller's behalf and sums the results. A broker that does not respond
+ * is listed as missing instead of failing the call, because these figures are needed most while something is broken.
  */
 import { create, type DescMessage, type DescMethodUnary, type MessageShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
@@ -19,7 +19,7 @@ import { leaderOf } from '../domain/locate.ts';
 import type { Upstreams } from '../shell/routing/upstreams.ts';
 
 const brokerTimeoutMs = 2_000;
-/** The same as the brokers'. */
+/** This matches the brokers' default. */
 const pageSizeDefault = 1_000;
 const pageSizeMax = 10_000;
 
@@ -27,7 +27,7 @@ export function monitoringRoutes(upstreams: Upstreams): ServiceRoutes {
   const { getThroughput, listTopicUsage } = MonitoringService.method;
   return typedRoutes(MonitoringService, {
     async getThroughput(request, call) {
-      // With the same end, all brokers return the same intervals.
+      // Every broker gets the same end time, so that they all return the same intervals.
       const endTime = request.endTime ?? timestampFromMs(Math.floor(upstreams.clock.wallMs()));
       const { responses, missingBrokerIds } = await askBrokers(upstreams, getThroughput, { ...request, endTime }, call);
       const [samples = [], ...others] = responses.map((response) => response.samples);
@@ -45,7 +45,7 @@ export function monitoringRoutes(upstreams: Upstreams): ServiceRoutes {
   });
 }
 
-/** Throws INVALID_REQUEST if a broker does, and NOT_AVAILABLE if none responds. */
+/** Throws INVALID_REQUEST if a broker returns it, and NOT_AVAILABLE if no broker responds. */
 async function askBrokers<Input extends DescMessage, Output extends DescMessage>(
   upstreams: Upstreams,
   method: DescMethodUnary<Input, Output>,

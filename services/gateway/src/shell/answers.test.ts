@@ -25,7 +25,7 @@ test('a subscription on a connection that takes nothing begins when something of
   let pauses = 0;
   const second = heldAnswers(memory, call, answers(), async () => {
     assert.equal(reads, 1, 'nothing is read for it');
-    // The first reader comes back for more.
+    // The first reader requests its next response.
     if (++pauses === 3) await first.next();
   });
   await second.next();

@@ -8,7 +8,10 @@ import type { FetchBounds } from '../wire/fetch.ts';
 
 export type AnswerCall = Pick<RawContext, 'connection' | 'giveUp' | 'onClose'>;
 
-/** A unary read of so many bytes at most, or what the caller is trusted with. LIMIT_EXCEEDED when answers of others fill the memory. */
+/**
+ * Runs a unary read, limited to `bounds.bytesMax` or the connection's allowance, whichever is lower. Throws
+ * LIMIT_EXCEEDED if unread responses have filled the memory.
+ */
 export async function heldAnswer(
   memory: AnswerMemory,
   call: AnswerCall,
@@ -22,12 +25,13 @@ export async function heldAnswer(
   return answer;
 }
 
-/** A subscription looks whether there is room for its first answer after the first of these, and less often up to the second. */
+/** A subscription polls for capacity for its first response, backing off from the first interval to the second. */
 const [looksFromMs, looksToMs] = [100, 500];
 
 /**
- * A subscription: each answer is held until the next one is asked for. Nothing is read before there is room for the first one, so
- * that many of them on a connection that takes nothing cost little; `pause` waits, and resolves early when the call is over.
+ * Accounts for each response of a subscription until the next one is requested. Nothing is read until there is capacity
+ * for the first response, so many subscriptions on a stalled connection cost little. `pause` sleeps, and resolves early
+ * when the call ends.
  */
 export async function* heldAnswers(
   memory: AnswerMemory,

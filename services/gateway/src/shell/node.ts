@@ -39,11 +39,14 @@ export interface GatewayNodePorts extends Pick<ClientAccessDeps, 'deriveCredenti
   readonly logger: Logger;
   /** Evaluates the expressions of queries and loads. */
   readonly evaluator: Evaluator;
-  /** How whoever listens at `http://host:port` is reached, for calls: brokers and controllers. Asked again for each piece of work. */
+  /**
+   * Returns the transport for calls to the broker or controller at `http://host:port`. It is called again for each
+   * operation.
+   */
   readonly transportAt: (url: string) => LaneTransport;
-  /** The same for subscriptions, whose answers wait in small buffers. */
+  /** Like `transportAt`, but for subscriptions, whose responses wait in small buffers. */
   readonly subscriptionTransportAt: (url: string) => LaneTransport;
-  /** Where these transports put long answers together. Default: memory of their own. */
+  /** The pool in which these transports assemble large responses. By default, they allocate their own memory. */
   readonly buffers?: BufferPool | undefined;
   /** Runs a function after the event loop has polled for I/O. Default: a timer of 0 ms. */
   readonly later?: (run: () => void) => void;
@@ -66,13 +69,13 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly answers: AnswerMemory;
   readonly queries: Queries;
   readonly loads: Loads;
-  /** Begins to follow the metadata. Once. */
+  /** Starts watching the metadata. Call it once. */
   start(): void;
-  /** Resolves when the first metadata has come; rejects with the signal's reason. */
+  /** Resolves when the first metadata has arrived. Rejects with the signal's reason if the signal aborts. */
   whenReady(signal: AbortSignal): Promise<void>;
 }
 
-/** Nothing is sent before `start`. */
+/** The node sends nothing until `start` is called. */
 export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts): GatewayNode {
   const { clock, timers, random, logger, transportAt, onOtherCluster } = ports;
   const controllers = parseControllers(config.controllers);

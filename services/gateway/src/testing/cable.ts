@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 
-/** A TCP connection that can be cut and spliced again. */
+/** A TCP proxy whose connections a test can cut and restore. */
 export class Cable {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();

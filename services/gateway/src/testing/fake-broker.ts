@@ -1,7 +1,7 @@
 /**
- * A broker as a gateway sees it: real sockets and hand-written raw handlers over logs that all brokers share, so that a move
- * of a leader needs no replication, behind a cable that can be cut. What it believes about its leadership can be older than
- * what the gateway knows, and the other way round.
+ * A fake broker with real sockets and raw handlers, reached through a cable that can be cut. All brokers share the same
+ * logs, so a leader change needs no replication. The broker's view of its leadership can be older or newer than the
+ * gateway's.
  */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import {
@@ -52,15 +52,15 @@ export class FakeBroker {
   readonly #logs: FakeLogs;
   #server: RpcServer | undefined;
   #port = 0;
-  /** Runs behind an append and before its answer. */
+  /** Runs after an append and before its response. */
   afterAppend: () => void | Promise<void> = () => undefined;
-  /** Runs before anything else; what it throws is the answer. */
+  /** Runs at the start of each call. If it throws, the call fails with that error. */
   before: (method: string) => void | Promise<void> = () => undefined;
-  /** Answers the calls of consumer groups, and ListTransactions. */
+  /** Handles the consumer group calls and ListTransactions. */
   onGroupCall: (method: string, request: Uint8Array) => Uint8Array = () => new Uint8Array(0);
-  /** Messages that subscriptions have handed out. */
+  /** The number of messages with results that were sent on subscriptions. */
   pushed = 0;
-  /** Requests that came on produce streams. */
+  /** The number of requests received on produce streams. */
   streamed = 0;
 
   constructor(brokerId: number, logs: FakeLogs) {
@@ -152,7 +152,7 @@ export class FakeBroker {
     return toBinary(ProduceResponseSchema, create(ProduceResponseSchema, answer));
   }
 
-  /** Takes every request as it comes; appends and answers in order, as fast as the hooks allow. */
+  /** Reads every request as it arrives, then appends and responds in order, as fast as the hooks allow. */
   async *#produceStream(requests: AsyncIterable<Uint8Array>, context: RawContext): AsyncGenerator<Uint8Array> {
     this.calls.push({ method: context.method.name, context, deadlineMs: context.deadlineMs });
     const answers: Promise<Uint8Array>[] = [];
@@ -296,7 +296,7 @@ export class FakeBroker {
   }
 }
 
-/** As many as a broker takes in one call. */
+/** Enforces a real broker's limit on the entries in one call. */
 function takeable<Entry>(entries: readonly Entry[]): readonly Entry[] {
   if (entries.length <= 1_000) return entries;
   throw new DomainError('INVALID_REQUEST', `${entries.length} entries in one call; 1 to 1000 are allowed`);
@@ -308,7 +308,7 @@ function identityOf(batch: { producerId: bigint; baseSequence: number; idempoten
   return batch.producerId === 0n ? '' : `${batch.producerId} ${batch.baseSequence}`;
 }
 
-/** The handler of a call that the tests do not make. */
+/** The handler for calls that the tests never make. */
 export async function notThere(): Promise<never> {
   throw new Error('the fake does not have this call');
 }

@@ -1,6 +1,6 @@
 /**
- * A cluster as a gateway sees it: fake brokers, and a controller that streams the metadata. The metadata can name other
- * leaders than there really are.
+ * A cluster of fake brokers, with a controller that streams the metadata. The metadata can disagree with the actual
+ * leaders.
  */
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
@@ -18,11 +18,14 @@ export class FakeCluster implements AsyncDisposable {
   readonly #watchers = new Set<() => void>();
   #controller: RpcServer | undefined;
   readonly adminCalls: string[] = [];
-  /** Changes of the metadata do not reach the gateway while this is set; `publish` without events sends what was held back. */
+  /**
+   * While this is set, metadata changes do not reach the gateway. Clear it and call `publish` without events to deliver
+   * them.
+   */
   isNewsHeld = false;
-  /** Ends each watch at its next message, while it is set. */
+  /** While this is set, each watch fails with it at its next message. */
   watchError: Error | undefined;
-  /** How often it was asked for the newest version. */
+  /** The number of requests for the latest metadata version. */
   versionCalls = 0;
 
   static async start(brokers = 2): Promise<FakeCluster> {
@@ -58,7 +61,7 @@ export class FakeCluster implements AsyncDisposable {
     return this.brokers.get(brokerId) as FakeBroker;
   }
 
-  /** Makes a topic; partition n is led by `leaders[n]`. */
+  /** Creates a topic in which `leaders[n]` leads partition n. */
   createTopic(topic: string, leaders: readonly number[]): void {
     const topicId = (this.#image.version + 1).toString(16).padStart(32, '0') as TopicId;
     for (const [partition, leader] of leaders.entries()) this.logs.setLeader({ topic, partition }, leader);
@@ -76,20 +79,20 @@ export class FakeCluster implements AsyncDisposable {
     this.publish({ kind: 'topic-removed', topicId });
   }
 
-  /** Another broker leads from now on; the metadata says so at once unless it is to be `late`. */
+  /** Transfers leadership to another broker. The metadata is updated immediately, unless `when` is `late`. */
   move(place: PartitionId, leader: number, when: 'at once' | 'late' = 'at once'): void {
     this.logs.move(place, leader);
     if (when === 'at once') this.announce(place);
   }
 
-  /** The metadata names the leader that there really is; 0: nobody. */
+  /** Publishes a partition's leader, which defaults to the actual one. 0 means no leader. */
   announce(place: PartitionId, leader = this.logs.leaderOf(place)): void {
     const topicId = this.#image.topicByName(place.topic)?.topicId as TopicId;
     const epoch = (this.#image.partition(topicId, place.partition)?.leaderEpoch ?? 0) + 1;
     this.publish(partitionEvent(topicId, place.partition, leader, epoch));
   }
 
-  /** What the controllers say of a broker. */
+  /** Publishes a broker's state in the metadata. */
   setState(brokerId: number, state: BrokerState): void {
     this.publish(brokerEvent(this.broker(brokerId), state));
   }
@@ -117,7 +120,7 @@ export class FakeCluster implements AsyncDisposable {
     return serviceRoutes(ControllerBrokerService, {}, typed as never);
   }
 
-  /** Sends whole snapshots: the gateway finds out what has changed. */
+  /** Sends full snapshots, from which the gateway computes the changes. */
   async *#watch(signal: AbortSignal) {
     let sent = -1;
     while (!signal.aborted) {

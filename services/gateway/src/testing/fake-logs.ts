@@ -1,4 +1,7 @@
-/** What the brokers of a fake cluster share: one log per partition, and who really leads it, whatever the metadata says. */
+/**
+ * The state that a fake cluster's brokers share: each partition's log, and its actual leader regardless of the
+ * metadata.
+ */
 import type { RecordBatch } from '@fleetmq/gen/common/types';
 
 export interface PartitionId {
@@ -9,7 +12,7 @@ export interface PartitionId {
 interface StoredBatch {
   readonly baseOffset: number;
   readonly records: RecordBatch['records'];
-  /** What a repeated batch is recognised by; empty: by nothing. */
+  /** Identifies duplicates of the batch. An empty string disables deduplication. */
   readonly identity: string;
 }
 
@@ -22,7 +25,7 @@ export class FakeLogs {
   readonly #readers = new Set<() => void>();
   nextProducerId = 1_000n;
 
-  /** 0: nobody. */
+  /** Returns 0 if the partition has no leader. */
   leaderOf(place: PartitionId): number {
     return this.#leaders.get(keyOf(place)) ?? 0;
   }
@@ -31,7 +34,7 @@ export class FakeLogs {
     this.#leaders.set(keyOf(place), brokerId);
   }
 
-  /** As `setLeader`, and whoever waits at the old one looks again. */
+  /** Like `setLeader`, but also wakes the reads that are waiting at the old leader. */
   move(place: PartitionId, brokerId: number): void {
     this.setLeader(place, brokerId);
     this.#wakeReaders();
@@ -58,7 +61,7 @@ export class FakeLogs {
     return this.log(place).flatMap(({ records }) => records.map((record) => new TextDecoder().decode(record.value)));
   }
 
-  /** The base offset; that of the first time for a batch that is recognised. */
+  /** Returns the base offset. For a duplicate batch, it returns that of the original. */
   append(place: PartitionId, records: RecordBatch['records'], identity = ''): number {
     const log = this.#logs.get(keyOf(place)) ?? [];
     const known = log.find((batch) => identity !== '' && batch.identity === identity);
@@ -69,7 +72,7 @@ export class FakeLogs {
     return baseOffset;
   }
 
-  /** Resolves when anything was appended, when the time is over, or when the signal aborts. */
+  /** Resolves when any batch is appended or a leader moves, when the timeout expires, or when the signal aborts. */
   grown(withinMs: number, signal: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const done = (): void => {

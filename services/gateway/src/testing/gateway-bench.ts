@@ -1,4 +1,4 @@
-/** A gateway before a fake cluster, and clients for it. */
+/** A gateway in front of a fake cluster, with clients connected to it. */
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { type Client, createClient } from '@connectrpc/connect';
 import { ConsumerService, type FetchResponse } from '@fleetmq/gen/client/consumer';
@@ -21,7 +21,7 @@ export interface Bench extends AsyncDisposable {
   readonly consumer: Client<typeof ConsumerService>;
   readonly metadata: Client<typeof MetadataService>;
   readonly admin: Client<typeof AdminService>;
-  /** Waits until the gateway knows all that the controller has published. */
+  /** Waits until the gateway has received all the metadata that the controller has published. */
   settled(): Promise<void>;
 }
 
@@ -29,7 +29,7 @@ export type ProduceInit = Exclude<MessageInitShape<typeof ProduceRequestSchema>,
 
 type Limits = Record<string, number>;
 
-/** PEM files for the client listener, and what its clients trust. */
+/** PEM files for the client listener, and the CA certificate that its clients trust. */
 export interface BenchTls {
   readonly certFile: string;
   readonly keyFile: string;
@@ -73,7 +73,7 @@ export async function startBench(limits: Limits = {}, tls?: BenchTls): Promise<B
   };
 }
 
-/** The partitions of the topic that `benchWithTopic` makes; brokers 1 and 2 lead them. */
+/** The partitions of the topic that `benchWithTopic` creates. Brokers 1 and 2 lead them. */
 export const first = { topic: 't', partition: 0 };
 export const second = { topic: 't', partition: 1 };
 
@@ -88,14 +88,13 @@ export function record(text: string): LogRecord {
   return create(RecordSchema, { value: new TextEncoder().encode(text) });
 }
 
-/** The values of all records, in their order. */
+/** Returns the values of all records, in order. */
 export function texts(partitions: FetchResponse['partitions']): string[] {
   return partitions.flatMap(({ batches }) =>
     batches.flatMap(({ records }) => records.map(({ value }) => new TextDecoder().decode(value))),
   );
 }
 
-/** Everything that a stream gives. */
 export async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
   const all: Item[] = [];
   for await (const item of items) all.push(item);

@@ -1,6 +1,6 @@
 /**
- * What the simulator takes of the gateway: a node below its listener, the calls that it serves, and the classes that
- * planted bugs patch from the outside. For `@fleetmq/simulator` alone.
+ * The parts of the gateway that the simulator uses: a node without its listener, the calls that it serves, and the
+ * classes that mutants patch. Only `@fleetmq/simulator` may import this.
  */
 export { inlineEvaluator } from '@fleetmq/query/inline';
 export { type GatewayConfig, gatewaySchema } from '../config.ts';

@@ -3,7 +3,10 @@ import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import { assertMajor } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 
-/** INVALID_REQUEST for bytes that are no such message, UNSUPPORTED_VERSION for a caller of another major version. */
+/**
+ * Throws INVALID_REQUEST if the bytes are not a valid message, and UNSUPPORTED_VERSION if the caller uses another major
+ * version.
+ */
 export function decodeRequest<Request extends Message & { readonly version?: { readonly major: number } | undefined }>(
   schema: GenMessage<Request>,
   bytes: Uint8Array,

@@ -25,11 +25,11 @@ import {
   writeError,
 } from '@fleetmq/shared';
 
-/** Where the fields of such a call are. The target is field 1 of entries and results. */
+/** The field numbers of a multi-partition call. The topic and partition are always field 1 of an entry or result. */
 export interface CallLayout {
-  /** The repeated entries in the request. */
+  /** The repeated field that holds the request's entries. */
   readonly entries: number;
-  /** The repeated results in the answer. */
+  /** The repeated field that holds the response's results. */
   readonly results: number;
   /** The error fields in a result. */
   readonly error: ErrorFields;
@@ -41,32 +41,31 @@ export const produceBatchLayout: CallLayout = {
   error: { code: 2, message: 3, retriable: 9, retryAfter: 10 },
 };
 export const fetchLayout: CallLayout = { entries: 7, results: 3, error: { code: 2, message: 7 } };
-/** ListOffsets and DeleteRecords. */
+/** The layout of ListOffsets and DeleteRecords. */
 export const offsetsLayout: CallLayout = { entries: 3, results: 3, error: { code: 2, message: 3 } };
 
-/** An entry of a request. */
+/** One partition's entry in a request. */
 export interface Entry extends TopicPartitionName {
-  /** The entry's message. */
+  /** The entry's encoded message. */
   readonly content: Uint8Array;
-  /** With its tag and length, as it lies in the request. */
+  /** The encoded message with its tag and length, as it appears in the request. */
   readonly field: Uint8Array;
 }
 
 export interface SplitRequest {
-  /** Everything that is no entry. */
+  /** All fields other than the entries. */
   readonly common: readonly Uint8Array[];
   readonly entries: readonly Entry[];
 }
 
-/** What `splitRequest` is to do besides. */
 export interface SplitOptions {
-  /** More are INVALID_REQUEST, and so is none. */
+  /** A request with more entries than this, or with none, fails with INVALID_REQUEST. */
   readonly entriesMax: number;
-  /** Sees every field but version and entries; one whose value it reads is left out of `common`. */
+  /** Visits every field except the version and the entries. A field whose value it reads is left out of `common`. */
   readonly take?: FieldVisitor;
 }
 
-/** INVALID_REQUEST for what is no such message, UNSUPPORTED_VERSION. */
+/** Throws INVALID_REQUEST if the request is malformed, and UNSUPPORTED_VERSION if it has another major version. */
 export function splitRequest(request: Uint8Array, layout: CallLayout, options: SplitOptions): SplitRequest {
   const { entriesMax, take } = options;
   const common: Uint8Array[] = [];
@@ -99,7 +98,7 @@ function tooMany(count: number, max: number): DomainError {
   return new DomainError('INVALID_REQUEST', `${text}; 1 to ${max} are allowed`);
 }
 
-/** The target of an entry or a result; an empty topic when it names none. */
+/** Returns the topic and partition of an entry or result. The topic is empty if the message has none. */
 export function targetOf(message: Uint8Array): TopicPartitionName {
   let target = noTopicPartition;
   visitFields(new WireReader(message), (field, reader) => {
@@ -108,7 +107,7 @@ export function targetOf(message: Uint8Array): TopicPartitionName {
   return target;
 }
 
-/** A request for some of the entries; `extra` holds fields that were taken out and are set anew. */
+/** Assembles a request for some of the entries. `extra` holds new values for fields that `splitRequest` removed. */
 export function joinRequest(
   common: readonly Uint8Array[],
   entries: readonly Entry[],
@@ -118,21 +117,21 @@ export function joinRequest(
   return extra === undefined ? [...common, ...fields] : [...common, extra, ...fields];
 }
 
-/** One result of an answer. */
+/** One partition's result in a response. */
 export interface Result {
-  /** The result's message. */
+  /** The result's encoded message. */
   readonly content: Uint8Array;
   readonly code: ErrorName | 'OK';
   readonly message: string;
 }
 
 export interface SplitAnswer {
-  /** The error of the whole call, if there is one in its body. */
+  /** The top-level error in the response body, if there is one. */
   readonly error: DomainError | undefined;
   readonly results: readonly Result[];
 }
 
-/** INVALID_REQUEST for what is no such message. */
+/** Throws INVALID_REQUEST if the response is malformed. */
 export function splitAnswer(answer: Uint8Array, layout: CallLayout): SplitAnswer {
   const results: Result[] = [];
   let code: ErrorName | undefined;
@@ -155,18 +154,18 @@ export function readResult(content: Uint8Array, { error }: CallLayout): Result {
   return { content, code: code ?? 'OK', message };
 }
 
-/** The result of an entry that failed here, under the numbers of its message. */
+/** Encodes the result of an entry that failed in the gateway, with the layout's field numbers. */
 export function errorResult(entry: TopicPartitionName, error: DomainError, layout: CallLayout): Uint8Array {
   const writer = WireWriter.transient(128).bytesField(1, encodeTopicPartition(entry));
   return writeError(writer, error, layout.error).finish();
 }
 
-/** The tag and the length that stand before `length` bytes of content in a message. */
+/** Encodes the tag and length that precede `length` bytes of content. */
 export function fieldHeader(field: number, length: number): Uint8Array {
   return WireWriter.transient(12).bytesHeader(field, length).finish();
 }
 
-/** An answer of these results, in this order. */
+/** Assembles a response from these results, in this order. */
 export function joinAnswer(results: readonly Uint8Array[], layout: CallLayout): readonly Uint8Array[] {
   return results.flatMap((content) => [fieldHeader(layout.results, content.length), content]);
 }

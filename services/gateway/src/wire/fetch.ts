@@ -23,13 +23,13 @@ import {
 import { type Entry, fetchLayout, type SplitRequest, splitRequest } from './entries.ts';
 
 export interface FetchBounds {
-  /** Bytes of an answer when the request names none. */
+  /** The response size limit if the request sets none. */
   readonly bytesDefault: number;
-  /** Bytes of an answer at most. */
+  /** The maximum response size. */
   readonly bytesMax: number;
-  /** Longest wait for min_bytes. */
+  /** The longest wait for `min_bytes`. */
   readonly waitMaxMs: number;
-  /** Partitions of one call. */
+  /** The maximum number of partitions in one call. */
   readonly partitionsMax: number;
 }
 
@@ -40,7 +40,7 @@ export const fetchBounds: FetchBounds = {
   partitionsMax: 1_000,
 };
 
-/** How much and how long. */
+/** How much data a fetch asks for, and how long it waits. */
 export interface FetchBudget {
   readonly maxWaitMs: number;
   readonly minBytes: number;
@@ -49,7 +49,10 @@ export interface FetchBudget {
 
 export interface FetchParams extends SplitRequest, FetchBudget {}
 
-/** INVALID_REQUEST, UNSUPPORTED_VERSION, and UNAUTHORIZED for a reader that poses as a replica. */
+/**
+ * Throws INVALID_REQUEST or UNSUPPORTED_VERSION for an invalid request, and UNAUTHORIZED if a consumer sets
+ * `replica_id`.
+ */
 export function readFetch(request: Uint8Array, bounds: FetchBounds): FetchParams {
   let replicaId = 0;
   const budget = { maxWaitMs: 0, minBytes: 0, maxBytes: 0 };
@@ -74,10 +77,13 @@ function clampBudget(budget: FetchBudget, bounds: FetchBounds): FetchBudget {
   return { maxWaitMs: Math.min(budget.maxWaitMs, bounds.waitMaxMs), minBytes, maxBytes };
 }
 
-/** Smallest share of an answer that a leader is asked for: less would cost more calls than it saves bytes. */
+/**
+ * The smallest share of a response to request from one leader. A smaller share would cost more in calls than it saves
+ * in bytes.
+ */
 const shareMin = 64 * 1024;
 
-/** What each of `leaders` leaders is asked for, so that their answers together come to about the budget. */
+/** Divides a budget among `leaders` leaders, so that their responses add up to about the whole budget. */
 export function shareOf(budget: FetchBudget, leaders: number): FetchBudget {
   return {
     maxWaitMs: budget.maxWaitMs,
@@ -86,14 +92,14 @@ export function shareOf(budget: FetchBudget, leaders: number): FetchBudget {
   };
 }
 
-/** The fields of a budget in a FetchRequest. */
+/** Encodes a budget as FetchRequest fields. */
 export function encodeBudget(budget: FetchBudget): Uint8Array {
   const writer = WireWriter.transient(32);
   if (budget.maxWaitMs > 0) writer.bytesField(4, encodeMs(budget.maxWaitMs));
   return writer.varintField(5, budget.minBytes).varintField(6, budget.maxBytes).finish();
 }
 
-/** The asked offset of a FetchPartition. */
+/** Returns the `fetch_offset` of a FetchPartition. */
 export function fetchOffsetOf(entry: Entry): number {
   let offset = 0;
   visitFields(new WireReader(entry.content), (field, reader) => {
@@ -102,13 +108,13 @@ export function fetchOffsetOf(entry: Entry): number {
   return offset;
 }
 
-/** What matters of a FetchPartitionResponse. */
+/** The fields of a FetchPartitionResponse that the gateway uses. */
 export interface FetchSummary {
   readonly code: ErrorName | 'OK';
   readonly message: string;
-  /** Bytes of its batches. */
+  /** The total size of its batches. */
   readonly dataBytes: number;
-  /** 0 when it names none. */
+  /** 0 if the response has none. */
   readonly nextOffset: number;
   readonly highWatermark: number;
   readonly lastStableOffset: number;
@@ -132,7 +138,7 @@ export function summarize(content: Uint8Array): FetchSummary {
   return { code: code ?? 'OK', message, dataBytes, nextOffset, highWatermark, lastStableOffset };
 }
 
-/** A result without its batches; the reader asks again from `offset`. */
+/** Returns the result without its batches, with `offset` as the next offset so that the consumer fetches them again. */
 export function withoutBatches(content: Uint8Array, offset: number): Uint8Array {
   const writer = WireWriter.transient(128);
   visitFields(new WireReader(content), (field, reader, start) => {
@@ -143,18 +149,18 @@ export function withoutBatches(content: Uint8Array, offset: number): Uint8Array 
   return writer.varintField(10, offset).finish();
 }
 
-/** A result and the offset that was asked for. */
+/** A result and the offset that was requested. */
 export interface Fetched {
   readonly content: Uint8Array;
   readonly dataBytes: number;
   readonly fetchOffset: number;
-  /** It has an error code, which the caller is to see at once. */
+  /** Whether the result has an error code, which must be returned to the caller immediately. */
   readonly isError: boolean;
 }
 
 /**
- * The results of one answer of about `maxBytes`. `turn` rotates who comes first when not all fit, so that nobody who is
- * asked for again and again in the same order goes empty for ever.
+ * Fits the results into a response of about `maxBytes`. `turn` rotates which partition comes first when not all of them
+ * fit, so that none is starved when a consumer always requests them in the same order.
  */
 export function fitResults(results: readonly Fetched[], maxBytes: number, turn: number): Uint8Array[] {
   const fitted = results.map((result) => result.content);

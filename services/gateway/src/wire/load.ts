@@ -27,7 +27,7 @@ export function specFromProto(header: BulkLoadHeader | undefined): LoadSpec {
   return { topic, loadId, format, key, csv, allowDuplicates, needsMajority: acks === AcknowledgmentLevel.ACK_MAJORITY };
 }
 
-/** Throws an InputFault. */
+/** Throws an InputFault if the chunk is invalid. */
 export function chunkFromProto({ position, data, crc32, prefixCrc32 }: BulkLoadChunk, checksum: Checksum): Chunk {
   const name = `the chunk at position ${position}`;
   if (position > 2n ** 52n) throw new InputFault('OFFSET_OUT_OF_RANGE', `${name} is past the end of any input`);
@@ -40,7 +40,7 @@ export function chunkFromProto({ position, data, crc32, prefixCrc32 }: BulkLoadC
   return { position: Number(position), data, prefixCrc: prefixCrc32 };
 }
 
-/** A LoadChunkResponse, which is also a valid BulkLoadResponse. */
+/** Encodes a LoadChunkResponse, which is also a valid BulkLoadResponse. */
 export function encodeLoadResponse(checkpoint: Checkpoint | undefined, fault?: InputFault): Uint8Array {
   const { stored, csv } = checkpoint ?? { stored: noProgress };
   const response = create(LoadChunkResponseSchema, {
@@ -56,7 +56,7 @@ export function encodeLoadResponse(checkpoint: Checkpoint | undefined, fault?: I
   return toBinary(LoadChunkResponseSchema, response);
 }
 
-/** A ProduceBatchRequest. */
+/** Encodes a ProduceBatchRequest. */
 export function encodeProduceBatch({ topic, needsMajority }: LoadSpec, batches: readonly BuiltBatch[]): Uint8Array {
   const writer = new WireWriter(batches.reduce((total, { bytes }) => total + bytes.length + topic.length + 32, 8));
   for (const { partition, bytes } of batches) {

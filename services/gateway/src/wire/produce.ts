@@ -24,12 +24,15 @@ import {
 import type { ProduceHead } from '../domain/produce-pipeline.ts';
 import { type Entry, produceBatchLayout, type SplitRequest, splitRequest } from './entries.ts';
 
-/** How long a produce call waits for acknowledgments when it does not say. */
+/** How long a produce call waits for acknowledgments if the request sets no timeout. */
 const timeoutDefaultMs = 30_000;
-/** The longest such wait. */
+/** The maximum timeout of a produce call. */
 const timeoutMaxMs = 600_000;
 
-/** INVALID_REQUEST for what is no ProduceRequest, UNSUPPORTED_VERSION. */
+/**
+ * Throws INVALID_REQUEST if the bytes are not a valid ProduceRequest, and UNSUPPORTED_VERSION for another major
+ * version.
+ */
 export function readProduce(request: Uint8Array): ProduceHead {
   let target = noTopicPartition;
   let timeoutMs: number | undefined;
@@ -50,7 +53,10 @@ export interface ProduceBatchParams extends SplitRequest {
   readonly timeoutMs: number;
 }
 
-/** INVALID_REQUEST for what is no ProduceBatchRequest or names no or too many partitions, UNSUPPORTED_VERSION. */
+/**
+ * Throws INVALID_REQUEST if the bytes are not a valid ProduceBatchRequest, or if it has no partitions or too many.
+ * Throws UNSUPPORTED_VERSION for another major version.
+ */
 export function readProduceBatch(request: Uint8Array, entriesMax: number): ProduceBatchParams {
   const split = splitRequest(request, produceBatchLayout, { entriesMax });
   let timeoutMs: number | undefined;
@@ -62,7 +68,7 @@ export function readProduceBatch(request: Uint8Array, entriesMax: number): Produ
   return { ...split, timeoutMs: boundTimeout(timeoutMs) };
 }
 
-/** Whether the batch of a ProducePartitionData may be sent again after an attempt with unknown outcome. */
+/** Whether the batch of a ProducePartitionData may be resent after an attempt with an unknown outcome. */
 export function isSafeEntry(entry: Entry): boolean {
   let isSafe = false;
   visitFields(new WireReader(entry.content), (field, reader) => {
@@ -71,7 +77,7 @@ export function isSafeEntry(entry: Entry): boolean {
   return isSafe;
 }
 
-/** Of a RecordBatch: there may be a hundred thousand of them. */
+/** The `records` field of a RecordBatch. It may repeat a hundred thousand times, so it is skipped in one run. */
 const recordsField = 7;
 
 function isSafeBatch(batch: WireReader): boolean {
@@ -91,14 +97,14 @@ function boundTimeout(timeoutMs: number | undefined): number {
   return timeoutMs === undefined || timeoutMs === 0 ? timeoutDefaultMs : Math.min(timeoutMs, timeoutMaxMs);
 }
 
-/** Replaces the timeout of a ProduceRequest when it is appended to one. */
+/** Encodes a field that overrides the timeout of a ProduceRequest when it is appended to the request. */
 export function timeoutField(timeoutMs: number): Uint8Array {
   return WireWriter.transient(32)
     .bytesField(7, encodeMs(Math.max(1, Math.floor(timeoutMs))))
     .finish();
 }
 
-/** The code and text of a ProduceResponse. */
+/** Returns the error code and message of a ProduceResponse. */
 export function readProduceCode(answer: Uint8Array): { readonly code: ErrorName | 'OK'; readonly message: string } {
   let code: ErrorName | undefined;
   let message = '';
@@ -109,7 +115,7 @@ export function readProduceCode(answer: Uint8Array): { readonly code: ErrorName 
   return { code: code ?? 'OK', message };
 }
 
-/** The correlation id of a ProduceResponse. */
+/** Returns the correlation ID of a ProduceResponse. */
 export function readProduceNumber(answer: Uint8Array): bigint {
   let number = 0n;
   visitFields(new WireReader(answer), (field, reader) => {
@@ -118,7 +124,7 @@ export function readProduceNumber(answer: Uint8Array): bigint {
   return number;
 }
 
-/** A ProduceResponse for a request that failed here. */
+/** Encodes the ProduceResponse for a request that failed in the gateway. */
 export function produceError(head: ProduceHead, error: DomainError): Uint8Array {
   const writer = WireWriter.transient(128);
   writeError(writer, error, { code: 1, message: 2, retriable: 8, retryAfter: 9 });

@@ -1,8 +1,9 @@
 /**
- * What the cluster remembers about a load, and the check that a resumed input is the one that was stored.
+ * Defines the checkpoint that the cluster stores for a load. Its checksums verify that a resumed input is the same as
+ * the one that was stored.
  *
- * Invariants: every row before `stored.position` is in the log once. No later row is in the log, except those of
- * `pending`, which may be there in part. Only an exact replay of `pending` may follow it.
+ * Invariants: every row before `stored.position` is in the log exactly once. No later row is in the log, except those
+ * of `pending`, which may be partly written. Only an exact replay of `pending` may follow it.
  */
 import type { Checksum } from '@fleetmq/shared';
 import type { CsvHeader } from './csv-header.ts';
@@ -39,7 +40,7 @@ export interface PendingSegment extends BatchLayout {
 export interface Checkpoint {
   /** A checksum of the settings that cannot change during a load. */
   readonly settingsCrc: number;
-  /** In decimal. */
+  /** The producer ID as a decimal string. */
   readonly producerId: string;
   /** The first producer epoch of the next or pending segment. */
   readonly epoch: number;
@@ -50,10 +51,10 @@ export interface Checkpoint {
 
 export const noProgress: Progress = { position: 0, crc: 0, line: 1, records: 0, isUnterminated: false, marks: [] };
 
-/** These catch a different file in its first chunk, even if the caller then skips ahead. */
+/** Marks at these positions detect a different file in its first chunk, even if the caller then skips ahead. */
 const earlyPositions = [64, 1_024, 16_384, 262_144];
 
-/** The position and checksums after `bytes`, which follow `from`. */
+/** Returns the position and checksums after `bytes`, which follow `from`. */
 export function advance(
   from: Progress,
   bytes: Uint8Array,

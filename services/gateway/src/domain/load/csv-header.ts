@@ -12,7 +12,7 @@ export interface CsvHeader {
   /** The header row's cells, as written. */
   readonly cells: readonly string[];
   readonly line: number;
-  /** The non-blank rows above the header. */
+  /** The number of non-blank rows above the header. */
   readonly titleRows: number;
   /** The position and line after the header row. */
   readonly dataPosition: number;
@@ -20,9 +20,9 @@ export interface CsvHeader {
 }
 
 export interface CsvHints {
-  /** Empty to detect it. */
+  /** An empty string means that the delimiter is detected automatically. */
   readonly delimiter: string;
-  /** 0 to detect it. */
+  /** 0 means that the header line is detected automatically. */
   readonly headerLine: number;
 }
 
@@ -109,7 +109,10 @@ function tryCells(row: Uint8Array, delimiter: string, line: number): Pick<Sample
   }
 }
 
-/** An ordinary header directly above a row of the same width, which needs no further lookahead. */
+/**
+ * Whether the sample starts with an ordinary header directly above a row of the same width, which needs no further
+ * lookahead.
+ */
 function isPlain({ rows: [first, second] }: Sample): boolean {
   if (first === undefined || second === undefined || second.followsBlank) return false;
   const { cells, filled, numbers } = first;
@@ -117,7 +120,10 @@ function isPlain({ rows: [first, second] }: Sample): boolean {
   return filled > 1 && filled === cells.length && filled === second.cells.length && numbers === 0 && !isLabel;
 }
 
-/** A title has one filled cell, or is set off by a blank row from something that looks more like a header. */
+/**
+ * Returns the index of the header row, skipping titles. A title has one filled cell, or is separated by a blank row
+ * from a row that looks more like a header.
+ */
 function headerIndex(rows: readonly SampleRow[]): number {
   const hasNumbers = (index: number): boolean => (rows[index]?.numbers ?? 0) > 0;
   const hasUnnamedColumn = ({ cells }: SampleRow, index: number): boolean =>
@@ -131,18 +137,21 @@ function headerIndex(rows: readonly SampleRow[]): number {
   return first < 0 ? first : Math.max(first, setOff);
 }
 
-/** Mainly the share of rows that are as wide as the header, and then its width. 0 if it cannot be the header. */
+/**
+ * Scores a candidate header by the share of rows that have its width, with the width itself as a tiebreaker. Returns 0
+ * if the row cannot be the header.
+ */
 function scoreOf(rows: readonly SampleRow[], index: number): number {
   const header = rows[index];
   if (header === undefined || header.cells.length < 2) return 0;
   const below = rows.slice(index + 1);
   const share = below.filter(({ cells }) => cells.length === header.cells.length).length / Math.max(1, below.length);
-  // This is rather a single column in which some values contain the delimiter.
+  // This is more likely a single column in which some values contain the delimiter.
   if (index > 0 && (share < 0.5 || header.numbers === header.filled)) return 0;
   return share + header.cells.length / 1e6;
 }
 
-/** The first item with the highest score above 0. */
+/** Returns the first item with the highest score, if that score is above 0. */
 function best<Item>(items: readonly Item[], score: (item: Item) => number): Item | undefined {
   const highest = Math.max(0, ...items.map(score));
   return highest > 0 ? items.find((item) => score(item) === highest) : undefined;

@@ -5,14 +5,14 @@ import type { CsvHeader, CsvHints } from './csv-header.ts';
 import { invalid, type RowReader, rowFault } from './rows.ts';
 
 export interface CsvOptions extends CsvHints {
-  /** Empty if the caller has not said. */
+  /** Empty if the caller did not specify one. */
   readonly decimalMark: string;
   readonly padRows: boolean;
   readonly textColumns: readonly string[];
 }
 
 const encoder = new TextEncoder();
-/** Leading zeros make it text. So does an exponent without a point or a sign, as in the part number 12E3. */
+/** A cell with leading zeros is text. So is one with an exponent but no point or sign, such as the part number 12E3. */
 const number = /^-?(?:0|[1-9]\d*)(?:\.\d+(?:[eE][-+]?\d{1,3})?|[eE][-+]\d{1,3})?$/;
 const mayHaveThousands = /^-?[1-9]\d{0,2},\d{3}$/;
 const booleans = new Set(['true', 'false', 'TRUE', 'FALSE']);
@@ -71,7 +71,7 @@ export function csvReader(header: CsvHeader, options: CsvOptions): RowReader {
   };
 }
 
-/** Spreadsheets separate cells with semicolons where the decimal mark is a comma. */
+/** A semicolon delimiter implies a decimal comma, because spreadsheets use semicolons in locales that have one. */
 function numberReader(delimiter: string, decimalMark: string): (cell: string, column: string) => string | undefined {
   const acceptsComma = decimalMark === ',' || (decimalMark === '' && delimiter === ';');
   return (cell, column) => {

@@ -1,6 +1,6 @@
 /**
- * The input that a gateway has received for a load and not yet stored. Chunks may overlap each other and what is stored.
- * Stored input is dropped, after its checksums have been compared wherever both are known.
+ * The input that a gateway has received for a load and not yet stored. Chunks may overlap each other and what is
+ * stored. Stored input is dropped, after its checksums have been compared wherever both are known.
  */
 
 import { isLineEnd } from '@fleetmq/record/rows';
@@ -16,10 +16,13 @@ export interface Chunk {
 }
 
 export class LoadInput {
-  /** The position of `bytes`. */
+  /** The position in the input at which `bytes` starts. */
   start = 0;
   bytes: Uint8Array = new Uint8Array(0);
-  /** Of all input before `start`. Unknown if the caller began after position 0 and has not reached a mark yet. */
+  /**
+   * The CRC-32 of all input before `start`. It is unknown if the caller began after position 0 and has not reached a
+   * mark yet.
+   */
   #crc: number | undefined = 0;
   readonly #checksum: Checksum;
 
@@ -43,7 +46,10 @@ export class LoadInput {
     return continues;
   }
 
-  /** Drops what is stored. Returns whether `bytes` now start at the first row that is not. Throws an InputFault. */
+  /**
+   * Drops the input that is already stored. Returns whether `bytes` now starts at the first row that is not stored.
+   * Throws an InputFault if input is missing or differs from what was stored.
+   */
   skipStored(stored: Progress, isLast: boolean): boolean {
     if (this.start > stored.position) {
       const text = `the input between positions ${stored.position} and ${this.start} is missing`;

@@ -1,9 +1,10 @@
 /**
- * Divides a segment's records into batches. The same records and layout always give the same batches, which is what lets
+ * Divides a segment's records into batches. The same records and layout always produce the same batches, which lets
  * brokers recognize a replay.
  *
- * A round has at most one batch per partition, and a producer epoch of its own in which sequences start at 0. A load
- * therefore stores no sequence numbers, and a broker that fences a batch has already stored it and a later one.
+ * A round has at most one batch per partition, and its own producer epoch in which sequence numbers start at 0. A load
+ * therefore stores no sequence numbers, and a broker that fences a batch has already stored both that batch and a later
+ * one.
  */
 import { BatchBuilder } from '@fleetmq/record';
 import { type Checksum, partitionOfKey } from '@fleetmq/shared';
@@ -31,7 +32,7 @@ export interface Spread {
   readonly seed: number;
 }
 
-/** Records without a key go to the partitions in turn, this many at a time. */
+/** Records without a key are assigned to partitions round robin, in runs of this length. */
 const runLength = 1_000;
 
 export function planRounds(records: readonly LoadRecord[], layout: BatchLayout, spread: Spread): Round[] {

@@ -1,6 +1,7 @@
 /**
- * What the formats of a bulk load have in common. A row is the unit at which a load can stop and resume: an NDJSON line,
- * a CSV row or a batch. Reading one depends only on the bytes from its start, so the chunking of the input never matters.
+ * What the formats of a bulk load have in common. A row is the unit at which a load can stop and resume: an NDJSON
+ * line, a CSV row or a batch. Reading one depends only on the bytes from its start, so the chunking of the input never
+ * matters.
  */
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, type ErrorName } from '@fleetmq/shared';
@@ -15,7 +16,7 @@ export interface LoadRecord {
 export interface Row {
   /** The index after the row and its line ending. */
   readonly next: number;
-  /** The line endings in the row, including its own. A batch counts as one line. */
+  /** The number of line endings in the row, including its own. A batch counts as one line. */
   readonly lines: number;
   /** The input ended before the row's line ending. */
   readonly isUnterminated: boolean;

@@ -14,7 +14,7 @@ export interface SegmentSource {
   readonly readRow: RowReader;
   /** Where the rows begin, which is after a CSV file's header. */
   readonly firstRow: { readonly position: number; readonly line: number };
-  /** What `line` counts, for messages. */
+  /** The unit that `line` counts, for error messages. */
   readonly unit: 'line' | 'batch';
   readonly rowBytesMax: number;
   readonly recordBytesMax: number;
@@ -23,7 +23,7 @@ export interface SegmentSource {
 /** Limits the memory of a segment. CSV and compressed batches can grow a thousandfold. */
 const recordBytesPerSegment = 3 * 1024 * 1024;
 const keyedBytesPerSegment = 3 * recordBytesPerSegment;
-/** Input plus output between two turns of the event loop: a millisecond or two of work. */
+/** The input and output bytes processed in one turn of the event loop, which take a millisecond or two. */
 const sliceBytes = 128 * 1024;
 const sliceRows = 1_000;
 
@@ -64,7 +64,10 @@ export class Segment {
     return false;
   }
 
-  /** For formats with one record per row. At an error, it ends the segment before that row and returns false. */
+  /**
+   * Sets the records' keys, for formats with one record per row. If a row has an error, or the keys fill the segment,
+   * it ends the segment before that row and returns false.
+   */
   setKeys(firstIndex: number, keys: readonly (Uint8Array | undefined | DomainError)[]): boolean {
     return keys.every((key, offset) => {
       const index = firstIndex + offset;

@@ -1,4 +1,4 @@
-/** What a caller says about a load, and the rules for it. */
+/** The parameters of a bulk load, and their validation. */
 
 import { excerpt } from '@fleetmq/record/rows';
 import type { CsvOptions } from './csv.ts';
@@ -15,7 +15,7 @@ export interface LoadSpec {
   readonly allowDuplicates: boolean;
 }
 
-/** Throws INVALID_REQUEST. */
+/** Throws INVALID_REQUEST if the spec is invalid. */
 export function checkSpec({ loadId, format, key, csv }: LoadSpec): void {
   const check = (isValid: boolean, name: string, value: string, expected: string): void => {
     if (!isValid) throw invalid(`${name} is ${JSON.stringify(excerpt(value))}, expected ${expected}`);
@@ -30,7 +30,10 @@ export function checkSpec({ loadId, format, key, csv }: LoadSpec): void {
   check(!hasCsvOptions || format === 'csv', 'format', format, 'csv, because CSV options are set');
 }
 
-/** The settings that decide which rows there are and where they go. The others may change when a row needs it. */
+/**
+ * Returns the settings that determine the rows and their partitions. The other settings may change during a load, for
+ * example to get past a rejected row.
+ */
 export function fixedSettings({ format, key, csv }: LoadSpec): string {
   return JSON.stringify([format, key, csv.delimiter, csv.headerLine]);
 }

@@ -16,11 +16,11 @@ export interface ClusterChange {
 
 interface KnownTopic {
   readonly topic: TopicImage;
-  /** By partition. */
+  /** The leader IDs, indexed by partition. */
   readonly leaders: BrokerId[];
 }
 
-/** Internal topics have no events. */
+/** Internal topics produce no events. */
 export class ClusterChanges {
   readonly #brokers: Map<BrokerId, BrokerImage>;
   readonly #topics = new Map<TopicId, KnownTopic>();

@@ -1,13 +1,17 @@
 /**
- * A query's page token, which is also the cursor of StreamingService.Subscribe. It holds the offsets that remain in each
- * partition, so any gateway can continue from it. It grants nothing: the caller's rights are checked again. The layout is
- * a protobuf message:
+ * A query's page token, which is also the cursor of StreamingService.Subscribe. It holds the offsets that remain in
+ * each partition, so any gateway can continue from it. It grants no access, because the caller's rights are checked
+ * again. The layout is a protobuf message:
  *
- *     1 CRC-32 of the scope   2 a cursor with the low offsets   3 a cursor with the high offsets, unless the scan follows
- *     4 the start time, as the offset of a cursor with one entry   5 the end time in milliseconds, plus 1
+ *     1 CRC-32 of the scope
+ *     2 a cursor with the low offsets
+ *     3 a cursor with the high offsets, unless the scan follows
+ *     4 the start time, as the offset of a cursor with one entry
+ *     5 the end time in milliseconds, plus 1
  *
- * A gateway of version 0.2.0 ignores a cursor that it does not know, and refuses any other field. It can therefore continue
- * a query with a start time, but not one with an end time, for which it would return everything up to the high offsets.
+ * A gateway of version 0.2.0 ignores a cursor that it does not know, and rejects any other field. It can therefore
+ * continue a query with a start time, but not one with an end time, for which it would return everything up to the high
+ * offsets.
  */
 import { decodeCursor, encodeCursor } from '@fleetmq/metadata';
 import type { TimeRange } from '@fleetmq/query';
@@ -24,7 +28,7 @@ import {
 } from '@fleetmq/shared';
 import type { OffsetRange } from './partition-scan.ts';
 
-/** What must be the same when a token is used. */
+/** The parameters that must not change between the request that issues a token and the one that uses it. */
 export interface TokenScope {
   /** The name of each topic by its ID. */
   readonly topics: ReadonlyMap<TopicId, string>;
@@ -55,7 +59,10 @@ export function encodePageToken(scope: TokenScope, { ranges, times }: Remainder,
   return writer.finish();
 }
 
-/** If the scan follows, `high` is Infinity. `name` is that of the request's field. Throws INVALID_REQUEST. */
+/**
+ * If the scan follows, `high` is Infinity. `name` is the request field to cite in errors. Throws INVALID_REQUEST if the
+ * token is corrupt or belongs to another request.
+ */
 export function decodePageToken(token: Uint8Array, name: string, scope: TokenScope, checksum: Checksum): Remainder {
   const corrupt = new DomainError('INVALID_REQUEST', `the ${name} is corrupt or not from this call: start without it`);
   let fingerprint = 0;

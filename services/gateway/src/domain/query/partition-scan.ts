@@ -20,7 +20,7 @@ export interface FetchRange extends TopicPartitionName {
   readonly maxBytes: number;
 }
 
-/** Reads start small, so that a query with a low limit costs little, and double while they are used up. */
+/** Reads start small, so that a query with a low limit is cheap, and double in size each time one is fully consumed. */
 const readBytes = { first: 64 * 1024, max: 1024 * 1024 };
 const firstBackwardSpan = 64;
 
@@ -110,7 +110,7 @@ export class PartitionScan implements OffsetRange {
     return { topic, partition, frames: frames.subarray(0, end), low, high };
   }
 
-  /** Takes the evaluator's result for a chunk. All earlier matches must have been taken. */
+  /** Applies the evaluator's result for a chunk. All earlier matches must have been taken. */
   advance(chunk: Chunk, { matches, position, lastTimestampMs }: ChunkResult): void {
     if (this.#isBackward) this.high = position;
     else this.low = position;
@@ -122,7 +122,7 @@ export class PartitionScan implements OffsetRange {
     this.#targetBytes = Math.min(readBytes.max, Math.max(readBytes.first, targetBytes));
   }
 
-  /** Gives up the offsets before the start of the log, and returns their number. */
+  /** Skips the offsets before the log start offset, and returns how many it skipped. */
   skipTo(logStartOffset: number): number {
     const skipped = Math.max(0, Math.min(logStartOffset, this.high) - this.low);
     this.low += skipped;

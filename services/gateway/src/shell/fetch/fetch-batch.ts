@@ -18,12 +18,12 @@ import { findOffsets } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import { type FetchContext, type FetchedResults, fetchPartitions, patienceMs } from './fetch-calls.ts';
 
-/** Names of topics in one call. */
+/** The maximum number of topics in one call. */
 const topicsMax = 100;
 const cursorField = 4;
 const nothing: FetchedResults = { results: [], release: () => undefined };
 
-/** Where a reader is; `nextOffset` undefined: not known yet. */
+/** The reader's position in one partition. `nextOffset` is undefined until the start offset is resolved. */
 interface ReadPosition extends TopicPartitionName {
   readonly topic: string;
   readonly topicId: TopicImage['topicId'];
@@ -31,7 +31,7 @@ interface ReadPosition extends TopicPartitionName {
   nextOffset: number | undefined;
 }
 
-/** A FetchBatchRequest. */
+/** Serves an encoded FetchBatchRequest. */
 export async function fetchBatch(
   upstreams: Upstreams,
   bytes: Uint8Array,
@@ -51,7 +51,7 @@ export async function fetchBatch(
   const { places, missing } = placesOf(upstreams, { ...request, topics }, bounds, checksum);
   const refused = [...denied, ...missing, ...(await findStarts(upstreams, places, request, context))];
   const ready = places.filter((place) => place.nextOffset !== undefined);
-  // Bad news is told at once.
+  // Errors are returned immediately, without a long poll.
   const ask = refused.length === 0 ? request : { ...request, maxWait: undefined };
   const fetched = ready.length === 0 ? nothing : await fetchFrom(upstreams, ask, ready, context, bounds);
   const news = fetched.results.filter((result, index) => isNews(result, ready[index] as ReadPosition));
@@ -67,7 +67,9 @@ function readRequest(bytes: Uint8Array): FetchBatchRequest {
   throw new DomainError('INVALID_REQUEST', `expected 1 to ${topicsMax} topics, got ${length}`);
 }
 
-/** Every partition of the topics, with the cursor's offsets; and a result for each topic that does not exist. */
+/**
+ * Returns every partition of the topics with its offset from the cursor, and an error result for each missing topic.
+ */
 function placesOf(upstreams: Upstreams, request: FetchBatchRequest, bounds: FetchBounds, checksum: Checksum) {
   const known = new Map<string, number>();
   for (const entry of request.cursor.length === 0 ? [] : decodeCursor(request.cursor, checksum)) {
@@ -95,7 +97,7 @@ function placesOf(upstreams: Upstreams, request: FetchBatchRequest, bounds: Fetc
   return { places, missing };
 }
 
-/** Finds the offsets of places that the cursor does not know. Returns results for those where that failed. */
+/** Resolves the start offsets of partitions that are not in the cursor. Returns an error result for each that fails. */
 async function findStarts(
   upstreams: Upstreams,
   places: readonly ReadPosition[],
@@ -108,7 +110,7 @@ async function findStarts(
     upstreams,
     unknown.map((place) => ({ ...place, start })),
     isolationLevel,
-    // One partition without a leader must not keep the others from the reader.
+    // One leaderless partition must not prevent the caller from reading the others.
     { signal, deadlineMs, values, patienceMs, header: (name) => context.header(name) },
   );
   const refused: Uint8Array[] = [];
@@ -120,7 +122,7 @@ async function findStarts(
   return refused;
 }
 
-/** Fetches every place and moves it behind what came. */
+/** Fetches every partition from its current position. */
 async function fetchFrom(
   upstreams: Upstreams,
   request: FetchBatchRequest,
@@ -145,7 +147,10 @@ async function fetchFrom(
   return fetchPartitions(upstreams, ask, context);
 }
 
-/** Whether a result has data or an error; with data its place moves. One that the log does not have any more is forgotten: the reader begins anew. */
+/**
+ * Returns whether a result has data or an error, and advances the position past any data. An out-of-range position is
+ * cleared, so that the next call restarts the partition from its start position.
+ */
 function isNews(result: Uint8Array, place: ReadPosition): boolean {
   const { code, dataBytes, nextOffset } = summarize(result);
   if (code === 'OFFSET_OUT_OF_RANGE') place.nextOffset = undefined;

@@ -40,11 +40,11 @@ import { forwardedHeaders, type Upstreams } from '../routing/upstreams.ts';
 
 export type FetchContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values' | 'draining'>;
 
-/** A partition of a fetch: what is known of it so far. */
+/** The state of one partition in a fetch. */
 interface Slot {
   readonly entry: Entry;
   readonly fetchOffset: number;
-  /** An answer that may go out. */
+  /** The result to return, once there is one. */
   fetched: Fetched | undefined;
   failure: Failure | undefined;
 }
@@ -54,14 +54,14 @@ interface Group {
   readonly slots: Slot[];
 }
 
-/** Of a call without deadline. */
+/** Applies to a call without a deadline. */
 const deadlineDefaultMs = 60_000;
-/** A caller that does not wait is still worth this much time while a leader is being looked for. */
+/** Even a fetch that does not long-poll waits this long for a leader to be found. */
 export const patienceMs = 500;
-/** A leader's answer to a long poll may come this much later than the wait that it was asked for. */
+/** How much later than the requested wait a leader's response to a long poll may arrive. */
 const graceMs = 2_000;
 
-/** A FetchRequest. */
+/** Serves an encoded FetchRequest. */
 export async function fetchRaw(
   upstreams: Upstreams,
   request: Uint8Array,
@@ -73,14 +73,14 @@ export async function fetchRaw(
   return { pieces: joinAnswer(results, fetchLayout), release };
 }
 
-/** Views of what the leaders have answered. */
+/** The results are views into the leaders' responses, not copies. */
 export interface FetchedResults {
   readonly results: readonly Uint8Array[];
-  /** To be called when the bytes have left, or not at all. */
+  /** Releases the buffers. Call it only after the bytes have been sent. Not calling it is safe. */
   readonly release: () => void;
 }
 
-/** The results, one per entry and in their order, together about `maxBytes`. */
+/** Returns one result per entry, in request order, limited to about `maxBytes` in total. */
 export async function fetchPartitions(
   upstreams: Upstreams,
   ask: FetchParams,
@@ -100,14 +100,14 @@ class PartitionsFetch {
   readonly #upstreams: Upstreams;
   readonly #ask: FetchParams;
   readonly #context: FetchContext;
-  /** Memory of all answers that have come. */
+  /** The leases on the buffers of all responses received so far. */
   readonly leases: Lease[] = [];
   readonly #slots: readonly Slot[];
   readonly #startedAtMs: number;
   readonly #budgetMs: number;
-  /** The long poll is over then. */
+  /** The duration of the long poll, measured from `#startedAtMs`. */
   readonly #waitMs: number;
-  /** Leaders are looked for until then. */
+  /** How long to keep looking for leaders, measured from `#startedAtMs`. */
   readonly #patienceMs: number;
 
   constructor(upstreams: Upstreams, ask: FetchParams, context: FetchContext) {
@@ -137,7 +137,7 @@ class PartitionsFetch {
     }
     await this.#upstreams.lookFor(allowed);
     for (let attempt = 1; ; attempt++) {
-      // A poll that ends because the gateway closes has no answer: then there is one look more, which does not wait.
+      // A poll that is interrupted by shutdown has no response, so one last round follows that does not wait.
       const isLast = draining.aborted;
       await this.#look();
       if (signal.aborted) throw signal.reason;
@@ -149,7 +149,7 @@ class PartitionsFetch {
     return this.#slots.map((slot) => slot.fetched ?? this.#refused(slot));
   }
 
-  /** Asks for everything that has no answer yet, or an empty one. */
+  /** Fetches every partition that has no result yet, or an empty one. */
   async #look(): Promise<void> {
     const groups = this.#groupByLeader();
     if (groups.length === 0) return;
@@ -164,7 +164,7 @@ class PartitionsFetch {
     await this.#pollAll(groups, budget);
   }
 
-  /** What does not exist is answered at once and is in no group. */
+  /** A partition that does not exist gets its error immediately and is left out of the groups. */
   #groupByLeader(): Group[] {
     const groups = new Map<string, Group>();
     for (const slot of this.#slots) {
@@ -185,7 +185,7 @@ class PartitionsFetch {
     return [...groups.values()];
   }
 
-  /** Whether waiting longer is of no use: there is enough, or something to be told, or somebody to be asked again. */
+  /** Whether to stop waiting, because there is enough data, an error to report, or a partition to retry. */
   #isOver(groups: readonly Group[]): boolean {
     let bytes = 0;
     for (const { fetched } of this.#slots) {
@@ -208,7 +208,10 @@ class PartitionsFetch {
     await Promise.all(groups.map(ask));
   }
 
-  /** Long polls at all leaders; ends when they have enough together, or when there is somebody else to be asked, and cancels the rest. */
+  /**
+   * Long-polls all leaders until they have returned enough data in total or another leader has to be called, and then
+   * cancels the remaining polls.
+   */
   async #pollAll(groups: readonly Group[], budget: FetchBudget): Promise<void> {
     const { signal, draining } = this.#context;
     const enough = new AbortController();
@@ -230,14 +233,14 @@ class PartitionsFetch {
     }
   }
 
-  /** Whether a partition that nobody led when the leaders were asked has one now. */
+  /** Whether a partition that had no leader at the start of the round has one now. */
   #hasNewLeader(): boolean {
     return this.#slots.some(
       ({ entry, failure }) => failure !== undefined && this.#upstreams.locate(entry).kind !== 'none',
     );
   }
 
-  /** One call. A failure stays with the slots; a poll that was cancelled leaves what was known before. */
+  /** Calls one leader and records the results or failures in the slots. A canceled poll leaves the slots unchanged. */
   async #askLeader({ leader, slots }: Group, budget: FetchBudget, signal: AbortSignal): Promise<void> {
     const entries = slots.map((slot) => slot.entry);
     const message = joinRequest(this.#ask.common, entries, encodeBudget(budget));
@@ -279,7 +282,7 @@ function takeResult(slot: Slot, { content }: Result): void {
     : { content, dataBytes, fetchOffset: slot.fetchOffset, isError: failure !== undefined };
 }
 
-/** A leader that hung is asked again like one that was gone: it may not be the leader any more. */
+/** A timeout is retried like an unreachable leader, because a broker that hangs may no longer be the leader. */
 function takeFailure(slot: Slot, error: DomainError): void {
   const isPassing = stepAfter(error, true) === 'retry';
   slot.failure = isPassing ? error : undefined;

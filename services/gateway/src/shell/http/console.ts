@@ -1,6 +1,7 @@
 /**
- * Serves the web console, which scripts/build-console.ts writes to this package's dist/console. The files are public and hold no
- * data, so they need no login. They are read once, at the first request, and no path from a request reaches the file system.
+ * Serves the web console, which scripts/build-console.ts writes to this package's dist/console. The files are public
+ * and hold no data, so they need no login. They are read once, at the first request, and no path from a request reaches
+ * the file system.
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
@@ -55,7 +56,8 @@ export function addConsole(app: FastifyInstance, options: ConsoleOptions): void 
         ...headers,
         ...(isGzipped && { 'content-encoding': 'gzip' }),
         'content-type': contentTypes[extname(name)] ?? 'application/octet-stream',
-        // An asset's name contains a hash of its contents. The page names the current assets, so it is always requested.
+        // An asset's name contains a hash of its contents. The page names the current assets, so it is always
+        // requested.
         'cache-control': name === page ? 'no-cache' : 'public, max-age=31536000, immutable',
         vary: 'origin, accept-encoding',
       })

@@ -1,9 +1,9 @@
 /**
- * The HTTP side of the client listener: the RPCs that the lane does not serve, CORS, `/healthz` and the console. It is a Fastify
- * application with no socket of its own; the listener passes it both HTTP/1.1 and HTTP/2 requests.
+ * The HTTP side of the client listener: the RPCs that the lane does not serve, CORS, `/healthz` and the console. It is
+ * a Fastify application with no socket of its own; the listener passes it both HTTP/1.1 and HTTP/2 requests.
  *
- * It never reads a body, because the RPC layer streams bodies under its own limits. Content types other than those of the RPC
- * protocols get 415 before any handler runs, so a cross-site form cannot make a call.
+ * It never reads a body, because the RPC layer streams bodies under its own limits. Content types other than those of
+ * the RPC protocols get 415 before any handler runs, so a cross-site form cannot make a call.
  */
 import { createServer } from 'node:http';
 import { cors } from '@connectrpc/connect';
@@ -23,7 +23,7 @@ export interface WebOptions {
   readonly logger: Logger;
 }
 
-/** How long a browser may remember the answer to a preflight. */
+/** How long a browser may cache a preflight response. */
 const preflightMaxAgeS = 7_200;
 const ownHeaders = ['authorization', 'traceparent', 'tracestate', 'baggage'];
 
@@ -34,7 +34,7 @@ export interface Web extends AsyncDisposable {
 export async function createWeb(parts: ConnectParts, options: WebOptions): Promise<Web> {
   let handler: NodeHandler | undefined;
   const app = fastify({
-    // Never listens: the sniffing listener owns the sockets and calls the handler.
+    // This server never listens. The protocol-sniffing listener owns the sockets and calls the handler.
     serverFactory(handle) {
       handler = handle as NodeHandler;
       return createServer();
@@ -65,7 +65,10 @@ export async function createWeb(parts: ConnectParts, options: WebOptions): Promi
   return { handler, [Symbol.asyncDispose]: () => app.close() };
 }
 
-/** Connect's own plugin for Fastify answers what it cannot handle with 200 and nothing, and writes to stderr. */
+/**
+ * Connect's own Fastify plugin is not used, because it returns an empty 200 response for requests that it cannot
+ * handle, and writes to stderr.
+ */
 function addRpcs(app: FastifyInstance, serve: NodeHandler): void {
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('*', (_request, _payload, done) => done(null));

@@ -37,7 +37,7 @@ export async function loadChunk(
     if (chunk === undefined && session.input.end === 0) {
       throw new InputFault('OFFSET_OUT_OF_RANGE', 'this gateway has no earlier chunk: continue from position');
     }
-    // A chunk that was damaged in transit can simply be sent again.
+    // The session is kept if the chunk was corrupted in transit, so that the caller can simply resend it.
     lease.isKept = session.input.bytes.length > 0;
     const checked = chunk === undefined ? endOf(session) : chunkFromProto(chunk, checksum);
     lease.isKept = false;
@@ -88,7 +88,7 @@ function endOf({ input }: LoadSession): Chunk {
   return { position: input.end, data: new Uint8Array(0), prefixCrc: undefined };
 }
 
-/** Fails when the stream is silent for too long, when its credentials end, and when the gateway shuts down. */
+/** Throws when the stream is idle for too long, when its credentials end, and when the gateway shuts down. */
 async function* requestGroups(
   { timers, idleMs }: LoadCallDeps,
   requests: AsyncIterable<Uint8Array>,
@@ -98,7 +98,7 @@ async function* requestGroups(
   const timeout = new DomainError('TIMEOUT', `the stream was silent for ${idleMs} ms (see load.idle-ms)`);
   const watch = (): Timer =>
     timers.after(idleMs, () => {
-      // A request that waits for the quota has arrived.
+      // The stream is not idle if a request has arrived and is being throttled by a quota.
       if (isThrottled(context)) timer = watch();
       else idle.abort(timeout);
     });

@@ -27,7 +27,7 @@ export interface StoreDeps {
   readonly upstreams: Upstreams;
   readonly random: Random;
   readonly checksum: Checksum;
-  /** The gateway's own: a caller needs no permission on the group. */
+  /** The gateway's own call context, so that the caller needs no permission on the group. */
   readonly ownCall: CallContext;
 }
 
@@ -36,7 +36,10 @@ interface Member {
   readonly memberEpoch: number;
 }
 
-/** Metadata holds 4,096 UTF-16 code units. The rest of a long CSV header goes into further groups, a piece in each. */
+/**
+ * Offset metadata holds 4,096 UTF-16 code units. The rest of a long CSV header is stored in additional groups, one
+ * piece in each.
+ */
 const piece = /.{1,1500}/gsu;
 const pieceRenewalMs = 3_600_000;
 const fencedCodes: ReadonlySet<string> = new Set(['UNKNOWN_MEMBER', 'STALE_EPOCH']);
@@ -86,7 +89,7 @@ export class CheckpointStore {
     return false;
   }
 
-  /** Returns whether the checkpoint is unchanged. */
+  /** Joins the group, and returns whether the checkpoint is unchanged. */
   async #join(): Promise<boolean> {
     const join = { groupId: this.#groupId, instanceId: 'loader', topics: [this.#topic.name] };
     const { memberId, memberEpoch } = await this.#call(ConsumerService.method.joinGroup, join);
@@ -94,7 +97,9 @@ export class CheckpointStore {
     return (await this.#fetch(this.#groupId)).metadata === this.#known.metadata;
   }
 
-  /** Pieces are named by their content, so loaders cannot overwrite each other's. They are rewritten before they expire. */
+  /**
+   * Pieces are named by their content, so loaders cannot overwrite each other's. They are rewritten before they expire.
+   */
   async #savePieces(pieces: readonly string[]): Promise<string[]> {
     const { upstreams, checksum } = this.#deps;
     const names = pieces.map((text) => `.${checksum.crc32(new TextEncoder().encode(text)).toString(36)}`);

@@ -1,6 +1,6 @@
 /**
- * The loads at a gateway. A call has a session to itself. Between two LoadChunk calls the session waits here with the
- * start of an unfinished row, and still counts against `load.concurrent`.
+ * Tracks the loads at a gateway. Each call has exclusive use of a session. Between two LoadChunk calls the session
+ * waits here with the start of an unfinished row, and still counts against `load.concurrent`.
  */
 import { isInternalTopic, type TopicImage } from '@fleetmq/metadata';
 import { callerOf, ownCallValues, rightsOf } from '@fleetmq/security/gate';
@@ -19,9 +19,9 @@ export interface SessionLease extends Disposable {
   isKept: boolean;
 }
 
-/** A session that has waited this long gives its place to a new load. */
+/** A session that has waited this long may be evicted for a new load. */
 const abandonedMs = 10_000;
-/** The limit for each call to a broker, including its retries. */
+/** The timeout of each call to a broker, including its retries. */
 const brokerCallMs = 20_000;
 
 export class Loads implements Disposable {
@@ -41,7 +41,7 @@ export class Loads implements Disposable {
         header: () => undefined,
         values: ownCallValues(),
       },
-      // One queue for all loads, so that together they parse one slice per turn.
+      // All loads share one queue, so that together they parse one slice per turn of the event loop.
       nextTurn: () => {
         turn = turn.then(() => new Promise((resolve) => deps.later(resolve)));
         return turn;
@@ -49,7 +49,7 @@ export class Loads implements Disposable {
     };
   }
 
-  /** `resumes`: whether to take over the session that the caller's previous chunk left. */
+  /** If `resumes` is true, the call takes over the session that the caller's previous chunk left. */
   async open(call: LoadCall, resumes: boolean): Promise<SessionLease> {
     const { upstreams, settings } = this.#deps;
     const topic = await this.#topicOf(call);

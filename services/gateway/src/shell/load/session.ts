@@ -1,9 +1,11 @@
 /**
  * Runs a load at one gateway. For each segment it checkpoints what it is about to write, writes it as an idempotent
- * producer, and checkpoints the result. Whoever finds a pending segment writes the same batches again, and the brokers
- * drop those that they have. A session is only a cache: it can be lost at any time, and several can run the same load.
+ * producer, and checkpoints the result. A session that finds a pending segment writes the same batches again, and the
+ * brokers drop the duplicates. A session is only a cache: it can be lost at any time, and several can run the same
+ * load.
  *
- * A write is finished even if its caller has gone, so a segment stays pending only after a gateway or broker has failed.
+ * A write is finished even if its caller has disconnected, so a segment stays pending only after a gateway or broker
+ * has failed.
  */
 import { fromBinary } from '@bufbuild/protobuf';
 import { InitTransactionResponseSchema, ProducerService } from '@fleetmq/gen/client/producer';
@@ -55,7 +57,7 @@ const encoder = new TextEncoder();
 
 export class LoadSession {
   readonly input: LoadInput;
-  /** As last read or written. Undefined while the load has stored nothing. */
+  /** The checkpoint that was last read or written. Undefined while the load has stored nothing. */
   checkpoint: Checkpoint | undefined;
   readonly #deps: SessionDeps;
   readonly #topic: TopicImage;
@@ -82,7 +84,10 @@ export class LoadSession {
     this.#checkSettings(spec);
   }
 
-  /** Stores every complete row up to the end of the chunk. Throws an InputFault after storing the rows before it. */
+  /**
+   * Stores every complete row up to the end of the chunk. At an invalid row, it stores the earlier rows and then throws
+   * an InputFault.
+   */
   async push(call: LoadCall, chunk: Chunk, isLast: boolean): Promise<void> {
     if (!this.input.add(chunk) || !this.#hasRead) await this.refresh();
     this.#conflicts = 0;
@@ -190,7 +195,7 @@ export class LoadSession {
     return { settingsCrc: this.#checkSettings(spec), producerId: String(producerId), epoch: 0, stored: noProgress };
   }
 
-  /** Writes the rounds in order, so a fenced batch is one that is already stored (see `plan.ts`). */
+  /** Writes the rounds in order, so a fenced batch is one that is already stored (see `domain/load/plan.ts`). */
   async #complete({ spec, context }: LoadCall, intent: Checkpoint, end: Progress, rounds: readonly BuiltBatch[][]) {
     const { upstreams, ownCall } = this.#deps;
     const asCaller = { ...ownCall, header: (name: string) => context.header(name), values: context.values };
@@ -206,7 +211,7 @@ export class LoadSession {
     if (await this.#replace(done)) this.input.moveTo(end);
   }
 
-  /** Returns false, after reading the new checkpoint, if another loader was first. */
+  /** Returns false, after reading the new checkpoint, if another loader replaced it first. */
   async #replace(checkpoint: Checkpoint): Promise<boolean> {
     if (await this.#store.replace(checkpoint)) {
       this.checkpoint = checkpoint;

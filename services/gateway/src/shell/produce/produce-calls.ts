@@ -21,14 +21,14 @@ import { budgetMs, callLeaders, type PartOutcome } from '../routing/leader-calls
 import { forwardedHeaders, type Upstreams } from '../routing/upstreams.ts';
 import type { ProduceMultiplexer } from './produce-multiplexer.ts';
 
-/** Of a call without deadline, such as one on a stream. */
+/** Applies to a call without a deadline, such as one on a stream. */
 const deadlineDefaultMs = 60_000;
-/** A broker answers TIMEOUT itself when its wait is over; it is given this much longer than it was asked to wait. */
+/** A broker returns TIMEOUT itself when the request's timeout expires, so the gateway waits this much longer for it. */
 const graceMs = 1_000;
 
 type CallContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'>;
 
-/** One ProduceRequest; always a ProduceResponse. */
+/** Forwards one ProduceRequest. Failures are returned in the ProduceResponse. */
 export async function produceOne(
   upstreams: Upstreams,
   multiplexer: ProduceMultiplexer,
@@ -56,7 +56,7 @@ export async function produceOne(
   return answer as Uint8Array;
 }
 
-/** A ProduceBatchRequest of at most `entriesMax` entries. */
+/** Forwards a ProduceBatchRequest, which may have at most `entriesMax` entries. */
 export async function produceBatch(
   upstreams: Upstreams,
   request: Uint8Array,
@@ -87,7 +87,10 @@ export async function produceBatch(
   return joinAnswer(results, produceBatchLayout);
 }
 
-/** The results of a leader's answer. Throws the error of the whole call, and UNKNOWN_ERROR if a result is missing. */
+/**
+ * Returns the results in a leader's response. Throws the response's top-level error if it has one, and UNKNOWN_ERROR if
+ * the number of results is wrong.
+ */
 export function outcomesOf(answer: Uint8Array, entries: readonly Entry[], layout: CallLayout): readonly PartOutcome[] {
   const { error, results } = splitAnswer(answer, layout);
   if (error !== undefined) throw error;

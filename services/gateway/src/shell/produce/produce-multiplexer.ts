@@ -1,6 +1,6 @@
 /**
- * Sends small unary Produce calls to their leaders on long-lived ProduceStreams, because an HTTP/2 stream per call costs
- * the gateway and the broker more CPU time than the write itself.
+ * Sends small unary Produce calls to their leaders on long-lived ProduceStreams, because an HTTP/2 stream per call
+ * costs the gateway and the broker more CPU time than the write itself.
  *
  * An attempt must end as it would have on its own stream. Calls share a stream only if they have the same forwarded
  * caller, each carries its own deadline, and a stream never holds enough to fill the broker's default window, so a
@@ -25,7 +25,7 @@ const idleMs = 1_000;
 const cleanEndCodes: ReadonlySet<ErrorName> = new Set(['INVALID_REQUEST', 'UNAUTHORIZED']);
 
 interface Call {
-  /** With undefined, the broker has not acted on the request, and never will. */
+  /** Resolving with undefined means that the broker has not acted on the request, and never will. */
   readonly resolve: (response: Uint8Array | undefined) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -46,7 +46,7 @@ export class ProduceMultiplexer implements Disposable {
     this.#upstreams = upstreams;
   }
 
-  /** One attempt. Returns the leader's response, and throws what a unary call would. */
+  /** Makes one attempt. Returns the leader's response, and throws what a unary call would. */
   async send(
     leader: Leader,
     head: ProduceHead,

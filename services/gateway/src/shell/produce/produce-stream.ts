@@ -29,14 +29,14 @@ import { forwardedHeaders, type Upstreams } from '../routing/upstreams.ts';
 import { ProduceUpstream } from './produce-upstream.ts';
 
 export interface StreamWindow {
-  /** Requests that are taken and not answered. */
+  /** The maximum number of accepted requests whose responses the caller has not read. */
   readonly requestsMax: number;
-  /** Their bytes; one request is always taken, however large. */
+  /** The maximum total size of those requests. A single request is always accepted, however large it is. */
   readonly bytesMax: number;
 }
 
 const retryBackoff: BackoffOptions = { baseMs: 10, maxMs: 250 };
-/** A leader answers TIMEOUT itself when a request's time is over; it is given this much longer. */
+/** A leader returns TIMEOUT itself when a request's timeout expires, so the gateway waits this much longer for it. */
 const graceMs = 1_000;
 
 export async function* produceStream(
@@ -92,7 +92,10 @@ class ProduceStream {
     context.signal.addEventListener('abort', () => this.stop(), { once: true });
   }
 
-  /** Takes requests while the window has room. Never rejects: what ends the stream early is thrown by `next`. */
+  /**
+   * Accepts requests while the window has capacity. It never rejects: `next` throws any error that ends the stream
+   * early.
+   */
   async readAll(requests: AsyncIterable<Uint8Array>): Promise<void> {
     const iterator = requests[Symbol.asyncIterator]();
     const { draining } = this.#context;
@@ -114,7 +117,10 @@ class ProduceStream {
     this.#wakeWriter?.();
   }
 
-  /** The next answer; undefined when there will be none. Rejects with what ended the stream, behind all answers. */
+  /**
+   * Returns the next response, or undefined at the end of the stream. If an error ended the stream, it is thrown after
+   * all responses have been returned.
+   */
   async next(): Promise<Uint8Array | undefined> {
     for (;;) {
       const request = this.#answers.shift();
@@ -135,7 +141,7 @@ class ProduceStream {
     return undefined;
   }
 
-  /** Cancels what is still under way. */
+  /** Cancels the requests that are still in flight. */
   stop(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
@@ -146,7 +152,7 @@ class ProduceStream {
     this.#wakeWriter?.();
   }
 
-  /** Whether nothing more is taken. */
+  /** Whether the stream has stopped accepting requests. */
   #isEnding(): boolean {
     return this.#isStopped || this.#failure !== undefined;
   }
@@ -166,7 +172,7 @@ class ProduceStream {
     this.#advance(pipeline);
   }
 
-  /** Moves a pipeline on: failed requests, requests to send, answers to hand out. */
+  /** Requeues a pipeline's failed requests, sends the waiting ones and queues the responses that are ready. */
   #advance(pipeline: ProducePipeline): void {
     if (this.#isStopped) return;
     const nowMs = this.#nowMs();
@@ -176,7 +182,7 @@ class ProduceStream {
     }
     if (pipeline.hasWaiting && pipeline.retryAtMs <= nowMs) this.#send(pipeline, nowMs);
     for (const request of pipeline.answered()) this.#answers.push(request);
-    // A late answer may be for a pipeline that was empty long ago; its partition may have another one by now.
+    // A late response may belong to a pipeline that was removed long ago, and its partition may have a new one by now.
     if (pipeline.isEmpty && this.#pipelines.get(keyOf(pipeline)) === pipeline) this.#pipelines.delete(keyOf(pipeline));
     if (this.#answers.size > 0) this.#wakeWriter?.();
   }
@@ -213,7 +219,10 @@ class ProduceStream {
     return upstream;
   }
 
-  /** An upstream is gone. What it refused as a whole, a request that it could not read above all, ends the stream. */
+  /**
+   * Handles the end of an upstream. If the broker rejected the stream with an error that cannot be retried, typically
+   * for a malformed request, the caller's stream ends too.
+   */
   #lose(upstream: ProduceUpstream<Attempt>, error: DomainError): void {
     this.#leaders.delete(upstream.leader.url);
     const { code, message } = error;
@@ -234,7 +243,10 @@ class ProduceStream {
     this.#wakeWriter?.();
   }
 
-  /** The metadata has changed: requests at a leader that leads no more are given up if they may be repeated. */
+  /**
+   * Handles a metadata change. Requests in flight to a former leader are abandoned and resent if they are all safe to
+   * retry.
+   */
   #followLeaders(): void {
     for (const pipeline of [...this.#pipelines.values()]) {
       const { upstream } = pipeline;
@@ -263,7 +275,7 @@ class ProduceStream {
     }
   }
 
-  /** Looks at all pipelines at this time, or earlier. */
+  /** Schedules a check of all pipelines for no later than `atMs`. */
   #wakeAt(atMs: number): void {
     if (atMs >= this.#timerAtMs || this.#isStopped) return;
     this.#timer?.cancel();
@@ -275,7 +287,7 @@ class ProduceStream {
     return this.#upstreams.clock.monotonicMs();
   }
 
-  /** Waits until the window takes this many bytes more. */
+  /** Waits until the window has capacity for a request of this size. */
   async #room(bytes: number): Promise<void> {
     const { requestsMax, bytesMax } = this.#window;
     const isFull = (): boolean =>
@@ -292,7 +304,7 @@ function keyOf({ topic, partition }: TopicPartitionName): string {
   return `${topic}:${partition}`;
 }
 
-/** Undefined when the signal aborts before the value comes. */
+/** Resolves with undefined if the signal aborts before `value` settles. */
 function unlessAborted<Value>(value: Promise<Value>, signal: AbortSignal): Promise<Value | undefined> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) resolve(undefined);

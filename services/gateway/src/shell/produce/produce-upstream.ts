@@ -1,7 +1,7 @@
 /**
- * A ProduceStream from the gateway to one leader, for a client's stream or for unary calls. Requests are sent with the gateway's own
- * correlation IDs and responses are matched by them, so the caller can use any IDs. Everything else passes through as
- * bytes. The ID is simply appended, because protobuf uses the last value of a field.
+ * A ProduceStream from the gateway to one leader, for a client's stream or for unary calls. Requests are sent with the
+ * gateway's own correlation IDs and responses are matched by them, so the caller can use any IDs. Everything else
+ * passes through as bytes. The ID is simply appended, because protobuf uses the last value of a field.
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, fieldTag, isDomainError, WireWriter, wireVarint } from '@fleetmq/shared';
@@ -12,11 +12,11 @@ import { readProduceNumber } from '../../wire/produce.ts';
 
 export interface ProduceUpstreamOptions<Ticket> {
   readonly headers: Record<string, string>;
-  /** The response to the request that was sent with this ticket, with the caller's correlation ID. */
+  /** Receives the response to the request that was sent with this ticket, with the caller's correlation ID restored. */
   readonly onAnswer: (ticket: Ticket, answer: Uint8Array) => void;
-  /** There is room again. */
+  /** Called when the stream can accept requests again. */
   readonly onRoom: () => void;
-  /** The stream has ended; what was under way has no answer. */
+  /** Called when the stream has ended. The requests that were in flight get no response. */
   readonly onEnd: (error: DomainError) => void;
 }
 
@@ -39,7 +39,7 @@ export class ProduceUpstream<Ticket> {
     void this.#readAnswers();
   }
 
-  /** Whether `send` takes a request now. */
+  /** Whether `send` can accept a request now. */
   get hasRoom(): boolean {
     return !this.#isFull && !this.#isOver;
   }
@@ -49,7 +49,7 @@ export class ProduceUpstream<Ticket> {
     return this.#underWay.size;
   }
 
-  /** `overrides` are fields to append to the request. If the stream is over, `onEnd` has been or will be called. */
+  /** `overrides` are fields to append to the request. If the stream has ended, `onEnd` has been or will be called. */
   send({ request, correlationId }: ProduceHead, ticket: Ticket, ...overrides: Uint8Array[]): void {
     const number = this.#next++;
     this.#underWay.set(number, { correlationId, ticket });
@@ -57,7 +57,7 @@ export class ProduceUpstream<Ticket> {
       const hasRoom = this.#call.send([request, ...overrides, numberField(requestNumberField, BigInt(number))]);
       if (!hasRoom) void this.#awaitRoom();
     } catch (error) {
-      // The call is over: its end is reported by the reading side, with the reason.
+      // The call has ended, and `#readAnswers` reports the reason.
       if (!isDomainError(error)) throw error;
     }
   }
@@ -75,12 +75,12 @@ export class ProduceUpstream<Ticket> {
       this.#isFull = false;
       this.#options.onRoom();
     } catch (error) {
-      // As in `send`.
+      // The call has ended, and `#readAnswers` reports the reason.
       if (!isDomainError(error)) throw error;
     }
   }
 
-  /** Never rejects but for bugs. */
+  /** Rejects only if there is a bug. */
   async #readAnswers(): Promise<void> {
     let reason: DomainError;
     try {
@@ -108,7 +108,7 @@ export class ProduceUpstream<Ticket> {
   }
 }
 
-/** A varint field, written even when it is 0: it has to win over an earlier one. */
+/** Encodes a varint field. It is written even when it is 0, because it must override an earlier occurrence. */
 function numberField(field: number, value: bigint): Uint8Array {
   return WireWriter.transient(16).varint(fieldTag(field, wireVarint)).varint64(value).finish();
 }

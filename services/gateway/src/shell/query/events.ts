@@ -16,7 +16,7 @@ import { Scanner } from './scanner.ts';
 import { latest } from './selection.ts';
 
 const defaultRate = 1_000;
-/** Skipped and failed records are reported sooner than idleness. */
+/** A heartbeat is sent sooner if there are skipped or failed records to report. */
 const intervalMs = { heartbeat: 5_000, counts: 1_000, poll: 2_000 };
 
 export async function* subscribeToEvents(

@@ -1,7 +1,7 @@
 /**
  * Reads group events from the log in which coordinators store their members, so an event is sent only once it is
- * committed, and none is lost when a coordinator fails over. The gateway reads that log on its own behalf, and from its
- * start, because only a member's previous record tells what a new one has changed.
+ * committed, and none is lost when a coordinator fails over. The gateway reads that log on its own behalf. It reads
+ * from the start, because a member's previous record is needed to determine what a new one changed.
  */
 import { fromBinary } from '@bufbuild/protobuf';
 import { IsolationLevel } from '@fleetmq/gen/client/consumer';

@@ -28,7 +28,7 @@ export class MemberChanges {
       .filter(({ topic }) => this.#mayDescribe(topic))
       .map(({ topic, partition }) => ({ topic, partition }));
     const detail = { ...ids, client_id: member.clientId, member_epoch: member.epoch, assignment };
-    // Only a join refuses all earlier epochs of the member at once.
+    // Only a join invalidates all of the member's earlier epochs at once.
     return { ...about, kind: member.knownEpoch === member.epoch ? 'member_joined' : 'assignment_changed', detail };
   }
 }

@@ -17,7 +17,9 @@ export class MetadataChanges {
     this.#watch = watch;
   }
 
-  /** Queues the wanted changes from now until `signal` aborts. The iterator throws if its reader falls too far behind. */
+  /**
+   * Queues the wanted changes from now until `signal` aborts. The iterator throws if its reader falls too far behind.
+   */
   subscribe(isWanted: (change: ClusterChange) => boolean, signal: AbortSignal): AsyncGenerator<ClusterChange> {
     signal.throwIfAborted();
     if (this.#watch.image.version === 0) {

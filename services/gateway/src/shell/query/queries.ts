@@ -18,7 +18,7 @@ export interface QueriesDeps extends ScannerDeps {
   readonly random: Random;
 }
 
-/** Disposing of it frees its place and ends its reads. */
+/** Disposing of the call frees its slot and cancels its reads. */
 export interface OpenCall extends ScannerCall, Disposable {
   /** Reports the memory of the call's results. Throws LIMIT_EXCEEDED if it has grown past what the gateway has left. */
   hold(bytes: number): void;
@@ -119,7 +119,9 @@ function busy(message: string): DomainError {
   return new DomainError('LIMIT_EXCEEDED', message, { retryAfterMs: 1_000 });
 }
 
-/** Ends a stream that is draining. If the caller's credentials or rights are the cause, the gate reports that instead. */
+/**
+ * Ends a stream that is draining. If the caller's credentials or rights are the cause, the gate reports that instead.
+ */
 export function drained(): DomainError {
   return new DomainError('SHUTTING_DOWN', 'the gateway is shutting down: resume from the last token at another one');
 }

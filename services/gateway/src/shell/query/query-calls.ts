@@ -1,4 +1,7 @@
-/** OpenQuery and InteractiveQuery. An error of the query is one of its responses, and an error of the call its status. */
+/**
+ * OpenQuery and InteractiveQuery. A query's error is sent as one of its responses, and an error of the call itself as
+ * the RPC status.
+ */
 import { create } from '@bufbuild/protobuf';
 import {
   type OpenQueryRequest,
@@ -54,7 +57,7 @@ export async function* interactiveQuery(
 /** Reads the requests of an InteractiveQuery as they arrive, and applies each to the query that was started last. */
 class QueryInput {
   readonly #queries: Queries;
-  /** The stream itself waits for a start as a stopped query waits for `more`. */
+  /** The stream waits for a `start` request in the same way that a stopped query waits for `more`. */
   readonly #stream = new QueryControl('', true);
   #latest: Query | undefined;
   #failure: unknown;

@@ -1,4 +1,4 @@
-/** What the caller has asked of a query since it started. The query picks these up between two results. */
+/** Holds the caller's requests to a running query, which applies them between two results. */
 import { DomainError, pause, type Timers, whenAborted } from '@fleetmq/shared';
 import type { RawContext } from '@fleetmq/shared/runtime';
 
@@ -36,7 +36,10 @@ export class QueryControl {
     this.#wake?.();
   }
 
-  /** Also returns when the query is closed or the call drains. Closes the query if no request arrives for too long. */
+  /**
+   * Waits until `isMet` returns true, the query is closed or the call drains. Closes the query if no request arrives
+   * for too long.
+   */
   async waitUntil(isMet: () => boolean, timers: Timers, { signal, draining }: RawContext): Promise<void> {
     while (!isMet() && !this.closing.aborted && !draining.aborted) {
       let isIdle = true;

@@ -97,7 +97,7 @@ export class QueryRun {
     const { scanner } = this.#options;
     if (this.#sent >= this.#resultsMax) return 'limit';
     if (this.#nowMs() >= this.#deadlineMs) return 'time_max';
-    // If a page could end before every partition had been read, the next page might end at the same place.
+    // If a page could end before every partition had been read, the next page might end at the same position.
     const isOver = !scanner.isLive && scanner.totals.scannedBytes >= this.#scannedBytesMax && scanner.hasReadAll;
     return isOver ? 'scan_bytes_max' : undefined;
   }
@@ -152,7 +152,8 @@ export class QueryRun {
     } catch (error) {
       if (error !== control.closing.reason) throw error;
     }
-    // The history closes only windows that every partition has passed, so that none of it becomes late.
+    // While reading history, only windows that every partition has passed are closed, so that no historical record is
+    // late.
     const closed = groups?.makeRoom(follows ? scanner.watermarkMs - windowMs : Number.NEGATIVE_INFINITY);
     call.hold(heldBytes());
     return closed ?? [];

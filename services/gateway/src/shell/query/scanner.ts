@@ -1,9 +1,9 @@
 /**
- * Reads partitions for a query or subscription, has the evaluator scan them, and hands out the matches. It reads only
- * when asked to, so a slow or paused caller costs nothing but the matches that are already buffered.
+ * Reads partitions for a query or subscription, has the evaluator scan them, and returns the matches. It reads only on
+ * demand, so a slow or paused caller costs nothing but the matches that are already buffered.
  *
  * History and live data differ only in how they are fetched. Both advance the same offsets, so no record can be missed
- * or repeated between them, and a failed fetch, as in a leader change, is simply repeated from those offsets.
+ * or duplicated between them, and a failed fetch, as in a leader change, is simply retried from those offsets.
  */
 import type { Chunk, Evaluator, Match, QueryText, ScanResult } from '@fleetmq/query';
 import { DomainError, isDomainError, whenAborted } from '@fleetmq/shared';
@@ -34,7 +34,7 @@ export interface ReadOptions {
   readonly parallelism?: number;
 }
 
-/** The buffered matches of a partition, and of all partitions together, at about the most. */
+/** The approximate limits on buffered matches, per partition and in total. */
 const matchBytes = { partition: 4 * 1024 * 1024, total: 16 * 1024 * 1024 };
 const liveFetchBytes = 1024 * 1024;
 /** A scanner that is keeping up waits this long between fetches, so that frequent small writes are read together. */
@@ -109,13 +109,13 @@ export class Scanner {
     return this.#scans.reduce((sum, scan) => sum + scan.bufferedBytes, 0);
   }
 
-  /** Continues after the matches that have been taken. */
+  /** Returns a token that resumes after the matches that have been taken. */
   token(): Uint8Array {
     const ranges = this.#scans.map((scan) => scan.remainder);
     return this.#selection.tokenOf(this.#selection.params.mode === 'backward' ? ranges.reverse() : ranges);
   }
 
-  /** Call when `isAtEnd`. */
+  /** Switches to live data. Call it when `isAtEnd` is true. */
   goLive(): void {
     this.isLive = true;
     for (const scan of this.#scans) scan.high = Number.POSITIVE_INFINITY;
@@ -132,7 +132,7 @@ export class Scanner {
   async read(options: ReadOptions): Promise<ScanResult['groups']> {
     const quotaMs = this.#call.charge(0);
     if (this.isLive) this.#addPartitions();
-    // A long wait is divided, so that the caller can send progress and check its limits.
+    // A long wait is split up, so that the caller can send progress and check its limits.
     if (quotaMs > 1_000 || this.#scans.length === 0) {
       await this.#pause(this.isLive ? options.waitMs : 1_000);
       return [];
@@ -140,7 +140,7 @@ export class Scanner {
     if (quotaMs + this.#delayMs > 0) await this.#pause(Math.max(quotaMs, this.#delayMs));
     this.#delayMs = 0;
     if (this.isLive) {
-      // If the evaluator stops early, it is not always the same partitions that have to wait.
+      // The order rotates, so that the same partitions are not starved whenever the evaluator stops early.
       const first = this.#deps.upstreams.nextTurn() % this.#scans.length;
       return this.#readFrom([...this.#scans.slice(first), ...this.#scans.slice(0, first)], options);
     }

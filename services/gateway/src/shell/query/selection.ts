@@ -1,8 +1,9 @@
 /**
  * Resolves the topics, partitions and positions of a request into the offset ranges that a scan reads.
  *
- * Timestamps need not rise with offsets, so a query's times are also checked for each record. No record before the first
- * one at the start time can be in range, but any later one can, so an end time does not shorten the offset range.
+ * Timestamps need not increase with offsets, so a query's time range is also checked for each record. No record before
+ * the first one at the start time can be in range, but any later one can, so an end time does not shorten the offset
+ * range.
  */
 import { create } from '@bufbuild/protobuf';
 import {
@@ -22,7 +23,7 @@ import type { Upstreams } from '../routing/upstreams.ts';
 
 export interface SelectionParams {
   readonly topics: readonly string[];
-  /** Empty selects all. */
+  /** An empty list selects all partitions. */
   readonly partitions: readonly number[];
   /** Default: earliest. */
   readonly start: StartPosition | undefined;

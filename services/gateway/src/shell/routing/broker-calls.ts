@@ -1,6 +1,6 @@
 /**
- * Forwards a unary call to one broker as bytes, and retries it until the caller's deadline. It retries even after an attempt
- * with an unknown outcome, so the call must be idempotent.
+ * Forwards a unary call to one broker as bytes, and retries it until the caller's deadline. It retries even after an
+ * attempt with an unknown outcome, so the call must be idempotent.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import { type ErrorName, isDomainError } from '@fleetmq/shared';

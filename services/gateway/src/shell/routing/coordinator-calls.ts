@@ -23,21 +23,24 @@ import { type BrokerCall, type CallContext, callBroker } from './broker-calls.ts
 import { isLedBy } from './leader-calls.ts';
 import type { Upstreams } from './upstreams.ts';
 
-/** Longer ids are refused by the coordinator, with its own text. */
+/**
+ * The gateway rejects only IDs longer than this. It leaves the actual limit to the coordinator, which has its own error
+ * message.
+ */
 const idBytesMax = 65_536;
-/** The same in the requests of all these calls: group_id or transactional_id. */
+/** The field number of `group_id` or `transactional_id`, which is the same in all of these requests. */
 const idField = 3;
-/** In that of JoinGroup. */
+/** The field number of `member_id` in a JoinGroupRequest. */
 const memberIdField = 4;
 
-/** What says that there is nothing left to end. */
+/** For each call that removes something, the error which means that it is already gone. */
 const endedCodes: ReadonlyMap<DescMethod, ErrorName> = new Map<DescMethod, ErrorName>([
   [ConsumerService.method.leaveGroup, 'UNKNOWN_MEMBER'],
   [ConsumerService.method.deleteGroup, 'GROUP_NOT_FOUND'],
   [ConsumerService.method.deleteOffsets, 'GROUP_NOT_FOUND'],
 ]);
 
-/** The coordinator's answer. */
+/** Returns the coordinator's encoded response. */
 export async function callCoordinator(
   upstreams: Upstreams,
   method: DescMethod,
@@ -59,25 +62,25 @@ export async function callCoordinator(
   return await callBroker(upstreams, call, context);
 }
 
-/** Whose call it is: the group, or the transactional id; empty for none. */
+/** Returns the request's group ID or transactional ID, or an empty string if it has none. */
 export function idOf(request: Uint8Array): string {
   return readId(request, idField);
 }
 
-/** What the id belongs to. */
+/** An ID, and the internal topic that stores its state. */
 interface CoordinatorKey {
   readonly topic: string;
   readonly id: string;
 }
 
-/** Before there is a topic any broker will do: it makes it. */
+/** If the internal topic does not exist yet, the call can go to any broker, which then creates it. */
 function coordinatorOf(upstreams: Upstreams, place: CoordinatorKey): Leader | undefined {
   const location = locationOf(upstreams, place);
   if (location === undefined) return upstreams.brokersInTurn()[0];
   return location.kind === 'leader' ? location.leader : undefined;
 }
 
-/** Undefined: there is no topic yet. */
+/** Returns undefined if the internal topic does not exist yet. */
 function locationOf(upstreams: Upstreams, { topic, id }: CoordinatorKey): Location | undefined {
   const image = upstreams.image.topicByName(topic);
   return image && upstreams.locate({ topic, partition: partitionOfId(id, image.partitionCount) });
@@ -91,7 +94,7 @@ function readId(request: Uint8Array, wanted: number): string {
   return id;
 }
 
-/** Of a field that comes twice the last one counts. */
+/** Appends the member ID, which works because protobuf uses the last value of a field. */
 function withMemberId(request: Uint8Array, memberId: string): Uint8Array {
   return concatBytes([request, writeText(new WireWriter(64), memberIdField, memberId).finish()]);
 }

@@ -19,14 +19,14 @@ import {
 } from '../../domain/retry.ts';
 import type { Upstreams } from './upstreams.ts';
 
-/** What a leader said about one part: its result, and the code in it. */
+/** A leader's encoded result for one part, with its error code and message. */
 export interface PartOutcome {
   readonly code: ErrorName | 'OK';
   readonly message: string;
   readonly content: Uint8Array;
 }
 
-/** What an attempt passes on to the transport. */
+/** The options that an attempt passes to the transport. */
 export interface AttemptOptions {
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
@@ -36,19 +36,25 @@ export interface LeaderCall<Part extends TopicPartitionName> {
   readonly parts: readonly Part[];
   /** Returns the error for a topic that the caller may not use. Its parts are not even looked up. */
   readonly denial: (topic: string) => DomainError | undefined;
-  /** Whether the call changes something, so that an unknown outcome matters. */
+  /** Whether the call has side effects, so that an unknown outcome matters. */
   readonly isWrite: boolean;
-  /** A request that a leader refuses as a whole fails as a whole, and not part by part: for reads, of which nothing can be done by halves. */
+  /**
+   * If true, a leader's rejection of the whole request fails the whole call instead of each part. This is for reads,
+   * which cannot be partly applied.
+   */
   readonly failsWhole?: boolean;
-  /** Whether a part may be repeated after an attempt with unknown outcome. */
+  /** Whether a part may be retried after an attempt with an unknown outcome. */
   readonly isSafe: (part: Part) => boolean;
-  /** One attempt; outcomes in the order of `parts`. Throws a DomainError when the leader refused all or could not be asked. */
+  /**
+   * Makes one attempt and returns the outcomes in the order of `parts`. Throws a DomainError if the leader rejected the
+   * whole request or was unreachable.
+   */
   readonly send: (leader: Leader, parts: readonly Part[], options: AttemptOptions) => Promise<readonly PartOutcome[]>;
-  /** The result of a part that failed here. */
+  /** Encodes the result of a part that failed in the gateway. */
   readonly refuse: (part: Part, error: DomainError) => Uint8Array;
-  /** What no leader was found for is given up after this. */
+  /** How long to keep retrying a part that no leader has served. */
   readonly retryMs: number;
-  /** An attempt is given up after this, with outcome unknown: what is left of the caller's deadline. */
+  /** The remainder of the caller's deadline. An attempt that is still in flight after it has an unknown outcome. */
   readonly attemptMs: number;
   readonly signal: AbortSignal;
 }
@@ -57,12 +63,12 @@ interface Pending<Part> {
   readonly part: Part;
   readonly index: number;
   failure: Failure;
-  /** An attempt may have been carried out. */
+  /** Whether an attempt had an unknown outcome, so that the write may have taken effect. */
   isOpen: boolean;
 }
 
 interface Group<Part> {
-  /** Undefined: nobody leads these at the moment. */
+  /** Undefined if these partitions currently have no leader. */
   readonly leader: Leader | undefined;
   readonly pending: Pending<Part>[];
 }
@@ -70,7 +76,7 @@ interface Group<Part> {
 const notAsked: Failure = { code: 'NOT_AVAILABLE', message: 'no attempt was made', outcomeUnknown: false };
 const notLed: Failure = { code: 'NOT_AVAILABLE', message: 'it currently has no leader', outcomeUnknown: false };
 
-/** Results in the order of the parts. Throws the signal's reason when the caller has given up. */
+/** Returns the results in the order of the parts. Throws the signal's reason if the caller cancels. */
 export async function callLeaders<Part extends TopicPartitionName>(
   upstreams: Upstreams,
   call: LeaderCall<Part>,
@@ -118,7 +124,7 @@ class CallRun<Part extends TopicPartitionName> {
     for (const each of again) this.#giveUp(each);
   }
 
-  /** What does not exist has its result at once and is in no group. */
+  /** A partition that does not exist gets its error immediately and is left out of the groups. */
   #groupByLeader(pending: readonly Pending<Part>[]): Group<Part>[] {
     const groups = new Map<string | undefined, Group<Part>>();
     for (const each of pending) {
@@ -136,7 +142,7 @@ class CallRun<Part extends TopicPartitionName> {
     return [...groups.values()];
   }
 
-  /** One attempt at one leader. Returns the parts that have to be asked for again. */
+  /** Makes one attempt at one leader, and returns the parts that must be retried. */
   async #ask(leader: Leader, pending: readonly Pending<Part>[]): Promise<Pending<Part>[]> {
     const { attemptMs, signal, isSafe, failsWhole = false } = this.#call;
     const parts = pending.map((each) => each.part);
@@ -154,14 +160,14 @@ class CallRun<Part extends TopicPartitionName> {
     return pending.filter((each, position) => !this.#take(each, outcomes[position] as PartOutcome));
   }
 
-  /** False: the part has to be asked for again. */
+  /** Records a part's outcome. Returns false if the part must be retried. */
   #take(each: Pending<Part>, { code, message, content }: PartOutcome): boolean {
     if (code !== 'OK') return this.#finish(each, failureInBody(code, message), content);
     this.results[each.index] = content;
     return true;
   }
 
-  /** False: the part has to be asked for again. */
+  /** Records a part's failure. Returns false if the part must be retried. */
   #finish(each: Pending<Part>, failure: Failure, content?: Uint8Array): boolean {
     const { part, index } = each;
     const step = stepAtLeader(failure, this.#call.isSafe(part));
@@ -174,7 +180,7 @@ class CallRun<Part extends TopicPartitionName> {
     return true;
   }
 
-  /** The result of a part that nobody answered for good. */
+  /** Sets the error result of a part that never got a definite response. */
   #giveUp({ part, index, failure, isOpen: mayBeDone }: Pending<Part>): void {
     const error = mayBeDone
       ? unknownError(nameOf(part), failure.message)
@@ -188,8 +194,9 @@ class CallRun<Part extends TopicPartitionName> {
 }
 
 /**
- * One attempt at a broker, which may be repeated: its signal aborts, with outcome unknown, once the broker `isLeft`. That is asked after each
- * change of the metadata, so that a broker that hangs does not use up the caller's time when another one has taken over.
+ * Runs one attempt that is safe to retry, and aborts it with an unknown outcome once `isLeft` returns true. `isLeft` is
+ * checked after each metadata change, so that a hung broker does not use up the caller's deadline after another broker
+ * has taken over.
  */
 export async function untilLeft<Answer>(
   upstreams: Upstreams,
@@ -213,7 +220,7 @@ export async function untilLeft<Answer>(
   }
 }
 
-/** Also while nobody is known to have taken over: the one that led may still be there. */
+/** Also returns true while no new leader is known, because the previous one may still be serving. */
 export function isLedBy(location: Location | undefined, leader: Leader): boolean {
   if (location === undefined || location.kind === 'none') return true;
   return location.kind === 'leader' && location.leader.url === leader.url;
@@ -227,10 +234,10 @@ function nameOf({ topic, partition }: TopicPartitionName): string {
   return `partition ${partition} of ${topic}`;
 }
 
-/** Time before a deadline that is kept for putting the answer together and sending it. */
+/** The time reserved before a deadline for assembling and sending the response. */
 const answerMarginMs = 50;
 
-/** What a call may spend on its leaders: its deadline less a margin. */
+/** Returns how long a call may spend on its leaders, which is its deadline minus a margin. */
 export function budgetMs(deadlineMs: number | undefined, defaultMs: number): number {
   if (deadlineMs === undefined) return defaultMs;
   return Math.max(1, deadlineMs - Math.min(answerMarginMs, deadlineMs / 10));

@@ -25,10 +25,10 @@ import { forwardedHeaders, leaderEntriesMax, type Upstreams } from './upstreams.
 
 type OffsetsMethod = 'listOffsets' | 'deleteRecords';
 
-/** Of a call without deadline. */
+/** Applies to a call without a deadline. */
 const deadlineDefaultMs = 30_000;
 
-/** A request of at most `entriesMax` entries. */
+/** Forwards a request, which may have at most `entriesMax` entries. */
 export async function callOffsets(
   upstreams: Upstreams,
   name: OffsetsMethod,
@@ -41,11 +41,11 @@ export async function callOffsets(
 }
 
 interface OffsetsContext extends Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'> {
-  /** What no leader is found for is given up after this. Default: the deadline. */
+  /** How long to keep retrying a partition that no leader has served. Defaults to the deadline. */
   readonly patienceMs?: number;
 }
 
-/** The results, in the order of the entries. */
+/** Returns the results in the order of the entries. */
 function askOffsets(
   upstreams: Upstreams,
   name: OffsetsMethod,
@@ -77,13 +77,13 @@ function askOffsets(
   });
 }
 
-/** A partition and a place in it. */
+/** A partition, and a position in it to resolve to an offset. */
 export interface Question extends TopicPartitionName {
-  /** Undefined: earliest. */
+  /** Undefined means the earliest offset. */
   readonly start: StartPosition | undefined;
 }
 
-/** The offsets of these places, as a reader with this isolation finds them: in their order, each with its own error. */
+/** Resolves positions to offsets at the given isolation level. Returns an offset or an error for each, in order. */
 export async function findOffsets(
   upstreams: Upstreams,
   questions: readonly Question[],

@@ -35,11 +35,11 @@ export async function listTransactions(
       return fromBinary(ListTransactionsResponseSchema, bytes);
     }),
   );
-  // Checked by the brokers.
+  // The brokers have already validated the request.
   const { pageSize } = fromBinary(ListTransactionsRequestSchema, request);
   const all = pages.flatMap(({ transactions }) => transactions);
   all.sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1));
-  // While a coordinator moves two brokers may name the same id.
+  // During a coordinator failover, two brokers may report the same ID.
   const distinct = all.filter(({ transactionalId }, index) => all[index - 1]?.transactionalId !== transactionalId);
   const transactions = distinct.slice(0, pageSize === 0 ? pageSizeDefault : pageSize);
   const hasMore = distinct.length > transactions.length || pages.some(({ nextPageToken }) => nextPageToken !== '');
@@ -48,7 +48,7 @@ export async function listTransactions(
   return toBinary(ListTransactionsResponseSchema, answer);
 }
 
-/** Each once. Before there is a topic any broker will do: it says that there is nothing. */
+/** Returns each coordinator once. If the internal topic does not exist yet, any broker can return the empty list. */
 function coordinatorsOf(upstreams: Upstreams): readonly Leader[] {
   const topic = upstreams.image.topicByName(transactionsTopic);
   const coordinators = topic === undefined ? upstreams.brokersInTurn().slice(0, 1) : [];
@@ -65,5 +65,5 @@ function coordinatorsOf(upstreams: Upstreams): readonly Leader[] {
   throw new DomainError('NOT_AVAILABLE', 'no broker is in service', { retryAfterMs: 100 });
 }
 
-/** As that of the brokers. */
+/** This matches the brokers' default. */
 const pageSizeDefault = 100;

@@ -1,7 +1,7 @@
 /**
- * The gateway's access to brokers: it locates a partition's leader, connects to it, and waits for an update when the metadata is
- * stale. Subscriptions use separate connections with small buffers, so that a slow consumer holds little memory here and never
- * blocks other calls.
+ * The gateway's access to brokers: it locates a partition's leader, connects to it, and waits for an update when the
+ * metadata is stale. Subscriptions use separate connections with small buffers, so that a slow consumer holds little
+ * memory here and never blocks other calls.
  */
 
 import type { MetadataImage } from '@fleetmq/metadata';
@@ -24,22 +24,22 @@ import type { LaneTransport, OnWrite, RawContext } from '@fleetmq/shared/runtime
 import { spanOf } from '@fleetmq/telemetry';
 import { brokersInService, isKnown, type Leader, type Location, locate } from '../../domain/locate.ts';
 
-/** Partitions that a broker takes in one call or subscription. */
+/** The maximum number of partitions that a broker accepts in one call or subscription. */
 export const leaderEntriesMax = 1_000;
 
 export interface UpstreamsOptions {
   readonly watch: Pick<MetadataWatch, 'image' | 'onChange' | 'waitForVersion'>;
   readonly latest: Pick<LatestMetadata, 'reach'>;
-  /** For calls. */
+  /** Returns the transport for calls other than subscriptions. */
   readonly transportAt: (url: string) => LaneTransport;
   readonly subscriptionTransportAt: (url: string) => LaneTransport;
-  /** Where these transports put long answers together. Default: memory of their own. */
+  /** The pool in which these transports assemble large responses. By default, they allocate their own memory. */
   readonly buffers?: BufferPool | undefined;
   readonly onWrite?: OnWrite | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
-  /** Between two attempts at a partition. Default 10 ms to 250 ms. */
+  /** The backoff between two attempts for a partition. Defaults to between 10 ms and 250 ms. */
   readonly backoff?: BackoffOptions;
 }
 
@@ -72,7 +72,10 @@ export class Upstreams {
     return locate(this.image, target, knownId);
   }
 
-  /** To be awaited before it is said of these that they do not exist: they may have been made elsewhere a moment ago. Never rejects. */
+  /**
+   * Refreshes the metadata if any of these partitions is unknown. Await this before reporting a partition as missing,
+   * because it may just have been created through another node. It never rejects.
+   */
   async lookFor(targets: Iterable<TopicPartitionName>): Promise<void> {
     for (const target of targets) {
       if (!isTopicName(target.topic) || isKnown(this.image, target)) continue;
@@ -81,59 +84,61 @@ export class Upstreams {
     }
   }
 
-  /** For calls. Ask again for each piece of work. */
+  /** Returns the transport for calls other than subscriptions. Call this again for each operation. */
   transportTo(leader: Leader): LaneTransport {
     return this.#options.transportAt(leader.url);
   }
 
-  /** For subscriptions. */
   subscriptionTo(leader: Leader): LaneTransport {
     return this.#options.subscriptionTransportAt(leader.url);
   }
 
-  /** The right to the memory of a long answer, to be released when its bytes have left. */
+  /** Returns the lease on a large response's buffer. Release it once the bytes have been sent. */
   leaseOf(answer: Uint8Array): Lease | undefined {
     return this.#options.buffers?.leaseOf(answer);
   }
 
-  /** 0, 1, 2 ...: for whoever takes turns. */
+  /** Returns the next value of a counter for round-robin choices. */
   nextTurn(): number {
     return this.#turn++ % 2 ** 30;
   }
 
-  /** Brokers in service, another one first each time. */
+  /** Returns the brokers in service, rotating which one comes first. */
   brokersInTurn(): Leader[] {
     const brokers = brokersInService(this.image);
     const first = brokers.length === 0 ? 0 : this.nextTurn() % brokers.length;
     return [...brokers.slice(first), ...brokers.slice(0, first)];
   }
 
-  /** Calls `listener` after each change of the metadata; the result ends that. */
+  /** Calls `listener` after each metadata change. Returns a function that unsubscribes it. */
   onChange(listener: () => void): () => void {
     return this.#options.watch.onChange(listener);
   }
 
-  /** Resolves when the metadata has this version, when the time is over or the signal aborts; never rejects. */
+  /** Resolves when the metadata reaches this version, the timeout expires or the signal aborts. It never rejects. */
   async reachVersion(version: number, withinMs: number, signal: AbortSignal): Promise<void> {
     const late = new AbortController();
     const timer = this.timers.after(withinMs, () => late.abort());
     try {
       await this.#options.watch.waitForVersion(version, AbortSignal.any([signal, late.signal]));
     } catch {
-      // The caller's answer is right at any version: it only asked for the newest in reach.
+      // The caller's response is valid at any version, so this wait is only best effort.
     } finally {
       timer.cancel();
     }
   }
 
-  /** Waits before attempt number `attempt` is repeated: for the backoff, or less when the metadata changes. Never rejects. */
+  /** Waits for the backoff after attempt number `attempt`, or until the metadata changes. It never rejects. */
   async beforeRetry(attempt: number, boundMs: number, signal: AbortSignal): Promise<void> {
     const { random, backoff = { baseMs: 10, maxMs: 250 } } = this.#options;
     const delayMs = Math.min(boundMs, backoffMs(attempt, backoff, random));
     await this.pause(delayMs, signal, (wake) => this.onChange(wake));
   }
 
-  /** Resolves after `delayMs`, when the signal aborts, or when whoever `listen` tells calls; never rejects. */
+  /**
+   * Resolves after `delayMs`, when the signal aborts, or when the callback given to `listen` is called. It never
+   * rejects.
+   */
   pause(delayMs: number, signal: AbortSignal, listen?: (wake: () => void) => () => void): Promise<void> {
     return pause(this.timers, delayMs, signal, listen);
   }
@@ -143,9 +148,11 @@ export class Upstreams {
 const traceHeaderLengthMax = 4_096;
 
 /**
- * Returns the headers to forward: the authenticated caller and W3C trace context, and nothing else that the client sent.
- * If the call has a span here, that span becomes the parent.
- * Tracing must never fail a call, so tabs, which gRPC metadata forbids, become spaces, and any other unusable value is not forwarded.
+ * Returns the headers to forward: the authenticated caller and W3C trace context, and nothing else that the client
+ * sent. If the call has a span here, that span becomes the parent.
+ *
+ * Tracing must never fail a call, so tabs, which gRPC metadata forbids, become spaces, and any other unusable value is
+ * not forwarded.
  */
 export function forwardedHeaders(context: Pick<RawContext, 'header' | 'values'>): Record<string, string> {
   const headers = callerHeaders(rightsOf(context));

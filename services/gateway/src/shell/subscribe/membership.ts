@@ -43,17 +43,17 @@ import type { Subscription } from './subscription.ts';
 export interface MembershipOptions {
   readonly upstreams: Upstreams;
   readonly subscription: Subscription;
-  /** With a group and its member. */
+  /** The request must name a group and a member. */
   readonly request: SubscribeRequest;
   readonly context: Pick<RawContext, 'draining' | 'header' | 'values'>;
   readonly random: Random;
 }
 
 const releaseDelay = { defaultMs: 1_000, maxMs: 30_000 };
-/** Of each call; what fails is tried again with the next heartbeat. */
+/** The timeout of each call. A call that fails is retried with the next heartbeat. */
 const callMs = 5_000;
 const retryMs = 200;
-/** What a coordinator takes in one FetchOffsets. */
+/** The maximum number of partitions that a coordinator accepts in one FetchOffsets. */
 const partitionsMax = 10_000;
 const { method } = ConsumerService;
 const earliest = create(StartPositionSchema, { position: { case: 'boundary', value: OffsetBoundary.EARLIEST } });
@@ -75,12 +75,15 @@ export class Membership {
     this.#memberEpoch = request.memberEpoch;
   }
 
-  /** Once. */
+  /** Starts the heartbeats. Call it once. */
   start(): void {
     this.#running = this.#run();
   }
 
-  /** Ends the heartbeats. `isStaying` false: the member leaves, if it is still one. Never rejects. */
+  /**
+   * Stops the heartbeats, and leaves the group unless `isStaying` is true or the member was fenced. It rejects only if
+   * there is a bug.
+   */
   async end(isStaying: boolean): Promise<void> {
     this.#ending.abort(new DomainError('CANCELLED', 'the subscription has ended'));
     await this.#running;
@@ -88,7 +91,7 @@ export class Membership {
     try {
       await this.#call(method.leaveGroup, this.#caller, new AbortController().signal);
     } catch (error) {
-      // It is removed when its session is over.
+      // The coordinator removes the member anyway when its session expires.
       if (!isDomainError(error)) throw error;
     }
   }
@@ -110,7 +113,8 @@ export class Membership {
         const error = isDomainError(thrown)
           ? thrown
           : new DomainError('UNKNOWN_ERROR', 'group membership failed', { cause: thrown });
-        // A member is refused for good. Another coordinator may be as short of replicas, so that the call was not repeated; it is with the next heartbeat.
+        // Only a permanent error fences the member. Some retriable errors are not retried within the call, because
+        // another coordinator may be just as short of replicas. The next heartbeat retries those.
         if (stepAfter(error, true) !== 'retry' && !error.retriable) {
           this.#isFenced = true;
           subscription.fail(error);
@@ -122,11 +126,12 @@ export class Membership {
     }
   }
 
-  /** Returns when the next one is due. */
+  /** Sends one heartbeat, and returns the delay until the next. */
   async #beat(signal: AbortSignal): Promise<number> {
     const { upstreams, subscription } = this.#options;
     const partitions = this.#partitions;
-    // Their offsets are not in the log any more, or the topic was made anew: the reader was told, and goes on from where the group may.
+    // These partitions ended because their offsets are out of range or the topic was recreated. The caller has been
+    // notified, and they restart from the group's position once they are assigned again.
     partitions.end(subscription.takeEnded());
     const owned = partitions.ownedAt(upstreams.clock.monotonicMs());
     const answer = await this.#call(method.groupHeartbeat, { ...this.#caller, owned }, signal);
@@ -152,7 +157,10 @@ export class Membership {
     this.#options.subscription.announce(this.#partitions.reading, this.#memberEpoch);
   }
 
-  /** Those whose place can be found now: where the group has committed, or else where the caller wants to begin. */
+  /**
+   * Returns readers for the partitions whose start offset can be resolved now. Each starts at the group's committed
+   * offset, or else at the request's start position.
+   */
   async #open(targets: readonly TopicPartitionName[], signal: AbortSignal): Promise<Reader[]> {
     if (targets.length === 0) return [];
     const { upstreams, request, context } = this.#options;
@@ -161,7 +169,7 @@ export class Membership {
     const questions = targets.map(({ topic, partition }) => {
       return { topic, partition, start: starts.get(formatTopicPartition(topic, partition)) ?? request.start };
     });
-    // Asked for committed offsets, too: what the log has no more is moved to where it begins.
+    // Committed offsets are resolved too, so that one that is no longer in the log moves to the log start offset.
     const found = await findOffsets(upstreams, questions, request.isolationLevel, this.#callContext(signal));
     return targets.flatMap((target, index) => {
       const topicId = upstreams.image.topicByName(target.topic)?.topicId;
@@ -170,7 +178,10 @@ export class Membership {
     });
   }
 
-  /** The committed offset of each `topic-partition`, or the earliest one if the coordinator reports the partition as new. */
+  /**
+   * Returns the committed offset of each `topic-partition`, or the earliest position if the coordinator reports the
+   * partition as new.
+   */
   async #committed(
     targets: readonly TopicPartitionName[],
     signal: AbortSignal,
@@ -178,7 +189,8 @@ export class Membership {
     const { groupId, clientId } = this.#options.request;
     const starts = new Map<string, StartPosition>();
     for (const partitions of chunksOf(targets, partitionsMax)) {
-      // A transaction of the last holder may still be open: what it has taken must not be read again, whatever records the caller wants to see.
+      // The previous owner may still have an open transaction. The records that it consumed must not be read again, so
+      // stable offsets are required at any isolation level.
       const question = { groupId, clientId, partitions, requireStable: true };
       const { offsets } = await this.#call(method.fetchOffsets, question, signal);
       for (const { topicPartition, offset: value, newPartition } of offsets) {

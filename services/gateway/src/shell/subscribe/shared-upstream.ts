@@ -1,13 +1,13 @@
 /**
- * The Subscribe streams from a gateway to the leaders. Subscriptions that have caught up with the same partitions share
- * one, so a broker sends a record once per gateway and not once per subscriber.
+ * Manages the Subscribe streams from a gateway to the leaders. Subscriptions that have caught up on the same partitions
+ * share one stream, so a broker sends a record once per gateway and not once per subscriber.
  *
  * - Every subscription starts with its own stream, so the leader authorizes it and checks its offsets. When a stream
  *   reaches the end of its logs with the same settings and cursor as another, it takes over the other's subscriptions.
- *   Equal cursors mean equal next offsets, so no record is skipped or repeated.
+ *   Equal cursors mean equal next offsets, so no record is skipped or duplicated.
  * - The fastest subscription sets the pace. One whose queue is full leaves and continues on a stream of its own.
  * - Errors are never shared, because they may concern only the caller that opened the stream. The other subscriptions
- *   leave instead, and get their own.
+ *   leave instead, and open their own streams.
  * - The leader sees only that caller. The gateway's stream guard ends any other subscription that loses its permission.
  */
 import { toBinary } from '@bufbuild/protobuf';
@@ -22,7 +22,7 @@ import { readSubscribeResponse } from '../../wire/subscribe.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import type { SourceMessage, SubscriptionSource } from './subscription-source.ts';
 
-/** A queued message counts this much more than its length, which limits the number of small ones. */
+/** Each queued message counts as its length plus this overhead, which limits the number of small messages. */
 const messageOverhead = 1_024;
 
 export interface OpenOptions {
@@ -87,7 +87,9 @@ class SharedUpstream {
     this.#add(stream.opener);
   }
 
-  /** Requests the next message, unless that has been done. Until then, flow control holds it at the broker. */
+  /**
+   * Requests the next message, unless a request is already pending. Until then, flow control holds it at the broker.
+   */
   request(): void {
     const stream = this.#stream;
     if (stream.requestedAtMs !== undefined) return;

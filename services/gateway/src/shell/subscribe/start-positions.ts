@@ -11,11 +11,11 @@ interface TopicIdPartition {
   readonly partition: number;
 }
 
-/** The next offsets that a cursor names. */
+/** The next offset of each partition in a cursor. */
 export class StartPositions {
   readonly #offsets = new Map<string, number>();
 
-  /** Empty: none. INVALID_REQUEST for a damaged cursor. */
+  /** An empty cursor has no offsets. Throws INVALID_REQUEST if the cursor is corrupt. */
   constructor(cursor: Uint8Array, checksum: Checksum) {
     for (const entry of cursor.length === 0 ? [] : decodeCursor(cursor, checksum)) {
       this.#offsets.set(keyOf(entry), entry.nextOffset);
@@ -31,7 +31,10 @@ function keyOf({ topicId, partition }: TopicIdPartition): string {
   return `${topicId}:${partition}`;
 }
 
-/** The end, or the first record after a time: it is looked up once, since later on the same words would mean a later place. */
+/**
+ * Whether the position is `latest` or a timestamp. These must be resolved only once, because resolving them again could
+ * yield a later offset.
+ */
 export function isMoving(start: StartPosition | undefined): boolean {
   const position = start?.position;
   return position?.case === 'timestamp' || (position?.case === 'boundary' && position.value === OffsetBoundary.LATEST);

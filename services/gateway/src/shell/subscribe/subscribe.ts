@@ -20,10 +20,13 @@ import { Membership } from './membership.ts';
 import { isMoving, StartPositions } from './start-positions.ts';
 import { type ReaderWithStart, type SubscribeOptions, Subscription } from './subscription.ts';
 
-/** A deadline for finding where partitions begin. */
+/** The deadline for resolving the partitions' start offsets. */
 const startsWithinMs = 10_000;
 
-/** INVALID_REQUEST. A member is told by UNKNOWN_MEMBER or STALE_EPOCH that it is none any more. */
+/**
+ * Throws INVALID_REQUEST for an invalid request, and UNKNOWN_MEMBER or STALE_EPOCH if the caller is no longer a member
+ * of the group.
+ */
 export async function* subscribe(
   upstreams: Upstreams,
   bytes: Uint8Array,
@@ -53,7 +56,10 @@ async function* subscribeAsMember(
   const subscription = new Subscription(upstreams, request, [], [], context, options);
   const membership = new Membership({ upstreams, subscription, request, context, random: options.random });
   membership.start();
-  /** Then the caller has had no chance to commit the last records, or to say goodbye. */
+  /**
+   * If the gateway ends the stream, the member stays in the group, because the caller has had no chance to commit the
+   * last records or to leave.
+   */
   let isEndedHere = false;
   try {
     for (let answer = await subscription.next(); answer !== undefined; answer = await subscription.next()) yield answer;
@@ -79,8 +85,8 @@ function readRequest(bytes: Uint8Array, partitionsMax: number): SubscribeRequest
 }
 
 /**
- * The partitions of a subscription with what the cursor knows of them. Where one is to begin at the end or at a time, the
- * offset is looked up now: after a change of leaders the same words would mean a later place.
+ * Creates a reader for each partition, at the cursor's offset if it has one. A start position of `latest` or a
+ * timestamp is resolved now, because it could yield a later offset after a leader change.
  */
 async function openReaders(
   upstreams: Upstreams,
@@ -104,7 +110,7 @@ async function openReaders(
     const location =
       deniedLocation(rights.denial('READ', 'topic', topic)) ?? upstreams.locate({ topic, partition }, knownId);
     if (location.kind === 'missing') {
-      // A gateway that has just started knows none.
+      // A gateway that has just started has no metadata yet, so the whole call fails with a retriable error.
       if (isPassing(location.error)) throw location.error;
       refused.push(errorResult({ topic, partition }, location.error, fetchLayout));
       continue;
@@ -117,14 +123,18 @@ async function openReaders(
   return { readers, refused };
 }
 
-/** Undefined: the place is no offset. INVALID_REQUEST for one that no log can have. */
+/**
+ * Returns undefined if the position is not an explicit offset. Throws INVALID_REQUEST for an offset that no log can
+ * have.
+ */
 function offsetOf(start: StartPosition | undefined): number | undefined {
   return start?.position.case === 'offset' ? toSafeInteger<number>(start.position.value, 'offset') : undefined;
 }
 
 /**
- * Results for partitions where the place can never be found. Where it cannot be found now, the next leader is asked: one partition without a
- * leader must not keep the others from the reader.
+ * Resolves `latest` and timestamp positions, and returns error results for the partitions where that fails permanently.
+ * After a transient failure the next leader resolves the position instead, so that one leaderless partition does not
+ * block the others.
  */
 async function findMovingStarts(
   upstreams: Upstreams,
@@ -147,7 +157,7 @@ async function findMovingStarts(
   return refused;
 }
 
-/** The parts of a context that are fields of their own; a getter would not survive a spread. */
+/** Copies the needed parts of a context into plain properties, because a spread would lose getters. */
 function pick(context: RawContext) {
   return { signal: context.signal, values: context.values, header: (name: string) => context.header(name) };
 }

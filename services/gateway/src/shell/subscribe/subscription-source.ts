@@ -1,5 +1,5 @@
 /**
- * One subscription's view of an upstream, which other subscriptions may share (shared-upstream.ts). It queues the
+ * One subscription's view of an upstream, which other subscriptions may share (`shared-upstream.ts`). It queues the
  * messages that the subscription has not taken yet, and requests the next one only when the queue is empty.
  */
 import type { DomainError, Lease } from '@fleetmq/shared';
@@ -8,9 +8,9 @@ import type { SubscribeResponse } from '../../wire/subscribe.ts';
 
 export interface SourceMessage extends SubscribeResponse {
   readonly kind: 'message';
-  /** What the message counts against the limit of a queue. */
+  /** The size that counts against a queue's limit. */
   readonly size: number;
-  /** The memory of the results. Each source that has the message holds one reference. */
+  /** The lease on the results' buffer. Each source that has the message holds one reference. */
   readonly lease: Lease | undefined;
 }
 

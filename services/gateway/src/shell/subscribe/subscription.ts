@@ -41,9 +41,9 @@ export interface SubscribeOptions {
   readonly sharedUpstreams: SharedUpstreams;
   readonly checksum: Checksum;
   readonly random: Random;
-  /** Partitions of one subscription. */
+  /** The maximum number of partitions in one subscription. */
   readonly partitionsMax: number;
-  /** Bound of the age of a member's subscription over HTTP/1.1. */
+  /** The maximum age of a group member's subscription over HTTP/1.1. */
   readonly http1MemberMs: number;
 }
 
@@ -51,14 +51,17 @@ export type ReaderWithStart = Reader & { readonly start: StartPosition | undefin
 
 const heartbeat = { defaultMs: 5_000, minMs: 100, maxMs: 30_000 };
 const maxAgeMs = 30 * 60_000;
-/** An upstream that says nothing for this many heartbeats is left. */
+/** An upstream that is silent for this many heartbeat intervals is closed. */
 const silentHeartbeatsMax = 3;
 const retryBackoff = { baseMs: 20, maxMs: 300 };
-/** A subscription that fell behind a shared upstream keeps its own for this long, so that it does not switch back and forth. */
+/**
+ * A subscription that fell behind a shared upstream keeps its own for this long, so that it does not switch back and
+ * forth.
+ */
 const unsharedMs = 10_000;
 const cursorField = 4;
 
-/** Views of an upstream's message, and the right to its memory. */
+/** Views into an upstream's message, and the lease on its buffer. */
 interface News {
   readonly fields: readonly Uint8Array[];
   readonly lease: Lease | undefined;
@@ -71,17 +74,17 @@ export class Subscription {
   readonly #options: SubscribeOptions;
   readonly #state: SubscriptionState;
   readonly #starts = new WeakMap<Reader, StartPosition | undefined>();
-  /** A member of a group, whose partitions come and go. */
+  /** Whether this is a group member's subscription, whose partitions change with its assignment. */
   readonly #isMember: boolean;
   readonly #sources = new Set<SubscriptionSource>();
   /** Upstreams whose first message has not been taken yet. */
   readonly #unconfirmed = new WeakSet<SubscriptionSource>();
   readonly #stopListening: () => void;
   readonly #heartbeatMs: number;
-  /** Then the stream ends, and a member's heartbeats do, whether or not the reader takes what there is. */
+  /** The monotonic time at which the stream and a member's heartbeats end, even if the caller has stopped reading. */
   readonly endAtMs: number;
   #refused: readonly Uint8Array[];
-  /** Fields of the next answer that say what the member may read now. */
+  /** The encoded fields that announce the member's new assignment in the next response. */
   #assignment: readonly Uint8Array[] = [];
   #failure: DomainError | undefined;
   #heartbeatAtMs: number;
@@ -119,13 +122,13 @@ export class Subscription {
     });
   }
 
-  /** The next answer; undefined: the subscription has ended. */
+  /** Returns the next response, or undefined if the subscription has ended. */
   async next(): Promise<RawMessage | undefined> {
     const { signal, draining } = this.#context;
     for (;;) {
       if (signal.aborted) throw signal.reason;
       if (this.#failure !== undefined) throw this.#failure;
-      // Also at the end: whoever subscribes again has to show the last epoch.
+      // The assignment is sent even when the stream is ending, because resubscribing requires the latest member epoch.
       const assignment = this.#takeAssignment();
       if (assignment !== undefined) return this.#answer(assignment);
       // Without a cursor, a reader that started at the end would miss whatever is written until it resumes.
@@ -145,15 +148,15 @@ export class Subscription {
     }
   }
 
-  /** These are read from now on. */
+  /** Starts reading these partitions. */
   add(readers: readonly Reader[]): void {
     this.#state.add(readers);
     this.#wake?.();
   }
 
-  /** Nothing more comes from these. */
+  /** Stops reading these partitions. No more of their records are delivered. */
   remove(targets: readonly TopicPartitionName[]): void {
-    // They read other partitions, too: those go on in upstreams of their own.
+    // Their upstreams may also read other partitions, which continue on new upstreams.
     for (const upstream of this.#state.remove(targets)) {
       for (const reader of this.#state.ownedBy(upstream)) this.#state.release(reader, this.#nowMs());
     }
@@ -161,19 +164,19 @@ export class Subscription {
     this.#wake?.();
   }
 
-  /** Partitions that failed for good since the last time, each of which the reader is told of. */
+  /** Returns the partitions that have failed permanently since the last call. The caller is notified of each. */
   takeEnded(): readonly TopicPartitionName[] {
     return this.#state.takeEnded();
   }
 
-  /** The next answer begins with this. */
+  /** Sends this assignment in the next response. */
   announce(partitions: readonly TopicPartitionName[], memberEpoch: number): void {
     const assignment = { partitions: partitions.map(({ topic, partition }) => ({ topic, partition })) };
     this.#assignment = [toBinary(FetchResponseSchema, create(FetchResponseSchema, { assignment, memberEpoch }))];
     this.#wake?.();
   }
 
-  /** The next answer is this error. */
+  /** Makes the next call to `next` throw this error. */
   fail(error: DomainError): void {
     this.#failure = error;
     this.#wake?.();
@@ -189,7 +192,7 @@ export class Subscription {
     return this.#upstreams.clock.monotonicMs();
   }
 
-  /** Partitions whose leader is another one now leave their upstream; those that are gone are over. */
+  /** Detaches partitions whose leader has changed from their upstream, and ends those that no longer exist. */
   #followLeaders(): void {
     if (!this.#hasMoved) return;
     this.#hasMoved = false;
@@ -216,7 +219,7 @@ export class Subscription {
     }
   }
 
-  /** Opens upstreams for partitions that have none and are due. */
+  /** Opens upstreams for the partitions that have none and whose backoff has expired. */
   #openMissing(): void {
     const groups = new Map<string, { leader: Leader; readers: Reader[] }>();
     const nowMs = this.#nowMs();
@@ -266,7 +269,10 @@ export class Subscription {
     return start === undefined ? { topicPartition, topicId } : { topicPartition, topicId, start };
   }
 
-  /** It goes on trying: who gets heartbeats alone would take the partition for empty. */
+  /**
+   * Reports partitions that have no reachable leader, and keeps retrying them. A caller that received only heartbeats
+   * would assume that they are empty.
+   */
   #tellOfUnread(): void {
     for (const reader of this.#state.takeUnread(this.#nowMs())) {
       const name = formatTopicPartition(reader.topic, reader.partition);
@@ -293,7 +299,7 @@ export class Subscription {
     return fields;
   }
 
-  /** What some upstream has for the reader. The one that was served goes last in line. */
+  /** Returns the next results from any upstream. The upstream that is served moves to the back of the queue. */
   #takeNews(): News | undefined {
     for (const source of [...this.#sources]) {
       if (source.silentMs() > silentHeartbeatsMax * this.#heartbeatMs) {
@@ -334,7 +340,7 @@ export class Subscription {
     }
   }
 
-  /** The first leader that reads a partition decides where its end was, or its first record after a time. */
+  /** Saves the offsets to which the first leader resolved `latest` or a timestamp, so that later leaders reuse them. */
   #keepPlaces(source: SubscriptionSource, cursor: Uint8Array): void {
     const unplaced = this.#state
       .ownedBy(source)
@@ -344,7 +350,7 @@ export class Subscription {
     for (const reader of unplaced) this.#state.moveTo(reader, places.offsetOf(reader));
   }
 
-  /** An upstream has ended. Throws what no other attempt can change. */
+  /** Closes an upstream and schedules its partitions for a retry. Throws the error if a retry cannot succeed. */
   #leave(source: SubscriptionSource, error: DomainError | undefined): void {
     source.close();
     this.#sources.delete(source);
@@ -364,7 +370,10 @@ export class Subscription {
     return [fieldHeader(cursorField, cursor.length), cursor];
   }
 
-  /** Until an upstream has something, the metadata changes, or the next moment at which something is due. */
+  /**
+   * Waits until an upstream has a message, the metadata changes, or a heartbeat, a retry or the end of the stream is
+   * due.
+   */
   async #wait(): Promise<void> {
     let dueAtMs = Math.min(this.#heartbeatAtMs, this.endAtMs);
     for (const reader of this.#state.ownedBy(undefined)) dueAtMs = Math.min(dueAtMs, reader.retryAtMs);
@@ -380,7 +389,10 @@ export class Subscription {
   }
 }
 
-/** The broker needed the memory, and has reset the stream; a refusal would have a status, and leave nothing open. */
+/**
+ * Whether the broker reset the stream to reclaim memory. An ordinary rejection would have a status, and a known
+ * outcome.
+ */
 function wasGivenUp({ code, outcomeUnknown }: DomainError): boolean {
   return code === 'LIMIT_EXCEEDED' && outcomeUnknown;
 }
