@@ -4,8 +4,8 @@
  * leaderships, close the listeners, close the node.
  *
  * The listeners open before the broker registers, because the registration names their ports. They return NOT_AVAILABLE
- * until the metadata has caught up with the registration. Apart from the OTEL_* variables of its telemetry, it reads no
- * environment variables and keeps no global state.
+ * until the metadata has caught up with the registration. Apart from the OTEL_* variables of its telemetry, the broker
+ * reads no environment variables and keeps no global state.
  */
 import type { EndpointImage } from '@fleetmq/metadata';
 import { defaultInflationLimits } from '@fleetmq/record';
@@ -54,15 +54,15 @@ export interface BrokerPorts {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
-  /** Ends a start that is still waiting for the controllers. */
+  /** Aborts a startup that is still waiting for the controllers. */
   readonly stopping: AbortSignal;
-  /** Takes the place of the files of its data folder: for fleets in memory. Default: none does. */
+  /** Replaces the files of the data directory, for in-memory clusters. By default, real files are used. */
   readonly disk: Disk | undefined;
-  /** Stands between the broker and its data folder: for tests with failing disks. Default: nothing does. */
+  /** Wraps the data directory's disk so that tests can inject faults. By default, the disk is not wrapped. */
   readonly wrapDisk: (disk: Disk) => Disk;
-  /** Buffers that come back are overwritten: for tests. Default false. */
+  /** Overwrites buffers when they are released, for tests. Default false. */
   readonly poisonBuffers: boolean;
-  /** The broker cannot go on, because another life of it has begun; it should be disposed of. Called once. */
+  /** Called once if the broker cannot continue because a newer incarnation has started. Dispose of the broker then. */
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -80,11 +80,17 @@ export interface Broker extends AsyncDisposable {
   readonly listeners: Listeners & { readonly ops: ListenerAddress };
   readonly brokerEpoch: number;
   readonly partitions: Partitions;
-  /** `handOver` false: as if it had been killed, but for open files: no farewell, no mark of a clean stop. Idempotent. */
+  /**
+   * With `handOver: false`, the broker stops as if it had been killed, except that it closes its files: it skips the
+   * controlled shutdown and writes no clean-shutdown marker. Idempotent.
+   */
   stop(options?: { readonly handOver?: boolean }): Promise<void>;
 }
 
-/** Of connections to controllers and other brokers: one without a sign of life under open calls is closed after both. */
+/**
+ * Applies to connections to controllers and other brokers. A connection that has open calls is closed once it has been
+ * silent for the interval plus the timeout.
+ */
 const keepalive = { intervalMs: 2_000, timeoutMs: 2_000 };
 
 /** Resolves when the broker is in service. Rejects with INVALID_CONFIG, WRONG_CLUSTER, DUPLICATE_REQUEST ... */
@@ -152,7 +158,7 @@ interface Watching {
   readonly ops: ListenerAddress;
 }
 
-/** Metrics, readiness and the ops listener: first, so that they answer while the rest is still starting. */
+/** Opens metrics, readiness and the ops listener first, so that they respond while the rest is still starting. */
 async function openWatching(
   config: BrokerConfig,
   security: TransportSecurity,
@@ -235,7 +241,7 @@ function checkConfig(config: BrokerConfig): void {
   }
 }
 
-/** On another machine the address that means "all of mine" is another one. */
+/** Rejects a wildcard as the advertised host, because other machines would resolve it to themselves. */
 function assertReachable(config: BrokerConfig, listener: keyof Listeners): void {
   const host = advertisedHost(config, listener);
   if (host !== '0.0.0.0' && host !== '::') return;
@@ -261,15 +267,15 @@ function nodePorts(): BrokerPorts {
   };
 }
 
-/** Fills nothing in: what is in a buffer before it is used matters to nobody. */
+/** Does not zero the buffer, because nothing depends on its initial contents. */
 function allocate(length: number): Uint8Array {
   return Buffer.allocUnsafeSlow(length);
 }
 
-/** How long open calls may take when the listeners close. */
+/** How long calls in flight may take to finish when the listeners close. */
 const drainCallsMs = 5_000;
 
-/** The listeners as others reach them. */
+/** Returns the addresses at which clients and other nodes reach the listeners. */
 function advertisedEndpoints(config: BrokerConfig, listeners: Listeners): EndpointImage[] {
   return (['client', 'internal'] as const).map((listener) => ({
     listener,

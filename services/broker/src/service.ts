@@ -3,7 +3,9 @@ import { checkOpenFiles, defaultListenerLimits, type ServiceDefinition } from '@
 import { type Broker, createBroker } from './broker.ts';
 import { brokerSchema } from './config.ts';
 
-/** Time to end open calls and close possibly thousands of logs. A log that is not closed cleanly needs crash recovery. */
+/**
+ * Time to end open calls and close possibly thousands of logs. A log that is not closed cleanly needs crash recovery.
+ */
 const closeMs = 60_000;
 
 export const brokerService: ServiceDefinition<typeof brokerSchema, Broker> = {

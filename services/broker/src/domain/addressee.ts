@@ -4,7 +4,10 @@
  */
 import { DomainError } from '@fleetmq/shared';
 
-/** Throws WRONG_CLUSTER, WRONG_TARGET; NOT_AVAILABLE while `clusterId` is empty, as it is before the first metadata. */
+/**
+ * Throws WRONG_CLUSTER or WRONG_TARGET. Throws NOT_AVAILABLE while `clusterId` is empty, which it is until the first
+ * metadata arrives.
+ */
 export function requireAddressee(
   message: { readonly clusterId: string; readonly targetId: number },
   clusterId: string,

@@ -1,7 +1,7 @@
 /**
  * Bounds the true time when the wall clock may have jumped (P23). A broker cannot tell a correct jump, such as the one
- * after a suspend, from a wrong one. It therefore also keeps a steady clock, which advances with the monotonic clock and
- * follows a jump at no more than 5% of the elapsed time, and assumes that the true time is between the two.
+ * after a suspend, from a wrong one. It therefore also keeps a steady clock, which advances with the monotonic clock
+ * and follows a jump at no more than 5% of the elapsed time, and assumes that the true time is between the two.
  *
  * Store `latestMs`, and decide what is old enough to delete by `earliestMs`. An age is then never overestimated, even
  * when it is measured after a restart or on another broker.

@@ -7,13 +7,13 @@ import { AbortedRanges, type EndedTransaction } from '@fleetmq/log';
 import { attribute, FrameCursor, type Gap, gapFrame, readBatchHeader } from '@fleetmq/record';
 import { type Checksum, concatBytes, DomainError } from '@fleetmq/shared';
 
-/** `isolation_level`: whether only committed transactions are read. INVALID_REQUEST for one that does not exist. */
+/** Returns whether `isolation_level` is READ_COMMITTED. Throws INVALID_REQUEST for an unknown level. */
 export function readsCommitted(isolationLevel: number): boolean {
   if (isolationLevel <= 1) return isolationLevel === 1;
   throw new DomainError('INVALID_REQUEST', `invalid isolation_level ${isolationLevel}: expected 0 or 1`);
 }
 
-/** The frames with one gap for each run of aborted batches; `frames` itself when there is none. */
+/** Replaces each run of aborted batches with one gap per leader epoch. Returns `frames` itself if none is aborted. */
 export function hideAborted(frames: Uint8Array, aborted: readonly EndedTransaction[], checksum: Checksum): Uint8Array {
   const pieces: Uint8Array[] = [];
   const cursor = new FrameCursor(frames);

@@ -8,7 +8,7 @@ export interface LogExtent {
   readonly sizeBytes: number;
 }
 
-/** `durableEnd`: of the replica; below the start of the log it has none of it. */
+/** `durableEnd` is the replica's durable end. If it is at or below the log start, the replica has none of the log. */
 export function copiedBytes({ startOffset, endOffset, sizeBytes }: LogExtent, durableEnd: number): number {
   if (durableEnd >= endOffset) return sizeBytes;
   if (durableEnd <= startOffset) return 0;

@@ -9,10 +9,13 @@
 import { DomainError } from '@fleetmq/shared';
 import { unconfirmed } from './high-watermark.ts';
 
-/** AcknowledgmentLevel of the contract. */
+/** The values of AcknowledgmentLevel in the API. */
 export const ackLevel = { none: 0, leader: 1, majority: 2, all: 3, custom: 4 } as const;
 
-/** `none`: accepted. `leader`: durable here. `committed`: below the watermark, and durable on `replicas` assigned replicas. */
+/**
+ * A request is acknowledged when its records are accepted (`none`), durable on the leader (`leader`), or both below the
+ * high watermark and durable on `replicas` assigned replicas (`committed`).
+ */
 export type AckRule =
   | { readonly kind: 'none' }
   | { readonly kind: 'leader' }
@@ -25,7 +28,7 @@ const committedRules: readonly AckRule[] = Array.from({ length: 17 }, (_, replic
   replicas,
 }));
 
-/** INVALID_ACKS for a level that does not exist, or a count outside 1 to the replication factor. */
+/** Throws INVALID_ACKS for an unknown level, or for a custom count that is not between 1 and the replication factor. */
 export function ackRule(level: number, customCount: number, replicationFactor: number): AckRule {
   switch (level) {
     case ackLevel.none:
@@ -35,7 +38,7 @@ export function ackRule(level: number, customCount: number, replicationFactor: n
     case ackLevel.majority:
       return committedRule(Math.floor(replicationFactor / 2) + 1);
     case ackLevel.all:
-      // The watermark itself waits for every in-sync replica.
+      // The high watermark already waits for every in-sync replica.
       return committedRule(1);
     case ackLevel.custom:
       if (customCount >= 1 && customCount <= replicationFactor) return committedRule(customCount);
@@ -59,9 +62,8 @@ export function needsInsyncReplicas(rule: AckRule): boolean {
 
 export interface AckInput {
   readonly highWatermark: number;
-  /** Durable end of the leader itself. */
   readonly leaderDurableEnd: number;
-  /** Durable ends of all assigned replicas, the leader's included; `unconfirmed` where unknown. */
+  /** The durable ends of all assigned replicas, including the leader. An unknown end is `unconfirmed`. */
   readonly durableEnds: readonly number[];
 }
 

@@ -7,31 +7,31 @@ import type { LeaderState } from './leader.ts';
 
 export class Exposure {
   #end = 0;
-  /** 0: none. */
+  /** The leader epoch in which exposed records were rolled back, or 0 if there is none. */
   #spoiltEpoch = 0;
 
-  /** Followers are about to be sent what lies before `end`, durable or not. */
+  /** Records that everything before `end`, durable or not, is about to be sent to followers. */
   onSent(end: number): void {
     if (end > this.#end) this.#end = end;
   }
 
-  /** What lies behind `durableEnd` is gone from the log. Answers the end of what others may have all the same. */
+  /** Records that everything past `durableEnd` was rolled back. Returns the end of what followers may still have. */
   onRolledBack(durableEnd: number, leader: LeaderState | undefined): number {
     const end = this.#end;
     this.#end = Math.min(end, durableEnd);
     if (leader === undefined) return end;
     const mayBeElsewhere = end > durableEnd || leader.isr.maximal.length > 1;
-    // What an earlier leader had sent is gone, too: this epoch began behind it, where followers may be.
+    // If the rollback went below the start of this epoch, records from an earlier leader are gone too, and followers
+    // may have them.
     if (mayBeElsewhere || durableEnd < leader.epochStartOffset) this.#spoiltEpoch = leader.leaderEpoch;
     return end;
   }
 
-  /** Another leader epoch has begun. */
   onEpoch(leaderEpoch: number): void {
     if (this.#spoiltEpoch !== leaderEpoch) this.#spoiltEpoch = 0;
   }
 
-  /** Whether records were rolled back in this epoch that others may have. */
+  /** Whether records that other replicas may have were rolled back in this epoch. */
   isSpoilt(leaderEpoch: number): boolean {
     return leaderEpoch !== 0 && this.#spoiltEpoch === leaderEpoch;
   }

@@ -6,13 +6,13 @@ import { DomainError } from '@fleetmq/shared';
 import type { LeaderState } from './leader.ts';
 
 export interface FetchBounds {
-  /** Bytes of an answer when the request names none. Default 1 MiB. */
+  /** The response size in bytes if the request does not specify one. Default 1 MiB. */
   readonly bytesDefault: number;
-  /** Bytes of an answer at most. Default 3 MiB on client listeners, 15 MiB between nodes. */
+  /** The maximum response size in bytes. Default 3 MiB on client listeners and 15 MiB between nodes. */
   readonly bytesMax: number;
-  /** Longest wait for `min_bytes`. Default 30 s. */
+  /** The longest wait for `min_bytes`. Default 30 s. */
   readonly waitMaxMs: number;
-  /** Partitions of one call. Default 1,000. */
+  /** The maximum number of partitions in one call. Default 1,000. */
   readonly partitionsMax: number;
 }
 
@@ -31,7 +31,7 @@ export interface FetchParams {
   readonly maxWaitMs: number;
 }
 
-/** What is asked for, within the bounds. `callMs` is what the call's own deadline leaves. */
+/** Clamps the request's parameters to the limits. `callMs` is the time left until the call's deadline. */
 export function boundFetch(ask: FetchParams, callMs: number | undefined, bounds: FetchBounds): FetchParams {
   const maxBytes = ask.maxBytes === 0 ? bounds.bytesDefault : Math.min(ask.maxBytes, bounds.bytesMax);
   const call = callMs === undefined ? Number.POSITIVE_INFINITY : Math.max(0, callMs - Math.min(100, callMs / 10));
@@ -42,13 +42,13 @@ export function boundFetch(ask: FetchParams, callMs: number | undefined, bounds:
   };
 }
 
-/** INVALID_REQUEST unless there are 1 to `max` partitions. */
+/** Throws INVALID_REQUEST unless there are 1 to `max` partitions. */
 export function assertPartitionCount(count: number, max: number): void {
   if (count >= 1 && count <= max) return;
   throw new DomainError('INVALID_REQUEST', `${count} partitions in one call; 1 to ${max} are allowed`);
 }
 
-/** PERMISSION_DENIED: replicas use ReplicateStream. */
+/** Throws UNAUTHORIZED (gRPC PERMISSION_DENIED) for a replica, because replicas use ReplicateStream. */
 export function assertConsumer(replicaId: number): void {
   if (replicaId === 0) return;
   throw new DomainError(
@@ -57,7 +57,7 @@ export function assertConsumer(replicaId: number): void {
   );
 }
 
-/** NOT_AVAILABLE while the leader does not know its watermark yet. */
+/** Throws NOT_AVAILABLE while the leader does not know its high watermark yet. */
 export function assertServable(leader: LeaderState): void {
   if (leader.servable) return;
   throw new DomainError(
@@ -67,7 +67,7 @@ export function assertServable(leader: LeaderState): void {
   );
 }
 
-/** STALE_EPOCH when the reader has heard of a newer leader than this one. */
+/** Throws STALE_EPOCH if the reader knows a newer leader epoch than this broker does. */
 export function assertReaderEpoch(readerEpoch: number, leaderEpoch: number): void {
   if (readerEpoch <= leaderEpoch) return;
   throw new DomainError(
@@ -76,7 +76,10 @@ export function assertReaderEpoch(readerEpoch: number, leaderEpoch: number): voi
   );
 }
 
-/** OFFSET_OUT_OF_RANGE above the high watermark of a leader: true only if nobody has led after it. */
+/**
+ * OFFSET_OUT_OF_RANGE for an offset past the leader's high watermark. The error is correct only if no newer leader has
+ * been elected.
+ */
 export class BehindEnd extends DomainError {
   readonly leaderEpoch: number;
 
@@ -87,8 +90,8 @@ export class BehindEnd extends DomainError {
 }
 
 /**
- * Where to read for who asks for `offset`: there, or at the log start if no record that was deleted lies between. `BehindEnd` above the high
- * watermark, OFFSET_OUT_OF_RANGE where a record is missing.
+ * Returns where a fetch at `offset` starts reading: at `offset`, or at the log start if no deleted record is between
+ * the two. Throws `BehindEnd` past the high watermark, and OFFSET_OUT_OF_RANGE if a requested record was deleted.
  */
 export function readableFrom(
   offset: number,
@@ -100,14 +103,14 @@ export function readableFrom(
   throw offset > highWatermark ? new BehindEnd(text, leaderEpoch) : new DomainError('OFFSET_OUT_OF_RANGE', text);
 }
 
-/** Moves an offset into the readable range. */
+/** Clamps an offset to the readable range. */
 export function clampOffset(offset: number, startOffset: number, highWatermark: number): number {
   return Math.min(Math.max(offset, startOffset), highWatermark);
 }
 
 const topicsMax = 100;
 
-/** INVALID_REQUEST unless a FetchBatch names 1 to 100 topics. */
+/** Throws INVALID_REQUEST unless a FetchBatch names 1 to 100 topics. */
 export function assertTopicCount(count: number): void {
   if (count >= 1 && count <= topicsMax) return;
   throw new DomainError('INVALID_REQUEST', `${count} topics in one call; 1 to ${topicsMax} are allowed`);

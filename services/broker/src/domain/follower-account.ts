@@ -10,22 +10,25 @@
 import { unconfirmed } from './high-watermark.ts';
 
 export class FollowerAccount {
-  /** In which partition epoch it was added to the replicas; 0: its log is known to be that of an in-sync replica. */
+  /**
+   * The partition epoch in which the follower was added to the replicas, or 0 if its log is known to be that of an
+   * in-sync replica.
+   */
   readonly sinceEpoch: number;
   #durableEnd: number = unconfirmed;
-  /** Registration under which `durableEnd` was confirmed; 0: none. */
+  /** The registration under which `durableEnd` was confirmed, or 0 if there is none. */
   #brokerEpoch = 0;
-  /** First offset of its log, as far as it is confirmed. */
+  /** The follower's confirmed log start offset. */
   #startOffset = 0;
-  /** Last moment at which it had all that the leader had. */
+  /** The last time at which the follower had everything that the leader had. */
   #caughtUpAtMs: number;
-  /** It was caught up as of `markAtMs` once it reaches `markEnd`. */
+  /** Once the follower reaches `markEnd`, it counts as having been caught up at `markAtMs`. */
   #markEnd: number;
   #markAtMs: number;
   #isSilent = false;
   #isFailed = false;
 
-  /** `leaderEnd`: durable end of the leader. */
+  /** `leaderEnd` is the leader's durable end. */
   constructor(leaderEnd: number, nowMs: number, sinceEpoch = 0) {
     this.sinceEpoch = sinceEpoch;
     this.#caughtUpAtMs = nowMs;
@@ -45,17 +48,17 @@ export class FollowerAccount {
     return this.#startOffset;
   }
 
-  /** Nothing has been heard of it since its stream ended. */
+  /** Whether the follower has not responded since its stream ended. */
   get isSilent(): boolean {
     return this.#isSilent;
   }
 
-  /** Its log has failed, and it has not answered with another one yet. */
+  /** Whether the follower's log has failed and it has not yet responded with a new one. */
   get isFailed(): boolean {
     return this.#isFailed;
   }
 
-  /** It is durable up to `end`, it says. False, and nothing changes, for one of an older registration. */
+  /** Records the durable end that the follower reported. Ignores an older registration and returns false for it. */
   onDurable(end: number, brokerEpoch: number): boolean {
     if (brokerEpoch < this.#brokerEpoch) return false;
     this.onRestarted(brokerEpoch);
@@ -68,7 +71,7 @@ export class FollowerAccount {
     this.#startOffset = Math.max(this.#startOffset, startOffset);
   }
 
-  /** It has registered anew: what it had confirmed before counts no more. */
+  /** Discards what the follower had confirmed if it has registered again. */
   onRestarted(brokerEpoch: number): void {
     if (brokerEpoch <= this.#brokerEpoch) return;
     this.#brokerEpoch = brokerEpoch;
@@ -81,7 +84,7 @@ export class FollowerAccount {
     this.#isFailed = true;
   }
 
-  /** Heard last at `heardAtMs`: what it had then, it had, and nobody knows what it has had since. */
+  /** Records that the follower last responded at `heardAtMs`. It cannot count as caught up at any later time. */
   onSilent(heardAtMs: number, leaderEnd: number): void {
     if (this.#isSilent) return;
     const hadAll = this.#durableEnd >= leaderEnd;
@@ -93,7 +96,7 @@ export class FollowerAccount {
     this.#isSilent = false;
   }
 
-  /** Whoever had everything at the last mark was caught up then; whoever has everything now is caught up now. */
+  /** A follower that has everything is caught up now. One that has reached the last mark was caught up at the mark. */
   noteProgress(leaderEnd: number, nowMs: number): void {
     if (this.#isSilent) return;
     if (this.#durableEnd >= leaderEnd) this.#caughtUpAtMs = nowMs;
@@ -103,7 +106,7 @@ export class FollowerAccount {
     this.#markAtMs = nowMs;
   }
 
-  /** The leader stood still for so long: that is not on the follower's account. */
+  /** Discounts a stall of the leader, so that it does not count as the follower's lag. */
   forgive(pauseMs: number, nowMs: number): void {
     this.#caughtUpAtMs = Math.min(nowMs, this.#caughtUpAtMs + pauseMs);
     this.#markAtMs = Math.min(nowMs, this.#markAtMs + pauseMs);
@@ -113,7 +116,7 @@ export class FollowerAccount {
     return this.#isFailed || nowMs - this.#caughtUpAtMs > lagMaxMs;
   }
 
-  /** Whether it is there, under the registration `liveEpoch`, and has everything up to `end`. */
+  /** Whether the follower is responsive under the registration `liveEpoch` and has everything up to `end`. */
   hasAll(end: number, liveEpoch: number | undefined): boolean {
     if (this.#isSilent || this.#isFailed || this.#durableEnd === unconfirmed || this.#durableEnd < end) return false;
     return this.#brokerEpoch !== 0 && liveEpoch === this.#brokerEpoch;

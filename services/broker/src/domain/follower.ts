@@ -16,46 +16,52 @@
  */
 import { FrameCursor } from '@fleetmq/record';
 
-/** The log of the follower, as far as the decision needs it. */
+/** The part of the follower's log that the decision needs. */
 export interface FollowerLog {
   readonly startOffset: number;
   readonly endOffset: number;
-  /** Epoch of the batch that holds `offset`; 0 outside of the log. */
+  /** Returns the epoch of the batch that contains `offset`, or 0 if the offset is outside the log. */
   epochAt(offset: number): number;
-  /** Largest epoch of the log that is not above `epoch`, with its end; epoch 0 and the log start when there is none. */
+  /**
+   * Returns the log's largest epoch that is not above `epoch`, and its end offset. If there is none, returns epoch 0
+   * and the log start.
+   */
   endOffsetForEpoch(epoch: number): { readonly epoch: number; readonly endOffset: number };
 }
 
 export interface LeaderMessage {
   readonly leaderEpoch: number;
   readonly baseOffset: number;
-  /** 0: no batch is before `baseOffset`, or the leader no longer has it. */
+  /** The epoch of the batch before `baseOffset`, or 0 if there is none or the leader no longer has it. */
   readonly previousEpoch: number;
-  /** Whole frames. */
+  /** Contains only complete frames. */
   readonly batches: Uint8Array;
-  /** End of the leader's log when it sent this. */
+  /** The leader's log end offset when it sent the message. */
   readonly leaderEndOffset: number;
   readonly reset: boolean;
 }
 
 export type FollowerStep =
-  /** The logs are equal up to `baseOffset`: cut the own log to `truncateTo` if given, append `batches`; then equal up to `matchedEnd`. */
+  /**
+   * The logs match up to `baseOffset`. The follower truncates to `truncateTo`, if given, and appends `batches`. The
+   * logs then match up to `matchedEnd`.
+   */
   | {
       readonly kind: 'append';
       readonly truncateTo: number | undefined;
       readonly batches: Uint8Array;
       readonly matchedEnd: number;
     }
-  /** Drop everything, begin at `startOffset`, append all batches. */
+  /** The follower discards its log, restarts it at `startOffset` and appends all batches. */
   | { readonly kind: 'reset'; readonly startOffset: number; readonly batches: Uint8Array; readonly matchedEnd: number }
-  /** Nothing changes; the leader is told where this log's own epoch ends. */
+  /** The follower changes nothing and reports where this epoch ends in its own log. */
   | { readonly kind: 'diverged'; readonly epoch: number; readonly endOffset: number }
-  /** Nothing changes and the replica stops: obeying would delete committed records. */
+  /** The follower changes nothing and stops, because following the leader would delete committed records. */
   | { readonly kind: 'halt'; readonly reason: string };
 
 const nothing: Uint8Array = new Uint8Array(0);
 
-/** The step for a message of the current leader. `highWatermark` is the follower's own. */
+/** Returns the step for a message from the current leader. `highWatermark` is the follower's own. */
 export function followerStep(message: LeaderMessage, log: FollowerLog, highWatermark: number): FollowerStep {
   if (message.reset) return resetStep(message, log, highWatermark);
   const { baseOffset, previousEpoch } = message;
@@ -67,13 +73,13 @@ export function followerStep(message: LeaderMessage, log: FollowerLog, highWater
   return appendStep(message, log, highWatermark);
 }
 
-/** The place lies before everything that is kept here: the search has to go on from this log's own end. */
+/** Handles a base offset before the follower's log start. The search must continue from the follower's log end. */
 function ownEnd(message: LeaderMessage, log: FollowerLog): FollowerStep {
   const { epoch, endOffset } = log.endOffsetForEpoch(message.leaderEpoch);
   return { kind: 'diverged', epoch, endOffset };
 }
 
-/** Everything before the log start is committed, hence equal in the log of any leader. */
+/** Everything before the log start is committed, so it matches the log of any leader. */
 function matchesBefore(log: FollowerLog, baseOffset: number, previousEpoch: number): boolean {
   return baseOffset === log.startOffset || log.epochAt(baseOffset - 1) === previousEpoch;
 }
@@ -89,7 +95,8 @@ function resetStep(message: LeaderMessage, log: FollowerLog, highWatermark: numb
   const { baseOffset, batches } = message;
   if (baseOffset < log.startOffset) return ownEnd(message, log);
   if (baseOffset < log.endOffset) {
-    // The follower has a batch there. The same one: this reset is late, or not needed. Another one: it is evidence.
+    // The follower has a batch at this offset. If it is the same batch, the reset is late or unnecessary. A different
+    // batch proves that the logs diverge.
     const { conflictAt } = compareBatches(message, log);
     if (conflictAt !== baseOffset) return appendStep(message, log, highWatermark);
   }
@@ -98,7 +105,7 @@ function resetStep(message: LeaderMessage, log: FollowerLog, highWatermark: numb
 }
 
 interface Comparison {
-  /** First offset at which the two logs have different batches. */
+  /** The first offset at which the two logs have different batches. */
   readonly conflictAt: number | undefined;
   readonly newBatches: Uint8Array;
   readonly matchedEnd: number;
@@ -116,7 +123,7 @@ function compareBatches(message: LeaderMessage, log: FollowerLog): Comparison {
     const { baseOffset: offset, leaderEpoch, endOffset } = cursor.trailer;
     const frame = { offset, leaderEpoch, endOffset };
     const conflictAt = conflictWith(frame, log);
-    // A gap that compaction has made may reach beyond this log's end: the log takes the rest of it.
+    // A compaction gap may extend past this log's end. The log then appends the remainder of the gap.
     if (conflictAt !== undefined || endOffset > log.endOffset) {
       const newBatches = batches.subarray(cursor.start);
       return { conflictAt, newBatches, matchedEnd: endOfBatches(newBatches, offset) };
@@ -127,8 +134,8 @@ function compareBatches(message: LeaderMessage, log: FollowerLog): Comparison {
 }
 
 /**
- * Where this log has something else than the leader's frame, as far as it reaches. Two batches of one offset and epoch are the same;
- * in a gap the leader may have had several, so that the epoch counts to its end.
+ * Returns the first offset within the leader's frame at which this log differs. Batches with the same offset and epoch
+ * are identical, but a gap may replace several of the leader's batches, so the epoch must match up to its end.
  */
 function conflictWith(
   frame: { readonly offset: number; readonly leaderEpoch: number; readonly endOffset: number },
@@ -141,14 +148,17 @@ function conflictWith(
   return log.epochAt(last) === leaderEpoch ? undefined : log.endOffsetForEpoch(leaderEpoch).endOffset;
 }
 
-/** No batches. If the leader's log ended here, whatever follows here of an older epoch is not in it. */
+/**
+ * Handles a message without batches. If the leader's log ends at `baseOffset`, then local records from that offset on
+ * that have an older epoch are not in the leader's log.
+ */
 function compareEnd(message: LeaderMessage, log: FollowerLog): Comparison {
   const { baseOffset, leaderEndOffset, leaderEpoch } = message;
   const isForeignTail = leaderEndOffset === baseOffset && log.epochAt(baseOffset) < leaderEpoch;
   return { conflictAt: isForeignTail ? baseOffset : undefined, newBatches: nothing, matchedEnd: baseOffset };
 }
 
-/** End of the last batch; `baseOffset` when there is none. */
+/** Returns the end offset of the last batch, or `baseOffset` if there is none. */
 function endOfBatches(batches: Uint8Array, baseOffset: number): number {
   let end = baseOffset;
   const cursor = new FrameCursor(batches);

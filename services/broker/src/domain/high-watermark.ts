@@ -9,19 +9,19 @@
  * epoch.
  */
 
-/** A replica whose end is not confirmed in this leader epoch. */
+/** Stands for the end of a replica that has not confirmed it in this leader epoch. */
 export const unconfirmed: number = -1;
 
 export interface WatermarkInput {
   readonly highWatermark: number;
-  /** Durable ends of the maximal ISR, the leader's own included; `unconfirmed` where unknown. */
+  /** The durable ends of the maximal ISR, including the leader. An unknown end is `unconfirmed`. */
   readonly durableEnds: readonly number[];
-  /** Size of the ISR that the controllers hold. */
+  /** The size of the ISR that the controllers have committed. */
   readonly isrSize: number;
   readonly minInsyncReplicas: number;
 }
 
-/** The watermark after `input`; the same one when nothing more is committed. */
+/** Returns the new high watermark, which is unchanged if nothing more is committed. */
 export function advanceHighWatermark(input: WatermarkInput): number {
   const { highWatermark, durableEnds, isrSize, minInsyncReplicas } = input;
   if (isrSize < minInsyncReplicas) return highWatermark;
@@ -37,7 +37,7 @@ export function isWatermarkServable(input: WatermarkInput & { readonly epochStar
   return input.durableEnds.every((end) => end !== unconfirmed);
 }
 
-/** A follower's watermark: the leader's, as far as its own log certainly equals the leader's (P7). */
+/** Returns a follower's high watermark: the leader's, capped at the offset up to which the logs match (P7). */
 export function followerHighWatermark(own: number, leaders: number, matchedEnd: number): number {
   return Math.max(own, Math.min(leaders, matchedEnd));
 }

@@ -12,11 +12,11 @@
 import { assert } from '@fleetmq/shared';
 
 export interface IsrProposal {
-  /** The whole new set, the leader among it, sorted. */
+  /** The complete new ISR, sorted and including the leader. */
   readonly members: readonly number[];
-  /** The compare of the compare-and-set. */
+  /** The partition epoch that the compare-and-set expects. */
   readonly partitionEpoch: number;
-  /** Of those who join: under which registration each has everything. One that registers anew may have lost it. */
+  /** The registration under which each joining replica caught up. One that registers again may have lost records. */
   readonly joinerEpochs: ReadonlyMap<number, number>;
 }
 
@@ -26,7 +26,7 @@ export class IsrState {
   #committed: readonly number[];
   #partitionEpoch: number;
   #pending: IsrProposal | undefined;
-  /** Some attempt has no certain outcome: the proposal cannot be taken back by a refusal. */
+  /** Set when the outcome of an attempt is unknown. A rejection can then no longer withdraw the proposal. */
   #uncertain = false;
   #maximal: readonly number[];
 
@@ -36,12 +36,12 @@ export class IsrState {
     this.#maximal = this.#committed;
   }
 
-  /** As the controllers hold it, as far as it is known here. */
+  /** The latest ISR that the controllers are known to have committed. */
   get committed(): readonly number[] {
     return this.#committed;
   }
 
-  /** Members that a watermark has to wait for. */
+  /** The members that the high watermark must wait for. */
   get maximal(): readonly number[] {
     return this.#maximal;
   }
@@ -50,7 +50,7 @@ export class IsrState {
     return this.#partitionEpoch;
   }
 
-  /** What has to be sent, again and again, until it is answered. */
+  /** The proposal that must be retried until the controllers respond. */
   get pending(): IsrProposal | undefined {
     return this.#pending;
   }
@@ -59,7 +59,7 @@ export class IsrState {
     return this.#committed.includes(brokerId);
   }
 
-  /** Makes `members` the set to be asked for; what was asked for before and may still come stays in `maximal`. */
+  /** Proposes `members`. The members of earlier proposals, which may still take effect, stay in `maximal`. */
   propose(members: readonly number[], joinerEpochs: IsrProposal['joinerEpochs'] = noJoiners): IsrProposal {
     assert(members.length > 0, 'an empty ISR was proposed');
     const proposal: IsrProposal = { members: sorted(members), partitionEpoch: this.#partitionEpoch, joinerEpochs };
@@ -68,7 +68,7 @@ export class IsrState {
     return proposal;
   }
 
-  /** The controllers hold this now. False, and nothing changes, when it is no news. */
+  /** Applies an ISR that the controllers have committed. Returns false and changes nothing unless it is newer. */
   commit(members: readonly number[], partitionEpoch: number): boolean {
     if (partitionEpoch <= this.#partitionEpoch) return false;
     this.#committed = sorted(members);
@@ -79,12 +79,15 @@ export class IsrState {
     return true;
   }
 
-  /** An attempt got no answer, or one that does not say what became of it. */
+  /** Records that an attempt got no response, or a response that leaves its outcome unknown. */
   markUncertain(proposal: IsrProposal): void {
     if (proposal === this.#pending) this.#uncertain = true;
   }
 
-  /** The controllers have refused it. It is dropped if no earlier attempt can still succeed; otherwise it stays pending. */
+  /**
+   * Handles a rejection by the controllers. The proposal stays pending if an earlier attempt can still succeed, and is
+   * dropped otherwise.
+   */
   refuse(proposal: IsrProposal): void {
     if (proposal !== this.#pending || this.#uncertain) return;
     this.#pending = undefined;

@@ -21,26 +21,26 @@ export interface LeaderStart {
   readonly localId: number;
   readonly leaderEpoch: number;
   readonly partitionEpoch: number;
-  /** Assigned replicas, the leader among them. */
+  /** The assigned replicas, including the leader. */
   readonly replicas: readonly number[];
   readonly inSyncReplicas: readonly number[];
-  /** End of the leader's log at the election. */
+  /** The leader's log end offset at the time of the election. */
   readonly endOffset: number;
   readonly durableEndOffset: number;
-  /** As this replica knew it before. */
+  /** The high watermark that this replica knew before the election. */
   readonly highWatermark: number;
   readonly minInsyncReplicas: number;
   readonly nowMs: number;
 }
 
-/** Registration of a broker that may be in an ISR now; undefined for one that may not. */
+/** Returns the broker epoch of a broker that may be in an ISR now, and undefined for any other broker. */
 export type LiveBrokerEpoch = (brokerId: number) => number | undefined;
 
 export class LeaderState {
   readonly localId: number;
   readonly leaderEpoch: number;
   readonly epochStartOffset: number;
-  /** When it began to lead, by the monotonic clock. */
+  /** The monotonic time at which this leadership began. */
   readonly sinceMs: number;
   readonly isr: IsrState;
   #replicas: readonly number[];
@@ -91,23 +91,26 @@ export class LeaderState {
     return this.#minInsyncReplicas;
   }
 
-  /** Whether readers may be answered (P9). Once true it stays true. */
+  /** Whether the leader may serve reads (P9). Once true, it stays true. */
   get servable(): boolean {
     return this.#servable;
   }
 
-  /** In which partition epoch the follower was added to the replicas, as far as it has to know that before it confirms anything; 0: it has not. */
+  /**
+   * Returns the partition epoch in which the follower was added to the replicas. The follower must know that epoch
+   * before it confirms anything. Returns 0 if there is no such requirement.
+   */
   sinceEpochOf(brokerId: number): number {
     return this.#followers.get(brokerId)?.sinceEpoch ?? 0;
   }
 
-  /** Durable end of a replica; `unconfirmed` while it has not answered in this epoch. */
+  /** Returns a replica's durable end, or `unconfirmed` if it has not responded in this epoch. */
   durableEndOf(brokerId: number): number {
     if (brokerId === this.localId) return this.#durableEndOffset;
     return this.#followers.get(brokerId)?.durableEnd ?? unconfirmed;
   }
 
-  /** The leader's own log is durable up to `end`. True when the watermark has moved. */
+  /** Records that the leader's own log is durable up to `end`. Returns true if the high watermark advanced. */
   onLocalDurable(end: number): boolean {
     if (end <= this.#durableEndOffset) return false;
     this.#durableEndOffset = end;
@@ -115,8 +118,9 @@ export class LeaderState {
   }
 
   /**
-   * A follower's log equals the leader's and is durable up to `end`, it says under the registration `brokerEpoch`.
-   * True when the watermark has moved. Answers of an older registration, and of brokers that are no replica, count nothing.
+   * Records a follower's report, under the registration `brokerEpoch`, that its log matches the leader's and is durable
+   * up to `end`. Returns true if the high watermark advanced. Reports from an older registration or from a broker that
+   * is not a replica are ignored.
    */
   onFollowerDurable(brokerId: number, end: number, brokerEpoch: number, nowMs: number): boolean {
     const follower = this.#followers.get(brokerId);
@@ -125,36 +129,41 @@ export class LeaderState {
     return this.#advance();
   }
 
-  /** A follower's log begins at `startOffset` or later. */
+  /** Records that a follower's log starts at `startOffset` or later. */
   onFollowerStart(brokerId: number, startOffset: number): void {
     this.#followers.get(brokerId)?.onStart(startOffset);
   }
 
   /**
-   * Whether no replica that may lead next still has records before `startOffset`. While in-sync replicas are too few, one that has left them
-   * may lead (KIP-966): nobody can say then.
+   * Whether every replica that could lead next has deleted its records before `startOffset`. This is unknown while the
+   * ISR is below min.insync.replicas, because a replica that has left the ISR may then be elected (KIP-966).
    */
   isStartShared(startOffset: number): boolean {
     if (this.isBelowMinInsync) return false;
     return this.isr.maximal.every((id) => (this.#followers.get(id)?.startOffset ?? startOffset) >= startOffset);
   }
 
-  /** The broker has registered anew: what it had confirmed before counts no more. */
+  /** Discards what the broker had confirmed if it has registered again. */
   onFollowerRestarted(brokerId: number, brokerEpoch: number): void {
     this.#followers.get(brokerId)?.onRestarted(brokerEpoch);
   }
 
-  /** The follower's log has failed: it leaves the ISR, and counts again once it answers with another log. */
+  /**
+   * Records that the follower's log has failed. It leaves the ISR, and counts again once it responds with a new log.
+   */
   onFollowerFailed(brokerId: number): void {
     this.#followers.get(brokerId)?.onFailed();
   }
 
-  /** Whether the follower may begin an empty log: its failed one counts nowhere, and no ISR that may come has it (P14). */
+  /**
+   * Whether the follower may replace its failed log with an empty one. It must not be in the committed ISR or in any
+   * proposed ISR that may still take effect (P14).
+   */
   mayRebuild(brokerId: number): boolean {
     return this.#followers.get(brokerId)?.isFailed === true && !this.isr.maximal.includes(brokerId);
   }
 
-  /** The follower's broker answers no more; it was heard last at `heardAtMs`. */
+  /** Records that the follower's broker is unresponsive. It last responded at `heardAtMs`. */
   onFollowerSilent(brokerId: number, heardAtMs: number): void {
     this.#followers.get(brokerId)?.onSilent(heardAtMs, this.#durableEndOffset);
   }
@@ -163,7 +172,7 @@ export class LeaderState {
     this.#followers.get(brokerId)?.onHeard();
   }
 
-  /** News from the controllers for this very epoch. True when the watermark has moved. */
+  /** Applies an update from the controllers within this leader epoch. Returns true if the high watermark advanced. */
   onAssignment(
     assignment: {
       readonly replicas: readonly number[];
@@ -176,25 +185,26 @@ export class LeaderState {
     const { partitionEpoch: epochBefore } = this.isr;
     if (!this.isr.commit(assignment.inSyncReplicas, assignment.partitionEpoch)) return false;
     this.#replicas = assignment.replicas;
-    // Both count together: a larger set with the smaller minimum, or the other way round, would commit too much.
+    // The ISR and the minimum must change together. The new value of one with the old value of the other could commit
+    // too much.
     this.#minInsyncReplicas = minInsyncReplicas;
-    // In an epoch that was not seen here a replica may have been removed, which has come back since.
+    // If a partition epoch was skipped, a replica may have been removed in it and added again since.
     this.#keepFollowers(nowMs, assignment.partitionEpoch === epochBefore + 1);
     return this.#advance();
   }
 
-  /** True when the watermark has moved. */
+  /** Returns true if the high watermark advanced. */
   onMinInsyncReplicas(value: number): boolean {
     this.#minInsyncReplicas = value;
     return this.#advance();
   }
 
-  /** NOT_ENOUGH_REPLICAS when the rule cannot be met now; to be asked before the append (P4). */
+  /** Throws NOT_ENOUGH_REPLICAS if the rule cannot be met now. Call it before the append (P4). */
   assertCanAck(rule: AckRule): void {
     if (needsInsyncReplicas(rule)) this.assertEnoughInsync('nothing was written');
   }
 
-  /** NOT_ENOUGH_REPLICAS, with what has not happened. */
+  /** Throws NOT_ENOUGH_REPLICAS below min.insync.replicas. `consequence` tells the caller what was not done. */
   assertEnoughInsync(consequence: string): void {
     if (!this.isBelowMinInsync) return;
     throw new DomainError('NOT_ENOUGH_REPLICAS', `${this.#isrText()}: ${consequence}`, { retryAfterMs: 100 });
@@ -204,7 +214,7 @@ export class LeaderState {
     return this.isr.committed.length < this.#minInsyncReplicas;
   }
 
-  /** For those who wait after their append when the ISR has shrunk below min.insync.replicas. */
+  /** Returns the error for appended requests that are waiting when the ISR shrinks below min.insync.replicas. */
   notEnoughReplicasAfterAppend(): DomainError {
     return new DomainError(
       'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
@@ -212,9 +222,9 @@ export class LeaderState {
     );
   }
 
-  /** Requests that end at or below it are acknowledged. */
+  /** Requests that end at or below the returned offset are acknowledged. */
   ackPoint(rule: AckRule): number {
-    // The usual rules, without looking at each replica.
+    // The common rules do not need each replica's end.
     if (rule.kind === 'leader') return this.#durableEndOffset;
     if (rule.kind === 'committed' && rule.replicas <= 1) return this.#highWatermark;
     return ackPoint(rule, {
@@ -224,7 +234,10 @@ export class LeaderState {
     });
   }
 
-  /** Whether all replicas are in sync, heard of, and have all that is durable here: then `maintainIsr` has nothing to find. */
+  /**
+   * Whether all replicas are in sync, are responsive and have everything that is durable on the leader. If so,
+   * `maintainIsr` has nothing to do.
+   */
   get isSettled(): boolean {
     if (this.isr.pending !== undefined || this.isr.committed.length < this.#replicas.length) return false;
     for (const { durableEnd, isSilent } of this.#followers.values()) {
@@ -234,8 +247,9 @@ export class LeaderState {
   }
 
   /**
-   * To be called periodically until `isSettled`: the ISR change to ask for now, or undefined. While one is pending no other is made, except
-   * to take back a joiner that fell behind again, or registered anew. Who joins has deleted what is gone here, before `logStart`: it may lead next.
+   * Returns the ISR change to propose now, if any. Call it periodically until `isSettled`. While a proposal is pending,
+   * the only new one is to withdraw a joining replica that has fallen behind or registered again. A replica may join
+   * only after it has deleted its records before `logStart`, because it may be the next leader.
    */
   maintainIsr(nowMs: number, lagMaxMs: number, liveEpoch: LiveBrokerEpoch, logStart = 0): IsrProposal | undefined {
     this.#forgivePause(nowMs, lagMaxMs);
@@ -259,7 +273,7 @@ export class LeaderState {
     return this.#followers.get(brokerId)?.brokerEpoch ?? 0;
   }
 
-  /** A process that stood still cannot tell who lagged meanwhile: its pause is taken off everyone's account. */
+  /** A leader that has stalled cannot tell who lagged in the meantime, so the pause does not count as lag. */
   #forgivePause(nowMs: number, lagMaxMs: number): void {
     const pauseMs = nowMs - this.#maintainedAtMs;
     this.#maintainedAtMs = nowMs;
@@ -277,7 +291,10 @@ export class LeaderState {
     return follower?.hasAll(needed, liveEpoch(brokerId)) === true && follower.startOffset >= logStart;
   }
 
-  /** An in-sync replica was not removed since it got in sync; of any other one `isSeamless` says whether what is known of it still counts. */
+  /**
+   * Updates the followers to match the replicas. An in-sync replica keeps its state, because it cannot have been
+   * removed since it joined the ISR. Any other replica keeps its state only if `isSeamless`.
+   */
   #keepFollowers(nowMs: number, isSeamless = true): void {
     const others = this.#replicas.filter((id) => id !== this.localId);
     const accountOf = (id: number): FollowerAccount => {

@@ -2,14 +2,14 @@
 export class LongList {
   readonly #partMax: number;
   #next = 0;
-  /** Whether the last part was not the end of the list. */
+  /** Whether the list continues after the part that was last returned. */
   hasMore = false;
 
   constructor(partMax: number) {
     this.#partMax = partMax;
   }
 
-  /** The next part. What goes from the list meanwhile may leave something out of this round. */
+  /** Returns the next part. If items are removed between calls, this cycle may skip others. */
   part<Item>(all: readonly Item[]): Item[] {
     const from = this.hasMore && this.#next < all.length ? this.#next : 0;
     this.#next = from + this.#partMax;

@@ -7,38 +7,41 @@ import type { MetadataImage, PartitionImage } from '@fleetmq/metadata';
 import { type BrokerId, DomainError } from '@fleetmq/shared';
 
 export interface Migration {
-  /** Gives the partition up. */
+  /** The broker that loses the replica. */
   readonly sourceId: BrokerId;
-  /** Gets it, in the source's place among the replicas. */
+  /** The broker that takes the source's position in the replica list. */
   readonly targetId: BrokerId;
 }
 
 export type MigrationStage =
-  /** It has to be asked for, with these replicas. */
+  /** A reassignment to these replicas has yet to be requested. */
   | { readonly kind: 'to-start'; readonly replicas: readonly BrokerId[] }
   | { readonly kind: 'copying' }
-  /** The target is in sync; the source has not gone yet. */
+  /** The target is in sync, but the source has not been removed yet. */
   | { readonly kind: 'swapping' }
   | { readonly kind: 'done' };
 
-/** What a caller is told of a stage. */
+/** The stage as it is reported to the caller. */
 export type MigrationPhase = 'copy' | 'catch_up' | 'swap' | 'done';
 
-/** What the target has of the log, and the size of the log, as its leader counts them. */
+/** The bytes of the log that the target has, and the log's total size, both as the leader counts them. */
 export interface Copied {
   readonly copiedBytes: number;
   readonly totalBytes: number;
 }
 
-/** BROKER_NOT_FOUND. The replicas alone do not tell a source that has gone from one that never was. */
+/**
+ * Throws BROKER_NOT_FOUND for an unregistered broker. The replica list alone cannot distinguish a source that was
+ * removed from one that never existed.
+ */
 export function assertRegistered(image: Pick<MetadataImage, 'broker'>, { sourceId, targetId }: Migration): void {
   const unknown = [sourceId, targetId].find((brokerId) => image.broker(brokerId) === undefined);
   if (unknown !== undefined) throw new DomainError('BROKER_NOT_FOUND', `broker ${unknown} is not registered`);
 }
 
 /**
- * INVALID_REQUEST when these two are no such pair of brokers, REASSIGNMENT_IN_PROGRESS while the partition moves otherwise.
- * `partition` is as the metadata has it.
+ * Derives the stage from the partition's metadata. Throws INVALID_REQUEST if the brokers are not a valid source and
+ * target, and REASSIGNMENT_IN_PROGRESS during a different reassignment of the partition.
  */
 export function migrationStage(partition: PartitionImage, { sourceId, targetId }: Migration): MigrationStage {
   if (sourceId === targetId)
@@ -65,8 +68,8 @@ export function migrationStage(partition: PartitionImage, { sourceId, targetId }
 }
 
 /**
- * The phase to report after `before`, the last one that this caller was told. A target that has had the whole log once is catching
- * up from then on: under load the log grows between any two looks, and that does not begin the copy anew.
+ * Returns the phase to report after `before`, the last one reported to this caller. Once the target has had the whole
+ * log, it stays in `catch_up`: under load the log grows between any two polls, and that does not restart the copy.
  */
 export function migrationPhase(
   { kind }: MigrationStage,
@@ -79,7 +82,7 @@ export function migrationPhase(
   return wasCopied || (totalBytes > 0 && copiedBytes >= totalBytes) ? 'catch_up' : 'copy';
 }
 
-/** Milliseconds until the rest is copied at the pace so far; undefined as long as there is none. */
+/** Estimates the remaining milliseconds from the copy rate so far. Returns undefined until there is progress. */
 export function remainingMs(
   copied: { readonly bytes: number; readonly sinceBytes: number; readonly elapsedMs: number },
   totalBytes: number,

@@ -11,9 +11,9 @@
 import { followerHighWatermark } from './high-watermark.ts';
 import { LeaderState } from './leader.ts';
 
-/** What the controllers say about a partition (PartitionImage of the metadata). */
+/** The controllers' view of a partition, which is a subset of the metadata's PartitionImage. */
 export interface Assignment {
-  /** 0: nobody. */
+  /** 0 if the partition has no leader. */
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
@@ -21,7 +21,7 @@ export interface Assignment {
   readonly partitionEpoch: number;
 }
 
-/** The log and the clock at the moment of a change. */
+/** The state of the log and the clock at the time of a change. */
 export interface ReplicaFacts {
   readonly endOffset: number;
   readonly durableEndOffset: number;
@@ -31,11 +31,11 @@ export interface ReplicaFacts {
 
 export type Role = 'offline' | 'follower' | 'leader';
 
-/** What a change of the assignment did. `hwMoved` also when a new leader becomes servable. */
+/** The effect of an assignment change. `hwMoved` is also true when a new leader becomes servable. */
 export interface RoleChange {
   readonly before: Role;
   readonly after: Role;
-  /** The leader epoch is another one than before: whoever waited under the old one has to be told. */
+  /** Whether the leader epoch changed. If so, everything that waits under the old epoch must be notified. */
   readonly newEpoch: boolean;
   readonly hwMoved: boolean;
 }
@@ -48,7 +48,7 @@ export class PartitionState {
   #leader: LeaderState | undefined;
   #role: Role = 'offline';
   #followerHighWatermark: number;
-  /** End of what certainly equals the leader's log, in the epoch that is followed. */
+  /** The offset up to which this log is known to match the leader's in the current epoch. */
   #matchedEnd = 0;
 
   constructor(localId: number, highWatermark: number) {
@@ -60,12 +60,12 @@ export class PartitionState {
     return this.#role;
   }
 
-  /** Set exactly while the role is leader. */
+  /** Defined if and only if the role is leader. */
   get leader(): LeaderState | undefined {
     return this.#leader;
   }
 
-  /** 0: not known, or nobody. */
+  /** 0 if the leader is unknown or there is none. */
   get leaderId(): number {
     return this.#leaderId;
   }
@@ -87,12 +87,15 @@ export class PartitionState {
     return this.#matchedEnd;
   }
 
-  /** The log is there and ends here: a watermark that was recorded for one that has been replaced since says nothing about it. */
+  /**
+   * Caps the high watermark at the end of the log that was opened, because the stored watermark may belong to a log
+   * that has since been replaced.
+   */
   onLogOpened(endOffset: number): void {
     this.#followerHighWatermark = Math.min(this.#followerHighWatermark, endOffset);
   }
 
-  /** Applies what the controllers say; undefined when it is not newer than what is known. */
+  /** Applies an assignment from the controllers. Returns undefined if it is not newer than the known state. */
   applyAssignment(assignment: Assignment, facts: ReplicaFacts): RoleChange | undefined {
     const known = this.#assignment;
     if (known !== undefined && assignment.partitionEpoch <= known.partitionEpoch) return undefined;
@@ -108,13 +111,19 @@ export class PartitionState {
     return this.#become(assignment.leaderId, assignment.leaderEpoch, facts);
   }
 
-  /** A message of a leader came in. A newer epoch than known makes this replica its follower; undefined otherwise. */
+  /**
+   * Handles a message from a leader. If its epoch is newer than the known one, this replica becomes its follower.
+   * Otherwise the result is undefined.
+   */
   observeLeader(leaderId: number, leaderEpoch: number): RoleChange | undefined {
     if (leaderEpoch <= this.#leaderEpoch) return undefined;
     return this.#follow(leaderId, leaderEpoch);
   }
 
-  /** The follower's log equals the leader's up to `matchedEnd`; the leader's watermark is `leaders`. True when the own one moved. */
+  /**
+   * Records that the follower's log matches the leader's up to `matchedEnd`. `leaders` is the leader's high watermark.
+   * Returns true if the follower's high watermark advanced.
+   */
   onMatch(matchedEnd: number, leaders: number): boolean {
     this.#matchedEnd = Math.max(this.#matchedEnd, matchedEnd);
     const before = this.#followerHighWatermark;
@@ -122,13 +131,13 @@ export class PartitionState {
     return this.#followerHighWatermark > before;
   }
 
-  /** The log was emptied and begins at `offset` now: all before it is committed. */
+  /** Records that the log was emptied and now starts at `offset`. Everything before that offset is committed. */
   onReset(offset: number): void {
     this.#followerHighWatermark = Math.max(this.#followerHighWatermark, offset);
     this.#matchedEnd = offset;
   }
 
-  /** The log is closed or the partition leaves this broker. */
+  /** Called when the log is closed or the partition is removed from this broker. */
   stop(): RoleChange {
     const before = this.#role;
     this.#retireLeader();

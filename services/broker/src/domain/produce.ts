@@ -9,11 +9,11 @@ import { attribute, looseRecordTag, recordTag } from '@fleetmq/record';
 import { DomainError, encodeMs, type WireReader, WireWriter } from '@fleetmq/shared';
 
 export interface ProduceBounds {
-  /** Used when a request names no timeout. Default 30 s. */
+  /** Applies when a request specifies no timeout. Default 30 s. */
   readonly timeoutDefaultMs: number;
-  /** Longest wait for acknowledgments. Default 10 min. */
+  /** The longest wait for acknowledgments. Default 10 min. */
   readonly timeoutMaxMs: number;
-  /** Entries of one ProduceBatch. Default 1,000. */
+  /** The maximum number of entries in one ProduceBatch. Default 1,000. */
   readonly partitionsMax: number;
 }
 
@@ -23,10 +23,10 @@ export const defaultProduceBounds: ProduceBounds = {
   partitionsMax: 1_000,
 };
 
-/** How long to wait: what was asked for within the bounds, and never beyond the call's own deadline. */
+/** Returns the requested timeout, capped by the limit and by the call's deadline. */
 export function ackTimeoutMs(askedMs: number | undefined, callMs: number | undefined, bounds: ProduceBounds): number {
   const wanted = askedMs === undefined || askedMs <= 0 ? bounds.timeoutDefaultMs : askedMs;
-  // A call that ends at its deadline could not say TIMEOUT in its body any more: answer shortly before.
+  // Respond shortly before the deadline, because a call that has expired can no longer report TIMEOUT in its body.
   const call = callMs === undefined ? Number.POSITIVE_INFINITY : Math.max(1, callMs - Math.min(100, callMs / 10));
   return Math.min(wanted, bounds.timeoutMaxMs, call);
 }
@@ -67,7 +67,10 @@ function wrongTime(maxTimestampMs: number, distance: string, bound: string): Dom
   );
 }
 
-/** INVALID_REQUEST for who names a transaction and does not mark the records: they would count whatever becomes of it. */
+/**
+ * Throws INVALID_REQUEST if a request names a transaction but its records are not marked as transactional. Such records
+ * would be visible whatever the transaction's outcome.
+ */
 export function assertPartOfTransaction(transactionalId: string, attributes: number): void {
   if (transactionalId === '' || (attributes & attribute.transactional) !== 0) return;
   throw new DomainError(
@@ -76,7 +79,7 @@ export function assertPartOfTransaction(transactionalId: string, attributes: num
   );
 }
 
-/** Header fields of the batch that loose records become. */
+/** The header fields of the batch that is built from unbatched records. */
 export interface LooseBatchFields {
   readonly producerId: bigint;
   readonly producerEpoch: number;
@@ -87,19 +90,22 @@ export interface LooseBatchFields {
 
 const timestampTag = 0x22;
 
-/** Where the loose records lie in their request: `entries` of them, in order. */
+/** Summarizes the unbatched records of a request. `entries` is their number. */
 export interface LooseRecords {
   readonly entries: number;
-  /** Bytes of all entries, tags and lengths included. */
+  /** The size of all entries, including their tags and lengths. */
   readonly bytes: number;
-  /** Times of the first record and the largest of all, in milliseconds; 0: none has one. */
+  /** The first record's timestamp and the largest timestamp, in milliseconds. Both are 0 if no record has one. */
   readonly firstTimestampMs: number;
   readonly maxTimestampMs: number;
-  /** One of them has none: it gets that of the append. */
+  /** Whether a record has no timestamp. Such a record gets the append time. */
   readonly hasUndated: boolean;
 }
 
-/** The RecordBatch of the records in `reader`'s message, whose field 4 they are. `records` describes them; `nowMs` is the time of the append. */
+/**
+ * Builds a RecordBatch from the records in field 4 of `reader`'s message. `records` describes them, and `nowMs` is the
+ * append time.
+ */
 export function buildLooseBatch(
   reader: WireReader,
   records: LooseRecords,
@@ -128,7 +134,7 @@ function encodeBatchHeader(records: LooseRecords, fields: LooseBatchFields, nowM
   return writer.finish();
 }
 
-/** Copies runs of entries at once and then sets their tags; entries need not be next to each other. */
+/** Copies each entry and replaces its tag. The entries need not be adjacent. */
 function copyRetagged(reader: WireReader, target: Uint8Array, position: number): void {
   const { bytes } = reader;
   let at = position;
@@ -144,7 +150,10 @@ function copyRetagged(reader: WireReader, target: Uint8Array, position: number):
   }
 }
 
-/** The timestamp of the record in `reader`, from its position to `end`; 0 when it has none. Leaves the reader at `end`. */
+/**
+ * Returns the timestamp of the record between the reader's position and `end`, or 0 if it has none. Leaves the reader
+ * at `end`.
+ */
 export function peekTimestampMs(reader: WireReader, end: number): number {
   let timestampMs = 0;
   while (reader.position < end) {
@@ -156,7 +165,7 @@ export function peekTimestampMs(reader: WireReader, end: number): number {
   return timestampMs;
 }
 
-/** Times before 1970 count as none here; the record keeps its own. */
+/** Returns 0 for an invalid timestamp or one before 1970. The record itself keeps its timestamp. */
 function readTimestampMs(reader: WireReader): number {
   const length = reader.varint();
   const end = reader.position + length;
@@ -173,7 +182,7 @@ function readTimestampMs(reader: WireReader): number {
   return seconds * 1_000 + Math.floor(nanos / 1_000_000);
 }
 
-/** INVALID_REQUEST unless a ProduceBatch has 1 to 1,000 entries. */
+/** Throws INVALID_REQUEST unless a ProduceBatch has 1 to 1,000 entries. */
 export function assertEntryCount(count: number): void {
   const { partitionsMax } = defaultProduceBounds;
   if (count >= 1 && count <= partitionsMax) return;

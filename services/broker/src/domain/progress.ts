@@ -14,28 +14,28 @@
 import { Ring } from '@fleetmq/shared';
 
 export interface ProgressLimits {
-  /** Batch bytes that may be unanswered for one follower of one partition. Default 4 MiB. */
+  /** The maximum unacknowledged batch bytes for one follower of one partition. Default 4 MiB. */
   readonly windowBytes: number;
-  /** Messages that may be unanswered. Default 64. */
+  /** The maximum number of unacknowledged messages. Default 64. */
   readonly windowMessages: number;
 }
 
 const defaultProgressLimits: ProgressLimits = { windowBytes: 4 * 1024 * 1024, windowMessages: 64 };
 
-/** The leader's log, as far as the search needs it. */
+/** The part of the leader's log that the search for the divergence point needs. */
 export interface LeaderLog {
   readonly startOffset: number;
-  /** End of what may be sent. */
+  /** The offset up to which records may be sent. */
   readonly sendableEnd: number;
-  /** Epoch of the batch that holds `offset`; 0 outside of the log. */
+  /** Returns the epoch of the batch that contains `offset`, or 0 if the offset is outside the log. */
   epochAt(offset: number): number;
   endOffsetForEpoch(epoch: number): { readonly epoch: number; readonly endOffset: number };
 }
 
-/** What every message carries beside its batches. */
+/** The offsets that every message carries in addition to its batches. */
 export interface Watermarks {
   readonly highWatermark: number;
-  /** First offset of the leader's log. */
+  /** The leader's log start offset. */
   readonly startOffset: number;
 }
 
@@ -54,15 +54,15 @@ export class Progress {
   #inFlightBytes = 0;
   #state: ProgressState = 'probe';
   #nextOffset: number;
-  /** Epoch of the last batch that was sent, which lies before `nextOffset`; 0: none was, since the last realignment. */
+  /** The epoch of the last batch sent, which precedes `nextOffset`. It is 0 if none was sent since the realignment. */
   #sentEpoch = 0;
-  /** Answers to older messages are not looked at. */
+  /** Responses to messages with a lower correlation ID are ignored. */
   #firstCorrelationId = 0;
   #reset = false;
-  /** Watermark and log start of the last message. */
+  /** The high watermark and the log start offset in the last message sent. */
   #sentHighWatermark = -1;
   #sentStartOffset = 0;
-  /** Log start of the last message that was answered. */
+  /** The log start offset in the last message that got a response. */
   #answeredStartOffset = 0;
   #answeredBytes = 0;
   #pausedUntilMs = 0;
@@ -86,19 +86,22 @@ export class Progress {
     return this.#inFlightBytes;
   }
 
-  /** The next message has to tell the follower to begin anew, at the first batch that the leader still has. */
+  /** Whether the next message must tell the follower to restart its log at the leader's first remaining batch. */
   get needsReset(): boolean {
     return this.#reset;
   }
 
-  /** Epoch before `nextOffset`, by the log, or as it was sent if retention has taken the log that far; 0: not known. */
+  /**
+   * Returns the epoch of the batch before `nextOffset`, or 0 if it is unknown. If retention has deleted that batch,
+   * this is the epoch that it had when it was sent.
+   */
   previousEpoch(log: LeaderLog): number {
     return this.#nextOffset > log.startOffset ? log.epochAt(this.#nextOffset - 1) : this.#sentEpoch;
   }
 
   /**
-   * Batch bytes that the next message may carry; 0: it may carry none (a probe, or the window is full). A reset carries the
-   * first batches, so that a follower that has them can tell that it needs no reset.
+   * The batch bytes that the next message may carry, which is 0 for a probe or when the window is full. A reset does
+   * carry the first batches, so that a follower that has them can tell that it needs no reset.
    */
   get roomBytes(): number {
     if (this.#state === 'probe' && !this.#reset) return 0;
@@ -112,14 +115,17 @@ export class Progress {
     return this.#state === 'probe' ? size === 0 : size < this.#limits.windowMessages;
   }
 
-  /** Whether there is a reason to send: a place to find, batches, or a watermark or log start that the follower does not know. */
+  /**
+   * Whether there is anything to send: a probe, batches, or a high watermark or log start offset that the follower does
+   * not know yet.
+   */
   wantsToSend(leader: Watermarks & { readonly sendableEnd: number }): boolean {
     if (this.#state === 'probe') return true;
     if (this.#nextOffset < leader.sendableEnd && this.roomBytes > 0) return true;
     return leader.highWatermark > this.#sentHighWatermark || leader.startOffset > this.#sentStartOffset;
   }
 
-  /** A message went out that ends at `endOffset`: behind its batches, or at `nextOffset` if it had none. */
+  /** Records a sent message. `endOffset` is the offset after its last batch, or `nextOffset` if it had no batches. */
   onSent(sent: InFlight & Watermarks & { readonly lastEpoch: number }): void {
     const { correlationId, bytes, endOffset, startOffset } = sent;
     this.#inFlight.push({ correlationId, bytes, endOffset, startOffset });
@@ -130,7 +136,10 @@ export class Progress {
     this.#sentStartOffset = startOffset;
   }
 
-  /** The follower's log equals the leader's up to what this message had carried. False for an answer that is not awaited. */
+  /**
+   * Records that the follower's log matches the leader's up to the end of this message. Returns false if the response
+   * is not expected.
+   */
   onMatch(correlationId: number): boolean {
     if (!this.#answered(correlationId)) return false;
     this.#state = 'replicate';
@@ -140,8 +149,9 @@ export class Progress {
   }
 
   /**
-   * The follower could not place the message. Moves to where the search goes on; false for an answer that is not awaited.
-   * A probe that leads to itself (the follower's log begins behind the leader's end) waits until `retryAtMs` before it is repeated.
+   * Handles a message that did not match the follower's log by moving to the next offset to probe. Returns false if the
+   * response is not expected. A probe that leads back to its own offset (the follower's log starts past the leader's
+   * end) is not retried before `retryAtMs`.
    */
   onDiverged(
     correlationId: number,
@@ -160,7 +170,7 @@ export class Progress {
     return true;
   }
 
-  /** The follower refused or is not ready. Probes at `place` again, not before `retryAtMs`. */
+  /** Handles a follower that rejected the message or is not ready. Probes at `place` again, not before `retryAtMs`. */
   onRefused(correlationId: number, place: number, retryAtMs: number): boolean {
     if (!this.#answered(correlationId)) return false;
     this.#realign(correlationId, place, this.#reset);
@@ -169,7 +179,10 @@ export class Progress {
     return true;
   }
 
-  /** The follower's log has failed. Probes at `place`, not before `retryAtMs`; answers to what was sent before change nothing. */
+  /**
+   * Handles a failure of the follower's log. Probes at `place`, not before `retryAtMs`, and ignores responses to
+   * earlier messages.
+   */
   onFailed(place: number, nextCorrelationId: number, retryAtMs: number): void {
     this.#realign(nextCorrelationId - 1, place, false);
     this.#pausedUntilMs = retryAtMs;
@@ -181,39 +194,42 @@ export class Progress {
     this.#pausedUntilMs = untilMs;
   }
 
-  /** Nothing is sent before, by the monotonic clock. */
+  /** Nothing is sent before this monotonic time. */
   get pausedUntilMs(): number {
     return this.#pausedUntilMs;
   }
 
-  /** Log start of the last message that was answered: a follower that has matched up to there begins there, too. */
+  /**
+   * The log start offset in the last message that got a response. A follower whose log matches up to that offset has
+   * moved its own log start there too.
+   */
   get answeredStartOffset(): number {
     return this.#answeredStartOffset;
   }
 
-  /** Batch bytes of all messages that were answered. */
+  /** The total batch bytes of all messages that got a response. */
   get answeredBytes(): number {
     return this.#answeredBytes;
   }
 
-  /** How often in a row the follower has refused. */
+  /** The number of consecutive failed attempts. */
   get failures(): number {
     return this.#failures;
   }
 
-  /** The stream is gone: what was in flight may or may not have arrived. `place` is where to probe first. */
+  /** Handles a lost stream. Messages in flight may or may not have arrived. `place` is the first offset to probe. */
   onDisconnected(place: number, nextCorrelationId: number): void {
     this.#realign(nextCorrelationId - 1, place, false);
     this.#sentHighWatermark = -1;
   }
 
-  /** For when the reason of the refusals so far is gone: the pause ends, and the next one is the shortest. */
+  /** Ends the pause and resets the backoff to its minimum. Call it when the cause of the rejections is gone. */
   resetBackoff(): void {
     this.#failures = 0;
     this.#pausedUntilMs = 0;
   }
 
-  /** The leader's log start has passed the place: what the follower lacks is gone. */
+  /** Schedules a reset, because the leader's log start has passed `nextOffset` and the missing records are gone. */
   onLogStartPassed(startOffset: number, nextCorrelationId: number): void {
     this.#realign(nextCorrelationId - 1, startOffset, true);
   }
@@ -235,7 +251,7 @@ export class Progress {
     if (correlationId < this.#firstCorrelationId) return false;
     const oldest = this.#inFlight.peek();
     if (oldest === undefined || oldest.correlationId > correlationId) return false;
-    // Answers of one partition come in order; one that is missing was for a message that the follower dropped.
+    // A partition's responses arrive in order, so a missing one means that the follower dropped that message.
     for (let sent = this.#inFlight.peek(); sent !== undefined && sent.correlationId <= correlationId; ) {
       this.#inFlight.shift();
       this.#inFlightBytes -= sent.bytes;
@@ -247,9 +263,12 @@ export class Progress {
   }
 }
 
-/** The last place at which the two logs can be equal, by what the follower says of its largest epoch not above the asked one. */
+/**
+ * Returns the highest offset up to which the two logs can match, given the follower's largest epoch that is not above
+ * the probed one.
+ */
 function commonEnd(follower: { readonly epoch: number; readonly endOffset: number }, log: LeaderLog): number {
-  // No such epoch: all that the follower can offer is its log start, before which everything is committed.
+  // The follower has no such epoch, so it reports its log start, before which everything is committed.
   if (follower.epoch === 0) return Math.min(follower.endOffset, log.sendableEnd);
   const own = log.endOffsetForEpoch(follower.epoch);
   const place = own.epoch === follower.epoch ? Math.min(own.endOffset, follower.endOffset) : own.endOffset;

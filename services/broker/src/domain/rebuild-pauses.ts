@@ -4,22 +4,22 @@
  */
 
 export interface RebuildBounds {
-  /** Between the first rebuild and the second. */
+  /** The delay between the first and the second rebuild. */
   readonly rebuildPauseMs: number;
-  /** Longest pause; a log that held for longer than this after its pause has recovered. */
+  /** The longest delay. A log that stays intact for longer than this after its delay counts as recovered. */
   readonly rebuildPauseMaxMs: number;
 }
 
 export class RebuildPauses {
   readonly #bounds: RebuildBounds;
-  /** By folder: when it was rebuilt, and how long it is then left alone. */
+  /** The time of the last rebuild and the delay that follows it, by log directory. */
   readonly #last = new Map<string, { readonly atMs: number; readonly pauseMs: number }>();
 
   constructor(bounds: RebuildBounds) {
     this.#bounds = bounds;
   }
 
-  /** Whether this log may be rebuilt now, by the monotonic clock; it is taken to be, if so. */
+  /** Returns whether the log may be rebuilt at the monotonic time `nowMs`. If so, it records a rebuild. */
   begin(folder: string, nowMs: number): boolean {
     const { rebuildPauseMs, rebuildPauseMaxMs } = this.#bounds;
     const last = this.#last.get(folder);

@@ -5,14 +5,20 @@
 import type { PartitionImage } from '@fleetmq/metadata';
 import { mayLead } from './topics.ts';
 
-/** The word of a leader that it does not count the failed log any more. */
+/** A leader's confirmation that it no longer counts the failed log. */
 export interface RebuildPermit {
   readonly leaderEpoch: number;
-  /** From this epoch on no in-sync replicas have it. It may be eligible all the same, which older metadata do not show. */
+  /**
+   * From this partition epoch on, the replica is not in the ISR. It may still be an eligible replica, which older
+   * metadata does not show.
+   */
   readonly sincePartitionEpoch: number;
 }
 
-/** Whether another broker leads, and neither needs this log nor counts it any more. `partition`: as this broker knows it. */
+/**
+ * Whether another broker leads the partition and neither needs nor counts this log any more. `partition` comes from
+ * this broker's metadata.
+ */
 export function mayBeginAnew(permit: RebuildPermit | undefined, partition: PartitionImage, localId: number): boolean {
   const { leaderId, leaderEpoch, partitionEpoch } = partition;
   if (permit?.leaderEpoch !== leaderEpoch || partitionEpoch < permit.sincePartitionEpoch) return false;

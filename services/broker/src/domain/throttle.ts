@@ -4,7 +4,7 @@
  * carry at most `(t + 1/10) * bytesPerSecond` bytes plus one message.
  */
 
-/** Credit that gathers while nothing is sent, in seconds. */
+/** The most credit that accumulates while nothing is sent, in seconds. */
 const burstSeconds = 0.1;
 
 export class Throttle {
@@ -12,7 +12,7 @@ export class Throttle {
   #credit: number;
   #atMs: number;
 
-  /** `bytesPerSecond` > 0. */
+  /** `bytesPerSecond` must be positive. */
   constructor(bytesPerSecond: number, nowMs: number) {
     this.#bytesPerSecond = bytesPerSecond;
     this.#credit = bytesPerSecond * burstSeconds;
@@ -23,13 +23,13 @@ export class Throttle {
     return this.#bytesPerSecond;
   }
 
-  /** From now on this much; what is owed stays owed. */
+  /** Changes the rate from now on. Any debt remains. */
   limit(bytesPerSecond: number, nowMs: number): void {
     this.#refill(nowMs);
     this.#bytesPerSecond = bytesPerSecond;
   }
 
-  /** When the next message may go: `nowMs`, or later. */
+  /** Returns the earliest time at which the next message may be sent, which is `nowMs` or later. */
   readyAtMs(nowMs: number): number {
     this.#refill(nowMs);
     return this.#credit > 0 ? nowMs : nowMs + Math.ceil((1 - this.#credit) / (this.#bytesPerSecond / 1_000));

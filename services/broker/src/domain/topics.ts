@@ -12,7 +12,7 @@ import {
 } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, formatTopicPartition, isTopicName } from '@fleetmq/shared';
 
-/** INVALID_REQUEST for a name that no topic can have, TOPIC_NOT_FOUND for one that none has. */
+/** Throws INVALID_REQUEST for an invalid topic name, and TOPIC_NOT_FOUND if the topic does not exist. */
 export function locateTopic(image: MetadataImage, topic: string): TopicImage {
   const found = image.topicByName(topic);
   if (found !== undefined) return found;
@@ -21,7 +21,7 @@ export function locateTopic(image: MetadataImage, topic: string): TopicImage {
   throw new DomainError('TOPIC_NOT_FOUND', `topic "${topic}" does not exist`);
 }
 
-/** As `locateTopic`, and PARTITION_NOT_FOUND. */
+/** Throws PARTITION_NOT_FOUND and the errors of `locateTopic`. */
 export function locatePartition(image: MetadataImage, topic: string, partition: number): PartitionImage {
   const found = locateTopic(image, topic);
   const held = image.partition(found.topicId, partition);
@@ -32,20 +32,20 @@ export function locatePartition(image: MetadataImage, topic: string, partition: 
   );
 }
 
-/** UNAUTHORIZED for a topic that the cluster keeps for itself. */
+/** Throws UNAUTHORIZED for an internal topic. */
 export function assertChangeable(topic: string): void {
   if (!isInternalTopic(topic)) return;
   throw new DomainError('UNAUTHORIZED', `${topic} is an internal topic: clients can read it but not modify it`);
 }
 
-/** `id@host:port` of a broker on listeners of this kind; empty when it is not known. */
+/** Returns `id@host:port` for the broker's listener of this kind, or an empty string if it is unknown. */
 function brokerHint(image: MetadataImage, brokerId: number, listener: ListenerName): string {
   const broker = image.broker(brokerId as BrokerId);
   const endpoint = broker === undefined ? undefined : endpointOf(broker, listener);
   return endpoint === undefined ? '' : `${brokerId}@${endpoint.host}:${endpoint.port}`;
 }
 
-/** NOT_LEADER with the leader's address, or NOT_AVAILABLE while nobody leads. */
+/** Returns NOT_LEADER with the leader's address, or NOT_AVAILABLE if the partition has no leader. */
 export function notLeader(
   image: MetadataImage,
   topic: string,
@@ -61,7 +61,7 @@ export function notLeader(
   });
 }
 
-/** Whether this replica counts as one with every committed record. */
+/** Whether this replica is considered to have every committed record. */
 export function mayLead({ inSyncReplicas, eligibleReplicas = [] }: PartitionImage, localId: number): boolean {
   return inSyncReplicas.includes(localId as BrokerId) || eligibleReplicas.includes(localId as BrokerId);
 }

@@ -7,9 +7,9 @@ import { DomainError } from '@fleetmq/shared';
 export interface PageParams {
   readonly prefix: string;
   readonly openOnly: boolean;
-  /** 0: the default. */
+  /** 0 selects the default. */
   readonly pageSize: number;
-  /** The last id of the page before; empty: from the beginning. */
+  /** The last ID of the previous page, or an empty string for the first page. */
   readonly pageToken: string;
 }
 

@@ -18,14 +18,17 @@ import { deletedToProto, failedDeletion, failedOffset, locatedToProto, positionO
 import type { RpcContext } from './context.ts';
 import { groupCalls } from './groups.ts';
 
-/** How long DeleteRecords waits for the in-sync replicas, unless it says less. */
+/** How long DeleteRecords waits for the in-sync replicas, unless the request has a shorter timeout. */
 const deleteTimeoutMs = 29_000;
 
 export function consumerRoutes(context: RpcContext): ServiceRoutes {
   const { fetcher, listener, fetchBounds, subscriptions, streams, metrics } = context;
   const onSent = (answers: readonly PartitionAnswer[]): void => metrics.traffic.onSent(answers);
   const assertCount = (count: number): void => assertPartitionCount(count, fetchBounds.partitionsMax);
-  /** A gateway takes what it gets, and bounds its callers itself; they must not be counted as one. */
+  /**
+   * Internal calls are accounted per call, not per connection. A gateway reads its responses promptly and limits its
+   * own clients, which must not be counted as a single client.
+   */
   const holderOf = (call: Pick<RawContext, 'connection'>): object => (listener === 'internal' ? call : call.connection);
   const reading = new Reading({ ...context, bounds: fetchBounds, onSent, holderOf });
   return serviceRoutes(
@@ -124,7 +127,7 @@ function offsetCalls(context: RpcContext, assertCount: (count: number) => void):
   };
 }
 
-/** What a group gives its member lies on many brokers. */
+/** A group member's partitions are spread over many brokers, so only a gateway can serve its subscription. */
 function membersElsewhere(): DomainError {
   const text = 'Subscribe with group_id is served by gateways; at a broker use JoinGroup, GroupHeartbeat and Fetch';
   return new DomainError('INVALID_REQUEST', text);

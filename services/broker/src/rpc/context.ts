@@ -25,23 +25,23 @@ import type { ReplicationReceiver } from '../shell/replication/follower.ts';
 import type { Replicator } from '../shell/replication/replicator.ts';
 
 export interface StreamLimits {
-  /** Unanswered requests of one ProduceStream. */
+  /** The maximum number of requests in flight on one ProduceStream. */
   readonly requestsMax: number;
-  /** Unanswered bytes of one ProduceStream. */
+  /** The maximum bytes in flight on one ProduceStream. */
   readonly bytesMax: number;
   readonly subscriptionsMax: number;
-  /** Unanswered bytes of one ReplicateStream. */
+  /** The maximum bytes in flight on one ReplicateStream. */
   readonly replicationBytesMax: number;
 }
 
 export interface RpcContext {
   readonly localId: number;
-  /** Whose addresses hints and metadata carry. */
+  /** The listener whose addresses appear in leader hints and metadata. */
   readonly listener: ListenerName;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly checksum: Checksum;
-  /** Where long requests lie. */
+  /** The pool that holds large requests. */
   readonly buffers: BufferPool;
   readonly image: MetadataImage;
   readonly watch: MetadataWatch;
@@ -56,7 +56,7 @@ export interface RpcContext {
   readonly readerAdmission: ReaderAdmission;
   readonly recordAges: RecordAges;
   readonly groups: Groups;
-  /** An id for a member that brings none. */
+  /** Generates an ID for a member that joins without one. */
   readonly newMemberId: () => string;
   readonly groupTransactions: GroupTransactions;
   readonly transactions: Transactions;
@@ -70,7 +70,7 @@ export interface RpcContext {
   readonly history: MetricsHistory;
   readonly fetchBounds: FetchBounds;
   readonly streams: StreamLimits;
-  /** Open subscriptions of all listeners. */
+  /** The number of open subscriptions across all listeners. */
   readonly subscriptions: { count: number };
   readonly securityMode: string;
   readonly serverVersion: string;

@@ -58,7 +58,7 @@ type GroupCalls = Pick<
 
 export function groupCalls(context: RpcContext): GroupCalls {
   const { groups, groupTransactions, matcher, newMemberId, listener, watch } = context;
-  /** For calls after which partitions may be shared out anew. */
+  /** Returns the group's host for calls that may trigger a rebalance. */
   const assigningHostOf = async (groupId: string): Promise<GroupHost> => {
     const host = await groups.hostOf(groupId, listener);
     await matcher.prepareGroup(host.coordinator.groups.get(groupId));
@@ -138,7 +138,7 @@ export function groupCalls(context: RpcContext): GroupCalls {
   };
 }
 
-/** What takes other brokers to answer. */
+/** The calls that need responses from other brokers. */
 function overviewCalls({
   groups,
   peers,

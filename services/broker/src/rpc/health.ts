@@ -7,7 +7,7 @@ import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { countLeaders, underReplicated } from '../shell/metrics.ts';
 import type { RpcContext } from './context.ts';
 
-/** Values of one answer; the rest is left out. */
+/** The maximum number of values in one response. The rest are omitted. */
 const answerMax = 20_000;
 
 export function healthRoutes(context: RpcContext): ServiceRoutes {
@@ -26,7 +26,7 @@ export function healthRoutes(context: RpcContext): ServiceRoutes {
         problems.unshift(`this broker keeps ${unassigned} logs that the metadata does not assign to it`);
       problems.unshift(...[link.mismatch, context.deletionGuard.problem].filter((each) => each !== undefined));
       if (lacking > 0) problems.push(`this broker leads ${lacking} under-replicated partitions`);
-      // The link drains when this process stops; that an operator has drained the broker is in the metadata.
+      // The link is draining only while this process stops. A drain by an operator is recorded in the metadata.
       const isDrained = link.state === 'active' && image.broker(localId as BrokerId)?.state === 'draining';
       const linkState = isDrained ? 'draining' : link.state;
       const state = { starting: 'starting', fenced: 'fenced', active: 'ready', draining: 'draining' }[linkState];
@@ -51,7 +51,7 @@ export function healthRoutes(context: RpcContext): ServiceRoutes {
           .filter(({ name }) => wanted.size === 0 || wanted.has(name))
           .map(({ name, labels, value }) => ({ name, value, labels: { ...labels }, timestamp: timestampOf(atMs) })),
       );
-      // By name, then time: the samples are in the order of their times, and sorting keeps it.
+      // The result is ordered by name and then by time, because the samples are in time order and the sort is stable.
       metrics.sort((left, right) => (left.name < right.name ? -1 : left.name > right.name ? 1 : 0));
       return create(MetricsResponseSchema, { metrics: metrics.slice(0, answerMax) });
     },

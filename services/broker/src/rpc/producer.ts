@@ -29,7 +29,7 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
           producer.appendRecords(ask, caller, (outcome) => {
             resolve(encodeProduceAnswer(outcome, ask.correlationId));
           });
-          // Its records were copied into a batch.
+          // The request's records have been copied into a batch.
           buffers.leaseOf(request)?.release();
         });
       },
@@ -48,7 +48,7 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
             };
             producer.appendBatch({ ...rest, target }, batch, tell, lease);
           });
-          // From now on the batches are used by the logs alone.
+          // From here on, only the logs use the batches.
           lease?.release();
         });
       },

@@ -2,7 +2,7 @@
 import type { Replica } from '../shell/partitions/replica.ts';
 import type { Replicator } from '../shell/replication/replicator.ts';
 
-/** Zeros where this broker does not lead, and for who is no replica. */
+/** Returns zeros if this broker is not the leader or `brokerId` is not a replica. */
 export function replicaProgress(
   replica: Replica | undefined,
   brokerId: number,

@@ -22,7 +22,7 @@ import { transactionRoutes } from './transactions.ts';
 
 export const serverVersion = '0.1.0';
 
-/** What a node serves on one of its listeners. Made once per listener. */
+/** Returns the services of one of the node's listeners. Call it once per listener. */
 export function brokerRoutes(node: BrokerNode, listener: 'client' | 'internal'): readonly ServiceRoutes[] {
   const { config, watch } = node;
   const { limits, replica } = config;

@@ -34,7 +34,7 @@ type TransactionCalls = Pick<
   | 'forceAbortTransaction'
 >;
 
-/** Epochs of producers without a transactional id above it are not given out: the next one gets a new id. */
+/** The highest epoch for a producer without a transactional ID. A producer that has reached it gets a new ID. */
 const producerEpochMax = 32_767;
 
 export function transactionCalls({ transactions, producerIds, listener, assertServing }: RpcContext): TransactionCalls {
@@ -89,12 +89,12 @@ export function transactionCalls({ transactions, producerIds, listener, assertSe
   };
 }
 
-/** On internal listeners only. */
+/** TransactionService, on internal listeners only. */
 export function transactionRoutes({ transactions, participants, image }: RpcContext): ServiceRoutes {
   return typedRoutes(TransactionService, {
     async enlistInTransaction(request) {
       const enlisted = enlistFromProto(request);
-      // Later on a partition that this broker does not know counts as deleted.
+      // Reject a partition that this broker does not know yet, because it would later be treated as deleted.
       const unknown = enlisted.partitions.find(({ topicId, partition }) => {
         return image.partition(topicId as TopicId, partition) === undefined;
       });

@@ -9,7 +9,10 @@ import type { Clock, Timer, Timers } from '@fleetmq/shared';
 export interface AlarmOptions {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** What is due by now; returns when to ring again by the monotonic clock, infinity: not until somebody asks. */
+  /**
+   * Runs whatever is due and returns the monotonic time at which to fire next. Infinity stops the alarm until the next
+   * request.
+   */
   readonly onRing: (nowMs: number) => number;
 }
 
@@ -23,7 +26,7 @@ export class Alarm implements Disposable {
     this.#options = options;
   }
 
-  /** Rings at this time by the monotonic clock, or before. */
+  /** Makes the alarm fire no later than this monotonic time. */
   at(atMs: number): void {
     if (atMs >= this.#atMs || this.#isStopped) return;
     const { clock, timers } = this.#options;
@@ -32,7 +35,7 @@ export class Alarm implements Disposable {
     this.#timer = timers.after(Math.max(0, atMs - clock.monotonicMs()), () => this.#ring());
   }
 
-  /** Rings within this time. */
+  /** Makes the alarm fire within `delayMs`. */
   within(delayMs: number): void {
     this.at(this.#options.clock.monotonicMs() + delayMs);
   }

@@ -1,7 +1,6 @@
 /** Throws the error that a FleetMQ response carries in its body. */
 import { DomainError, errorName } from '@fleetmq/shared';
 
-/** Throws the error that an answer carries in its body. */
 export function assertOk(answer: { readonly errorCode: number; readonly errorMessage: string }): void {
   if (answer.errorCode === 0) return;
   const code = errorName(answer.errorCode);

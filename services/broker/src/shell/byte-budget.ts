@@ -9,7 +9,7 @@ export class ByteBudget {
   readonly bytesMax: number;
   #bytes = 0;
 
-  /** `name` is for the assertion that nothing is given back twice. */
+  /** `name` appears in the assertion that nothing is released twice. */
   constructor(name: string, bytesMax: number) {
     this.#name = name;
     this.bytesMax = bytesMax;
@@ -23,12 +23,12 @@ export class ByteBudget {
     return Math.max(0, this.bytesMax - this.#bytes);
   }
 
-  /** Whether `bytes` more fit now. */
+  /** Whether another `bytes` fit. Any size fits into an empty budget. */
   fits(bytes: number): boolean {
     return this.#bytes === 0 || this.#bytes + bytes <= this.bytesMax;
   }
 
-  /** Notes a change that has happened already; whoever causes growth asks `fits` before. */
+  /** Records a change that has already happened. A caller that adds bytes checks `fits` first. */
   adjust(change: number): void {
     this.#bytes += change;
     assert(this.#bytes >= 0, `${this.#name}: more bytes were released than reserved`);

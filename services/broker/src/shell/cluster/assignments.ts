@@ -10,7 +10,7 @@ import { type BrokerId, DomainError, formatTopicPartition, type Timers, type Top
 import type { Partitions } from '../partitions/partitions.ts';
 
 export interface AssignmentCommand {
-  /** Raft term of the controller that sends it. */
+  /** The Raft term of the controller that sent the command. */
   readonly controllerEpoch: bigint;
   readonly metadataVersion: bigint;
   readonly topicId: string;
@@ -27,8 +27,9 @@ export interface AssignmentsOptions {
 }
 
 /**
- * Each call resolves with the applied version. STALE_EPOCH for an older controller or version, NOT_AVAILABLE when the watch does not
- * bring the announced one within 5 s, INVALID_REQUEST when that says otherwise.
+ * Each call resolves with the applied metadata version. It rejects with STALE_EPOCH for an older controller or version,
+ * with NOT_AVAILABLE if the watch does not deliver the announced version within 5 s, and with INVALID_REQUEST if that
+ * version contradicts the command.
  */
 export class Assignments {
   readonly #options: AssignmentsOptions;
@@ -38,7 +39,10 @@ export class Assignments {
     this.#options = options;
   }
 
-  /** This broker is a replica of the partition, and has opened its log or failed to. TOPIC_NOT_FOUND, PARTITION_NOT_FOUND. */
+  /**
+   * Resolves once this broker is a replica of the partition and has opened its log or failed to. Can reject with
+   * TOPIC_NOT_FOUND or PARTITION_NOT_FOUND.
+   */
   async assign(command: AssignmentCommand, signal: AbortSignal): Promise<number> {
     const version = await this.#follow(command, signal);
     const { topic, partition } = this.#require(command);
@@ -53,7 +57,7 @@ export class Assignments {
     return version;
   }
 
-  /** This broker is no replica of the partition, and has deleted its log. */
+  /** Resolves once this broker is no longer a replica of the partition and has deleted its log. */
   async remove(command: AssignmentCommand, signal: AbortSignal): Promise<number> {
     const version = await this.#follow(command, signal);
     const partition = this.#options.watch.image.partition(command.topicId as TopicId, command.partition);
@@ -65,7 +69,10 @@ export class Assignments {
     return version;
   }
 
-  /** The topic has these settings, and the log goes by them. TOPIC_NOT_FOUND, PARTITION_NOT_FOUND. */
+  /**
+   * Resolves once the topic has these settings and the log uses them. Can reject with TOPIC_NOT_FOUND or
+   * PARTITION_NOT_FOUND.
+   */
   async configure(
     command: AssignmentCommand & { readonly config: Readonly<Record<string, string>> },
     signal: AbortSignal,

@@ -10,14 +10,14 @@ export class BrokerCalls {
   readonly #transportAt: (url: string) => LaneTransport;
   readonly #stopping: AbortSignal;
 
-  /** `stopping` ends all calls. */
+  /** `stopping` aborts all calls. */
   constructor(image: MetadataImage, transportAt: (url: string) => LaneTransport, stopping: AbortSignal) {
     this.image = image;
     this.#transportAt = transportAt;
     this.#stopping = stopping;
   }
 
-  /** NOT_AVAILABLE while nobody leads, PARTITION_NOT_FOUND. */
+  /** Throws PARTITION_NOT_FOUND, or NOT_AVAILABLE while the partition has no leader. */
   leaderOf(topicId: TopicId, partition: number): BrokerId {
     const found = this.image.partition(topicId, partition);
     if (found === undefined) {
@@ -27,7 +27,7 @@ export class BrokerCalls {
     throw new DomainError('NOT_AVAILABLE', `partition ${partition} of topic ${topicId} has no leader`);
   }
 
-  /** Rejects with what the broker refuses, and NOT_AVAILABLE or TIMEOUT when it cannot be reached. */
+  /** Rejects with the broker's error, or with NOT_AVAILABLE or TIMEOUT if the broker is unreachable. */
   async call<Input extends DescMessage, Output extends DescMessage>(
     brokerId: BrokerId,
     method: DescMethodUnary<Input, Output>,

@@ -5,8 +5,8 @@
  * States: starting -> registered (fenced until it has caught up) -> active -> draining -> gone. A broker serves nothing
  * until its metadata reaches the version of its registration. It does not fence itself when the controllers are
  * unreachable, because what it serves is safe without them (P12) and they tell it when it is fenced. If its
- * registration is superseded, another process is running with the same ID, and this one exits. Controllers
- * of another cluster, or with older metadata, say nothing about this registration: the broker reports them and keeps serving.
+ * registration is superseded, another process is running with the same ID, and this one exits. Controllers of another
+ * cluster, or with older metadata, say nothing about this registration: the broker reports them and keeps serving.
  */
 
 import {
@@ -37,29 +37,32 @@ export interface ControllerLinkOptions {
   readonly incarnationId: string;
   readonly rackId: string;
   readonly diskId: string;
-  /** Of the life that closed the data folder in order; 0: not known. Undefined: it was not closed so. */
+  /**
+   * The epoch of the incarnation that shut down cleanly, or 0 if it is unknown. It is undefined if the last shutdown
+   * was not clean.
+   */
   readonly previousBrokerEpoch: BrokerEpoch | undefined;
   readonly calls: ControllerCalls;
   readonly watch: MetadataWatch;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** Between heartbeats; the controllers' answer may change it. Default 500 ms. */
+  /** The heartbeat interval, which the controllers' response can override. Default 500 ms. */
   readonly heartbeatMs: number;
   readonly failures: () => readonly FailedLog[];
-  /** Of partitions that nobody leads and that this broker might lead. */
+  /** Returns the log ends of the leaderless partitions that this broker could lead. */
   readonly logEnds: () => readonly LogEnd[];
-  /** How far the moves are of what this broker leads. */
+  /** Returns the reassignment progress of the partitions that this broker leads. */
   readonly moves: () => readonly MoveProgress[];
   /** Returns a number only while the disk is too full for producers. */
   readonly freeBytesIfFull?: () => number | undefined;
   readonly unassigned?: () => UnassignedLogs;
-  /** The broker may not go on: its registration is not the newest any more. */
+  /** Called when the broker must stop because its registration has been superseded. */
   readonly onEnded: (error: DomainError) => void;
   readonly onStateChange: (state: LinkState) => void;
 }
 
-/** How far a log goes that is open and whole. */
+/** The end of a log that is open and intact. */
 export interface LogEnd {
   readonly topicId: string;
   readonly partition: number;
@@ -67,7 +70,7 @@ export interface LogEnd {
   readonly endOffset: bigint;
 }
 
-/** Why a broker need not wait any longer before it stops. */
+/** The reason why a broker that is shutting down can stop waiting. */
 export type DrainEnd = 'handed over' | 'timed out' | 'no controller is running' | 'registration ended';
 
 export type LinkState = 'starting' | 'fenced' | 'active' | 'draining';
@@ -84,7 +87,7 @@ export class ControllerLink implements AsyncDisposable {
   #onceActive: (() => void) | undefined;
   #timer: Timer | undefined;
   #beating: Promise<void> | undefined;
-  /** The heartbeat that is under way left without the latest news. */
+  /** Set if something changed after the heartbeat in flight was sent. */
   #hasNews = false;
   #missed = 0;
   #clusterId = '';
@@ -103,12 +106,12 @@ export class ControllerLink implements AsyncDisposable {
     return this.#state;
   }
 
-  /** What is wrong with the controllers, while they belong to another cluster or have older metadata. */
+  /** Describes the problem while the controllers belong to another cluster or have older metadata. */
   get mismatch(): string | undefined {
     return this.#mismatch;
   }
 
-  /** 0 before the registration. */
+  /** 0 until the broker has registered. */
   get brokerEpoch(): BrokerEpoch {
     return this.#brokerEpoch;
   }
@@ -119,8 +122,8 @@ export class ControllerLink implements AsyncDisposable {
   }
 
   /**
-   * Registers under these listeners; retries until a controller leads or the signal fires. Returns the cluster's id.
-   * WRONG_CLUSTER, DUPLICATE_REQUEST and UNSUPPORTED_VERSION end the start.
+   * Registers the broker with these endpoints and returns the cluster ID. It retries until the controllers have a
+   * leader or the signal fires. WRONG_CLUSTER, DUPLICATE_REQUEST and UNSUPPORTED_VERSION abort the startup.
    */
   async register(clusterId: string, endpoints: readonly EndpointImage[], signal: AbortSignal): Promise<string> {
     const { localId, incarnationId, rackId, diskId, previousBrokerEpoch, calls, logger } = this.#options;
@@ -163,7 +166,7 @@ export class ControllerLink implements AsyncDisposable {
     return this.#options.watch.waitForVersion(this.#registeredVersion, signal);
   }
 
-  /** Resolves when the controllers have this broker in service. */
+  /** Resolves when the controllers have put this broker in service. */
   untilInService(signal: AbortSignal): Promise<void> {
     if (this.#state === 'active') return Promise.resolve();
     return new Promise((resolve, reject) => {
@@ -177,21 +180,24 @@ export class ControllerLink implements AsyncDisposable {
     });
   }
 
-  /** Begins to send heartbeats. */
+  /** Starts sending heartbeats. */
   start(): void {
     this.#schedule(0);
   }
 
-  /** Sends a heartbeat now instead of at its time: something changed that the controllers should know. */
+  /** Sends a heartbeat early, because something has changed that the controllers should know. */
   beatSoon(): void {
     if (this.#beating !== undefined) this.#hasNews = true;
     else if (this.#state !== 'starting') this.#schedule(0);
   }
 
-  /** Asks to hand over all leaderships, for `deadlineMs` at most. Whoever stops together with the controllers need not wait for them. */
+  /**
+   * Asks the controllers to transfer all leaderships, and waits for at most `deadlineMs`. A broker that is stopped
+   * together with the controllers does not wait for them.
+   */
   async drain(deadlineMs: number): Promise<DrainEnd> {
     if (this.#brokerEpoch === 0) return 'handed over';
-    // Another process has its id, and leads what this one would go on leading.
+    // Another process has taken over this broker's ID and its leaderships.
     if (this.#stopping.signal.aborted) return 'registration ended';
     this.#setState('draining');
     this.#wantsShutDown = true;
@@ -221,7 +227,10 @@ export class ControllerLink implements AsyncDisposable {
     return this.stop();
   }
 
-  /** Heartbeats begin at their interval: behind one that was lost, a pause as well would make the silence a whole session. */
+  /**
+   * The interval runs from the start of one heartbeat to the start of the next. If a full pause followed a lost
+   * heartbeat, the silence would last a whole session.
+   */
   #schedule(delayMs: number): void {
     if (this.#stopping.signal.aborted) return;
     const { clock, timers } = this.#options;
@@ -269,7 +278,8 @@ export class ControllerLink implements AsyncDisposable {
       if (this.#mismatch !== undefined) logger.info({}, 'the controllers accept heartbeats again');
       this.#mismatch = undefined;
       unassigned?.onChecked(unassignedLogs, answer.removedLogs);
-      // At once: the controllers wait only for a while before they choose among the logs that they know of.
+      // Send the rest immediately, because the controllers wait only briefly before they choose among the logs that
+      // they know of.
       this.#hasNews ||= this.#failures.hasMore || this.#logEnds.hasMore;
       this.#onHeartbeat(answer);
     } catch (error) {
@@ -332,8 +342,8 @@ export class ControllerLink implements AsyncDisposable {
 
 const registerTimeoutMs = 10_000;
 const heartbeatTimeoutMs = 2_000;
-/** Nobody has listened at any controller's address for so long: they have been stopped, too. */
+/** If every controller has refused connections for this long, the controllers have been stopped too. */
 const refusedMaxMs = 500;
 const lookMs = 100;
-/** Partitions of each kind that one heartbeat names. */
+/** The maximum number of partitions in each list of one heartbeat. */
 const namedMax = 1_000;

@@ -1,6 +1,6 @@
 /**
- * Pauses retention and compaction when this broker registers with controllers whose metadata is older than what it has seen,
- * because older topic settings could delete records that the current ones keep.
+ * Pauses retention and compaction when this broker registers with controllers whose metadata is older than what it has
+ * seen, because older topic settings could delete records that the current ones keep.
  *
  * A broker epoch is the log index of the registration, so it exceeds every earlier metadata version unless entries were
  * lost. The pause is a file, which survives restarts and which only an operator deletes.

@@ -39,7 +39,7 @@ export interface MigrationsOptions {
 export interface MigrationParams extends Migration {
   readonly topic: string;
   readonly partition: number;
-  /** Of a move that is started for this; 0: no bound. One that runs already keeps its own. */
+  /** The throttle for a reassignment that this call starts, or 0 for none. A running one keeps its own throttle. */
   readonly bytesPerSecondMax: bigint;
 }
 
@@ -47,12 +47,12 @@ export interface MigrationReport {
   readonly phase: MigrationPhase;
   readonly copiedBytes: number;
   readonly totalBytes: number;
-  /** Undefined: not known. */
+  /** Undefined if there is no estimate. */
   readonly remainingMs: number | undefined;
 }
 
 const lookMs = 250;
-/** Between two reports, also when nothing has changed. */
+/** The longest interval between two reports, even if nothing has changed. */
 const quietMaxMs = 5_000;
 const startTimeoutMs = 10_000;
 const leaderTimeoutMs = 2_000;
@@ -65,9 +65,9 @@ export class Migrations {
   }
 
   /**
-   * Reports until the partition has moved; the last one says "done". TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, BROKER_NOT_FOUND,
-   * INVALID_REQUEST (no such pair of brokers), REASSIGNMENT_IN_PROGRESS (it moves otherwise), REASSIGNMENT_NOT_FOUND (the move was cancelled), and what the
-   * controllers refuse it with.
+   * Reports progress until the partition has moved. The last report has the phase "done". Throws TOPIC_NOT_FOUND,
+   * PARTITION_NOT_FOUND, BROKER_NOT_FOUND, INVALID_REQUEST (invalid source or target), REASSIGNMENT_IN_PROGRESS (a
+   * different reassignment is running), REASSIGNMENT_NOT_FOUND (this one was canceled) or the controllers' error.
    */
   async *run(ask: MigrationParams, signal: AbortSignal): AsyncGenerator<MigrationReport, void> {
     const { clock, watch } = this.#options;
@@ -109,7 +109,7 @@ export class Migrations {
     return migrationStage(this.#partitionOf(ask), ask);
   }
 
-  /** Resolves once the metadata here has what the controllers have decided. */
+  /** Resolves once the local metadata includes the controllers' decision. */
   async #start(ask: MigrationParams, signal: AbortSignal): Promise<void> {
     const { calls, watch } = this.#options;
     const stage = this.#stageOf(ask);
@@ -126,7 +126,7 @@ export class Migrations {
     await watch.waitForVersion(Number(answer.metadataVersion), signal);
   }
 
-  /** What the target has of the log; undefined while there is no leader, or it does not answer. */
+  /** Returns how much of the log the target has, or undefined if there is no leader or it does not respond. */
   async #copied(ask: MigrationParams, signal: AbortSignal): Promise<Copied | undefined> {
     const { localId, partitions, replicator } = this.#options;
     const { topicId, leaderId, partition } = this.#partitionOf(ask);

@@ -8,7 +8,7 @@ import { isCatchingUp } from '../../domain/rejoin.ts';
 import type { NodeListener } from '../node.ts';
 import type { LinkState } from './controller-link.ts';
 
-/** Conditions of readiness, in the order in which they come true. */
+/** The readiness conditions, in the order in which they are met. */
 export const condition = {
   registered: 'registered',
   caughtUp: 'metadata caught up',
