@@ -161,7 +161,7 @@ function createReplicator(
   });
 }
 
-/** While there are failed logs. */
+/** How often rebuilds are retried while there are failed logs. */
 const rebuildCheckMs = 1_000;
 
 function createMaintenance(

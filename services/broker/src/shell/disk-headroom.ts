@@ -1,6 +1,6 @@
 /**
- * Rejects batches before they use the last bytes of the broker's disk. Deleting data needs a little space itself, and so
- * does a controller on the same file system. Free space is measured off the write path, and estimated in between.
+ * Rejects batches before they use the last bytes of the broker's disk. Deleting data needs a little space itself, and
+ * so does a controller on the same file system. Free space is measured off the write path, and estimated in between.
  *
  * Producers are stopped first. Followers can then still copy what their leaders accepted, and groups and transactions
  * can commit for longest.

@@ -25,7 +25,7 @@ export interface MetricsHistoryOptions {
   readonly periodMs?: number;
   /** Default 60. */
   readonly samplesMax?: number;
-  /** Values of one sample; the rest is left out. Default 2,000. */
+  /** The maximum number of values in one sample. The rest are omitted. Default 2,000. */
   readonly valuesMax?: number;
 }
 
@@ -40,14 +40,14 @@ export class MetricsHistory implements Disposable {
     this.#timer = options.timers.every(options.periodMs ?? 10_000, () => this.#keep(this.now()));
   }
 
-  /** The values of this moment. */
+  /** Samples the current values. */
   now(): Sample {
     const { clock, registry, valuesMax = 2_000 } = this.#options;
     const values = registry.snapshot().flatMap(samplesOf).slice(0, valuesMax);
     return { atMs: Math.floor(clock.wallMs()), values };
   }
 
-  /** The samples of a stretch of time, oldest first, and this moment's if it lies inside. */
+  /** Returns the samples in the range, oldest first, followed by a current one unless the range has already ended. */
   between(startMs: number, endMs: number): Sample[] {
     const samples: Sample[] = [];
     for (let i = 0; i < this.#samples.size; i++) {

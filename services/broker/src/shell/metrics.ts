@@ -153,7 +153,7 @@ export function countLeaders(partitions: Partitions): number {
   return count;
 }
 
-/** Replicas that a move brings lack nothing: those before them stay until they are in sync. */
+/** A reassignment's new replicas do not count as missing, because the old ones stay until those are in sync. */
 export function underReplicated(partitions: Partitions): number {
   let count = 0;
   for (const { state, replicationFactor } of partitions.all()) {

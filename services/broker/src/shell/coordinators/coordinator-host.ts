@@ -14,30 +14,31 @@ import { ackLevel, ackRule } from '../../domain/custom-acks.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { Producer } from '../produce/producer.ts';
 
-/** A pure state machine whose state is what its records make. */
+/** A pure state machine whose state is derived entirely from its records. */
 export interface Coordinator<Record> {
   apply(record: Record): void;
-  /** What has to be done because time has passed; asked every second or so. */
+  /** Returns the decisions that are due because time has passed. It is called about once a second. */
   expire(moment: CallMoment): Iterable<Decision<unknown, Record>>;
 }
 
-/** What is coordinated, and how it is stored. */
+/** Defines a kind of coordinator: its state machine and how its records are stored. */
 export interface CoordinatorKind<Machine extends Coordinator<Record>, Record> {
   readonly topic: string;
-  /** Name of the id in requests. */
+  /** The name of the request field that holds the ID. */
   readonly idField: string;
   readonly create: () => Machine;
   readonly encode: (record: Record) => StoredRecord;
-  /** Undefined: a record that changes nothing. */
+  /** Returns undefined for a record that changes nothing. */
   readonly decode: (stored: StoredRecord) => Record | undefined;
   /**
-   * An answer that needs no record leaves only if this broker has led for certain in the last so many ms: a record of that time was committed. Absent:
-   * such answers are right whoever leads by now.
+   * The leader lease. A response that needs no record is sent only if a record appended within this many ms has been
+   * committed, which proves that this broker was the leader then. Omit it if such responses are correct regardless of
+   * who leads now.
    */
   readonly leaseMs?: number;
   /**
-   * What has to go on though nobody asks for it: called every second or so for each coordinator that this broker has. Absent: there is none before
-   * somebody asks.
+   * Does the work that must continue without any request. It is called about once a second for each coordinator on this
+   * broker. If it is omitted, a coordinator is not loaded until the first request.
    */
   readonly attend?: (host: CoordinatorHost<Machine, Record>) => void;
 }
@@ -52,7 +53,7 @@ export interface HostOptions<Machine extends Coordinator<Record>, Record> {
 }
 
 const readBytesMax = 1_048_576;
-/** More than a batch, and a record in it, need beside keys and values. */
+/** Upper bounds on the overhead of a batch and of a record, in bytes, in addition to keys and values. */
 const [batchRoom, recordRoom] = [100, 20];
 const commitTimeoutMs = 10_000;
 const committed = ackRule(ackLevel.all, 0, 1);
@@ -60,9 +61,9 @@ const committed = ackRule(ackLevel.all, 0, 1);
 export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
   readonly #options: HostOptions<Machine, Record>;
   readonly #coordinator: Machine;
-  /** The state contains the log up to here. */
+  /** The state reflects the log up to this offset. */
   #endOffset: number;
-  /** When the last record that is committed was appended: nobody else led by then. */
+  /** When the last committed record was appended. No other broker had taken over by then. */
   #ledAtMs = Number.NEGATIVE_INFINITY;
   #renewing: Promise<void> | undefined;
   #isOver = false;
@@ -73,7 +74,9 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     this.#endOffset = endOffset;
   }
 
-  /** Reads the log in full. Rejects with the errors of the log; where that is damaged another replica is to take over. */
+  /**
+   * Replays the whole log. Rejects with the log's errors, and reports corruption so that another replica takes over.
+   */
   static async load<Machine extends Coordinator<Record>, Record>(
     options: HostOptions<Machine, Record>,
   ): Promise<CoordinatorHost<Machine, Record>> {
@@ -99,18 +102,21 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     return this.#options.leaderEpoch;
   }
 
-  /** As it is now: what it says may not be committed yet, so it is no answer to anybody. */
+  /** The current state. It may not be committed yet, so it must not be used for responses. */
   get coordinator(): Machine {
     return this.#coordinator;
   }
 
-  /** Whether it may still decide: this broker leads in the same epoch, and no append has failed. */
+  /** Whether the host may still make decisions: this broker leads in the same epoch, and no append has failed. */
   get isCurrent(): boolean {
     const { replica, leaderEpoch } = this.#options;
     return !this.#isOver && replica.state.leader?.leaderEpoch === leaderEpoch;
   }
 
-  /** Resolves with the answer when it is safe. Rejects with the refusal of `decide`, which is as safe, or with what is wrong with the partition. */
+  /**
+   * Resolves with the result of `decide` once it is safe to send. Rejects with the error that `decide` threw, once that
+   * is equally safe, or with the partition's error.
+   */
   async call<Answer>(decide: (coordinator: Machine, moment: CallMoment) => Decision<Answer, Record>): Promise<Answer> {
     let decision: Decision<Answer, Record>;
     try {
@@ -124,8 +130,8 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
   }
 
   /**
-   * As `call`, for answers that would do harm if another broker had taken over unnoticed: also one that needs no record leaves only after one is
-   * committed behind it.
+   * Like `call`, for responses that would do harm if another broker had taken over unnoticed. Even a response that
+   * needs no record is sent only after a later record has been committed.
    */
   async callForCertain<Answer>(
     decide: (coordinator: Machine, moment: CallMoment) => Decision<Answer, Record>,
@@ -140,7 +146,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     return answer;
   }
 
-  /** The lease is renewed in its second half, so that hardly anybody waits for it. */
+  /** Renews the lease during its second half, so that callers rarely have to wait for it. */
   async #untilLeading(): Promise<void> {
     const { kind, moment } = this.#options;
     const { leaseMs = Number.POSITIVE_INFINITY } = kind;
@@ -149,31 +155,37 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     this.#renewing ??= this.read(() => undefined).finally(() => {
       this.#renewing = undefined;
     });
-    // Who does not wait for it hears of its failure with the next call.
+    // A caller that does not wait for the renewal learns of its failure on the next call.
     if (ageMs < leaseMs) this.#renewing.catch(() => undefined);
     else await this.#renewing;
   }
 
-  /** The refusal. Who was replaced without knowing it must send nobody away by what it knows: its successor may know the member, or the epoch. */
+  /**
+   * Confirms the leadership and returns the error. A deposed coordinator must not reject a caller based on its stale
+   * state, because its successor may know the member or the epoch.
+   */
   async #confirmed(refusal: unknown): Promise<unknown> {
     const isOfState = isDomainError(refusal) && refusal.code !== 'INVALID_REQUEST';
     if (isOfState) await this.read(() => undefined);
     return refusal;
   }
 
-  /** Looks at a state that no other coordinator has changed yet: a record behind it is committed before the answer leaves. */
+  /**
+   * Reads the state linearizably: a barrier record is committed before the result is returned, which proves that no
+   * other coordinator had changed the state.
+   */
   async read<Answer>(look: (coordinator: Machine) => Answer): Promise<Answer> {
     const answer = look(this.#coordinator);
     await this.#append([barrierRecord], () => undefined);
     return answer;
   }
 
-  /** Carries out what has to be done because time has passed. */
+  /** Executes the decisions that are due because time has passed. */
   expire(): Promise<void> {
     return this.callAll((coordinator, moment) => coordinator.expire(moment));
   }
 
-  /** Carries out several decisions; nothing else is decided between them. Resolves when all are safe. */
+  /** Executes several decisions with no other decision between them. Resolves when all of them are committed. */
   async callAll(
     decide: (coordinator: Machine, moment: CallMoment) => Iterable<Decision<unknown, Record>>,
   ): Promise<void> {
@@ -197,14 +209,15 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
       };
       stored.push(this.#append(batch, apply));
       if (this.#endOffset !== before) continue;
-      // Refused: what comes behind it would do harm without it, and half a decision is for a coordinator that starts anew.
+      // This batch was rejected, and the later ones would do harm without it. If part of the decision is already in the
+      // log, a reloaded coordinator has to deal with it.
       if (stored.length > 1) this.#end('part of a change could not be appended');
       break;
     }
     await Promise.all(stored);
   }
 
-  /** `onAppended` is called before this returns, if the records are in the log. Resolves when they are committed. */
+  /** Resolves when the records are committed. If they were appended, `onAppended` is called before this returns. */
   async #append(records: readonly StoredRecord[], onAppended: () => void): Promise<void> {
     const { replica, producer, checksum } = this.#options;
     const { topic, partition, config } = replica;
@@ -227,7 +240,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
           this.#ledAtMs = Math.max(this.#ledAtMs, nowMs);
           resolve();
         }
-        // Refused at once: nothing was written, and the state is as it was.
+        // The append was rejected immediately, so nothing was written and the state is unchanged.
         else if (this.#endOffset === before && log.endOffset === before) reject(outcome);
         else reject(this.#end(outcome.message));
       });
@@ -257,7 +270,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
   }
 }
 
-/** In their order, as many in each as a batch of `bytesMax` takes. */
+/** Splits the entries, in order, into batches that are as full as `bytesMax` allows. */
 function batchesOf<Entry extends StoredRecord>(entries: readonly Entry[], bytesMax: number): Entry[][] {
   const batches: Entry[][] = [];
   let bytes = Number.POSITIVE_INFINITY;
@@ -273,7 +286,10 @@ function batchesOf<Entry extends StoredRecord>(entries: readonly Entry[], bytesM
   return batches;
 }
 
-/** Shows every record of the log, up to its end, which is returned. NOT_AVAILABLE when a full disk has undone the last ones meanwhile. */
+/**
+ * Passes every record of the log to `show` and returns the end offset. Throws NOT_AVAILABLE if a full disk has rolled
+ * back the last records in the meantime.
+ */
 async function replay(log: PartitionLog, checksum: Checksum, show: (record: StoredRecord) => void): Promise<number> {
   let from: number = log.startOffset;
   while (from < log.endOffset) {

@@ -36,11 +36,11 @@ export interface CoordinatorsOptions {
   readonly random: Random;
   readonly logger: Logger;
   readonly matcher: TopicMatcher;
-  /** Of the topic, when this broker makes it. */
+  /** The topic's partition count, if this broker creates it. */
   readonly partitionCount: number;
-  /** At most; with fewer brokers there are fewer. */
+  /** Capped at the number of brokers. */
   readonly replicationFactor: number;
-  /** Throws NOT_AVAILABLE or SHUTTING_DOWN while this broker may not serve. */
+  /** Throws NOT_AVAILABLE or SHUTTING_DOWN while this broker may not serve requests. */
   readonly assertServing: () => void;
 }
 
@@ -48,22 +48,23 @@ interface Hosting<Host> {
   readonly replica: Replica;
   readonly leaderEpoch: number;
   readonly loading: Promise<Host>;
-  /** Once it is loaded. */
+  /** Undefined until it is loaded. */
   host: Host | undefined;
 }
 
 /** The metadata.version from which groups store baselines. */
 const baselinesLevel = 7;
 const createTimeoutMs = 10_000;
-/** Timeouts are seen this often. */
+/** How often timeouts are checked. */
 const tickMs = 1_000;
 /**
- * Coordinators write whole changes at once: batches may be as long as they can. Who takes over reads everything that is not compacted yet, some
- * 30 ms for each MiB, and only closed segments are compacted: so they are small.
+ * Coordinators write each change at once, so batches may be as large as possible. Segments are small because only
+ * sealed ones are compacted, and a new coordinator replays everything that is not compacted yet, at about 30 ms per
+ * MiB.
  */
 const topicConfig = {
   'cleanup.policy': 'compact',
-  // Whatever the cluster's own default says: exactly once rests on it.
+  // Overrides the cluster's default, because exactly-once semantics depend on it.
   'flush.policy': 'fsync',
   'max.message.bytes': String(3 * 1_048_576),
   'segment.bytes': String(16 * 1_048_576),
@@ -72,7 +73,7 @@ const topicConfig = {
 export class Coordinators<Machine extends Coordinator<Record>, Record> implements Disposable {
   readonly #kind: CoordinatorKind<Machine, Record>;
   readonly #options: CoordinatorsOptions;
-  /** By partition. */
+  /** Keyed by partition. */
   readonly #hostings = new Map<number, Hosting<CoordinatorHost<Machine, Record>>>();
   readonly #alarm: Alarm;
   readonly #wall: BoundedWall;
@@ -89,17 +90,20 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     this.#alarm[Symbol.dispose]();
   }
 
-  /** To be called when this broker may have begun to lead a partition of the topic. */
+  /** Call this when the broker may have become the leader of one of the topic's partitions. */
   wake(): void {
     this.#alarm.within(tickMs);
   }
 
-  /** Those that are loaded and may decide. */
+  /** Yields the coordinators that are loaded and may make decisions. */
   *hosts(): Generator<CoordinatorHost<Machine, Record>, void> {
     for (const { host } of this.#hostings.values()) if (host?.isCurrent === true) yield host;
   }
 
-  /** All that this broker has, once they are loaded: one that has just come to it is not left out. Otherwise as `hostAt`. */
+  /**
+   * Returns all of this broker's coordinators. It waits for them to load, so that one that has just moved here is
+   * included. Rejects like `hostAt`.
+   */
   async all(): Promise<CoordinatorHost<Machine, Record>[]> {
     const count = this.#options.watch.image.topicByName(this.#kind.topic)?.partitionCount ?? 0;
     const hosts = Array.from({ length: count }, async (_, partition) => {
@@ -113,7 +117,10 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     return (await Promise.all(hosts)).flat();
   }
 
-  /** The coordinator of this id. INVALID_REQUEST for one that nobody can have; NOT_LEADER with a hint for listeners of this kind; NOT_AVAILABLE: ask again. */
+  /**
+   * Returns the coordinator for this ID. Rejects with INVALID_REQUEST for an invalid ID, with NOT_LEADER and a leader
+   * hint for this kind of listener, or with NOT_AVAILABLE, which the caller should retry.
+   */
   async hostOf(id: string, listener: ListenerName): Promise<CoordinatorHost<Machine, Record>> {
     const { assertServing, watch } = this.#options;
     assertId(id, this.#kind.idField);
@@ -122,7 +129,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     return this.hostAt(partitionOfId(id, this.#topicOf(watch.image).partitionCount), listener);
   }
 
-  /** The coordinator of this partition of the topic. Otherwise as `hostOf`. */
+  /** Returns the coordinator for this partition of the topic. Rejects like `hostOf`. */
   async hostAt(partition: number, listener: ListenerName): Promise<CoordinatorHost<Machine, Record>> {
     const { topic } = this.#kind;
     this.#options.assertServing();
@@ -142,7 +149,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     }
   }
 
-  /** What has waited too long ends. Rests while there is nothing to do. */
+  /** Expires whatever has timed out. The alarm stops while there is nothing to do. */
   #tick(nowMs: number): number {
     const isLeading = this.#kind.attend !== undefined && this.#loadAll();
     for (const [partition, { host }] of this.#hostings) {
@@ -155,7 +162,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     return isLeading || this.#hostings.size > 0 ? nowMs + tickMs : Number.POSITIVE_INFINITY;
   }
 
-  /** Loads the coordinators of all partitions that this broker leads. Whether there are any. */
+  /** Loads the coordinators of all partitions that this broker leads, and returns whether it leads any. */
   #loadAll(): boolean {
     const { watch, partitions } = this.#options;
     const { topic } = this.#kind;
@@ -216,7 +223,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     await this.#creating;
   }
 
-  /** Several brokers may ask at once: one of them makes it. */
+  /** Several brokers may request the topic at once, and only one of the requests creates it. */
   async #askForTopic(): Promise<void> {
     const { calls, watch, timers, partitionCount, random, logger } = this.#options;
     const { topic: name } = this.#kind;
@@ -250,7 +257,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     }
   }
 
-  /** The next round tries again; a coordinator that is over has no say any more. */
+  /** Only logs the error. The next round retries, and a discarded coordinator can no longer make decisions. */
   #onFailure(partition: number, error: unknown): void {
     if (!isDomainError(error)) throw error;
     const fields = { topic: this.#kind.topic, partition, reason: error.message };
@@ -262,7 +269,7 @@ function creationLate(topic: string): DomainError {
   return new DomainError('NOT_AVAILABLE', `${topic} is being created`, { retryAfterMs: 100 });
 }
 
-/** Of the broker that leads the partition as a rule. */
+/** Returns the rack of the partition's preferred leader. */
 function preferredRack(image: MetadataImage, name: string, partition: number): string {
   const topic = image.topicByName(name);
   const preferred = topic && image.partition(topic.topicId, partition)?.replicas[0];

@@ -15,9 +15,9 @@ import type { TransactionPeers } from './transaction-peers.ts';
 
 type TellRefusal = (refusal: unknown) => void;
 
-/** In one call. */
+/** The maximum number of partitions in one call. */
 const partitionsMax = 1_000;
-/** Bytes of batches that wait. */
+/** The maximum total size of the batches that wait to be enlisted. */
 const waitingBytesMax = 32 * 1024 * 1024;
 
 interface Gathering {
@@ -29,7 +29,7 @@ export class Enlister {
   readonly #brokers: Pick<BrokerCalls, 'image' | 'leaderOf'>;
   readonly #peers: Pick<TransactionPeers, 'enlist'>;
   readonly #asked = new Map<string, TellRefusal[]>();
-  /** By producer: the call that is about to be made. */
+  /** The call that is about to be made for each producer. */
   readonly #gathering = new Map<string, Gathering>();
   #waitingBytes = 0;
 
@@ -38,7 +38,7 @@ export class Enlister {
     this.#peers = peers;
   }
 
-  /** `tell` gets undefined when a batch of `bytes` may be appended. */
+  /** Calls `tell` with undefined once a batch of `bytes` may be appended, or else with the error. */
   enlistPartition(caller: TransactionCaller, replica: Replica, bytes: number, tell: TellRefusal): void {
     const reason = this.#refusalOf(caller, bytes);
     if (reason !== undefined) {
@@ -91,7 +91,10 @@ export class Enlister {
     return new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 50 });
   }
 
-  /** Resolves when they take part. Rejects with UNKNOWN_PRODUCER, PRODUCER_FENCED, TRANSACTION_ABORTED, LIMIT_EXCEEDED, NOT_AVAILABLE. */
+  /**
+   * Resolves once the partitions and groups are part of the transaction. Rejects with UNKNOWN_PRODUCER,
+   * PRODUCER_FENCED, TRANSACTION_ABORTED, LIMIT_EXCEEDED or NOT_AVAILABLE.
+   */
   async enlist(
     caller: TransactionCaller,
     { partitions = [], groups = [] }: Partial<Pick<EnlistRequest, 'partitions' | 'groups'>>,

@@ -1,4 +1,6 @@
-/** Applies a caller's rights on topics and groups to the calls of the group coordinator, which knows nothing of ACLs. */
+/**
+ * Applies a caller's rights on topics and groups to the calls of the group coordinator, which knows nothing of ACLs.
+ */
 import type { GroupCoordinator, GroupDescription, GroupPage, GroupSummary, OffsetAnswer } from '@fleetmq/coordinator';
 import type { AclOperation } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';

@@ -1,8 +1,9 @@
 /**
- * The one definition of consumer lag, which listings, descriptions and metrics all report. It covers the partitions in which a
- * group has committed. In records it is the distance from the committed offset, or from the log start if that is later, to the
- * high watermark. In time it is the age of the oldest of those records. A topic that the group's members have left has no lag.
- * A figure that would be missing a partition is undefined instead, so it is never too low.
+ * The one definition of consumer lag, which listings, descriptions and metrics all report. It covers the partitions in
+ * which a group has committed. In records it is the distance from the committed offset, or from the log start if that
+ * is later, to the high watermark. In time it is the age of the oldest of those records. A topic that the group's
+ * members have left has no lag. A figure that would be missing a partition is undefined instead, so it is never too
+ * low.
  */
 import type { OffsetAnswer } from '@fleetmq/coordinator';
 import { type DomainError, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';

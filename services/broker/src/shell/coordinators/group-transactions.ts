@@ -20,7 +20,7 @@ interface OpenCommit {
 export class GroupTransactions {
   readonly #groups: Pick<Groups, 'hostOf'>;
   readonly #enlister: Pick<Enlister, 'enlist'>;
-  /** Commits that wait for the coordinator of their transaction. */
+  /** The commits that are waiting for their transaction coordinator. */
   readonly #open = new Set<OpenCommit>();
 
   constructor(groups: Pick<Groups, 'hostOf'>, enlister: Pick<Enlister, 'enlist'>) {
@@ -28,7 +28,7 @@ export class GroupTransactions {
     this.#enlister = enlister;
   }
 
-  /** As `GroupCoordinator.commit`; and the refusals of `Enlister.enlist`. */
+  /** Like `GroupCoordinator.commit`, but can also reject with the errors of `Enlister.enlist`. */
   async commit(
     host: CoordinatorHost<GroupCoordinator, GroupRecord>,
     transactionalId: string,
@@ -43,21 +43,21 @@ export class GroupTransactions {
         const text = `the transaction of ${transactionalId} in epoch ${transaction.producerEpoch} has already ended`;
         throw new DomainError('PRODUCER_FENCED', text);
       }
-      // Decided before anything else can happen.
+      // The decision is made synchronously, so the transaction cannot end between the check and the commit.
       return await host.call((coordinator, moment) => coordinator.commit(request, moment));
     } finally {
       this.#open.delete(open);
     }
   }
 
-  /** Resolves when the offsets of the transaction count, or are gone, for good. */
+  /** Resolves once the transaction's offsets are permanently committed or discarded. */
   async end(groupId: string, end: TransactionEnd): Promise<void> {
     const host = await this.#groups.hostOf(groupId, 'internal');
     for (const open of this.#open) {
       const isMeant = open.groupId === groupId && open.producerId === end.producerId;
       if (isMeant && open.producerEpoch < end.nextEpoch) open.isOver = true;
     }
-    // Who was replaced has nothing of it, and would say that all is done while its successor still has it.
+    // A deposed coordinator may have no staged offsets, and would report success while its successor still has them.
     await host.callForCertain((coordinator) => coordinator.endTransaction(groupId, end));
   }
 }

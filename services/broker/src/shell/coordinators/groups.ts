@@ -21,12 +21,13 @@ export function createGroups(limits: GroupLimits, options: CoordinatorsOptions):
       create,
       encode: encodeGroupRecord,
       decode: decodeGroupRecord,
-      // A successor gives every member a full session: so long nobody can have got what this one lets a member read.
+      // A successor grants every member a full session, so for that long it cannot reassign a partition that this
+      // coordinator lets a member read.
       leaseMs: limits.sessionTimeoutMs,
     },
     options,
   );
 }
 
-/** The coordinator of the groups of one partition. */
+/** The coordinator for the groups of one `__groups` partition. */
 export type GroupHost = CoordinatorHost<GroupCoordinator, GroupRecord>;

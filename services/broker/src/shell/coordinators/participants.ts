@@ -13,7 +13,7 @@ export interface ParticipantsOptions {
   readonly groupTransactions: Pick<GroupTransactions, 'end'>;
 }
 
-/** Below the time that coordinators wait for the answer. */
+/** Shorter than the time that coordinators wait for the response. */
 const timeoutMs = 9_000;
 
 export class Participants {
@@ -23,7 +23,7 @@ export class Participants {
     this.#options = options;
   }
 
-  /** One result for each partition, then one for each group. STALE_EPOCH for a coordinator that was replaced. */
+  /** Returns one result per partition, then one per group. Throws STALE_EPOCH if the coordinator was replaced. */
   end(ended: EndedTransaction): Promise<(ErrorName | 'OK')[]> {
     this.#assertCurrent(ended);
     return Promise.all([

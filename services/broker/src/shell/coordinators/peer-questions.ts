@@ -1,6 +1,6 @@
 /**
- * Queries other brokers for what a group call needs: partition offsets, and the groups of other coordinators. Requests go
- * to the internal listeners, including this broker's own, and are batched by leader. Retries are left to the caller.
+ * Queries other brokers for what a group call needs: partition offsets, and the groups of other coordinators. Requests
+ * go to the internal listeners, including this broker's own, and are batched by leader. Retries are left to the caller.
  */
 
 import { create } from '@bufbuild/protobuf';
@@ -141,7 +141,10 @@ export class PeerQuestions {
     return entries.map((entry) => results.get(entry) ?? unanswered(entry.topicPartition));
   }
 
-  /** Returns a page of the groups that the caller may see, ordered by ID. Throws NOT_AVAILABLE if a coordinator is unreachable. */
+  /**
+   * Returns a page of the groups that the caller may see, ordered by ID. Throws NOT_AVAILABLE if a coordinator is
+   * unreachable.
+   */
   async groups(
     { prefix, after, size }: GroupPage,
     withLag: boolean,
@@ -172,7 +175,8 @@ export class PeerQuestions {
       .sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
       .slice(0, size);
     if (!withLag) return page;
-    // Every coordinator has returned up to a full page. Lag is costly, so each measures only its share of the merged one.
+    // Every coordinator has returned up to a full page. Lag is costly, so each measures only its share of the merged
+    // one.
     const lastId = page.at(-1)?.groupId ?? '';
     const shares = lists.map((list, partition) => {
       const count = list.filter(({ groupId }) => groupId <= lastId).length;
@@ -182,7 +186,7 @@ export class PeerQuestions {
     return page.map((group) => measured.get(group.groupId) ?? group);
   }
 
-  /** TOPIC_NOT_FOUND, PARTITION_NOT_FOUND; NOT_AVAILABLE while nobody leads it. */
+  /** Throws TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, or NOT_AVAILABLE while the partition has no leader. */
   #leaderOf({ topic, partition }: TopicPartitionName): LaneTransport {
     const { watch, transportOf } = this.#options;
     const { leaderId }: PartitionImage = locatePartition(watch.image, topic, partition);

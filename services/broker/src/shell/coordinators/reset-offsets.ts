@@ -10,7 +10,10 @@ import { perAllowedTopic, visibleOffsets } from './group-access.ts';
 import type { GroupHost } from './groups.ts';
 import type { PeerQuestions } from './peer-questions.ts';
 
-/** One answer per partition. GROUP_NOT_EMPTY; GROUP_NOT_FOUND if no partitions are named. */
+/**
+ * Returns one result per partition. Rejects with GROUP_NOT_EMPTY, or with GROUP_NOT_FOUND if the group does not exist
+ * and no partitions are named.
+ */
 export async function resetOffsets(
   reset: OffsetReset,
   host: GroupHost,

@@ -44,7 +44,7 @@ interface Readable {
 export class TopicMatcher {
   readonly #options: TopicMatcherOptions;
   readonly #patterns = new TopicPatterns();
-  /** For which names the patterns of a group were prepared last. */
+  /** The list of topic names for which each group's patterns were last prepared. */
   readonly #preparedFor = new WeakMap<Group, readonly string[]>();
   readonly #readable = new Map<string, Readable>();
   #topics: readonly TopicImage[] = [];
@@ -54,7 +54,10 @@ export class TopicMatcher {
     this.#options = options;
   }
 
-  /** By name; never the cluster's own. INVALID_REQUEST for what is no pattern. */
+  /**
+   * Returns the matching topics, sorted by name and without internal ones. Throws INVALID_REQUEST for an invalid
+   * pattern.
+   */
   matching(stored: string): readonly string[] {
     const { identity, pattern } = splitPattern(stored);
     const matches = this.#patterns.matching(pattern, this.#currentNames());
@@ -73,7 +76,7 @@ export class TopicMatcher {
     return topics;
   }
 
-  /** To be awaited before a new member joins with this pattern. INVALID_REQUEST. */
+  /** Await this before a new member joins with the pattern. Rejects with INVALID_REQUEST for an invalid pattern. */
   async prepare(topicPattern: string): Promise<void> {
     if (topicPattern === '') return;
     for (const _ of this.#patterns.lookAhead(topicPattern, this.#currentNames())) {
@@ -81,7 +84,7 @@ export class TopicMatcher {
     }
   }
 
-  /** The same for all members of a group, before anything is decided about it. */
+  /** Prepares the patterns of all members of a group. Await it before making any decision about the group. */
   async prepareGroup(group: Group | undefined): Promise<void> {
     const names = this.#currentNames();
     if (group === undefined || this.#preparedFor.get(group) === names) return;

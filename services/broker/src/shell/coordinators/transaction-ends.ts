@@ -43,9 +43,9 @@ interface GroupOfTransaction {
 type Participant = EnlistedPartition | GroupOfTransaction;
 
 const backoff = { baseMs: 10, maxMs: 500 };
-/** So many in one call. */
+/** The maximum number of participants in one call. */
 const participantsMax = 1_000;
-/** From then on the log says what holds a transaction up. */
+/** After this many attempts, the participants that are delaying the transaction are logged. */
 const attemptsToTell = 12;
 
 export class TransactionEnds {
@@ -56,7 +56,10 @@ export class TransactionEnds {
     this.#options = options;
   }
 
-  /** Resolves when the transaction that is being ended is over, at once when there is none. Rejects with NOT_AVAILABLE when another coordinator has to go on. */
+  /**
+   * Resolves when the transaction that is ending has completed, or immediately if there is none. Rejects with
+   * NOT_AVAILABLE if another coordinator has to take over.
+   */
   finish(host: TransactionHost, transactionalId: string): Promise<void> {
     const running = this.#running.get(host) ?? new Map<string, Promise<void>>();
     this.#running.set(host, running);
@@ -69,7 +72,7 @@ export class TransactionEnds {
   }
 
   async #finish(host: TransactionHost, transactionalId: string): Promise<void> {
-    // Answered when all that was decided so far is committed.
+    // This call resolves once every earlier decision is committed.
     const producer = await host.call((coordinator) => ({ answer: coordinator.find(transactionalId), records: [] }));
     if (producer?.phase !== 'committing' && producer?.phase !== 'aborting') return;
     let left: Participant[] = [
@@ -88,7 +91,7 @@ export class TransactionEnds {
     this.#options.completed[producer.phase === 'committing' ? 'committed' : 'aborted'].add();
   }
 
-  /** Who could not be told. */
+  /** Reports the outcome to the participants and returns those that did not acknowledge it. */
   async #tellAll(
     host: TransactionHost,
     producer: TransactionalProducer,
@@ -119,7 +122,7 @@ export class TransactionEnds {
       return leaderOf(groups && image.partition(groups.topicId, partition));
     }
     const found = image.partition(participant.topicId as TopicId, participant.partition);
-    // Its topic was deleted: this broker knew it when the partition was enlisted.
+    // This broker knew the partition when it was enlisted, so its topic must have been deleted.
     return found === undefined ? 'gone' : leaderOf(found);
   }
 

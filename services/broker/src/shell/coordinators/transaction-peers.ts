@@ -9,7 +9,7 @@ import type { BrokerId, ErrorName } from '@fleetmq/shared';
 import { assertOk } from '../assert-ok.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 
-/** What everybody who was enlisted at a broker is told. */
+/** The outcome that is sent to a broker for all of its enlisted partitions and groups. */
 export interface EndedTransaction extends TransactionEnd {
   readonly coordinatorPartition: number;
   readonly coordinatorEpoch: number;
@@ -17,7 +17,7 @@ export interface EndedTransaction extends TransactionEnd {
   readonly groups: readonly string[];
 }
 
-/** The same questions at this broker. */
+/** The local handlers of the same calls. */
 interface LocalPeer {
   readonly transactions: { enlist(request: EnlistRequest): Promise<void> };
   readonly participants: { end(ended: EndedTransaction): Promise<readonly (ErrorName | 'OK')[]> };
@@ -39,7 +39,7 @@ export class TransactionPeers {
     this.#options = options;
   }
 
-  /** Rejects with the refusals of the coordinator, and as `BrokerCalls.call`. */
+  /** Rejects with the coordinator's errors and those of `BrokerCalls.call`. */
   async enlist(brokerId: BrokerId, request: EnlistRequest): Promise<void> {
     const { localId, brokers, local } = this.#options;
     if (brokerId === localId) return await local().transactions.enlist(request);
@@ -48,7 +48,9 @@ export class TransactionPeers {
     assertOk(await brokers.call(brokerId, TransactionService.method.enlistInTransaction, message, enlistTimeoutMs));
   }
 
-  /** For each partition, then for each group, whether it knows now. Otherwise as `enlist`. */
+  /**
+   * Returns whether the outcome was applied, first for each partition and then for each group. Rejects like `enlist`.
+   */
   async end(brokerId: BrokerId, ended: EndedTransaction): Promise<readonly boolean[]> {
     const { localId, brokers, local } = this.#options;
     if (brokerId === localId) return (await local().participants.end(ended)).map((code) => code === 'OK');

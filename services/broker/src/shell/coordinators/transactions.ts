@@ -27,7 +27,7 @@ export interface TransactionsOptions extends CoordinatorsOptions {
   readonly logger: Logger;
 }
 
-/** Who asks, and until when. */
+/** The listener on which a call arrived, and the signal that cancels it. */
 export interface TransactionCall {
   readonly listener: ListenerName;
   readonly signal: AbortSignal;
@@ -35,7 +35,7 @@ export interface TransactionCall {
 
 export interface ProducerView {
   readonly producer: TransactionalProducer;
-  /** For how long it has been seen in its phase. */
+  /** How long the coordinator has seen the producer in its current phase. */
   readonly ageMs: number;
 }
 
@@ -84,13 +84,13 @@ export class Transactions implements Disposable {
   async enlist(request: EnlistRequest): Promise<void> {
     for (;;) {
       const host = await this.#hostOf(request.transactionalId, 'internal');
-      // Who was replaced may not know that the transaction is over.
+      // A deposed coordinator may not know that the transaction has ended.
       if (await host.callForCertain((coordinator) => coordinator.enlist(request))) return;
       await this.#options.ends.finish(host, request.transactionalId);
     }
   }
 
-  /** Whether there was anything to abort. */
+  /** Returns whether there was a transaction to abort. */
   async forceAbort(transactionalId: string, { listener, signal }: TransactionCall): Promise<boolean> {
     const host = await this.#hostOf(transactionalId, listener);
     const isAborted = await host.call((coordinator) => coordinator.forceAbort(transactionalId));
@@ -98,7 +98,7 @@ export class Transactions implements Disposable {
     return isAborted;
   }
 
-  /** UNKNOWN_PRODUCER. */
+  /** Rejects with UNKNOWN_PRODUCER for an unknown transactional ID. */
   async describe(transactionalId: string, listener: ListenerName): Promise<ProducerView> {
     const host = await this.#hostOf(transactionalId, listener);
     return host.call((coordinator, { nowMs }) => {
@@ -107,7 +107,7 @@ export class Transactions implements Disposable {
     });
   }
 
-  /** Those that this broker coordinates, in no order. */
+  /** Returns the producers that this broker coordinates, in no particular order. */
   async list(): Promise<ProducerView[]> {
     const lists = (await this.#coordinators.all()).map((host) =>
       host.call((coordinator, { nowMs }) => {
@@ -121,9 +121,12 @@ export class Transactions implements Disposable {
     return (await Promise.all(lists)).flat();
   }
 
-  /** Nobody may ever ask again for what an earlier coordinator has left half done, or what took too long. */
+  /**
+   * Completes the transactions that timed out or that an earlier coordinator left unfinished, because no client may
+   * ever ask about them again.
+   */
   #goOn(host: TransactionHost): void {
-    // What cannot be stored now has its next turn in a second, and does no harm until then.
+    // Whatever cannot be stored now is retried in a second, and the delay is harmless.
     host.callAll((coordinator) => coordinator.settle()).catch(assertDomainError);
     for (const { transactionalId } of host.coordinator.ending()) {
       this.#options.ends.finish(host, transactionalId).catch((error: unknown) => {
@@ -141,7 +144,7 @@ export class Transactions implements Disposable {
   ): Promise<ProducerIdentity> {
     for (;;) {
       const host = await this.#hostOf(transactionalId, listener);
-      // A caller that has left may have asked again elsewhere: this call must not take the next epoch from it.
+      // A caller that has canceled may have retried elsewhere, and this call must not take the next epoch from it.
       signal.throwIfAborted();
       const next = await host.call(decide);
       if (next !== undefined) return next;
@@ -154,7 +157,7 @@ export class Transactions implements Disposable {
   }
 }
 
-/** Throws anything else. */
+/** Rethrows any other error. */
 function assertDomainError(error: unknown): asserts error is DomainError {
   if (!isDomainError(error)) throw error;
 }

@@ -13,7 +13,10 @@ export interface EndCheckOptions {
   readonly latest: Pick<LatestMetadata, 'reach'>;
 }
 
-/** For one call, whose offsets are older than its first question: that is the only one, however many partitions need it. */
+/**
+ * Serves one call. The call's offsets are older than its first query to the controllers, so that one query covers all
+ * of its partitions.
+ */
 export class EndCheck {
   readonly #options: EndCheckOptions;
   #isNewest: Promise<boolean> | undefined;
@@ -22,7 +25,10 @@ export class EndCheck {
     this.#options = options;
   }
 
-  /** Undefined if this broker still leads in the epoch in which it has seen the end; else NOT_AVAILABLE, also when no controller tells. */
+  /**
+   * Returns undefined if this broker still leads in the epoch in which it saw the log end. Returns NOT_AVAILABLE if it
+   * does not, or if no controller can confirm it.
+   */
   async doubt({ topic, partition }: TopicPartitionName, leaderEpoch: number): Promise<DomainError | undefined> {
     const { partitions, latest } = this.#options;
     this.#isNewest ??= latest.reach();

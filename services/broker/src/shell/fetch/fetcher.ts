@@ -47,47 +47,50 @@ export interface FetcherOptions extends EndCheckOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly inflater: Pick<BatchInflater, 'inflate'>;
-  /** Readers of one partition that may be parked. Default 10,000. */
+  /** The maximum number of parked readers per partition. Default 10,000. */
   readonly readersPerPartitionMax: number;
-  /** Passes that may read at the same time: the memory can be passed by so many answers, and by those that are inflated. Default 16. */
+  /**
+   * The maximum number of concurrent passes. The memory limit can be exceeded by this many responses, plus those that
+   * are being decompressed. Default 16.
+   */
   readonly passesMax: number;
   /** Throws NOT_AVAILABLE before this broker has caught up with the metadata. */
   readonly assertServing: () => void;
   readonly onInflated: (bytes: number) => void;
 }
 
-/** What is the same for all partitions of one read. */
+/** The settings that all partitions of one read share. */
 export interface ReadContext {
   readonly listener: ListenerName;
   readonly acceptedCodecs: ReadonlySet<number>;
-  /** Whole, committed transactions alone are read. */
+  /** Whether only complete, committed transactions are read (READ_COMMITTED). */
   readonly isCommittedOnly: boolean;
-  /** The reader's connection: who does not take its answers leaves room to the others (see AnswerMemory). */
+  /** The reader's connection, so that a reader that leaves responses unread cannot crowd out others (AnswerMemory). */
   readonly holder: object;
   /** Checked on every pass, so that a read that is waiting gets nothing after its ACL is removed. */
   readonly rights: Rights;
   /**
-   * For subscriptions, whose responses omit partitions without news: a pass ends once the response is full, and has no
-   * answers for the remaining partitions. Default false.
+   * For subscriptions, whose responses omit partitions with nothing new. A pass then ends once the response is full,
+   * and has no results for the remaining partitions. Default false.
    */
   readonly endsWhenFull?: boolean;
 }
 
-/** What was read. Its bytes are held until the reader of this releases them. */
+/** The result of a pass. Its bytes count against the memory budget until the caller releases them. */
 export interface ReadPass {
   readonly answers: PartitionAnswer[];
   readonly bytes: number;
   readonly held: HeldAnswer;
 }
 
-/** What a pass has found too long for the memory there was: nothing is read again until that much is free. */
+/** The size of a pass that did not fit into the available memory. A retry reads nothing until that much is free. */
 export interface Refusal {
   bytes: number;
 }
 
 const nothing: Uint8Array = new Uint8Array(0);
 const noneAborted: readonly EndedTransaction[] = [];
-/** What one answer may always have, while there is anything free. */
+/** The size that a response is always allowed, as long as any memory is free. */
 const answerBytesMin = 64 * 1024;
 /** A reader that waits for many bytes is not woken more often than this. */
 const gatherMs = 5;
@@ -102,8 +105,9 @@ export class Fetcher {
   }
 
   /**
-   * One pass: an answer per ask, in order; together at most `maxBytes`, but for the first batch. LIMIT_EXCEEDED while the
-   * answers of others fill the memory, or too many others wait to be inflated. Who tries again hands the same `refusal` in.
+   * Runs one pass and returns a result for each requested partition, in order. Only the first batch may exceed
+   * `maxBytes`. Rejects with LIMIT_EXCEEDED while other responses fill the memory or too many reads wait for
+   * decompression. A caller that retries passes the same `refusal`.
    */
   async readAll(
     asks: Iterable<FetchPartitionParams>,
@@ -114,11 +118,11 @@ export class Fetcher {
     const { memory } = this.#options;
     const pass = await this.#passes.run(async () => {
       const room = memory.roomFor(context.holder);
-      // A gateway takes what it gets, and trusts its own callers or does not.
+      // A gateway reads its responses promptly and applies its own limits to its clients.
       const trust = context.listener === 'internal' ? maxBytes : memory.trustIn(context.holder);
-      // The fuller the memory, the smaller the answers: readers that do not read end up holding little.
+      // Responses shrink as the memory fills, so stalled readers end up holding little.
       const left = Math.min(maxBytes, trust, Math.max(answerBytesMin, Math.floor(room / 8)));
-      // Held before it is read: sixteen passes at once would find the same room.
+      // Reserve the memory before reading, or all concurrent passes would count on the same free capacity.
       const held = room === 0 ? undefined : memory.hold(Math.max(Math.min(left, room), refusal.bytes), context.holder);
       if (held === undefined) throw this.#noRoom();
       try {
@@ -128,11 +132,11 @@ export class Fetcher {
         throw error;
       }
     }, context.holder);
-    // Outside of the passes: the controllers may take their time.
+    // This check runs outside the semaphore, because the controllers may be slow to respond.
     return pass.answers.some(({ error }) => error instanceof BehindEnd) ? this.#withEndsChecked(pass) : pass;
   }
 
-  /** For the partitions of one call. */
+  /** Creates a check that the partitions of one call share. */
   newEndCheck(): EndCheck {
     return new EndCheck(this.#options);
   }
@@ -164,7 +168,7 @@ export class Fetcher {
     let left = bytesMax;
     let bytes = 0;
     for (const ask of asks) {
-      // The first batch of all comes whole, however long it is: otherwise its reader would never get past it.
+      // The response's first batch is returned whatever its size, or the reader could never get past it.
       const mustFit = bytes > 0;
       const wanted = ask.maxBytes === 0 ? left : Math.min(left, ask.maxBytes);
       const answer = await this.read(ask, mustFit ? wanted : Math.max(1, wanted), context, mustFit);
@@ -184,8 +188,8 @@ export class Fetcher {
   }
 
   /**
-   * What one partition has. Errors are part of the answer. `maxBytes` 0: only its watermarks. A first batch that is longer
-   * than `maxBytes` comes whole, or with `mustFit` is left for the next answer.
+   * Reads one partition and reports errors in the result. With `maxBytes` 0, it returns only the watermarks. A first
+   * batch that is larger than `maxBytes` is returned whole, unless `mustFit` leaves it for the next response.
    */
   async read(
     ask: FetchPartitionParams,
@@ -200,13 +204,16 @@ export class Fetcher {
       assertSameTopic(ask.target.topic, ask.topicId, replica.topicId);
       return await this.#readReplica(replica, ask, maxBytes, context, mustFit);
     } catch (error) {
-      // Too much to do is no property of a partition: the whole pass is to be tried again.
+      // Overload is not specific to a partition, so the whole pass must be retried.
       if (!isDomainError(error) || error.code === 'LIMIT_EXCEEDED') throw error;
       return failedAnswer(ask, error);
     }
   }
 
-  /** Where a position is now. OFFSET_OUT_OF_RANGE never: it is moved into the log's range, back only if `check` has no doubt. */
+  /**
+   * Resolves a position to an offset. It never throws OFFSET_OUT_OF_RANGE, and clamps the offset to the log's range
+   * instead. An offset past the end is lowered only if `check` confirms the leadership.
+   */
   async locate(
     target: TopicPartitionName,
     position: Position,
@@ -244,7 +251,7 @@ export class Fetcher {
     }
   }
 
-  /** Resolves when something that these readers may want to see has changed, at `untilMs`, or when a signal fires. */
+  /** Resolves when one of the partitions changes for its readers, at `untilMs`, or when a signal fires. */
   waitForNews(
     targets: readonly FetchPartitionParams[],
     untilMs: number,
@@ -279,7 +286,7 @@ export class Fetcher {
     });
   }
 
-  /** Passes until there is enough, or the time is over. */
+  /** Repeats passes until one has enough bytes or the wait is over. */
   async fetch(
     asks: readonly FetchPartitionParams[],
     want: { readonly maxBytes: number; readonly minBytes: number; readonly maxWaitMs: number },
@@ -294,13 +301,13 @@ export class Fetcher {
       if (isLate || isEnough(pass, want.minBytes, context)) return pass;
       letGoUnsent(pass.held);
       releaseAnswers(pass.answers);
-      // What moved between the read and now must not be missed.
+      // Do not miss a change that happened since the read.
       if (!this.hasNews(pass.answers)) await this.waitForNews(asks, deadlineMs, signals);
       if (want.minBytes > 1) await this.#gather(Math.min(deadlineMs, clock.monotonicMs() + gatherMs));
     }
   }
 
-  /** Whether something has changed since these answers were read. */
+  /** Whether any partition has changed since these results were read. */
   hasNews(answers: readonly PartitionAnswer[]): boolean {
     return answers.some((answer) => {
       const { target, error } = answer;
@@ -395,7 +402,7 @@ export class Fetcher {
     }
   }
 
-  /** Stored batches as they lie, except those in a codec that the reader does not take. */
+  /** Returns the batches as they are stored, but decompresses those whose codec the reader does not accept. */
   async #inflate(
     read: ReadAnswer,
     maxBytes: number,
@@ -417,7 +424,7 @@ export class Fetcher {
 
 export interface Located {
   readonly offset: number;
-  /** Of the record that was found by time. */
+  /** The record's timestamp, if it was looked up by time. */
   readonly timestampMs: number | undefined;
   readonly leaderEpoch: number;
 }
@@ -439,13 +446,13 @@ export function failedAnswer(
   };
 }
 
-/** What nobody was sent, nobody has taken: it earns its caller no longer answers. */
+/** Releases a response that was never sent. It does not count as read, so it earns the caller no larger responses. */
 function letGoUnsent(held: HeldAnswer): void {
   held.resize(0);
   held.release();
 }
 
-/** Also what is less than was wanted, if there is more that had no room in it: waiting would add nothing. */
+/** Less than `minBytes` is also enough if more records are available but did not fit, since waiting adds nothing. */
 function isEnough({ bytes, answers }: ReadPass, minBytes: number, { isCommittedOnly }: ReadContext): boolean {
   if (bytes >= minBytes) return true;
   return answers.some((answer) => answer.error !== undefined || hasMore(answer, isCommittedOnly));
@@ -456,7 +463,7 @@ export function hasMore(answer: PartitionAnswer, isCommittedOnly: boolean): bool
   return answer.nextOffset < (isCommittedOnly ? answer.lastStableOffset : answer.highWatermark);
 }
 
-/** Whether the answer has records or an error to send. */
+/** Whether the result has records or an error to send. */
 export function isNews({ error, batches }: PartitionAnswer): boolean {
   return error !== undefined || batches.length > 0;
 }

@@ -1,10 +1,10 @@
 /**
- * Decompresses batches on worker threads. A few kilobytes can become 4 MiB with two million fields to check, which would stall
- * every other client if it ran on the event loop.
+ * Decompresses batches on worker threads. A few kilobytes can become 4 MiB with two million fields to check, which
+ * would stall every other client if it ran on the event loop.
  *
- * One thread verifies produced batches. Another, at low priority, serves readers that lack a batch's codec, so that readers
- * cannot delay writes. Each thread starts with its first job. If it dies, its jobs fail with NOT_AVAILABLE and the next job
- * starts a new one.
+ * One thread verifies produced batches. Another, at low priority, serves readers that lack a batch's codec, so that
+ * readers cannot delay writes. Each thread starts with its first job. If it dies, its jobs fail with NOT_AVAILABLE and
+ * the next job starts a new one.
  */
 import { Worker } from 'node:worker_threads';
 import type { CompressedRecords, InflationLimits } from '@fleetmq/record';
@@ -39,7 +39,9 @@ export interface Inflated {
   readonly lease?: Lease | undefined;
 }
 
-/** The input of a method must not change until its promise settles. Both reject with NOT_AVAILABLE if the job is lost. */
+/**
+ * The input of a method must not change until its promise settles. Both reject with NOT_AVAILABLE if the job is lost.
+ */
 export interface BatchInflater {
   /** The number of `inflate` calls that are waiting or running. */
   readonly size: number;
@@ -56,7 +58,10 @@ export interface InflaterOptions {
   readonly logger: Logger;
 }
 
-/** Enough to keep the thread busy while the event loop is. A newcomer waits for at most this many jobs, plus one per owner. */
+/**
+ * Enough to keep the thread busy while the event loop is. A newcomer waits for at most this many jobs, plus one per
+ * owner.
+ */
 const verificationsInFlight = 16;
 
 export class Inflater implements BatchInflater, AsyncDisposable {

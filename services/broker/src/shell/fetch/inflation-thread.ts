@@ -1,7 +1,7 @@
 /**
- * The worker thread of `inflater.ts`. It runs one job at a time, returns the results in order, and keeps no state between
- * jobs. Bytes are transferred in both directions instead of being copied. A job's input and scratch memory are freed when
- * it ends, because the garbage collector would let more than 100 MB of them pile up.
+ * The worker thread of `inflater.ts`. It runs one job at a time, returns the results in order, and keeps no state
+ * between jobs. Bytes are transferred in both directions instead of being copied. A job's input and scratch memory are
+ * freed when it ends, because the garbage collector would let more than 100 MB of them pile up.
  */
 import { constants, getPriority, setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -12,7 +12,8 @@ import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
 import { DecompressionScratch } from './decompression-scratch.ts';
 import type { Inflated, InflationJob, InflationResult, ThreadOptions } from './inflater.ts';
 
-// Only on Linux does each thread have its own priority. A thread may lower it but not raise it, and it may be lower already.
+// Only on Linux does each thread have its own priority. A thread may lower it but not raise it, and it may be lower
+// already.
 if ((workerData as ThreadOptions).isLowPriority && process.platform === 'linux') {
   setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
 }

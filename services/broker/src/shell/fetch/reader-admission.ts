@@ -21,7 +21,7 @@ export class ReaderAdmission {
     this.#places = new Semaphore(options.placesMax);
   }
 
-  /** Resolves in its turn (owners take turns) with what leaves the place; doing that twice changes nothing. */
+  /** Resolves once a slot is free, with an idempotent function that releases it. Waiting owners take turns. */
   enter(owner: object): Promise<() => void> {
     const { timers, placeMs } = this.#options;
     return new Promise((resolve) => {

@@ -48,14 +48,14 @@ export interface ReadingOptions {
   /** Throws NOT_AVAILABLE before this broker has caught up with the metadata. */
   readonly assertServing: () => void;
   readonly onSent: (answers: readonly PartitionAnswer[]) => void;
-  /** Whose answers count together: see AnswerMemory. */
+  /** Returns the holder that a call's responses are accounted to (see AnswerMemory). */
   readonly holderOf: (call: Pick<RawContext, 'connection'>) => object;
 }
 
 const heartbeatBounds = { defaultMs: 5_000, minMs: 100, maxMs: 30_000 } as const;
 const maxAgeMaxMs = 30 * 60_000;
 
-/** A message, and its bytes, which are held until the caller releases them. */
+/** A response and its memory reservation, which the caller must release. */
 export interface ChargedAnswer {
   readonly message: RawMessage;
   readonly held: HeldAnswer;
@@ -64,11 +64,11 @@ export interface ChargedAnswer {
 interface StartOptions {
   readonly rights: Rights;
   readonly isCommittedOnly: boolean;
-  /** An offset outside of the log becomes that of its nearer end. */
+  /** Whether an offset outside the log is clamped to the log's range. */
   readonly movesIntoLog: boolean;
 }
 
-/** What reading needs to know of a call. */
+/** The parts of a call's context that a read needs. */
 export type ReadingCall = Pick<RawContext, 'connection' | 'deadlineMs' | 'draining' | 'giveUp' | 'signal' | 'values'>;
 
 export class Reading {
@@ -78,7 +78,7 @@ export class Reading {
     this.#options = options;
   }
 
-  /** FetchBatch: all partitions of the topics, from the cursor or the start position on. */
+  /** Serves FetchBatch, which reads all partitions of the topics from the cursor or the start position. */
   async fetchTopics(request: FetchBatchRequest, call: ReadingCall): Promise<ChargedAnswer> {
     const { fetcher, listener, checksum, bounds, holderOf } = this.#options;
     const failed: PartitionAnswer[] = [];
@@ -90,13 +90,13 @@ export class Reading {
     const starts = await this.#startsOf(
       targets.map((target) => ({ target, start: request.start, topicId: '' })),
       known,
-      // One place for many partitions, some of which may not reach so far.
+      // One start position applies to many partitions, and some of them may not reach it.
       { rights, isCommittedOnly, movesIntoLog: true },
       failed,
     );
     const asks = starts.map(askOf);
     const want = boundFetch(request, call.deadlineMs, bounds);
-    // Bad news is told at once.
+    // Errors are reported without waiting.
     const waiting = failed.length > 0 ? { ...want, maxWaitMs: 0 } : want;
     const { acceptedCodecs } = request;
     const context = { listener, rights, isCommittedOnly, acceptedCodecs, holder: holderOf(call) };
@@ -104,7 +104,7 @@ export class Reading {
     const news = pass.answers.filter(isNews);
     for (const [index, { nextOffset, error }] of pass.answers.entries()) {
       const entry = cursorEntry({ ...(starts[index] as SubscriptionStart), nextOffset });
-      // The reader would never get away from an offset that is not there any more: it begins anew.
+      // Drop an offset that no longer exists, or the reader would be stuck on it. It restarts at the start position.
       if (error?.code === 'OFFSET_OUT_OF_RANGE') known.delete(placeOf(entry));
       else known.set(placeOf(entry), entry);
     }
@@ -115,7 +115,7 @@ export class Reading {
     };
   }
 
-  /** Subscribe with given partitions. */
+  /** Serves a Subscribe call for explicitly listed partitions. */
   async *subscribe(request: SubscribeRequest, call: ReadingCall): AsyncGenerator<RawMessage, void> {
     const { fetcher, readerAdmission, listener, checksum, clock, timers, bounds, onSent, holderOf } = this.#options;
     const failed: PartitionAnswer[] = [];
@@ -160,7 +160,7 @@ export class Reading {
     return new Map(entries.map((entry) => [placeOf(entry), entry]));
   }
 
-  /** Where each partition begins. What cannot be found out is added to `failed`. */
+  /** Resolves each partition's start offset. Partitions that cannot be resolved are added to `failed`. */
   async #startsOf(
     wanted: readonly SubscribePartitionParams[],
     known: ReadonlyMap<string, CursorEntry>,
@@ -204,7 +204,7 @@ function keyOf({ topic, partition }: TopicPartitionName): string {
   return `${topic}\n${partition}`;
 }
 
-/** Of the topic's id: a topic that was made anew under its name is another one. */
+/** Uses the topic ID, because a topic that is recreated under the same name is a different topic. */
 function placeOf({ topicId, partition }: Omit<CursorEntry, 'nextOffset'>): string {
   return `${topicId}:${partition}`;
 }

@@ -44,8 +44,8 @@ export class ReadyPartitions implements Disposable {
   }
 
   /**
-   * Moves a partition past an answer that is about to be sent, and returns it. This cannot wait until afterwards, because
-   * sending may free the answer's batches.
+   * Advances a partition past a result that is about to be sent, and returns the partition. This cannot wait until
+   * afterwards, because sending may free the result's batches.
    */
   advance({ target, nextOffset }: PartitionAnswer): PartitionRead {
     const read = this.#all.get(target) as PartitionRead;

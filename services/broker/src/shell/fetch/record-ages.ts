@@ -22,7 +22,9 @@ export class RecordAges {
   readonly #wall: BoundedWall;
   readonly #checksum: Checksum;
   readonly #lookups = new Semaphore(concurrentLookupsMax);
-  /** A group that has stopped is looked up at the same offsets again and again, and its records are rarely in memory. */
+  /**
+   * A group that has stopped is looked up at the same offsets again and again, and its records are rarely in memory.
+   */
   readonly #appendTimes = new Map<string, number>();
 
   constructor(clock: Clock, checksum: Checksum) {
@@ -30,7 +32,9 @@ export class RecordAges {
     this.#checksum = checksum;
   }
 
-  /** Returns 0 if there is no committed record from `offset` on. Rejects with the log's errors or the signal's reason. */
+  /**
+   * Returns 0 if there is no committed record from `offset` on. Rejects with the log's errors or the signal's reason.
+   */
   async ageMs(replica: Replica, offset: number, signal: AbortSignal): Promise<number> {
     if (offset >= replica.state.highWatermark) return 0;
     const key = keyOf(replica, offset);

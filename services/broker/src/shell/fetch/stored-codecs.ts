@@ -2,7 +2,7 @@
 import { codecId, FrameCursor, readBatchHeader } from '@fleetmq/record';
 import { type Offset, toOffset } from '@fleetmq/shared';
 
-/** Whether there is a batch in a codec that the reader does not take. */
+/** Whether any batch uses a codec that the reader does not accept. */
 export function needsInflation(bytes: Uint8Array, accepted: ReadonlySet<number>): boolean {
   if (takesAll(accepted)) return false;
   const cursor = new FrameCursor(bytes);

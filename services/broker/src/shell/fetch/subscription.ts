@@ -1,7 +1,7 @@
 /**
  * Serves one Subscribe call for given partitions. It reads those that have changed (ready-partitions.ts), sends what is
- * available, waits for more, sends heartbeats while idle, and ends cleanly at its maximum age or when the server drains.
- * Once per heartbeat interval, it checks every partition.
+ * available, waits for more, sends heartbeats while idle, and ends cleanly at its maximum age or when the server
+ * drains. Once per heartbeat interval, it checks every partition.
  *
  * The next response is read only after the transport has taken the previous one, so a stalled reader holds just one
  * response, and a small one. The first is limited to `firstBytes`, and each one that is taken quadruples the limit. A
@@ -48,17 +48,20 @@ export interface SubscriptionOptions {
   readonly heartbeatMs: number;
   readonly maxAgeMs: number;
   readonly context: ReadContext;
-  /** The caller's own signal, and that of the server's drain. */
+  /** The caller's signal and the server's drain signal. */
   readonly signals: readonly AbortSignal[];
   /** While this returns true, only heartbeats are sent. */
   readonly isThrottled?: () => boolean;
   readonly onSent: (answers: readonly PartitionAnswer[]) => void;
-  /** Ends the call of a reader that does not read, when its memory is needed. */
+  /** Ends a stalled reader's call when its memory is needed. */
   readonly giveUp: () => void;
 }
 
 const firstBytes = 64 * 1024;
-/** A reader is a newcomer until it has taken so many long answers: a gateway takes the first one whether its own reader reads or not. */
+/**
+ * A reader counts as new until it has consumed this many large responses. One is not enough, because a gateway takes
+ * the first even if its own client does not read.
+ */
 const newcomerAnswers = 2;
 
 /** Yields the subscription's responses. The memory of each is held until the next one is requested. */
@@ -124,8 +127,8 @@ function moveCursor(cursor: CursorEncoder, topicId: TopicId, { target, error, ne
 }
 
 /**
- * Sets `changed` when a signal aborts, and at the latest at the time given to `wakeAt`. Waiting for each of many records
- * then creates no timer or listener.
+ * Sets `changed` when a signal aborts, and at the latest at the time given to `wakeAt`. Waiting for each of many
+ * records then creates no timer or listener.
  */
 function wakeups(
   { clock, timers, signals }: SubscriptionOptions,
@@ -146,10 +149,16 @@ function wakeups(
   };
 }
 
-/** Between two tries for memory: from the first to the second. Hundreds of readers that wait cost more than those that read otherwise. */
+/**
+ * The shortest and longest delay between attempts to get memory. Without this backoff, hundreds of waiting readers
+ * would cost more than the active ones.
+ */
 const [triesFromMs, triesToMs] = [100, 500];
 
-/** A pass, or another try a little later while other readers' answers fill the memory; undefined at the end. */
+/**
+ * Runs a pass, and retries with backoff while other readers' responses fill the memory. Returns undefined if the
+ * subscription ends first.
+ */
 async function readPatiently(
   { fetcher, clock, context, signals }: SubscriptionOptions,
   asks: Iterable<FetchPartitionParams>,
@@ -172,12 +181,12 @@ function isOver(clock: Clock, endMs: number, signals: readonly AbortSignal[]): b
   return clock.monotonicMs() >= endMs || signals.some(({ aborted }) => aborted);
 }
 
-/** Also what a FetchBatch asks of a partition. */
+/** Builds the read request for a partition. FetchBatch uses it too. */
 export function askOf({ target, topicId, nextOffset }: SubscriptionStart): PartitionRead {
   return { target, fetchOffset: nextOffset, maxBytes: 0, leaderEpoch: 0, topicId };
 }
 
-/** A place as the cursor names it. */
+/** Converts a position to its cursor entry. */
 export function cursorEntry({ target, topicId, nextOffset }: SubscriptionStart): CursorEntry {
   return { topicId, partition: target.partition, nextOffset };
 }

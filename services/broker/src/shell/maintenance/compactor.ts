@@ -35,12 +35,12 @@ export class Compactor {
     this.#ages = new LogAges(options.clock);
   }
 
-  /** To be called periodically. */
+  /** Call this periodically. */
   tick(): void {
     if (this.#options.config.broker['compaction-bytes-per-second'] > 0) this.#task.tick();
   }
 
-  /** A compaction under way ends at its next chunk; the log is as it was, but for the segments that are done. */
+  /** A running compaction stops at its next chunk. The log is unchanged except for the segments already compacted. */
   stop(): Promise<void> {
     const stopped = this.#task.stop();
     this.#resume();
@@ -59,7 +59,7 @@ export class Compactor {
     }
   }
 
-  /** Whether there is more to do. */
+  /** Returns whether there is more to compact. */
   async #compact(replica: Replica): Promise<boolean> {
     const { log, failure, isBusy } = replica;
     if (log === undefined || failure !== undefined || isBusy) return false;
@@ -100,7 +100,7 @@ export class Compactor {
 
   #onFailure(replica: Replica, error: DomainError): void {
     const { logger, metrics } = this.#options;
-    // The log was cut or closed: it is looked at again in the next round.
+    // The log was truncated or closed. The next round checks it again.
     if (error.code === 'NOT_AVAILABLE' || error.code === 'SHUTTING_DOWN') return;
     metrics.compactionFailures.add();
     logger.warn({ partition: replica.name, code: error.code, reason: error.message }, 'log compaction failed');
@@ -108,7 +108,10 @@ export class Compactor {
   }
 }
 
-/** For as long as a replica is away they stay: it may still have what they delete, and learns of it from them alone. */
+/**
+ * Tombstones are kept while any replica is out of sync. It may still have the records that they delete, and only the
+ * tombstones can tell it so.
+ */
 function tombstonesStayMs({ state: { assignment }, config }: Replica): number {
   const areAllInSync = assignment?.replicas.every((id) => assignment.inSyncReplicas.includes(id)) === true;
   return areAllInSync ? config.deleteRetentionMs : Number.POSITIVE_INFINITY;

@@ -4,12 +4,12 @@ export class PeriodicTask {
   #running: Promise<void> | undefined;
   isStopped = false;
 
-  /** A round looks at `isStopped` between its steps. */
+  /** `round` must check `isStopped` between its steps. */
   constructor(round: () => Promise<void>) {
     this.#round = round;
   }
 
-  /** To be called periodically. Does nothing while the round before is not done. */
+  /** Call this periodically. It does nothing while the previous round is still running. */
   tick(): void {
     if (this.isStopped) return;
     this.#running ??= this.#round().finally(() => {

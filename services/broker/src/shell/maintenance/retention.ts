@@ -24,7 +24,7 @@ export class Retention {
     this.#ages = new LogAges(options.clock);
   }
 
-  /** To be called periodically. */
+  /** Call this periodically. */
   tick(): void {
     this.#task.tick();
   }

@@ -13,9 +13,9 @@ export interface ScrubberOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Read between two ticks. 0: nothing is read. */
+  /** The bytes to read per tick. 0 disables scrubbing. */
   readonly bytesPerTick: number;
-  /** From the start of one round over all logs to that of the next, at least. */
+  /** The minimum interval between the starts of two rounds over all logs. */
   readonly roundMs: number;
   readonly onRead: (bytes: number) => void;
   readonly onDamage: () => void;
@@ -30,7 +30,7 @@ const pieceBytes = 1024 * 1024;
 
 export class Scrubber {
   readonly #options: ScrubberOptions;
-  /** What is left of this round, the next one last. */
+  /** The replicas that remain in this round, with the next one last. */
   #left: Replica[] = [];
   #place: ScrubPosition | undefined;
   #nextRoundMs = 0;
@@ -40,12 +40,12 @@ export class Scrubber {
     this.#options = options;
   }
 
-  /** Nothing is read before this time of the monotonic clock: one round is done, and it is too early for the next. */
+  /** The monotonic time at which the next round may start, or 0 during a round. */
   get restsUntilMs(): number {
     return this.#place === undefined && this.#left.length === 0 ? this.#nextRoundMs : 0;
   }
 
-  /** To be called periodically, but for times of rest. */
+  /** Call this periodically, except before `restsUntilMs`. */
   tick(): void {
     this.#task.tick();
   }
@@ -69,7 +69,7 @@ export class Scrubber {
     return replica?.log === undefined ? undefined : { replica, offset: replica.log.startOffset };
   }
 
-  /** Each begins somewhere else, so that a broker that is restarted often does not read the same logs every time. */
+  /** Each round starts at a random log, so that a broker that restarts often does not always read the same ones. */
   #beginRound(): boolean {
     const { partitions, clock, random, roundMs } = this.#options;
     const nowMs = clock.monotonicMs();
@@ -81,7 +81,7 @@ export class Scrubber {
     return all.length > 0;
   }
 
-  /** The number of bytes that were read; ends the place when there is no more of it. */
+  /** Returns the number of bytes read. Clears the position once the log has no more to read. */
   async #readPiece(place: ScrubPosition): Promise<number> {
     const { replica } = place;
     const { log } = replica;
@@ -109,7 +109,7 @@ export class Scrubber {
 
   #onFailure(replica: Replica, offset: Offset, error: unknown): void {
     if (!isDomainError(error)) throw error;
-    // The log was cut, or closed, behind its back.
+    // The log was truncated or closed during the read.
     if (error.code === 'OFFSET_OUT_OF_RANGE' || error.code === 'SHUTTING_DOWN') return;
     const { logger, onDamage } = this.#options;
     logger.error({ partition: replica.name, offset, error }, 'the scrubber found a corrupt log');

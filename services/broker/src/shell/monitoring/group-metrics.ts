@@ -1,6 +1,6 @@
 /**
- * Consumer lag of the groups that this broker coordinates, with or without members. It is measured only when the metrics
- * are collected, and reads the coordinators' state without writing to their logs.
+ * Consumer lag of the groups that this broker coordinates, with or without members. It is measured only when the
+ * metrics are collected, and reads the coordinators' state without writing to their logs.
  */
 import { groupsTopic } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
@@ -23,7 +23,7 @@ interface TopicLag extends Lag {
 }
 
 interface Measurement {
-  /** At most `seriesMax`: those that lag most. */
+  /** The `seriesMax` entries with the most lag, at most. */
   readonly lags: readonly TopicLag[];
   readonly omitted: number;
 }
