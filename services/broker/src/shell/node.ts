@@ -42,10 +42,10 @@ import { leaveCleanMark, takeCleanMark } from './partitions/clean-marker.ts';
 import { timedDisk } from './partitions/timed-disk.ts';
 import { loadWatermarks, WatermarkFile } from './partitions/watermarks.ts';
 
-/** Told how the start and the life of a node go. Must not throw. */
+/** Receives a node's startup and lifecycle events. Its methods must not throw. */
 export interface NodeListener {
   onRegistered(): void;
-  /** The metadata has reached the registration. */
+  /** Called when the metadata has caught up with the registration. */
   onCaughtUp(): void;
   onLinkState(state: LinkState): void;
 }
@@ -56,29 +56,29 @@ export interface BrokerNodePorts extends Pick<ClientAccessDeps, 'deriveCredentia
   readonly random: Random;
   readonly checksum: Checksum;
   readonly logger: Logger;
-  /** How whoever listens at `http://host:port` is reached: controllers and other brokers. Asked again for each piece of work. */
+  /** Returns the transport to the controller or broker at `http://host:port`. It is called again for each operation. */
   readonly transportAt: (url: string) => LaneTransport;
   readonly inflater: BatchInflater;
-  /** Measures the data directory's file system. Without it, as on a disk in memory, no headroom is kept. */
+  /** Measures the data directory's file system. Without it, as for an in-memory disk, no headroom is kept. */
   readonly freeBytes?: (() => Promise<number>) | undefined;
-  /** Where the node adds what it counts. */
+  /** The registry for the node's metrics. */
   readonly metrics: MetricsRegistry;
-  /** Makes memory for messages; its content does not matter. Default: zeroed. */
+  /** Allocates message buffers, whose initial contents do not matter. By default they are zeroed. */
   readonly allocate?: ((length: number) => Uint8Array) | undefined;
-  /** Buffers that come back are overwritten: for tests. Default false. */
+  /** Overwrites buffers when they are released, for tests. Default false. */
   readonly poisonBuffers?: boolean;
   readonly listener?: NodeListener | undefined;
-  /** The node cannot go on, because another life of it has begun; it should be disposed of. Called once. */
+  /** Called once if the node cannot continue because a newer incarnation has started. Dispose of the node then. */
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Everything that the calls of a broker need; what is changed through it is changed by them alone. */
+/** Everything that a broker's RPC handlers need. Only they may change state through this interface. */
 export interface BrokerNode extends Omit<Core, 'follow' | 'beginStop'>, ClientAccess, AsyncDisposable {
   readonly config: BrokerConfig;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly checksum: Checksum;
-  /** Where long requests lie. */
+  /** The pool that holds large requests. */
   readonly buffers: BufferPool;
   readonly watch: MetadataWatch;
   readonly calls: ControllerCalls;
@@ -86,26 +86,28 @@ export interface BrokerNode extends Omit<Core, 'follow' | 'beginStop'>, ClientAc
   readonly metrics: BrokerMetrics;
   readonly history: MetricsHistory;
   readonly deletionGuard: DeletionGuard;
-  /** Open subscriptions of all listeners. */
+  /** The number of open subscriptions across all listeners. */
   readonly subscriptions: { count: number };
   /**
-   * Registers under these listeners, which are open, and resolves when the broker is in service. `signal` ends it, and must
-   * before the node is disposed of. Once. Rejects with WRONG_CLUSTER, DUPLICATE_REQUEST, the signal's reason ...
+   * Registers the broker with these endpoints, which must already be listening, and resolves when it is in service.
+   * Call it once. `signal` aborts a pending start, and must do so before the node is disposed of. Rejects with
+   * WRONG_CLUSTER, DUPLICATE_REQUEST or the signal's reason, among others.
    */
   start(endpoints: readonly EndpointImage[], signal: AbortSignal): Promise<void>;
   /**
-   * Hands over the leaderships, and serves nothing new from then on; to be disposed of next. `handOver` false: as if it had been
-   * killed, but for open files: no farewell, and no mark of a clean stop.
+   * Transfers the leaderships and then refuses new requests. Dispose of the node next. With `handOver: false`, the node
+   * stops as if it had been killed, except that it closes its files: it skips the controlled shutdown and writes no
+   * clean-shutdown marker.
    */
   beginStop(options?: { readonly handOver?: boolean }): Promise<void>;
 }
 
-/** The setting is per second. */
+/** One tick per second, because the scrub rate is configured per second. */
 const scrubTickMs = 1_000;
 const freeBuffersMs = 1_000;
 const diskCheckMs = 2_000;
 
-/** Opens what is below the calls. Nothing is sent, and no log opened, before `start`. */
+/** Opens everything below the RPC handlers. Nothing is sent and no log is opened before `start`. */
 export async function createBrokerNode(
   config: BrokerConfig,
   folder: DataFolder,
@@ -176,7 +178,7 @@ export async function createBrokerNode(
       ending.hasWholeLogs = true;
       ending.isClean = false;
       core.follow();
-      // The heartbeats so far told of older metadata: with this one the broker goes into service.
+      // Earlier heartbeats reported an older metadata version. This one puts the broker in service.
       core.link.beatSoon();
       startMaintenance(config, ports, core, { checkpoint, deletionGuard }, parts);
       await core.link.untilInService(signal);
@@ -193,7 +195,7 @@ export async function createBrokerNode(
 
 type Links = Pick<BrokerNode, 'watch' | 'calls' | 'latest' | keyof ClientAccess>;
 
-/** Ways to the controllers; nothing is sent yet. */
+/** Sets up the clients for the controllers, without sending anything yet. */
 function linkControllers(config: BrokerConfig, ports: BrokerNodePorts, opened: AsyncDisposableStack): Links {
   const { clock, timers, random, logger, transportAt } = ports;
   const controllers = parseControllers(config.controllers);
@@ -227,13 +229,16 @@ async function watchDisk({ budgets }: Core, timers: Timers, opened: AsyncDisposa
 }
 
 interface Ending {
-  /** This life has opened them, or the one before has closed them in order. */
+  /** Whether this incarnation has opened the logs or the previous one closed them cleanly. */
   hasWholeLogs: boolean;
-  /** Whether the mark is left if the node ends now. One that has opened no log leaves all as it has found it. */
+  /**
+   * Whether the clean-shutdown marker is written if the node ends now. A node that has opened no log leaves the marker
+   * as it found it.
+   */
   isClean: boolean;
 }
 
-/** What has to happen when everything before it in the stop is done, last first. */
+/** Registers the final steps of shutdown, which run in reverse order once everything else has stopped. */
 function closeInOrder(
   core: Core,
   disk: Disk,
@@ -245,7 +250,7 @@ function closeInOrder(
   const ending: Ending = { hasWholeLogs: wasClean, isClean: wasClean };
   opened.use(core.link);
   opened.defer(async () => {
-    // One that has not registered has no epoch of its own.
+    // A broker that has not registered has no epoch of its own.
     if (ending.isClean) await leaveCleanMark(disk, core.link.brokerEpoch || (previousBrokerEpoch as BrokerEpoch));
   });
   opened.defer(async () => {
@@ -254,7 +259,7 @@ function closeInOrder(
   });
   opened.defer(checkpoint);
   opened.use(core.replicator);
-  // They rest until a partition asks for them.
+  // These are idle until a partition needs them.
   opened.use(core.purgatory);
   opened.use(core.rebuilding);
   opened.defer(() => core.isrProposer.stop());
@@ -269,7 +274,7 @@ interface JoiningParts {
   readonly deletionGuard: DeletionGuard;
 }
 
-/** Registers and follows the metadata until it has caught up with the registration: then the partitions can be opened. */
+/** Registers the broker and waits for the metadata to catch up with the registration, so that partitions can open. */
 async function joinCluster(
   { core, folder, watch, listener, deletionGuard }: JoiningParts,
   endpoints: readonly EndpointImage[],
@@ -286,7 +291,7 @@ async function joinCluster(
   await core.partitions.findUnassigned();
 }
 
-/** What is done again and again, whether somebody waits for it or not. */
+/** Starts the periodic tasks, which run whether or not anything is waiting for them. */
 function startMaintenance(
   { broker }: BrokerConfig,
   { clock, timers }: BrokerNodePorts,

@@ -4,14 +4,14 @@
  */
 export class Semaphore {
   #free: number;
-  /** In the order of their turns. No list is empty. */
+  /** The waiting jobs by owner, in round-robin order. No list is empty. */
   readonly #waiting = new Map<object, (() => void)[]>();
 
   constructor(permits: number) {
     this.#free = permits;
   }
 
-  /** Without an owner, jobs are of one and the same. */
+  /** All jobs without an owner count as having the same one. */
   async run<Result>(job: () => Promise<Result>, owner: object = this): Promise<Result> {
     await this.#take(owner);
     try {
@@ -21,7 +21,7 @@ export class Semaphore {
     }
   }
 
-  /** For a job that holds a permit: others have it while this part runs. */
+  /** Lets a job that holds a permit release it while `part` runs, and then reacquires it. */
   async lend<Result>(part: () => Promise<Result>, owner: object = this): Promise<Result> {
     this.#give();
     try {

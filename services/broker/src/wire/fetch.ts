@@ -31,17 +31,17 @@ import {
 import { headFields } from './head.ts';
 
 const cursorBytesMax = 256 * 1024;
-/** Of the name of a topic or a group: more than any may have, so that what is wrong with it is said further on. */
+/** The limit for a topic or group name. It exceeds any valid name, so that later validation gives a specific error. */
 const nameBytesMax = 1_024;
 
 export interface FetchPartitionParams {
   readonly target: TopicPartitionName;
   readonly fetchOffset: number;
-  /** 0: as much as the whole answer. */
+  /** 0 allows the size of the whole response. */
   readonly maxBytes: number;
-  /** 0: do not check. */
+  /** 0 disables the check. */
   readonly leaderEpoch: number;
-  /** Empty: do not check. */
+  /** An empty string disables the check. */
   readonly topicId: string;
 }
 
@@ -57,7 +57,7 @@ export interface FetchRequest {
 
 type AssertCount = (count: number) => void;
 
-/** A place in a partition; undefined: earliest. */
+/** A position in a partition. A request that has none starts at `earliest`. */
 export type Position =
   | { readonly kind: 'offset'; readonly offset: number }
   | { readonly kind: 'time'; readonly timestampMs: number }
@@ -117,7 +117,7 @@ function readFetchPartition(reader: WireReader): FetchPartitionParams {
   return readFields(readMessage(reader, 'partitions'), fetchPartitionFields, ask);
 }
 
-/** Packed or not, as protobuf allows both. */
+/** Accepts both the packed and the unpacked encoding, as protobuf requires. */
 function readCodecs(reader: WireReader, codecs: Set<number>): void {
   if (reader.wireType !== wireBytes) {
     codecs.add(readUint32(reader, 'accepted_codecs'));
@@ -178,7 +178,7 @@ export function decodeFetchBatch(bytes: Uint8Array, assertCount: AssertCount): F
 export interface SubscribePartitionParams {
   readonly target: TopicPartitionName;
   readonly start: Position;
-  /** As the reader knows the topic; empty: not checked. */
+  /** The topic ID that the reader expects. An empty string disables the check. */
   readonly topicId: string;
 }
 
@@ -204,7 +204,7 @@ const subscribeFields: FieldTable<SubscribeRequest> = {
   10: property('groupId', 'group_id', text(nameBytesMax)),
 };
 
-/** `assertCount` is asked only when no group is named. */
+/** A request that names a group does not have to list any partitions. */
 export function decodeSubscribe(bytes: Uint8Array, assertCount: AssertCount): SubscribeRequest {
   const partitions: SubscribePartitionParams[] = [];
   const ask: SubscribeRequest = {
@@ -240,7 +240,7 @@ function readSubscribePartition(reader: WireReader): SubscribePartitionParams {
   return readFields(readMessage(reader, 'partitions'), subscribePartitionFields, ask);
 }
 
-/** StartPosition. */
+/** Decodes a StartPosition. */
 function readPosition(reader: WireReader, name: string): Position {
   let position = earliest;
   visitFields(readMessage(reader, name), (field, value) => {
@@ -257,13 +257,13 @@ function readCursor(reader: WireReader, name: string): Uint8Array {
   throw new DomainError('INVALID_REQUEST', `${name} of ${cursor.length} bytes exceeds the limit of ${cursorBytesMax}`);
 }
 
-/** An aborted transaction as readers are told of it. */
+/** An aborted transaction as it is reported to readers. */
 export interface AbortedTransaction {
   readonly producerId: bigint;
   readonly firstOffset: number;
 }
 
-/** What one partition answers. */
+/** The fetch result for one partition. */
 export interface PartitionAnswer {
   readonly target: TopicPartitionName;
   readonly error: DomainError | undefined;
@@ -272,25 +272,25 @@ export interface PartitionAnswer {
   readonly logStartOffset: number;
   readonly leaderEpoch: number;
   readonly nextOffset: number;
-  /** Frames as stored; empty: none. */
+  /** The frames as they are stored, or an empty array. */
   readonly batches: Uint8Array;
-  /** Among `batches`, for readers of committed transactions. */
+  /** The aborted transactions in `batches`, for READ_COMMITTED readers. */
   readonly aborted: readonly AbortedTransaction[];
-  /** A use of the memory of `batches`. */
+  /** A lease on the memory of `batches`. */
   readonly lease?: Lease | undefined;
 }
 
-/** Lets go of what the answers use. */
+/** Releases the leases of the results. */
 export function releaseAnswers(answers: readonly PartitionAnswer[]): void {
   for (const { lease } of answers) lease?.release();
 }
 
-/** The answer as it is sent: the memory of its batches is let go when they have left. See `encodeFetchAnswer`. */
+/** Builds the response (see `encodeFetchAnswer`). The memory of its batches is released once they have been sent. */
 export function fetchMessage(answers: readonly PartitionAnswer[], cursor?: Uint8Array) {
   return { pieces: encodeFetchAnswer(answers, cursor), release: () => releaseAnswers(answers) };
 }
 
-/** FetchResponse or FetchBatchResponse: the two have the same fields. `cursor` is left out when it is undefined. */
+/** Encodes a FetchResponse or FetchBatchResponse, which have the same fields. An undefined `cursor` is omitted. */
 export function encodeFetchAnswer(partitions: readonly PartitionAnswer[], cursor?: Uint8Array): Uint8Array[] {
   const pieces: Uint8Array[] = [];
   let small: WireWriter | undefined;
@@ -310,7 +310,7 @@ export function encodeFetchAnswer(partitions: readonly PartitionAnswer[], cursor
   return pieces;
 }
 
-/** Everything of FetchPartitionResponse but the batches. */
+/** Encodes a FetchPartitionResponse without its batches. */
 function encodePartitionHeader(partition: PartitionAnswer): Uint8Array {
   const { target, error } = partition;
   const writer = WireWriter.transient(128);
@@ -326,7 +326,7 @@ function encodePartitionHeader(partition: PartitionAnswer): Uint8Array {
   return writer.varintField(10, partition.nextOffset).finish();
 }
 
-/** Bytes that a partition costs in an answer beside its batches; a little more than it really is. */
+/** A slight overestimate of the bytes that a partition adds to a response besides its batches. */
 export function partitionOverhead(target: TopicPartitionName): number {
   return target.topic.length + 64;
 }

@@ -29,7 +29,7 @@ const partitionsMax = 10_000;
 const pageSizeDefault = 100;
 const pageSizeMax = 1_000;
 
-/** `newMemberId`: for a member that has none. */
+/** `newMemberId` is used if the member has no ID yet. */
 export function joinFromProto(request: JoinGroupRequest, newMemberId: string): JoinRequest {
   const { groupId, memberId, instanceId, clientId, rackId, topics, topicPattern, assignor } = request;
   const names = { groupId, memberId, newMemberId, instanceId, clientId, rackId };
@@ -42,7 +42,7 @@ export function heartbeatFromProto(request: GroupHeartbeatRequest): HeartbeatReq
   return { groupId, memberId, memberEpoch, topics, owned: request.owned.map(targetOf) };
 }
 
-/** OFFSET_OUT_OF_RANGE for an offset that no log can have. */
+/** Throws OFFSET_OUT_OF_RANGE for an offset that no log can have. */
 export function commitFromProto(request: CommitOffsetsRequest): CommitRequest {
   const { groupId, memberId, memberEpoch } = request;
   assertPartitionsMax(request.offsets.length);
@@ -72,14 +72,14 @@ export function offsetToProto({ target, offset, metadata = '', topicId = '', isN
 
 export interface OffsetReset {
   readonly groupId: string;
-  /** Empty: all that the group has. */
+  /** An empty list selects all partitions in which the group has an offset. */
   readonly partitions: readonly TopicPartitionName[];
   readonly position: StartPosition;
-  /** Nothing is stored. */
+  /** A dry run stores nothing. */
   readonly isDryRun: boolean;
 }
 
-/** Bounds the page. */
+/** Applies the default and the maximum page size. */
 export function pageFromProto({ prefix, pageToken, pageSize }: ListGroupsRequest): GroupPage {
   return { prefix, after: pageToken, size: Math.min(pageSizeMax, pageSize === 0 ? pageSizeDefault : pageSize) };
 }
@@ -123,7 +123,7 @@ export function descriptionToProto(
   };
 }
 
-/** `wallMs`: now. INVALID_REQUEST. */
+/** `wallMs` is the current time. Throws INVALID_REQUEST for an invalid request. */
 export function resetFromProto(request: ResetOffsetsRequest, wallMs: number): OffsetReset {
   const { groupId, partitions, dryRun } = request;
   const backMs = durationFromProto(request.back, 'back');

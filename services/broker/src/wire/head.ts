@@ -4,7 +4,7 @@ import { type FieldTable, readText } from '@fleetmq/shared';
 
 const clientIdBytesMax = 249;
 
-/** Checks the two and keeps neither. UNSUPPORTED_VERSION, INVALID_REQUEST. */
+/** Validates both fields and keeps neither. The readers throw UNSUPPORTED_VERSION or INVALID_REQUEST. */
 export const headFields: FieldTable<unknown> = {
   1: readVersion,
   2: (reader) => {

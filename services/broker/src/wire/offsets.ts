@@ -17,7 +17,7 @@ export function targetOf(topicPartition: TopicPartition | undefined): TopicParti
   return { topic: topicPartition?.topic ?? '', partition: topicPartition?.partition ?? 0 };
 }
 
-/** OFFSET_OUT_OF_RANGE for an offset that no log can have. */
+/** Throws OFFSET_OUT_OF_RANGE for an offset that no log can have. */
 export function positionOf(position: StartPosition | undefined): Position {
   switch (position?.position.case) {
     case 'offset':

@@ -1,4 +1,4 @@
-/** A partition as the controllers state it, and as this broker shows it. */
+/** Converts the controllers' partition metadata to an assignment. */
 import type { PartitionMetadata } from '@fleetmq/gen/common/metadata';
 import type { Assignment } from '../domain/partition.ts';
 

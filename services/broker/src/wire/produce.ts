@@ -34,12 +34,12 @@ import { headFields } from './head.ts';
 
 export interface ProduceParams {
   readonly target: TopicPartitionName;
-  /** The request itself: loose records are copied out of it. */
+  /** The encoded request, from which the unbatched records are copied. */
   readonly request: Uint8Array;
   readonly records: LooseRecords;
   readonly acks: number;
   readonly customAckCount: number;
-  /** Undefined: none was named. */
+  /** Undefined if the request specifies none. */
   readonly timeoutMs: number | undefined;
   readonly idempotencyKey: Uint8Array | undefined;
   readonly correlationId: bigint;
@@ -47,11 +47,11 @@ export interface ProduceParams {
   readonly producerEpoch: number;
   readonly baseSequence: number;
   readonly transactional: boolean;
-  /** Empty for none. */
+  /** Empty unless the producer is transactional. */
   readonly transactionalId: string;
 }
 
-/** More than any may have, so that the coordinator says what is wrong with it. */
+/** This exceeds any valid ID, so that the coordinator can give a specific error. */
 const transactionalIdBytesMax = 1_024;
 
 type Mutable<Type> = { -readonly [Key in keyof Type]: Type[Key] };
@@ -71,7 +71,7 @@ const produceFields: FieldTable<ProduceParams> = {
   14: property('transactionalId', 'transactional_id', text(transactionalIdBytesMax)),
 };
 
-/** Throws INVALID_REQUEST for what is no ProduceRequest, UNSUPPORTED_VERSION. */
+/** Throws INVALID_REQUEST for a malformed ProduceRequest, or UNSUPPORTED_VERSION. */
 export function decodeProduce(request: Uint8Array): ProduceParams {
   const records = { entries: 0, bytes: 0, firstTimestampMs: 0, maxTimestampMs: 0, hasUndated: false };
   const ask: ProduceParams = {
@@ -110,7 +110,7 @@ export function readCorrelationId(request: Uint8Array): bigint {
 
 function noteRecord(reader: WireReader, start: number, records: Mutable<LooseRecords>): void {
   assertWireType(reader, wireBytes, 'records');
-  // The tag is written over in place later, which a padded one (legal, and made by nobody) would not survive.
+  // The tag is later overwritten in place, which would corrupt a padded one. Padding is legal, but no encoder uses it.
   if (reader.bytes[start] !== looseRecordTag) throw new DomainError('INVALID_REQUEST', 'a record has a padded tag');
   const length = reader.varint();
   const end = reader.position + length;
@@ -125,7 +125,7 @@ function noteRecord(reader: WireReader, start: number, records: Mutable<LooseRec
 
 export interface ProduceBatchEntry {
   readonly target: TopicPartitionName;
-  /** The RecordBatch as it came; empty when there is none. */
+  /** The RecordBatch as it was received, or an empty array if there is none. */
   readonly batch: Uint8Array;
 }
 
@@ -134,7 +134,7 @@ export interface ProduceBatchParams {
   readonly acks: number;
   readonly customAckCount: number;
   readonly timeoutMs: number | undefined;
-  /** Empty for none. */
+  /** Empty unless the producer is transactional. */
   readonly transactionalId: string;
 }
 
@@ -146,7 +146,7 @@ const produceBatchFields: FieldTable<ProduceBatchParams> = {
   7: property('transactionalId', 'transactional_id', text(transactionalIdBytesMax)),
 };
 
-/** Throws INVALID_REQUEST for what is no ProduceBatchRequest, UNSUPPORTED_VERSION, and what `assertCount` throws. */
+/** Throws INVALID_REQUEST for a malformed ProduceBatchRequest, UNSUPPORTED_VERSION, or the error of `assertCount`. */
 export function decodeProduceBatch(request: Uint8Array, assertCount: (count: number) => void): ProduceBatchParams {
   const entries: ProduceBatchEntry[] = [];
   const ask: ProduceBatchParams = { entries, acks: 0, customAckCount: 0, timeoutMs: undefined, transactionalId: '' };
@@ -174,7 +174,7 @@ function readEntry(reader: WireReader): ProduceBatchEntry {
   return readFields(readMessage(reader, 'partitions'), entryFields, entry);
 }
 
-/** What became of one batch. */
+/** The result of producing one batch. */
 export type ProduceOutcome =
   | {
       readonly offset: number;
@@ -188,7 +188,7 @@ function isError(outcome: ProduceOutcome): outcome is DomainError {
   return outcome instanceof Error;
 }
 
-/** ProduceResponse. */
+/** Encodes a ProduceResponse. */
 export function encodeProduceAnswer(outcome: ProduceOutcome, correlationId: bigint): Uint8Array {
   const writer = WireWriter.transient(96);
   if (isError(outcome)) {
@@ -202,7 +202,7 @@ export function encodeProduceAnswer(outcome: ProduceOutcome, correlationId: bigi
   return writer.varint64Field(7, correlationId).finish();
 }
 
-/** ProduceBatchResponse, one outcome per entry and in their order. */
+/** Encodes a ProduceBatchResponse with one outcome per entry, in order. */
 export function encodeProduceBatchAnswer(
   entries: readonly ProduceBatchEntry[],
   outcomes: readonly ProduceOutcome[],

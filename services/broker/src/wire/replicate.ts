@@ -1,4 +1,7 @@
-/** ReplicateDataRequest and ReplicateDataResponse (broker/replication.proto), written and read around the stored bytes. */
+/**
+ * Encodes and decodes ReplicateDataRequest and ReplicateDataResponse (broker/replication.proto), leaving the stored
+ * bytes untouched.
+ */
 import { readVersion } from '@fleetmq/metadata';
 import {
   type ErrorName,
@@ -36,15 +39,18 @@ export interface ReplicateMessage {
   readonly reset: boolean;
   readonly leaderEndOffset: number;
   readonly mayRebuild: boolean;
-  /** What a log that is reset is to know of producers (`PartitionLog.exportProducers`); empty: nothing. */
+  /** The producer state for a log that is being reset (`PartitionLog.exportProducers`), or an empty array. */
   readonly producerState: Uint8Array;
-  /** In which the target was added to the replicas; 0: it was among them all the while. With `mayRebuild`: the leader's. */
+  /**
+   * The partition epoch in which the target was added to the replicas, or 0 if it has been one all along. With
+   * `mayRebuild`, this is the leader's partition epoch.
+   */
   readonly sincePartitionEpoch: number;
 }
 
 const nothing: Uint8Array = new Uint8Array(0);
 
-/** The message as pieces: its small fields, then the batches as they were read, then the state of producers. */
+/** Encodes the message in pieces: the small fields, then the batches as they were read, then the producer state. */
 export function encodeReplicate(message: ReplicateMessage): Uint8Array[] {
   const writer = WireWriter.transient(160);
   writeText(writer, 2, message.clusterId);
@@ -69,7 +75,7 @@ export function encodeReplicate(message: ReplicateMessage): Uint8Array[] {
   return [...pieces, WireWriter.transient(8).bytesHeader(18, producerState.length).finish(), producerState];
 }
 
-/** Bytes of an id of the cluster or of a topic. */
+/** The maximum size of a cluster ID or topic ID. */
 const idBytesMax = 128;
 
 const replicateFields: FieldTable<ReplicateMessage> = {
@@ -118,7 +124,7 @@ export function decodeReplicate(bytes: Uint8Array): ReplicateMessage {
 }
 
 export interface ReplicateAnswer {
-  /** Undefined: OK. */
+  /** Undefined on success. */
   readonly errorCode: ErrorName | undefined;
   readonly errorMessage: string;
   readonly correlationId: number;

@@ -47,7 +47,7 @@ export function endedFromProto(request: EndTransactionRequest) {
   };
 }
 
-/** A producer, and for how long it has been seen in its phase. */
+/** A producer, and how long the coordinator has seen it in its current phase. */
 interface ProducerView {
   readonly producer: TransactionalProducer;
   readonly ageMs: number;

@@ -9,8 +9,8 @@ import type { BrokerEpoch, Disk } from '@fleetmq/shared';
 const fileName = 'clean';
 
 /**
- * Broker epoch of the life that stopped cleanly, 0 if the mark does not say it, as those of older versions; undefined: the last
- * stop was not clean. The mark is gone when this resolves.
+ * Removes the marker and returns the broker epoch of the incarnation that shut down cleanly. Returns 0 if the marker
+ * has no epoch, as in older versions, and undefined if the last shutdown was not clean.
  */
 export async function takeCleanMark(disk: Disk): Promise<BrokerEpoch | undefined> {
   const mark = await disk.readFile(fileName);

@@ -24,9 +24,12 @@ export interface DeleteRecordsParams {
 }
 
 /**
- * The log start afterwards; durable on every in-sync replica. Asking for less than there is changes nothing.
- * OFFSET_OUT_OF_RANGE above the high watermark; NOT_ENOUGH_REPLICAS, and nothing is deleted; TIMEOUT when a replica has not followed in
- * time, or leadership has moved: the records may come back; the errors of `Partitions.leading`.
+ * Returns the new log start offset once it is durable on every in-sync replica. An offset below the current log start
+ * changes nothing.
+ *
+ * Rejects with the errors of `Partitions.leading`, with OFFSET_OUT_OF_RANGE past the high watermark, and with
+ * NOT_ENOUGH_REPLICAS, in which case nothing is deleted. TIMEOUT means that a replica did not confirm in time or that
+ * the leader changed, so the records may reappear.
  */
 export async function deleteRecords(context: DeleteRecordsContext, ask: DeleteRecordsParams): Promise<number> {
   const { partitions, listener, assertServing } = context;

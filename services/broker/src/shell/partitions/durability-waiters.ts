@@ -22,14 +22,14 @@ export class DurabilityWaiters {
     this.#waiters.push({ endOffset, done });
   }
 
-  /** The log is durable up to `end`. */
+  /** Notifies the waiters that are satisfied now that the log is durable up to `end`. */
   tell(end: number): void {
     let told = 0;
     while (told < this.#waiters.length && (this.#waiters[told] as Waiter).endOffset <= end) told++;
     for (const { done } of this.#waiters.splice(0, told)) done(undefined);
   }
 
-  /** It stays durable up to `durableEnd`; all others are told the error. */
+  /** Completes the waiters at or below `durableEnd`, which stays durable, and fails all others with `error`. */
   fail(durableEnd: number, error: DomainError): void {
     const waiters = this.#waiters;
     this.#waiters = [];

@@ -10,7 +10,7 @@ export interface LogFoldersOptions {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** A folder that was put aside is removed after this. */
+  /** How long a directory that was set aside is kept. */
   readonly strayRetentionMs: number;
 }
 
@@ -27,9 +27,9 @@ const folderName = /^([0-9a-f]{32})-([0-9]{1,10})$/;
 export class LogFolders {
   readonly #options: LogFoldersOptions;
   readonly #wall: BoundedWall;
-  /** Their logs were to go, and may still be there. */
+  /** The directories whose removal has not completed, so their logs may still be on disk. */
   readonly #unremoved = new Set<string>();
-  /** The last job of each folder that has one. */
+  /** The most recently queued job of each directory that has one. */
   readonly #jobs = new Map<string, Promise<void>>();
 
   constructor(options: LogFoldersOptions) {
@@ -37,12 +37,15 @@ export class LogFolders {
     this.#wall = new BoundedWall(options.clock);
   }
 
-  /** Path of a folder, below the disk's root. */
+  /** Returns the directory's path relative to the disk's root. */
   pathOf(folder: string): string {
     return `${logsFolder}/${folder}`;
   }
 
-  /** To be called as a job of this folder, before a log is opened in it: one that was to go does not come back. */
+  /**
+   * Completes a pending removal, so that a deleted log does not come back. Call it as a job of this directory before
+   * opening a log there.
+   */
   async prepare(folder: string): Promise<void> {
     if (this.#unremoved.has(folder)) await this.remove(folder);
   }
@@ -55,12 +58,12 @@ export class LogFolders {
     });
   }
 
-  /** Call it as a job of this folder. With `keep`, the log is never deleted. */
+  /** Call it as a job of this directory. With `keep`, the log is never deleted. */
   async setAside(folder: string, { keep = false }: { readonly keep?: boolean } = {}): Promise<void> {
     const target = keep ? keptFolder : straysFolder;
     const { disk } = this.#options;
     const path = this.pathOf(folder);
-    // What somebody else has removed leaves an empty one.
+    // If something else has removed the directory, an empty one is set aside.
     await disk.makeFolder(path);
     await disk.makeFolder(target);
     await disk.rename(path, `${target}/${folder}.${this.#wall.latestMs()}`);
@@ -73,7 +76,7 @@ export class LogFolders {
       );
   }
 
-  /** To be called as a job of this folder. When it fails, it is tried again with the strays. */
+  /** Call it as a job of this directory. A removal that fails is retried by `removeOldStrays`. */
   async remove(folder: string): Promise<void> {
     this.#unremoved.add(folder);
     await this.#removeWhole(folder);
@@ -81,9 +84,10 @@ export class LogFolders {
   }
 
   /**
-   * First its name goes, durably, and then what it holds: a crash in between must not leave half of a log where the partition may come
-   * back to. What is left aside is a stray that is old enough. Where a full disk has no room for the new name, it goes at once: half of a
-   * log is found damaged, but a disk that stays full because nothing can be deleted is worse.
+   * Renames the directory durably before deleting its contents, so that a crash cannot leave a partial log where the
+   * partition may be opened again. Whatever remains counts as an expired stray. If the disk is too full for the rename,
+   * the directory is deleted in place. A partial log is then detected as corrupt, which is better than a disk that
+   * stays full because nothing can be deleted.
    */
   async #removeWhole(folder: string): Promise<void> {
     const { disk } = this.#options;
@@ -102,11 +106,11 @@ export class LogFolders {
     await disk.remove(aside);
   }
 
-  /** Removes what was put aside long enough ago, as far as the disk lets it: what is left is tried again the next time. */
+  /** Removes the directories that were set aside long enough ago. Any that fail are retried on the next call. */
   async removeOldStrays(): Promise<void> {
     const { disk, strayRetentionMs } = this.#options;
     for (const folder of this.#unremoved) {
-      // Its partition may have come back meanwhile.
+      // The partition may have been assigned to this broker again in the meantime.
       await this.run(folder, async () => (this.#unremoved.has(folder) ? this.remove(folder) : undefined));
     }
     for (const name of (await this.run(straysFolder, () => disk.list(straysFolder))) ?? []) {
@@ -116,12 +120,14 @@ export class LogFolders {
     }
   }
 
-  /** Resolves when the jobs on this folder are over, and those that they have begun. */
+  /** Resolves when the directory's jobs have finished, including any jobs that they queued. */
   async settled(folder: string): Promise<void> {
     for (let last = this.#jobs.get(folder); last !== undefined; last = this.#jobs.get(folder)) await last;
   }
 
-  /** Runs jobs on one folder one after the other. A failure of the disk is logged; any other is a bug and ends the process. */
+  /**
+   * Runs the jobs of one directory sequentially. A disk error is logged. Any other error is a bug and ends the process.
+   */
   run<Result>(folder: string, job: () => Promise<Result>): Promise<Result | undefined> {
     const before = this.#jobs.get(folder) ?? Promise.resolve();
     const running = before.then(job).catch((error: unknown) => {
@@ -137,7 +143,7 @@ export class LogFolders {
   }
 }
 
-/** The folder of a partition's log. */
+/** Returns the name of a log's directory. */
 export function folderOf(partition: LogId): string {
   return `${partition.topicId}-${partition.partition}`;
 }

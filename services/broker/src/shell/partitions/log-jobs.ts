@@ -3,12 +3,12 @@ export class LogJobs {
   #last: Promise<void> = Promise.resolve();
   #count = 0;
 
-  /** Whether one is under way or waits. */
+  /** Whether a job is running or queued. */
   get isBusy(): boolean {
     return this.#count > 0;
   }
 
-  /** After those before it. A job must not throw: it tells its caller itself. */
+  /** Runs the job after the earlier ones. A job must not throw, and reports errors to its caller itself. */
   run(job: () => Promise<void>): Promise<void> {
     this.#count++;
     this.#last = this.#last.then(job).finally(() => {

@@ -4,7 +4,7 @@ import type { LeaderEpoch } from '@fleetmq/shared';
 import type { FollowerLog } from '../../domain/follower.ts';
 import type { LeaderLog } from '../../domain/progress.ts';
 
-/** Epoch of the batch that holds `offset`; 0 outside of the log. */
+/** Returns the epoch of the batch that contains `offset`, or 0 if the offset is outside the log. */
 function epochAt(log: PartitionLog, offset: number): number {
   if (offset < log.startOffset || offset >= log.endOffset) return 0;
   const entries = log.epochs;

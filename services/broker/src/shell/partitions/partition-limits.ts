@@ -1,28 +1,34 @@
 /** The limits on a broker's partitions, with their defaults. */
 export interface PartitionLimits {
-  /** Replicas on this broker; more are not opened and reported as failed. Default 4,000. */
+  /** The maximum number of replicas. Any more are reported as failed instead of being opened. Default 4,000. */
   readonly partitionsMax: number;
-  /** Logs that are opened or closed at the same time. Default 32. */
+  /** The maximum number of logs that are opened or closed concurrently. Default 32. */
   readonly opensMax: number;
-  /** Requests of one partition that may wait for acknowledgments under one ack rule. Default 10,000. */
+  /** The maximum number of requests waiting for acknowledgments, per partition and ack rule. Default 10,000. */
   readonly ackWaitersMax: number;
-  /** Bytes of one log that are not durable yet. Default 32 MiB. */
+  /** The maximum bytes per log that are not durable yet. Default 32 MiB. */
   readonly pendingBytesPerLog: number;
-  /** Bytes of one log that may be newer than its checkpoint: a restart after a crash reads them again. Default 32 MiB. */
+  /** The maximum bytes per log after its checkpoint, which crash recovery must read again. Default 32 MiB. */
   readonly recoveryBytesPerLog: number;
-  /** Sealed segments of all logs whose file is open. Default 2,000. */
+  /** The maximum number of sealed segments with an open file, across all logs. Default 2,000. */
   readonly openSegmentsMax: number;
-  /** Memory of the newest frames of all logs that are led here, for followers and readers that keep up. Default 16 MiB. */
+  /**
+   * The memory that caches the newest frames of all logs led by this broker, for followers and readers that keep up.
+   * Default 16 MiB.
+   */
   readonly tailBytesMax: number;
-  /** Producer ids that one log remembers. Default 10,000. What it knows of them and of the keys goes with a reset, in one message. */
+  /**
+   * The number of producer IDs that one log remembers. Default 10,000. A reset sends their state and that of the
+   * idempotency keys in a single message.
+   */
   readonly producerIdsPerLog: number;
-  /** Idempotency keys that one log remembers. Default 20,000. */
+  /** The number of idempotency keys that one log remembers. Default 20,000. */
   readonly idempotencyKeysPerLog: number;
-  /** A folder that belongs to no partition is removed after this. Default 1 h. */
+  /** How long a directory that belongs to no partition is kept. Default 1 h. */
   readonly strayRetentionMs: number;
-  /** A log that fails again after it was rebuilt is left alone for this long, each time for twice as long. Default 1 s. */
+  /** The delay before rebuilding a log that failed again after a rebuild. It doubles each time. Default 1 s. */
   readonly rebuildPauseMs: number;
-  /** ... and at most for this long; one that holds for as long begins anew with the short pause. Default 1 min. */
+  /** The longest such delay. A log that stays intact for this long starts again at the shortest. Default 1 min. */
   readonly rebuildPauseMaxMs: number;
 }
 

@@ -49,7 +49,7 @@ export interface PartitionsOptions {
   readonly localId: number;
   readonly disk: Disk;
   readonly checksum: Checksum;
-  /** Where the logs put what they read. */
+  /** The pool that the logs read into. */
   readonly buffers: BufferPool;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -61,26 +61,26 @@ export interface PartitionsOptions {
   readonly limits: PartitionLimits;
 }
 
-/** What the controllers are told of a replica that should not lead. */
+/** The report to the controllers about a replica that should not lead. */
 export interface FailedLog {
   readonly topicId: string;
   readonly partition: number;
-  /** For people. */
+  /** A human-readable description. */
   readonly reason: string;
-  /** The log is whole, but takes no more in this leader epoch. */
+  /** Whether the log is intact but accepts no more appends in this leader epoch. */
   readonly needsNewEpoch: boolean;
 }
 
 export class Partitions {
   readonly unassigned: UnassignedLogs;
   readonly #options: PartitionsOptions;
-  /** By topic id and number. No map is empty. */
+  /** Keyed by topic ID and then by partition number. No inner map is empty. */
   readonly #replicas = new Map<string, Map<number, Replica>>();
   readonly #folders: LogFolders;
   readonly #logs: ReplicaLogs;
   readonly #rebuilds: RebuildPauses;
   #count = 0;
-  /** The cluster's settings that all logs go by. */
+  /** The cluster settings that have been applied to all logs. */
   #clusterConfig: ClusterImage['config'] | undefined;
   #closing = false;
 
@@ -100,7 +100,7 @@ export class Partitions {
     return this.#replicas.get(topicId)?.get(partition);
   }
 
-  /** By the topic's name; undefined when there is no such partition here. */
+  /** Looks up a replica by topic name. Returns undefined if the partition is not on this broker. */
   byName(topic: string, partition: number): Replica | undefined {
     const found = this.#options.image.topicByName(topic);
     return found === undefined ? undefined : this.find(found.topicId, partition);
@@ -110,14 +110,14 @@ export class Partitions {
     for (const replicas of this.#replicas.values()) yield* replicas.values();
   }
 
-  /** Resolves when all that was begun with the partition's log is over: it is open or has failed, or it is gone. */
+  /** Resolves when all pending jobs on the partition's log have finished, so the log is open, failed or removed. */
   settled(partition: { readonly topicId: string; readonly partition: number }): Promise<void> {
     return this.#folders.settled(folderOf(partition));
   }
 
   /**
-   * The replica of a partition, if this broker leads it. INVALID_REQUEST, TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, NOT_LEADER
-   * with a hint for listeners of this kind, NOT_AVAILABLE, STORAGE_FAILED.
+   * Returns the partition's replica if this broker leads it. Otherwise it throws INVALID_REQUEST, TOPIC_NOT_FOUND,
+   * PARTITION_NOT_FOUND, NOT_LEADER (with a hint for this kind of listener), NOT_AVAILABLE or STORAGE_FAILED.
    */
   leading(topic: string, partition: number, listener: ListenerName): Replica {
     const { image, localId } = this.#options;
@@ -131,7 +131,7 @@ export class Partitions {
     });
   }
 
-  /** Follows the metadata. To be called with each change, after the image has it. */
+  /** Applies a metadata change. Call it for each change, after the image has been updated. */
   apply(events: readonly MetadataEvent[], source: 'log' | 'snapshot' = 'log'): void {
     this.#clusterConfig ??= this.#options.image.cluster.config;
     for (const event of events) this.#applyOne(event, source);
@@ -146,14 +146,14 @@ export class Partitions {
     }
   }
 
-  /** Removes what was put aside long enough ago. */
+  /** Removes the directories that were set aside long enough ago. */
   removeOldStrays(): Promise<void> {
     return this.#folders.removeOldStrays();
   }
 
   /**
-   * Tries to get back replicas whose log has failed: from their leaders, or, where there was no room to open it, as it is. Whether
-   * there were any: then to be called again.
+   * Tries to recover the replicas whose log has failed. A log is rebuilt from its leader, or reopened as it is if it
+   * only lacked the resources to open. Returns whether any log had failed, in which case the caller must call again.
    */
   rebuildFailed(): boolean {
     const { image, localId, clock } = this.#options;
@@ -176,7 +176,7 @@ export class Partitions {
     });
   }
 
-  /** How far the logs go of partitions that nobody leads and this broker might lead, for the controllers. */
+  /** Returns, for the controllers, the log ends of the leaderless partitions that this broker could lead. */
   logEnds(): { readonly topicId: string; readonly partition: number; lastEpoch: number; endOffset: bigint }[] {
     const { image, localId } = this.#options;
     const ends: { topicId: string; partition: number; lastEpoch: number; endOffset: bigint }[] = [];
@@ -184,14 +184,17 @@ export class Partitions {
       if (log === undefined || failure !== undefined) continue;
       const known = image.partition(topicId as TopicId, partition);
       if (known?.leaderId !== 0 || !mayLead(known, localId)) continue;
-      // One that is damaged leads only if nobody else can: it stands behind all others.
+      // A corrupt log is reported as empty, so that it ranks last and leads only if no other replica can.
       const { lastEpoch, durableEndOffset } = damage === undefined ? log : { lastEpoch: 0, durableEndOffset: 0 };
       ends.push({ topicId, partition, lastEpoch, endOffset: BigInt(durableEndOffset) });
     }
     return ends;
   }
 
-  /** Logs that are closed after an error, damaged, closed to this leader epoch, or on a disk that hangs, for the controllers. */
+  /**
+   * Returns, for the controllers, the logs that have failed, are corrupt, accept no more appends in this leader epoch
+   * or are on a stalled disk.
+   */
   failures(): FailedLog[] {
     const failed: FailedLog[] = [];
     for (const { topicId, partition, failure, damage, isSpoilt, isStuck, log, state } of this.all()) {
@@ -207,7 +210,7 @@ export class Partitions {
     return failed;
   }
 
-  /** Closes all logs in order. False when one of them could not be closed cleanly. */
+  /** Closes all logs. Returns false if any of them could not be closed cleanly. */
   async close(): Promise<boolean> {
     this.#closing = true;
     const results = await Promise.all(
@@ -245,14 +248,14 @@ export class Partitions {
     else if (isOvertaken(known, partition)) this.#reopen(known, partition);
     else if (this.#isNewest(partition)) {
       this.#assign(known, partition);
-      // Some settings depend on how many replicas there are.
+      // Some settings depend on the replication factor.
       if (known.replicationFactor !== replicationFactorOf(partition)) this.#configure(known, partition);
     }
   }
 
   /**
-   * One change may hold many versions, and the image has the settings of the last. In-sync replicas of an earlier one with that minimum would commit what
-   * the next leader never had (P4).
+   * One change can span many metadata versions, and the image has the settings of the last. Combining an earlier ISR
+   * with that min.insync.replicas could commit records that the next leader never had (P4).
    */
   #isNewest({ topicId, partition, partitionEpoch }: PartitionImage): boolean {
     return this.#options.image.partition(topicId, partition)?.partitionEpoch === partitionEpoch;
@@ -295,7 +298,7 @@ export class Partitions {
     void this.#folders.run(folderOf(replica), () => this.#logs.open(replica));
   }
 
-  /** After an unclean election nothing holds that a replica knew, its watermark least of all. */
+  /** An unclean election invalidates everything that a replica knew, above all its high watermark. */
   #reopen(replica: Replica, partition: PartitionImage): void {
     const folder = folderOf(replica);
     this.#letGo(replica);
@@ -304,7 +307,7 @@ export class Partitions {
     this.#open(partition);
   }
 
-  /** Most changes of the cluster give out producer ids: thousands of logs have nothing to do with that. */
+  /** Most cluster changes only allocate producer IDs, and must not reconfigure thousands of logs. */
   #configureAll({ config }: ClusterImage): void {
     if (equalValues(config, this.#clusterConfig)) return;
     this.#clusterConfig = config;
@@ -317,7 +320,8 @@ export class Partitions {
       const partition = image.partition(topicId, replica.partition);
       // The event of an unclean election may come later in the same change.
       if (partition === undefined || isOvertaken(replica, partition)) continue;
-      // Settings and assignment are of one version: by the old one it may lead still, or with other in-sync replicas.
+      // The settings and the assignment must come from the same version. Under the old assignment, this broker might
+      // still lead or have a different ISR.
       this.#assign(replica, partition);
       this.#configure(replica, partition);
     }
@@ -355,8 +359,9 @@ export class Partitions {
   }
 
   /**
-   * Puts the damaged log aside and begins an empty one, which the leader fills; one that had no room is opened again. What cannot be put
-   * aside stays failed until the next attempt: opened again, it would count as whole.
+   * Sets the corrupt log aside and starts an empty one, which the leader fills. A log that only lacked resources is
+   * reopened instead. A log that cannot be set aside stays failed until the next attempt, because it would count as
+   * intact if it were reopened.
    */
   #rebuild(replica: Replica): void {
     const { logger, image } = this.#options;
@@ -376,12 +381,12 @@ export class Partitions {
     });
   }
 
-  /** Of a topic; more may come or go meanwhile. */
+  /** Returns a live view of a topic's replicas, which may change during iteration. */
   #replicasOf(topicId: string): Iterable<Replica> {
     return this.#replicas.get(topicId)?.values() ?? [];
   }
 
-  /** False: it was none of this broker's any more. */
+  /** Removes the replica from this broker's set. Returns false if it had already been removed. */
   #letGo(replica: Replica): boolean {
     const replicas = this.#replicas.get(replica.topicId);
     if (replicas?.get(replica.partition) !== replica) return false;
@@ -396,14 +401,14 @@ export class Partitions {
   }
 }
 
-/** There has been an unclean election since the replica was made. */
+/** Whether there has been an unclean election since the replica was created. */
 function isOvertaken(replica: Replica, { uncleanElection }: PartitionImage): boolean {
   return (uncleanElection?.leaderEpoch ?? 0) > (replica.uncleanElection?.leaderEpoch ?? 0);
 }
 
 /**
- * Its log could not be opened, or made, because the disk was full, or too many files were open, or partitions held: it has lost nothing.
- * One that is open never fails for that.
+ * Whether the log could not be opened or created because the disk was full, too many files were open or the broker held
+ * too many partitions. Such a log has lost nothing. An open log never fails for these reasons.
  */
 function hadNoRoom({ failure }: Replica): boolean {
   return isDomainError(failure?.cause) && isOutOfRoom(failure.cause);

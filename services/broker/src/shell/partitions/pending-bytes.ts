@@ -4,14 +4,14 @@
  */
 import type { ByteBudget } from '../byte-budget.ts';
 
-/** No disk that is well takes so long, however busy it is. */
+/** A healthy disk never takes this long, however busy it is. */
 const patienceMs = 5_000;
 
 export class PendingBytes {
   readonly #budget: ByteBudget;
   readonly #monotonicMs: () => number;
   #bytes = 0;
-  /** When the disk last took something, or began to have something to take, or `restart` was called. */
+  /** The last time at which the disk made progress, bytes began to wait for it, or `restart` was called. */
   #heardAtMs = 0;
 
   constructor(budget: ByteBudget, monotonicMs: () => number) {
@@ -19,19 +19,19 @@ export class PendingBytes {
     this.#monotonicMs = monotonicMs;
   }
 
-  /** So many wait now. */
+  /** Sets the number of bytes that are waiting. */
   charge(bytes: number): void {
     if (this.#bytes === 0 || bytes < this.#bytes) this.#heardAtMs = this.#monotonicMs();
     this.#budget.adjust(bytes - this.#bytes);
     this.#bytes = bytes;
   }
 
-  /** The patience with the disk begins anew. */
+  /** Restarts the stall timeout. */
   restart(): void {
     this.#heardAtMs = this.#monotonicMs();
   }
 
-  /** The disk neither takes what waits for it nor fails. */
+  /** Whether the disk has stalled, neither completing nor failing the pending writes. */
   get isStuck(): boolean {
     return this.#bytes > 0 && this.#monotonicMs() - this.#heardAtMs > patienceMs;
   }

@@ -30,17 +30,17 @@ export interface ReplicaLogsOptions {
   readonly checksum: Checksum;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Where the logs put what they read. */
+  /** The pool that the logs read into. */
   readonly buffers: BufferPool;
   readonly logger: Logger;
   readonly image: MetadataImage;
   readonly folders: LogFolders;
   readonly limits: PartitionLimits;
-  /** Whether the replica is still one of this broker, which is not stopping. */
+  /** Whether the replica still belongs to this broker and the broker is not stopping. */
   readonly isHeld: (replica: Replica) => boolean;
 }
 
-/** The longest age that a log takes; what is above it is for ever in practice. */
+/** The largest age that a log accepts. Anything longer is effectively unlimited. */
 const logAgeMaxMs = 1000 * 365 * 24 * 3_600_000;
 
 export class ReplicaLogs {
@@ -56,13 +56,13 @@ export class ReplicaLogs {
     this.#tailMemory = new TailMemory(options.limits.tailBytesMax);
   }
 
-  /** Opens the log of a replica, unless that is gone, and gives it its role. */
+  /** Opens a replica's log and applies its role, unless the replica has been removed. */
   async open(replica: Replica): Promise<void> {
     const { isHeld } = this.#options;
     if (!isHeld(replica)) return;
     try {
       const log = await this.#opens.run(() => this.#openLog(replica));
-      // They may have changed meanwhile: to open a log can take minutes.
+      // Opening a log can take minutes, so the settings may have changed in the meantime.
       log.configure(this.#logConfig(replica.config));
       this.#report(replica, log);
       if (!isHeld(replica)) await log.close();
@@ -73,7 +73,7 @@ export class ReplicaLogs {
     }
   }
 
-  /** The replica's settings have changed. */
+  /** Applies the replica's current settings to its log. */
   configure(replica: Replica): void {
     const { log } = replica;
     const before = log?.config.flushPolicy;
@@ -81,11 +81,11 @@ export class ReplicaLogs {
     if (log !== undefined && log.config.flushPolicy !== before) this.#reportFlushPolicy(replica);
   }
 
-  /** False when it could not be closed cleanly. */
+  /** Returns false if the log could not be closed cleanly. */
   async close(replica: Replica): Promise<boolean> {
     const log = replica.detach();
     try {
-      // Each writes files of its own then: all at once would need as many open files again.
+      // Closing a log writes files, so closing all of them at once would double the number of open files.
       if (log !== undefined) await this.#opens.run(() => log.close());
       return replica.failure === undefined;
     } catch (error) {
@@ -120,7 +120,7 @@ export class ReplicaLogs {
     return log;
   }
 
-  /** Something in the log was committed once, and the replica is one of those that have it. */
+  /** Whether the log must exist, because it has held committed records and this replica is supposed to have them. */
   #wasThere({ topicId, partition: number, state }: Replica): boolean {
     const { image, localId } = this.#options;
     const partition = image.partition(topicId as TopicId, number);

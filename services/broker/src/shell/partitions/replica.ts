@@ -18,13 +18,13 @@ import { DurabilityWaiters, type TellDurable } from './durability-waiters.ts';
 import { LogJobs } from './log-jobs.ts';
 import { PendingBytes } from './pending-bytes.ts';
 
-/** Told about what moves in a replica. Must not throw and must not wait. */
+/** Receives a replica's events. Its methods must not throw or wait. */
 export interface ReplicaListener {
-  /** There is more to send to followers, or their watermark or log start is behind. */
+  /** Called when followers have more to receive: batches, a newer high watermark or a newer log start offset. */
   onProgress(replica: Replica): void;
   onRoleChange(replica: Replica, change: RoleChange): void;
   onFailure(replica: Replica): void;
-  /** Somebody waits for acknowledgments, until then by the monotonic clock: `acks.expire` has to be called. */
+  /** Called when a request starts waiting for acknowledgments. `acks.expire` must run at this monotonic time. */
   onAckWaiting(deadlineMs: number): void;
 }
 
@@ -33,15 +33,15 @@ export interface ReplicaOptions {
   readonly topicId: string;
   readonly topic: string;
   readonly partition: number;
-  /** Of the partition, but for replicas that come and go while it moves: some settings depend on it. */
+  /** Excludes the temporary replicas of a reassignment. Some settings depend on it. */
   readonly replicationFactor: number;
   readonly config: TopicConfig;
-  /** The last one of the partition: with the next one another replica takes the place of this one. */
+  /** The partition's latest unclean election. After the next one, a new Replica replaces this one. */
   readonly uncleanElection?: UncleanElection | undefined;
-  /** As it was recorded in an earlier life. */
+  /** The high watermark that an earlier incarnation stored. */
   readonly highWatermark: number;
   readonly waitersMax: number;
-  /** Bytes of all logs that are not durable yet. */
+  /** The budget for the bytes of all logs that are not durable yet. */
   readonly pendingBudget: ByteBudget;
   readonly listener: ReplicaListener;
   readonly monotonicMs: () => number;
@@ -58,7 +58,7 @@ export class Replica {
   replicationFactor: number;
   /** The log has committed records that its leader lacks, so a rebuild must not discard it. */
   hasLostRecords = false;
-  /** What the controllers have said last: either part may change while it waits for the log. */
+  /** The latest state from the controllers. Either field may change while the replica waits for its log. */
   #newest: { readonly assignment: Assignment; readonly minInsyncReplicas: number } | undefined;
   #log: PartitionLog | undefined;
   #failure: DomainError | undefined;
@@ -97,7 +97,7 @@ export class Replica {
     return this.#options.uncleanElection;
   }
 
-  /** Undefined while it is being opened, after a failure, and when it was closed. */
+  /** Undefined while the log is being opened, if it could not be opened, and after it was closed. */
   get log(): PartitionLog | undefined {
     return this.#log;
   }
@@ -106,17 +106,17 @@ export class Replica {
     return this.#failure;
   }
 
-  /** Damage that was found while no other replica was in sync: what is whole is served on. */
+  /** Corruption that was found while no other replica was in sync. The intact records are still served. */
   get damage(): DomainError | undefined {
     return this.#damage;
   }
 
-  /** Undefined until a leader has said that an empty log may take the place of the failed one. */
+  /** Undefined until a leader has confirmed that an empty log may replace the failed one. */
   get rebuildPermit(): RebuildPermit | undefined {
     return this.#rebuildPermit;
   }
 
-  /** Whether a job that changes the log is under way or waits. */
+  /** Whether a job that modifies the log is running or queued. */
   get isBusy(): boolean {
     return this.#jobs.isBusy;
   }
@@ -131,7 +131,7 @@ export class Replica {
     this.state.onLogOpened(log.endOffset);
   }
 
-  /** NOT_AVAILABLE while the log is not open, STORAGE_FAILED after it has failed. */
+  /** Throws NOT_AVAILABLE while the log is not open, and STORAGE_FAILED or CORRUPT_LOG after it has failed. */
   openLog(): PartitionLog {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#log !== undefined) return this.#log;
@@ -139,9 +139,10 @@ export class Replica {
   }
 
   /**
-   * Applies what the controllers say. Nothing before the log is open, and nothing any more after it has failed. Who is to lead
-   * waits for the jobs on its log: where it ends, and the new epoch begins, is known after the last cut (P7). The minimum is that of the same
-   * version: in-sync replicas of one and a minimum of another would commit what is on too few disks (P4).
+   * Applies an assignment from the controllers. It has no effect before the log is open or after it has failed. A
+   * replica that becomes the leader first waits for the jobs on its log, because the start of the new epoch is known
+   * only after the last truncation (P7). `minInsyncReplicas` must come from the same metadata version as the ISR, or
+   * records on too few disks could be committed (P4).
    */
   assign(assignment: Assignment, minInsyncReplicas: number = this.config.minInsyncReplicas): void {
     if (assignment.partitionEpoch < (this.#newest?.assignment.partitionEpoch ?? 0)) return;
@@ -162,11 +163,11 @@ export class Replica {
       nowMs: this.#options.monotonicMs(),
     });
     if (change !== undefined) this.#onChange(change);
-    // Another replica is in sync now: it can take over, and then give back what is damaged here.
+    // Another replica is now in sync, so it can take over and this corrupt log can be rebuilt from it.
     if (this.#damage !== undefined && !this.#isLastInSync()) this.onLogFailure(this.#damage);
   }
 
-  /** A message of a leader came in: a newer epoch than known ends whatever this replica was. */
+  /** Handles a message from a leader. An epoch newer than the known one ends this replica's current role. */
   observeLeader(leaderId: number, leaderEpoch: number): void {
     const change = this.state.observeLeader(leaderId, leaderEpoch);
     if (change !== undefined) this.#onChange(change);
@@ -179,7 +180,10 @@ export class Replica {
     this.acks.checkInsync();
   }
 
-  /** How far the log may be sent: without other in-sync replicas only what is durable, for it may still be rolled back. */
+  /**
+   * The offset up to which the log may be sent. Without other in-sync replicas only durable records are sent, because
+   * the rest may still be rolled back.
+   */
   get sendableEnd(): number {
     const log = this.#log;
     if (log === undefined) return 0;
@@ -187,35 +191,41 @@ export class Replica {
     return isAlone ? log.durableEndOffset : log.endOffset;
   }
 
-  /** Followers are about to be sent what lies before `end`, durable or not. */
+  /** Records that everything before `end`, durable or not, is about to be sent to followers. */
   onExposed(end: number): void {
     this.#exposure.onSent(end);
   }
 
-  /** Records that followers may have, or that somebody has read, were rolled back in this epoch: it takes no more, leadership has to go. */
+  /**
+   * Whether records that followers may have, or that have been read, were rolled back in this epoch. If so, the replica
+   * accepts no more appends and must give up its leadership.
+   */
   get isSpoilt(): boolean {
     const { leaderEpoch, leader } = this.state;
     if (this.#exposure.isSpoilt(leaderEpoch)) return true;
     return leader !== undefined && (this.#log?.spoiledEpoch ?? -1) >= leaderEpoch;
   }
 
-  /** The disk neither takes what this leader has appended nor fails: nothing would be acknowledged until it comes back, so another one should lead. */
+  /**
+   * Whether this leader's disk has stalled, neither completing nor failing its writes. Nothing can be acknowledged
+   * until the disk recovers, so another replica should lead.
+   */
   get isStuck(): boolean {
     return this.state.leader !== undefined && this.#pending.isStuck;
   }
 
-  /** After each append: the bytes that wait for the disk are charged to the broker's budget. */
+  /** Call this after each append. It charges the bytes that wait for the disk to the broker's budget. */
   onAppended(): void {
     this.#chargePending();
     if (this.state.role === 'leader') this.#options.listener.onProgress(this);
   }
 
-  /** Old records were deleted: the followers are to delete theirs. */
+  /** Called after old records were deleted, so that the followers delete them too. */
   onLogStartMoved(): void {
     this.#options.listener.onProgress(this);
   }
 
-  /** The log is durable up to `end`. */
+  /** Called when the log is durable up to `end`. */
   onDurable(end: number): void {
     this.#chargePending();
     this.#followerAcks.tell(end);
@@ -227,8 +237,9 @@ export class Replica {
   }
 
   /**
-   * The disk was full, or too many files were open: what was not durable is gone from the log, and was never acknowledged (P22). The next leader may have
-   * it all the same, if it was sent on; only what was not is certainly not written (P5).
+   * Called when the log has rolled back its non-durable records because the disk was full or too many files were open.
+   * They were never acknowledged (P22), but the next leader may have those that were sent to followers. Only the others
+   * are certainly not written (P5).
    */
   onRolledBack(durableEnd: number, error: DomainError): void {
     this.#chargePending();
@@ -238,7 +249,7 @@ export class Replica {
     if (this.isSpoilt) this.#options.listener.onFailure(this);
   }
 
-  /** The log is dead (P21): no ack any more, and leadership has to go. */
+  /** Called when the log has failed (P21). The replica acknowledges nothing more and must give up its leadership. */
   onLogFailure(error: DomainError): void {
     if (this.#failure !== undefined) return;
     const text = `the log of ${this.name} was closed after an error: ${error.message}`;
@@ -252,7 +263,10 @@ export class Replica {
     this.#options.listener.onFailure(this);
   }
 
-  /** A read failed or found damage. With other in-sync replicas this one gives up and is rebuilt; a last copy serves what is whole (P20). */
+  /**
+   * Called when a read fails or finds corruption. If other replicas are in sync, this one fails and is rebuilt. The
+   * last copy keeps serving its intact records (P20).
+   */
   onReadFailure(error: DomainError): void {
     const isOfDisk = error.code === 'CORRUPT_LOG' || error.code === 'STORAGE_FAILED';
     if (!isOfDisk || this.#failure !== undefined) return;
@@ -263,13 +277,13 @@ export class Replica {
     }
   }
 
-  /** The leader of that epoch has said that it does not count the failed log any more. */
+  /** Records that the leader of this epoch no longer counts the failed log. */
   onMayRebuild({ leaderEpoch, sincePartitionEpoch }: RebuildPermit): void {
     if (this.#failure === undefined || leaderEpoch < this.state.leaderEpoch) return;
     this.#rebuildPermit = { leaderEpoch, sincePartitionEpoch };
   }
 
-  /** A follower has confirmed its end, and that its log begins at `startOffset` or later. */
+  /** Records a follower's confirmed durable end, and that its log starts at `startOffset` or later. */
   onFollowerDurable(
     brokerId: number,
     {
@@ -287,13 +301,13 @@ export class Replica {
     this.acks.advance();
   }
 
-  /** A follower's log has failed: it counts nowhere until it answers with another one. */
+  /** Records that a follower's log has failed. The follower does not count until it responds with a new log. */
   onFollowerFailed(brokerId: number): void {
     this.state.leader?.onFollowerFailed(brokerId);
     this.#options.listener.onProgress(this);
   }
 
-  /** A follower's broker has fallen silent: it does not count as caught up any more. */
+  /** Records that a follower's broker is unresponsive, so the follower no longer counts as caught up. */
   onFollowerSilent(brokerId: number, heardAtMs: number): void {
     this.state.leader?.onFollowerSilent(brokerId, heardAtMs);
     this.#options.listener.onProgress(this);
@@ -304,19 +318,19 @@ export class Replica {
     this.#options.listener.onProgress(this);
   }
 
-  /** Calls `wake` at the next change that readers may want to see; the result ends that. */
+  /** Calls `wake` at the next change that may concern readers. Returns a function that cancels this. */
   onReadable(wake: () => void): () => void {
     this.#readers.add(wake);
     return () => this.#readers.delete(wake);
   }
 
-  /** Calls `wake` when a follower has confirmed something, or the role has changed; the result ends that. */
+  /** Calls `wake` whenever a follower confirms something or the role changes. Returns a function that cancels this. */
   onFollowerNews(wake: () => void): () => void {
     this.#startWaiters.add(wake);
     return () => this.#startWaiters.delete(wake);
   }
 
-  /** Calls `done` once the log is durable up to `endOffset`; in the order of the calls. */
+  /** Calls `done` once the log is durable up to `endOffset`. Callbacks run in the order of the calls. */
   whenDurable(endOffset: number, done: TellDurable): void {
     const log = this.#log;
     if (log === undefined || this.#failure !== undefined) done(this.#failure ?? closed(this.name));
@@ -324,12 +338,15 @@ export class Replica {
     else this.#followerAcks.add(endOffset, done);
   }
 
-  /** Runs a job that changes the log, after those before it. A job must not throw: it tells its caller itself. */
+  /**
+   * Runs a job that modifies the log, after the earlier ones. A job must not throw, and reports errors to its caller
+   * itself.
+   */
   runJob(job: () => Promise<void>): Promise<void> {
     return this.#jobs.run(job);
   }
 
-  /** The partition leaves this broker, or the broker stops. The log is the caller's to close. */
+  /** Called when the partition is removed from this broker or the broker stops. The caller must close the log. */
   detach(): PartitionLog | undefined {
     const log = this.#log;
     const change = this.state.stop();
@@ -343,7 +360,8 @@ export class Replica {
   #onChange(change: RoleChange): void {
     if (change.newEpoch) {
       this.acks.onEpoch();
-      // What an older leader waits for may be cut before it is durable: it must never be told that it is.
+      // The records that an older leader is waiting for may be truncated before they are durable, so it must never be
+      // told that they are durable.
       if (!this.#followerAcks.isEmpty) {
         this.#followerAcks.fail(-1, new DomainError('STALE_EPOCH', `leader epoch ${this.state.leaderEpoch} has begun`));
       }

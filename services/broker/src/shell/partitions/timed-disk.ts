@@ -11,7 +11,7 @@ export function timedDisk(disk: Disk, clock: Clock, onSync: (durationMs: number)
   };
 }
 
-/** The methods of a disk as properties, for one that does some of them otherwise. */
+/** Returns a disk's methods as properties, so that a wrapper can override some of them. */
 export function forwardingTo(disk: Disk): Disk {
   return {
     open: (path, mode, options) => disk.open(path, mode, options),

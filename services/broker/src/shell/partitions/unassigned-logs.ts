@@ -1,7 +1,7 @@
 /**
- * Tracks the logs on this broker's disk that the metadata does not assign to it. Such a log may belong to a topic that was
- * deleted while the broker was down, or it may be the only copy of a topic that the controllers have lost. It therefore
- * stays where it is, ready to be opened again, until the controllers confirm that a command removed it.
+ * Tracks the logs on this broker's disk that the metadata does not assign to it. Such a log may belong to a topic that
+ * was deleted while the broker was down, or it may be the only copy of a topic that the controllers have lost. It
+ * therefore stays where it is, ready to be opened again, until the controllers confirm that a command removed it.
  */
 import type { Logger } from '@fleetmq/shared';
 import { folderOf, type LogFolders, type LogId } from './log-folders.ts';
@@ -13,7 +13,7 @@ interface UnassignedLogsOptions {
 
 export class UnassignedLogs {
   readonly #options: UnassignedLogsOptions;
-  /** By directory name. */
+  /** Keyed by directory name. */
   readonly #logs = new Map<string, LogId>();
   readonly #warned = new Set<string>();
 
@@ -29,7 +29,7 @@ export class UnassignedLogs {
     this.#logs.set(folderOf({ topicId, partition }), { topicId, partition });
   }
 
-  /** The log is assigned again, or gone. */
+  /** Call this when the log is assigned again or has been deleted. */
   forget(log: LogId): void {
     this.#logs.delete(folderOf(log));
     this.#warned.delete(folderOf(log));

@@ -14,18 +14,19 @@ export interface LogLocation {
   readonly localId: number;
   readonly disk: Disk;
   readonly clock: Pick<Clock, 'wallMs'>;
-  /** Of the log's folder. */
+  /** The path of the log's directory. */
   readonly path: string;
 }
 
 const markPrefix = 'unclean-';
 
-/** Closes the log if it throws: CORRUPT_LOG for one of the history that was given up, and the errors of the disk. */
+/** Throws CORRUPT_LOG for a log from the abandoned history, and the disk's errors. Closes the log if it throws. */
 export async function joinHistory(log: PartitionLog, election: UncleanElection, place: LogLocation): Promise<void> {
   const { leaderId, leaderEpoch } = election;
   const { localId, disk, clock, path } = place;
   try {
-    // Of a later election, too: the metadata of a broker that starts may be older than those of its last life.
+    // The marker of a later election counts too, because a starting broker's metadata may be older than that of its
+    // previous incarnation.
     if ((await disk.list(path)).some((name) => epochOfMark(name) >= leaderEpoch)) return;
     if (leaderId === localId) await abortOpen(log, { leaderEpoch, appendTimeMs: Math.floor(clock.wallMs()) });
     else if (log.endOffset > 0) {
@@ -43,7 +44,10 @@ function epochOfMark(name: string): number {
   return name.startsWith(markPrefix) ? Number(name.slice(markPrefix.length)) : 0;
 }
 
-/** Their markers may be among what is lost, and no coordinator sends those again: readers of committed records would wait for ever. */
+/**
+ * Aborts the open transactions. Their markers may have been lost and no coordinator resends them, so READ_COMMITTED
+ * consumers would otherwise wait forever.
+ */
 async function abortOpen(log: PartitionLog, stamp: LeaderStamp): Promise<void> {
   for (const { producerId, producerEpoch } of [...log.openTransactions()]) {
     log.endTransaction({ producerId, producerEpoch: producerEpoch + 1, isAborted: true }, stamp);

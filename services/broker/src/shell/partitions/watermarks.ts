@@ -22,7 +22,7 @@ export interface Watermark extends WatermarkKey {
   readonly highWatermark: number;
 }
 
-/** Key of a watermark in what `loadWatermarks` returns. */
+/** Returns a watermark's key in the map that `loadWatermarks` returns. */
 export function watermarkKey(place: WatermarkKey): string {
   return keyOf(historyOf(place), place.partition);
 }
@@ -31,7 +31,7 @@ function keyOf(history: string, partition: number): string {
   return `${history}:${partition}`;
 }
 
-/** An unclean election gives offsets to other records: a watermark from before it says nothing about them. */
+/** An unclean election reuses offsets for other records, so an earlier watermark does not apply to them. */
 function historyOf({ topicId, uncleanElection }: WatermarkKey): string {
   return uncleanElection === undefined ? topicId : `${topicId}@${uncleanElection.leaderEpoch}`;
 }
@@ -59,7 +59,7 @@ export interface WatermarkFileOptions {
   readonly watermarks: () => Iterable<Watermark>;
 }
 
-/** Writes the file; one write at a time is the caller's part. */
+/** Writes the watermark file. The caller must not start a write while another is in progress. */
 export class WatermarkFile {
   readonly #options: WatermarkFileOptions;
   #written: Uint8Array | undefined;
@@ -68,7 +68,7 @@ export class WatermarkFile {
     this.#options = options;
   }
 
-  /** Nothing is written while nothing has moved. */
+  /** Skips the write if no watermark has changed. */
   async save(): Promise<void> {
     const { disk, logger } = this.#options;
     const bytes = this.#encode();
@@ -78,7 +78,7 @@ export class WatermarkFile {
       this.#written = bytes;
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      // They are only knowledge that saves time: the old ones stay true.
+      // Watermarks are only hints that save time, and the stored ones remain valid.
       logger.warn({ code: error.code, reason: error.message }, 'could not save the high watermarks');
     }
   }

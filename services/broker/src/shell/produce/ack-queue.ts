@@ -12,9 +12,9 @@ import type { AckRule } from '../../domain/custom-acks.ts';
 export interface AckWaiter {
   /** The offset after the request's last record. */
   readonly endOffset: number;
-  /** By the monotonic clock. */
+  /** A time on the monotonic clock. */
   readonly deadlineMs: number;
-  /** Undefined: acknowledged. */
+  /** Receives undefined if the request was acknowledged. */
   readonly done: (error: DomainError | undefined) => void;
 }
 
@@ -33,29 +33,29 @@ export class AckQueue {
   readonly #queues: RuleQueue[] = [];
   #size = 0;
 
-  /** `waitersMax`: requests of one partition that may wait under one rule. */
+  /** `waitersMax` is the maximum number of waiting requests per ack rule. */
   constructor(waitersMax: number) {
     this.#waitersMax = waitersMax;
   }
 
-  /** Waiters that are not told yet. */
+  /** The number of waiters that have not been notified yet. */
   get size(): number {
     return this.#size;
   }
 
-  /** Whether `add` would take one more. To be asked before the append: afterwards there must be room. */
+  /** Whether `add` would accept another waiter. Check before the append, because afterwards `add` must succeed. */
   hasRoom(rule: AckRule): boolean {
     return this.#queueOf(rule).entries.size < this.#waitersMax;
   }
 
-  /** False when the queue is full. */
+  /** Returns false if the queue is full. */
   add(rule: AckRule, waiter: AckWaiter): boolean {
     if (!this.#queueOf(rule).entries.push({ waiter, isOver: false })) return false;
     this.#size++;
     return true;
   }
 
-  /** Tells everyone whose records lie below the ack point of their rule. */
+  /** Acknowledges every waiter whose records are below the ack point of its rule. */
   advance(ackPoint: (rule: AckRule) => number): void {
     if (this.#size === 0) return;
     for (const { rule, entries } of this.#queues) {
@@ -68,7 +68,7 @@ export class AckQueue {
     }
   }
 
-  /** Tells those whose deadline has passed. The earliest deadline of the others; infinity: there are none. */
+  /** Fails the waiters whose deadline has passed. Returns the earliest remaining deadline, or infinity if none. */
   expire(nowMs: number, error: (waiter: AckWaiter) => DomainError): number {
     let nextMs = Number.POSITIVE_INFINITY;
     if (this.#size === 0) return nextMs;
@@ -84,7 +84,7 @@ export class AckQueue {
     return nextMs;
   }
 
-  /** Tells everyone of the given rules; all rules if no choice is given. */
+  /** Fails the waiters that `choose` selects, which by default is all of them. */
   fail(error: DomainError, choose: (rule: AckRule, waiter: AckWaiter) => boolean = () => true): void {
     if (this.#size === 0) return;
     for (const { rule, entries } of this.#queues) {

@@ -9,9 +9,9 @@ import { AckQueue, type AckWaiter } from './ack-queue.ts';
 
 export interface AcknowledgmentsOptions {
   readonly state: PartitionState;
-  /** Requests that may wait under one rule. */
+  /** The maximum number of waiting requests per ack rule. */
   readonly waitersMax: number;
-  /** Somebody waits, until then by the monotonic clock: `expire` has to be called. */
+  /** Called when a request starts waiting. `expire` must run at this monotonic time. */
   readonly onWaiting: (deadlineMs: number) => void;
 }
 
@@ -24,17 +24,17 @@ export class Acknowledgments {
     this.#queue = new AckQueue(options.waitersMax);
   }
 
-  /** Requests that wait. */
+  /** The number of waiting requests. */
   get size(): number {
     return this.#queue.size;
   }
 
-  /** Whether one more may wait. To be asked before the append. */
+  /** Whether another request may wait. Check this before the append. */
   hasRoom(rule: AckRule): boolean {
     return this.#queue.hasRoom(rule);
   }
 
-  /** Waits for the ack of an append that has been made. `done` may be called before this returns. */
+  /** Waits for the acknowledgment of a completed append. `done` may be called before this returns. */
   wait(rule: AckRule, waiter: AckWaiter): void {
     const { leader } = this.#options.state;
     assert(leader !== undefined, 'a replica that is not the leader accepted an append');
@@ -43,31 +43,35 @@ export class Acknowledgments {
     else waiter.done(outcomeUnknown('too many requests are waiting for acknowledgments on this partition'));
   }
 
-  /** Followers, the disk or the controllers have confirmed something. */
+  /** Call this when followers, the disk or the controllers have confirmed something. */
   advance(): void {
     const { leader } = this.#options.state;
     if (leader !== undefined) this.#queue.advance((rule) => leader.ackPoint(rule));
   }
 
-  /** The earliest deadline that is left; infinity: nobody waits. */
+  /** Times out overdue requests. Returns the earliest remaining deadline, or infinity if nothing is waiting. */
   expire(nowMs: number): number {
     return this.#queue.expire(nowMs, () => outcomeUnknown('timed out waiting for acknowledgments'));
   }
 
-  /** Another leader epoch has begun. */
+  /** Call this when a new leader epoch begins. */
   onEpoch(): void {
-    // Thousands may change their leaders at once, and to make an error takes longer than all the rest: only for who waits.
+    // Create the error only if a request is waiting. Thousands of partitions may change leader at once, and creating an
+    // error costs more than everything else.
     if (this.size > 0) this.#queue.fail(outcomeUnknown("the partition's leader changed"));
   }
 
-  /** What lies behind `durableEnd` is gone from the log, for the reason given; others may have it up to `exposedEnd`. */
+  /**
+   * Fails the requests past `durableEnd`, which were rolled back because of `error`. Followers may still have the
+   * records up to `exposedEnd`, so the outcome of those is unknown.
+   */
   onRolledBack(durableEnd: number, exposedEnd: number, error: DomainError): void {
     const unknown = outcomeUnknown('the leader ran out of disk space, but followers may have the records');
     this.#queue.fail(unknown, (_, { endOffset }) => endOffset > durableEnd && endOffset <= exposedEnd);
     this.#queue.fail(error, (_, { endOffset }) => endOffset > durableEnd);
   }
 
-  /** Those who wait for the watermark are told at once when it has to stand still (P4). */
+  /** Immediately fails the requests that wait for the high watermark if the ISR is too small for it to advance (P4). */
   checkInsync(): void {
     const { leader } = this.#options.state;
     if (leader === undefined || !leader.isBelowMinInsync || this.size === 0) return;

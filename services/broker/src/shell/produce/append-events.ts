@@ -5,8 +5,8 @@ import type { AckRule } from '../../domain/custom-acks.ts';
 import type { Replica } from '../partitions/replica.ts';
 
 /**
- * Returns the function to call when the batch is acknowledged. The span ends with the response, so it lacks the steps that
- * the request's acknowledgment level does not wait for.
+ * Returns the function to call when the batch is acknowledged. The span ends with the response, so it lacks the steps
+ * that the request's acknowledgment level does not wait for.
  */
 export function traceAppend(
   span: RequestSpan,

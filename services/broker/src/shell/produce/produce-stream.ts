@@ -16,7 +16,7 @@ import type { AppendCommand, Producer } from './producer.ts';
 
 export interface ProduceStreamOptions {
   readonly producer: Producer;
-  /** Where long requests lie. */
+  /** The pool that holds large requests. */
   readonly buffers: BufferPool;
   readonly requestsMax: number;
   readonly bytesMax: number;
@@ -25,9 +25,12 @@ export interface ProduceStreamOptions {
   readonly trace?: StreamTrace | undefined;
   /** See `multiplexedHeader`. */
   readonly isMultiplexed: boolean;
-  /** Aborts when the caller is gone or the server stops to wait for it. */
+  /** Aborts when the caller disconnects or the server stops waiting for it. */
   readonly signal: AbortSignal;
-  /** Aborts when the server begins to close: what was taken is answered, then the stream ends with SHUTTING_DOWN. */
+  /**
+   * Aborts when the server starts to close. Accepted requests get their responses, and the stream then ends with
+   * SHUTTING_DOWN.
+   */
   readonly draining: AbortSignal;
 }
 
@@ -36,14 +39,14 @@ interface Slot {
   readonly bytes: number;
 }
 
-/** The answers to `requests`, as they may go out. */
+/** Yields the responses to `requests` as soon as they may be sent. */
 export async function* runProduceStream(
   requests: AsyncIterable<Uint8Array>,
   options: ProduceStreamOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const window = new ProduceWindow(options);
   const reading = readRequests(requests, window, options.signal);
-  // A failure of the requests is thrown below, once what came before it is answered.
+  // An error in the request stream is thrown below, once all earlier requests have their responses.
   reading.catch(() => undefined);
   const onAbort = (): void => window.close();
   const onDrain = (): void => window.finish();
@@ -86,7 +89,7 @@ class ProduceWindow {
   readonly changed = new Wakeup();
   readonly room = new Wakeup();
   readonly #options: ProduceStreamOptions;
-  /** Per partition the answers that have not gone out, in the order of their requests. */
+  /** Each partition's unsent responses, in request order. */
   readonly #lanes = new Map<string, Ring<Slot>>();
   readonly #ready: Ring<Uint8Array>;
   #requests = 0;
@@ -103,7 +106,7 @@ class ProduceWindow {
     return this.#requests >= this.#options.requestsMax || this.#bytes >= this.#options.bytesMax;
   }
 
-  /** Everything is answered and nothing more comes. */
+  /** Whether the window is closed, or all requests have their responses and no more will arrive. */
   get isDone(): boolean {
     return this.#closed || (this.#finished && this.#requests === 0);
   }
@@ -125,11 +128,11 @@ class ProduceWindow {
       if (lane === undefined) this.#respond(slot.answer, slot.bytes);
       else this.#release(key, lane);
     });
-    // Its records were copied into a batch.
+    // The request's records have been copied into a batch.
     buffers.leaseOf(request)?.release();
   }
 
-  /** An answer that may go out; its request counts as answered from now on. */
+  /** Returns the next response that may be sent, and removes its request from the window. */
   take(): Uint8Array | undefined {
     const answer = this.#ready.shift();
     if (answer === undefined) return undefined;

@@ -12,7 +12,7 @@ export interface ProducerIdsOptions {
   readonly localId: number;
   readonly calls: ControllerCalls;
   readonly brokerEpoch: () => number;
-  /** Ids of one block. Default 1,000. */
+  /** The number of IDs in one block. Default 1,000. */
   readonly blockSize: number;
 }
 
@@ -28,7 +28,7 @@ export class ProducerIds {
     this.#options = options;
   }
 
-  /** An id that nobody else has. NOT_AVAILABLE or TIMEOUT when the controllers give no block. */
+  /** Returns a unique ID. Rejects with NOT_AVAILABLE or TIMEOUT if the controllers do not allocate a block. */
   async next(): Promise<bigint> {
     while (this.#next >= this.#end) {
       this.#asking ??= this.#ask().finally(() => {
@@ -41,7 +41,7 @@ export class ProducerIds {
 
   async #ask(): Promise<void> {
     const { calls, localId, brokerEpoch, blockSize } = this.#options;
-    // Repeating the call costs at most a block that nobody uses.
+    // A retry wastes at most one block.
     const answer = await calls.unary(
       ControllerBrokerService.method.allocateProducerIds,
       { version: apiVersion, brokerId: localId, brokerEpoch: BigInt(brokerEpoch()), count: blockSize },

@@ -53,9 +53,9 @@ export interface ProducerOptions {
   readonly bounds: ProduceBounds;
   readonly enlister: Pick<Enlister, 'enlistPartition'>;
   readonly verification: Pick<VerificationQueue, 'admit'>;
-  /** Limits of batches apart from their size, which is the topic's. */
+  /** The limits on a batch other than its size, which is a topic setting. */
   readonly batchLimits: BatchLimits;
-  /** Throws NOT_AVAILABLE while this broker may not take records: not caught up, fenced, stopping. */
+  /** Throws NOT_AVAILABLE while this broker is catching up or fenced, and SHUTTING_DOWN while it is stopping. */
   readonly assertServing: () => void;
   readonly onProduced: (topic: string, records: number, bytes: number) => void;
   /** Receives how long a client's batch waited for its acknowledgments. */
@@ -65,25 +65,28 @@ export interface ProducerOptions {
   readonly onWrite: (code: ErrorName | 'OK') => void;
 }
 
-/** What a batch is appended with. */
+/** The parameters of an append. */
 export interface AppendCommand {
   readonly target: TopicPartitionName;
   readonly acks: number;
   readonly customAckCount: number;
   readonly timeoutMs: number | undefined;
-  /** Left of the call that carries it; undefined: no deadline. */
+  /** The time left until the call's deadline, or undefined if it has none. */
   readonly callMs: number | undefined;
-  /** Which kind of addresses hints have. */
+  /** The listener whose addresses appear in leader hints. */
   readonly listener: ListenerName;
-  /** The caller's. Absent for the broker's own writes. */
+  /** The caller's rights. They are absent for the broker's own writes. */
   readonly rights?: Rights | undefined;
   /** Present if the request is sampled. */
   readonly span?: RequestSpan | undefined;
-  /** It comes from this broker itself, which may write to the cluster's own topics. Default false. */
+  /** Whether the write comes from this broker itself, which may write to internal topics. Default false. */
   readonly isOwn?: boolean;
-  /** Of a transactional producer; empty or absent: none. */
+  /** Empty or absent unless the producer is transactional. */
   readonly transactionalId?: string;
-  /** The coordinator of the transaction knows that the partition of this topic takes part. Default: it is asked where that matters. */
+  /**
+   * The ID of the topic whose partition is already enlisted with the transaction coordinator. By default, the partition
+   * is enlisted when necessary.
+   */
   readonly enlistedTopicId?: string;
 }
 
@@ -99,7 +102,7 @@ export class Producer {
     this.#wall = new BoundedWall(options.clock);
   }
 
-  /** Makes a batch of loose records and appends it. */
+  /** Builds a batch from unbatched records and appends it. */
   appendRecords(
     ask: ProduceParams,
     context: Pick<AppendCommand, 'callMs' | 'listener' | 'rights' | 'span'>,
@@ -117,12 +120,12 @@ export class Producer {
     this.#submit(command, batchOf, tell);
   }
 
-  /** Appends a ready-made batch as it comes. `lease` is of the memory that it lies in. */
+  /** Appends a prebuilt batch unchanged. `lease` covers the memory that holds it. */
   appendBatch(ask: AppendCommand, batch: Uint8Array, tell: TellOutcome, lease?: Lease): void {
     this.#submit(ask, () => batch, tell, lease);
   }
 
-  /** Writes the marker that ends a transaction in a partition, unless it is there. The outcome is an acknowledgment of ACK_ALL. */
+  /** Writes a transaction's end marker to a partition, unless it is already there. It is acknowledged as ACK_ALL. */
   endTransaction(ask: Pick<AppendCommand, 'target' | 'timeoutMs'>, end: EndOfTransaction, tell: TellOutcome): void {
     const whole = { ...ask, acks: ackLevel.all, customAckCount: 0, callMs: undefined, listener: 'internal' } as const;
     try {
@@ -196,7 +199,8 @@ export class Producer {
     const log = replica.openLog();
     const appendTimeMs = this.#wall.latestMs();
     this.#assertRoom(batch.bytes.length);
-    // While the coordinator was asked the name may have gone to another topic, where nobody would end the transaction.
+    // The topic may have been recreated during the call to the coordinator, and nothing would end the transaction in
+    // the new topic.
     const isEnlisted = ask.enlistedTopicId === replica.topicId;
     if (batch.attributes !== 0 && !isEnlisted && log.opensTransaction(batch, appendTimeMs)) {
       this.#enlist(replica, ask, batch, tell, lease);
@@ -210,7 +214,7 @@ export class Producer {
     this.#answer(replica, rule, ask, appended, tell);
   }
 
-  /** The first batch of a transaction waits until its coordinator knows of it, and those behind it as well: their order stays. */
+  /** A transaction's first batch waits until the partition is enlisted. Later batches wait too, to preserve order. */
   #enlist(
     replica: Replica,
     ask: AppendCommand,
@@ -221,7 +225,8 @@ export class Producer {
     const { transactionalId = '' } = ask;
     const { producerId, producerEpoch, bytes } = batch;
     const caller = { transactionalId, producerId, producerEpoch };
-    // The log knows that the epoch is over, and not why: the transaction may have been ended since its coordinator was asked.
+    // The log knows that the epoch is over, but not why. Ask the coordinator again, because it may have ended the
+    // transaction since the first call.
     const tellWhy: TellOutcome = (outcome) => {
       const isFenced = isDomainError(outcome) && outcome.code === 'PRODUCER_FENCED';
       if (!isFenced) return tell(outcome);
@@ -236,14 +241,14 @@ export class Producer {
     });
   }
 
-  /** When to answer. Refuses what could not be answered so. */
+  /** Returns the request's ack rule, and throws if the rule cannot be met now. */
   #ruleOf(replica: Replica, leader: LeaderState, ask: AppendCommand): AckRule {
-    // Followers may have confirmed what was undone: what came in its place would count as confirmed as well (P6).
+    // Followers may have confirmed the rolled-back offsets, so new records there would count as confirmed too (P6).
     if (replica.isSpoilt) {
       const text = `${replica.name} rolled back writes on a full disk and accepts no more in leader epoch ${leader.leaderEpoch}`;
       throw new DomainError('DISK_FULL', text);
     }
-    // Those that a move brings count for no majority: what they lack may take hours to copy.
+    // A reassignment's new replicas do not count toward a majority, because they may need hours to catch up.
     const rule = ackRule(ask.acks, ask.customAckCount, replica.replicationFactor);
     leader.assertCanAck(rule);
     if (replica.acks.hasRoom(rule)) return rule;

@@ -29,7 +29,7 @@ export class Purgatory implements Disposable {
     this.#alarm = new Alarm({ clock, timers, onRing: expire });
   }
 
-  /** Somebody waits for acknowledgments, until then by the monotonic clock. */
+  /** Schedules a check for this deadline, which is a time on the monotonic clock. */
   watch(deadlineMs: number): void {
     this.#alarm.at(deadlineMs);
   }

@@ -1,7 +1,8 @@
 /**
- * Verifies compressed batches before they are appended (`verifyCompressed`), without changing the order of a partition's
- * batches. Frame headers are checked at once, and so are small batches, within an allowance per turn of the event loop.
- * The others go to a worker thread. While one is there, every later batch for its partition waits, compressed or not.
+ * Verifies compressed batches before they are appended (`verifyCompressed`), without changing the order of a
+ * partition's batches. Frame headers are checked at once, and so are small batches, within an allowance per turn of the
+ * event loop. The others go to a worker thread. While one is there, every later batch for its partition waits,
+ * compressed or not.
  *
  * Whatever is refused here has not been written.
  */
@@ -49,8 +50,9 @@ export class VerificationQueue {
   }
 
   /**
-   * Returns true if the batch may be appended at once. Otherwise it retains `lease` and calls `proceed` later, in the order
-   * of the calls for that partition. Throws the errors of `verifyCompressed` that it finds at once, and LIMIT_EXCEEDED.
+   * Returns true if the batch may be appended at once. Otherwise it retains `lease` and calls `proceed` later, in the
+   * order of the calls for that partition. Throws the errors of `verifyCompressed` that it finds at once, and
+   * LIMIT_EXCEEDED.
    */
   admit(partition: string, batch: ValidatedBatch, lease: Lease | undefined, proceed: Proceed): boolean {
     const { compressed, bytes } = batch;

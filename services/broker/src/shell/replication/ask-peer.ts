@@ -5,7 +5,10 @@ import { DomainError } from '@fleetmq/shared';
 import { assertOk } from '../assert-ok.ts';
 import type { ReplicatorOptions } from './link-options.ts';
 
-/** `signal` bounds the time. Rejects with what the peer refuses it with, STALE_BROKER_EPOCH when an earlier life of it answers, NOT_AVAILABLE, TIMEOUT. */
+/**
+ * `signal` provides the timeout. Rejects with the peer's error, with STALE_BROKER_EPOCH if an earlier incarnation of
+ * the peer responds, or with NOT_AVAILABLE or TIMEOUT.
+ */
 export async function askPeer(
   options: ReplicatorOptions,
   peer: { readonly brokerId: number; readonly brokerEpoch: number },

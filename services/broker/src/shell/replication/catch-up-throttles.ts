@@ -6,23 +6,23 @@ import type { Clock } from '@fleetmq/shared';
 import { Throttle } from '../../domain/throttle.ts';
 import type { Replica } from '../partitions/replica.ts';
 
-/** A bound that several partitions share. */
+/** A rate limit that several partitions share. */
 export interface MoveLimit {
-  /** Whoever names the same key shares the bound. */
+  /** Partitions with the same key share the limit. */
   readonly key: string;
-  /** > 0. */
+  /** Must be positive. */
   readonly bytesPerSecond: number;
 }
 
 export interface CatchUpThrottlesOptions {
   readonly clock: Clock;
-  /** For all catch-up of this broker. 0: none. */
+  /** The limit for all of this broker's catch-up traffic, or 0 for none. */
   readonly catchUpBytesPerSecond: number;
-  /** The bound of the move that brings this follower to the partition; undefined: none. */
+  /** Returns the limit of the reassignment that is adding this follower to the partition, if there is one. */
   readonly moveLimitOf: (replica: Replica, followerId: number) => MoveLimit | undefined;
 }
 
-/** Throttles of moves that are kept; the one that was used longest ago goes first, and what it owes with it. */
+/** The maximum number of reassignment throttles. The least recently used one is evicted, along with its debt. */
 const movesMax = 1_000;
 
 export class CatchUpThrottles {
@@ -36,12 +36,12 @@ export class CatchUpThrottles {
     if (bytesPerSecond > 0) this.#shared = new Throttle(bytesPerSecond, clock.monotonicMs());
   }
 
-  /** Whether anything may go now, as far as the bound for all is concerned. */
+  /** Whether the broker-wide throttle allows sending now. */
   isOpen(nowMs: number): boolean {
     return this.#shared === undefined || this.#shared.readyAtMs(nowMs) <= nowMs;
   }
 
-  /** Whether the move that brings this follower, if it is one, may send now. */
+  /** Whether the throttle of the reassignment that is adding this follower, if any, allows sending now. */
   isOpenFor(replica: Replica, followerId: number, nowMs: number): boolean {
     const move = this.#moveOf(replica, followerId, nowMs);
     return move === undefined || move.readyAtMs(nowMs) <= nowMs;
@@ -53,7 +53,9 @@ export class CatchUpThrottles {
     this.#moveOf(replica, followerId, nowMs)?.spend(bytes, nowMs);
   }
 
-  /** Bytes of one message, so that a low bound is kept to in small steps: a tenth of a second, at least 16 KiB. */
+  /**
+   * Limits a message to a tenth of a second of the rate, but at least 16 KiB, so that a low rate is enforced smoothly.
+   */
   messageBytes(replica: Replica, followerId: number, bytesMax: number): number {
     const move = this.#options.moveLimitOf(replica, followerId)?.bytesPerSecond ?? Number.POSITIVE_INFINITY;
     const rate = Math.min(move, this.#shared?.bytesPerSecond ?? Number.POSITIVE_INFINITY);

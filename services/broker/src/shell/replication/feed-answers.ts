@@ -12,14 +12,17 @@ import type { ReplicatorOptions } from './link-options.ts';
 export interface AnswerContext {
   readonly followerId: number;
   readonly nowMs: number;
-  /** Of the next message: all answers that are on their way are for older ones. */
+  /** The correlation ID of the next message. Every response in flight is for an older message. */
   readonly nextCorrelationId: number;
 }
 
-/** Refusals after which the follower's log does not come back as it was. */
+/** Errors that mean that the follower's log has failed and will be replaced. */
 const failures: ReadonlySet<ErrorName> = new Set<ErrorName>(['STORAGE_FAILED', 'CORRUPT_LOG']);
 
-/** Refusals that pass by themselves, as while metadata is on its way or a log is being opened: news only from so many in a row on. */
+/**
+ * Transient errors, such as those while metadata propagates or a log is being opened. They are logged only after
+ * `passesWithin` failures in a row.
+ */
 const passing: ReadonlySet<ErrorName> = new Set<ErrorName>(['NOT_AVAILABLE', 'PARTITION_NOT_FOUND', 'STALE_EPOCH']);
 const passesWithin = 8;
 
@@ -30,7 +33,7 @@ export class FeedAnswers {
     this.#options = options;
   }
 
-  /** Takes an answer for a feed that is current. */
+  /** Applies a response to a feed, which must be current. */
   take(feed: Feed, answer: ReplicateAnswer, context: AnswerContext): void {
     const { replica, progress } = feed;
     const { log } = replica;
@@ -55,7 +58,7 @@ export class FeedAnswers {
     return brokerEpoch >= (this.#options.addressOf(followerId)?.brokerEpoch ?? 0);
   }
 
-  /** Answers of one partition come in order, so none that comes later is of the failed log. */
+  /** A partition's responses arrive in order, so no later confirmation can come from the failed log. */
   #onFailed(feed: Feed, answer: ReplicateAnswer, context: AnswerContext, retryAtMs: number): void {
     if (!this.#isOfThisLife(answer, context)) return;
     feed.replica.onFollowerFailed(context.followerId);
@@ -63,7 +66,7 @@ export class FeedAnswers {
     this.#report(feed, answer, context);
   }
 
-  /** The first times, and then more and more seldom. */
+  /** Logs consecutive failures at exponentially growing intervals. */
   #report({ replica, progress }: Feed, answer: ReplicateAnswer, { followerId }: AnswerContext): void {
     const { failures: count } = progress;
     const mayPass = answer.errorCode !== undefined && passing.has(answer.errorCode) && count < passesWithin;

@@ -17,7 +17,7 @@ import type { SendTurns } from './send-turns.ts';
 interface MessageParts {
   readonly turns: SendTurns;
   readonly ticker: Pick<Alarm, 'at'>;
-  /** Nothing was sent, but the feed has to have another turn. */
+  /** Requeues a feed that sent nothing in its turn but needs another. */
   readonly again: (feed: Feed) => void;
 }
 
@@ -27,7 +27,7 @@ export class FeedMessages {
   readonly #followerId: number;
   readonly #options: ReplicatorOptions;
   readonly #parts: MessageParts;
-  /** Batch bytes and messages since the start. */
+  /** The total batch bytes and messages sent. */
   readonly sent = { bytes: 0, messages: 0 };
   #nextCorrelationId = 1;
 
@@ -37,12 +37,12 @@ export class FeedMessages {
     this.#parts = parts;
   }
 
-  /** Of the next message: all that were sent have lower ones. */
+  /** The correlation ID of the next message. All messages sent so far have lower ones. */
   get nextCorrelationId(): number {
     return this.#nextCorrelationId;
   }
 
-  /** Reads and encodes what this feed sends next; undefined when there is nothing, or no longer. */
+  /** Reads and encodes the feed's next message. Returns undefined if there is nothing to send after all. */
   async next(feed: Feed): Promise<RawMessage | undefined> {
     const { replica, progress } = feed;
     const { limits } = this.#options;
@@ -56,7 +56,7 @@ export class FeedMessages {
     const next = feed.next(log, this.#parts.turns.messageBytes(feed, limits.messageBytes));
     let read: ReadAnswer = { bytes: nothing, baseOffset: next.from, nextOffset: next.from };
     if (next.request !== undefined) {
-      // Before the read, for a full disk may undo it while it is being read.
+      // Mark the records as exposed before the read, because a full disk may roll them back while it runs.
       replica.onExposed(next.request.upTo);
       try {
         read = await log.read(next.request);
@@ -110,7 +110,9 @@ export class FeedMessages {
     return message;
   }
 
-  /** The log start has moved past the place, or the disk fails to read: the first is a reset, the second a pause. */
+  /**
+   * If the log start has passed the feed's position, the next turn resets the follower. A disk error pauses the feed.
+   */
   #onReadFailure(feed: Feed, error: unknown): undefined {
     if (!isDomainError(error)) throw error;
     if (error.code === 'OFFSET_OUT_OF_RANGE') {

@@ -13,20 +13,20 @@ import { Progress, type ProgressLimits } from '../../domain/progress.ts';
 import { leaderView } from '../partitions/log-view.ts';
 import type { Replica } from '../partitions/replica.ts';
 
-/** What a feed sends next. */
+/** Describes a feed's next message. */
 export interface NextPart {
-  /** Where it begins. */
+  /** The offset at which the message starts. */
   readonly from: Offset;
-  /** The follower is to begin anew with it. */
+  /** Whether the follower must restart its log with this message. */
   readonly reset: boolean;
-  /** Its batches; undefined: it carries none. */
+  /** The read for its batches, or undefined if it carries none. */
   readonly request: ReadRequest | undefined;
 }
 
-/** What a message says of the partition, beside its names. */
+/** The content of a message, apart from the partition's identifiers. */
 export interface FeedPart extends Pick<ReadAnswer, 'bytes' | 'baseOffset' | 'nextOffset'> {
   readonly reset: boolean;
-  /** Of what lies before it, for a follower that begins anew; empty otherwise. */
+  /** The producer state for the preceding records if the message is a reset, and otherwise empty. */
   readonly producerState: Uint8Array;
 }
 
@@ -37,13 +37,16 @@ export class Feed {
   /** See `LeaderState.sinceEpochOf`. */
   readonly sinceEpoch: number;
   readonly #followerId: number;
-  /** What the follower had when it first matched, less what was answered before; undefined: it has not matched yet. */
+  /**
+   * The bytes that the follower had when it first matched, less those already acknowledged by then. It is undefined
+   * until the follower has matched.
+   */
   #bytesBefore: number | undefined;
-  /** It waits for its turn on the link. */
+  /** Whether the feed is waiting for its turn on the link. */
   isReady = false;
-  /** It stands with those that catch up (send-turns.ts). */
+  /** Whether the feed is in the catch-up lane (send-turns.ts). */
   isCatchUp = false;
-  /** What these count of it as in flight. */
+  /** The feed's bytes that its lane counts as in flight. */
   laneBytes = 0;
   isRemoved = false;
 
@@ -63,12 +66,12 @@ export class Feed {
     return !this.isRemoved && this.replica.state.leader?.leaderEpoch === this.leaderEpoch;
   }
 
-  /** Whether the watermark waits for the follower, or soon will. */
+  /** Whether the high watermark waits for the follower, or soon will. */
   get isInSync(): boolean {
     return this.replica.state.leader?.isr.maximal.includes(this.#followerId) === true;
   }
 
-  /** What the follower has of the log, in bytes: what it had at first is estimated, the rest was counted. */
+  /** The bytes of the log that the follower has. Its initial share is estimated, and the rest is counted. */
   get copiedBytes(): number {
     const { log, state } = this.replica;
     const end = state.leader?.durableEndOf(this.#followerId) ?? unconfirmed;
@@ -77,18 +80,18 @@ export class Feed {
     return Math.min(log.sizeBytes, Math.max(0, (this.#bytesBefore ?? 0) + this.progress.answeredBytes));
   }
 
-  /** The follower is durable up to `end`. */
+  /** Records that the follower is durable up to `end`. */
   onMatched(log: PartitionLog, end: number): void {
     this.#bytesBefore ??= copiedBytes(log, end) - this.progress.answeredBytes;
   }
 
-  /** The follower's log has failed: it will have another one. */
+  /** Records that the follower's log has failed and will be replaced. */
   onFailed(nextCorrelationId: number, retryAtMs: number): void {
     this.#bytesBefore = undefined;
     this.progress.onFailed(this.likelyPlace, nextCorrelationId, retryAtMs);
   }
 
-  /** Where to look for the follower first: at what it has confirmed, or else at the end. */
+  /** The first offset to probe: the follower's confirmed end, or else the leader's log end. */
   get likelyPlace(): number {
     const { state, log } = this.replica;
     const confirmed = state.leader?.durableEndOf(this.#followerId) ?? unconfirmed;
@@ -112,19 +115,19 @@ export class Feed {
     return { from, reset, request: maxBytes > 0 && from < upTo ? { from, upTo, maxBytes } : undefined };
   }
 
-  /** Whether it would still begin there: the world may move while the disk is read. */
+  /** Whether the next message would still start at this position, which can change during the disk read. */
   isStillAt({ from, reset }: NextPart): boolean {
     const { progress } = this;
     return this.isCurrent && reset === progress.needsReset && (reset || progress.nextOffset === from);
   }
 
-  /** Epoch of what lies before that part, as far as the follower may be asked for it. */
+  /** Returns the epoch before the part, for the follower to check. It is 0 for a reset. */
   previousEpoch(log: PartitionLog, { reset }: FeedPart): number {
     return reset ? 0 : this.progress.previousEpoch(leaderView(log, this.replica.sendableEnd));
   }
 
   sent(log: PartitionLog, { bytes, nextOffset, reset, producerState }: FeedPart, correlationId: number): void {
-    // What the follower had copied is void.
+    // A reset discards everything that the follower had copied.
     if (reset) this.#bytesBefore = undefined;
     this.progress.onSent({
       correlationId,

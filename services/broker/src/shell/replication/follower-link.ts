@@ -25,9 +25,9 @@ import type { FollowerAddress, ReplicatorOptions } from './link-options.ts';
 import { PeerHeartbeat } from './peer-heartbeat.ts';
 import { SendTurns } from './send-turns.ts';
 
-/** What the links of a broker share. */
+/** The parts that all links of a broker share. */
 export interface LinkParts {
-  /** Is set when something waits for time to pass, and calls `tick` then. */
+  /** Set whenever something waits for time to pass. It calls `tick` when it fires. */
   readonly ticker: Pick<Alarm, 'at' | 'within'>;
   readonly throttles: CatchUpThrottles;
 }
@@ -74,7 +74,7 @@ export class FollowerLink {
     });
   }
 
-  /** Batch bytes and messages that were sent since the start. */
+  /** The total batch bytes and messages sent. */
   get sent(): { readonly bytes: number; readonly messages: number } {
     return this.#messages.sent;
   }
@@ -83,7 +83,10 @@ export class FollowerLink {
     return this.#feeds.size === 0;
   }
 
-  /** Feeds this partition; one of an older leader epoch, or of a follower that was removed meanwhile, begins anew. */
+  /**
+   * Starts replicating the partition. An existing feed is replaced if it is from an older leader epoch or the follower
+   * has been removed and added again since.
+   */
   add(replica: Replica): void {
     const { leader } = replica.state;
     const log = replica.log;
@@ -92,7 +95,7 @@ export class FollowerLink {
     const sinceEpoch = leader.sinceEpochOf(this.#brokerId);
     const known = this.#feeds.get(replica);
     if (known?.leaderEpoch === leaderEpoch && known.sinceEpoch === sinceEpoch) {
-      // Its follower waits for this word, and has an empty log soon after.
+      // The follower is waiting for permission to rebuild, and will have an empty log soon after it arrives.
       if (leader.mayRebuild(this.#brokerId)) known.progress.resetBackoff();
       this.#markReady(known);
       return;
@@ -116,7 +119,7 @@ export class FollowerLink {
     if (this.#byPlace.get(placeOf(replica)) === feed) this.#byPlace.delete(placeOf(replica));
   }
 
-  /** There may be something to send for this partition. Watermarks alone wait for the tick. */
+  /** Signals that the partition may have something to send. A watermark update without data waits for the tick. */
   notify(replica: Replica): void {
     const feed = this.#feeds.get(replica);
     if (feed === undefined || (feed.isReady && !feed.isCatchUp)) return;
@@ -125,12 +128,12 @@ export class FollowerLink {
     else this.#ticker.within(this.#options.limits.tickMs);
   }
 
-  /** What the follower has of this partition's log, in bytes. */
+  /** Returns how many bytes of the partition's log the follower has. */
   copiedBytesOf(replica: Replica): number {
     return this.#feeds.get(replica)?.copiedBytes ?? 0;
   }
 
-  /** Looks at everything that waits for time to pass; when the next pause is over, infinity: there is none. */
+  /** Checks everything that waits for time to pass. Returns when to check next, or infinity if nothing is waiting. */
   tick(nowMs: number): number {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const feed of this.#feeds.values()) {
@@ -144,7 +147,7 @@ export class FollowerLink {
     return Math.min(nextMs, nowMs + this.#options.limits.tickMs);
   }
 
-  /** The follower has registered anew, or something else about it changed: a link that waits tries at once. */
+  /** Called when the follower registers again or otherwise changes. A link that is backing off retries immediately. */
   onBrokerChanged(): void {
     const epoch = this.#options.addressOf(this.#brokerId)?.brokerEpoch ?? 0;
     if (epoch !== this.#brokerEpoch) this.#call?.close();
@@ -172,7 +175,7 @@ export class FollowerLink {
     }
   }
 
-  /** One stream, from its opening to its end. Whether the follower has answered anything. */
+  /** Runs one stream until it ends, and returns whether the follower responded at all. */
   async #stream(address: FollowerAddress): Promise<boolean> {
     const { logger, transportOf } = this.#options;
     if (address.brokerEpoch !== this.#brokerEpoch) {
@@ -226,7 +229,7 @@ export class FollowerLink {
         if (feed.hasWork(this.#options.clock.monotonicMs())) this.#markReady(feed);
       }
     } catch (error) {
-      // The error of the call itself: the loop of the answers sees it, too, and ends the stream.
+      // The receive loop sees the call's error too, and ends the stream.
       if (!isDomainError(error)) throw error;
     }
   }
@@ -241,7 +244,7 @@ export class FollowerLink {
     this.#turns.count(feed);
     if (progress.pausedUntilMs > nowMs) this.#ticker.at(progress.pausedUntilMs);
     if (feed.isCurrent && feed.hasWork(nowMs)) this.#turns.add(feed);
-    // There is room in the link's window: also for feeds that have waited for it, this one among them.
+    // The response freed capacity in the link's window, so wake the feeds that were waiting for it, including this one.
     if (this.#turns.isWaiting) this.#wakeup.set();
   }
 
@@ -259,7 +262,7 @@ export class FollowerLink {
     for (const replica of this.#feeds.keys()) replica.onFollowerSilent(this.#brokerId, heardAtMs);
   }
 
-  /** What was in flight on the old stream may or may not have arrived. */
+  /** Makes every feed probe again, because messages in flight on the old stream may or may not have arrived. */
   #realignAll(): void {
     for (const feed of this.#feeds.values()) {
       feed.progress.onDisconnected(feed.likelyPlace, this.#messages.nextCorrelationId);

@@ -27,11 +27,11 @@ export interface ReceiverOptions {
   readonly partitions: Partitions;
   readonly logger: Logger;
   readonly clusterId: () => string;
-  /** Own registration; 0 before there is one. */
+  /** Returns this broker's epoch, or 0 before it has registered. */
   readonly brokerEpoch: () => number;
-  /** Registration of a broker as the metadata knows it; 0: unknown. */
+  /** Returns a broker's epoch according to the metadata, or 0 if it is unknown. */
   readonly knownEpochOf: (brokerId: number) => number;
-  /** Told about bytes and records that came in. */
+  /** Receives the size of the batches that arrived. */
   readonly onReceived: (bytes: number) => void;
 }
 
@@ -43,7 +43,10 @@ interface FinishedStep {
   readonly lease: Lease | undefined;
 }
 
-/** A full disk may undo what was not durable before the cut begins: then batches are missing below it, and are to be sent again. */
+/**
+ * A full disk can roll back non-durable records before a truncation starts. The log then ends before the truncation
+ * point, and the leader must resend the missing batches.
+ */
 function assertReaches(log: PartitionLog, cutAt: number): void {
   assert(log.endOffset <= cutAt, `the log ends at ${log.endOffset}, but was truncated at ${cutAt}`);
   if (log.endOffset === cutAt) return;
@@ -57,20 +60,20 @@ export type AnswerTo = (answer: ReplicateAnswer) => void;
 
 export class ReplicationReceiver {
   readonly #options: ReceiverOptions;
-  /** The open streams of leaders. */
+  /** The open streams from leaders. */
   readonly #streams = new Set<AnswerTo>();
 
   constructor(options: ReceiverOptions) {
     this.#options = options;
   }
 
-  /** Sends on this stream what no message asked for, until the result is called. */
+  /** Registers a stream for unsolicited responses. Returns a function that removes it. */
   addStream(answer: AnswerTo): () => void {
     this.#streams.add(answer);
     return () => this.#streams.delete(answer);
   }
 
-  /** Tells the leaders of a replica whose log has failed. Those without a stream find out when they open one. */
+  /** Notifies the leaders that a replica's log has failed. A leader without a stream finds out when it opens one. */
   onFailure({ topicId, partition, failure }: Pick<Replica, 'topicId' | 'partition' | 'failure'>): void {
     if (failure === undefined) return;
     const answer = this.#refusal({ topicId, partition, correlationId: 0 }, failure);
@@ -78,8 +81,8 @@ export class ReplicationReceiver {
   }
 
   /**
-   * Takes a message; `answer` is called once, possibly before this returns. Never throws. `lease` is of the memory that the
-   * batches lie in, and is let go when they are durable.
+   * Handles a message and calls `answer` once, possibly before returning. It never throws. `lease` covers the memory
+   * that holds the batches, which is released once they are durable.
    */
   handle(message: ReplicateMessage, answer: AnswerTo, lease?: Lease): void {
     const refused = (error: DomainError): void => answer(this.#refusal(message, error));
@@ -115,7 +118,7 @@ export class ReplicationReceiver {
     return replica;
   }
 
-  /** Checks the epoch and adopts a newer one. The log is open afterwards. */
+  /** Checks the message's leader epoch, adopts it if it is newer, and returns the open log. */
   #enter(replica: Replica, message: ReplicateMessage): PartitionLog {
     const log = replica.openLog();
     const { state } = replica;
@@ -131,7 +134,8 @@ export class ReplicationReceiver {
       throw new DomainError('STALE_EPOCH', text);
     }
     if (message.sincePartitionEpoch > (state.assignment?.partitionEpoch ?? 0)) {
-      // It may have been removed before: then this log goes, too, as soon as that is known here.
+      // This broker may have been removed before it was added again. If so, this log is deleted once the metadata
+      // arrives.
       const text =
         `this broker's metadata for ${replica.name} has not reached partition epoch ` +
         `${message.sincePartitionEpoch}, which its leader requires`;
@@ -140,7 +144,7 @@ export class ReplicationReceiver {
     return log;
   }
 
-  /** The usual case, without waiting. False when the log has to be changed first. */
+  /** The synchronous fast path. Returns false if the log must be truncated or reset first. */
   #tryAppend(replica: Replica, message: ReplicateMessage, answer: AnswerTo, lease: Lease | undefined): boolean {
     const log = this.#enter(replica, message);
     const step = followerStep(message, followerView(log), replica.state.highWatermark);
@@ -149,7 +153,9 @@ export class ReplicationReceiver {
     return true;
   }
 
-  /** As a job: nothing else changes the log meanwhile. Everything is looked at anew, for the job may have waited. */
+  /**
+   * Runs as a job, so nothing else modifies the log meanwhile. It repeats every check, since the job may have waited.
+   */
   async #process(
     replica: Replica,
     message: ReplicateMessage,
@@ -184,13 +190,13 @@ export class ReplicationReceiver {
       lease?.release();
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      // Damage that a cut has met: it would meet it each time.
+      // Report any corruption that the truncation found, because every retry would hit it again.
       replica.onReadFailure(error);
       refused(error);
     }
   }
 
-  /** The rest of a step, once the log ends where the batches begin. */
+  /** Completes a step once the log ends where the new batches start. */
   #finish(replica: Replica, { log, message, step, answer, lease }: FinishedStep): void {
     if (step.kind === 'halt') {
       const error = new DomainError('CORRUPT_LOG', step.reason);
@@ -233,7 +239,7 @@ export class ReplicationReceiver {
     });
   }
 
-  /** What the leader has deleted goes here, too, as far as it is committed; the answer says that it is done. */
+  /** Deletes what the leader has deleted, as far as it is committed. The response confirms the deletion. */
   async #followStart(
     log: PartitionLog,
     ask: {

@@ -35,11 +35,11 @@ export interface IsrProposerOptions {
   readonly timers: Timers;
   readonly logger: Logger;
   readonly brokerEpoch: () => number;
-  /** A follower that was not caught up for so long is proposed for removal. Default 5 s. */
+  /** A follower that has not been caught up for this long is proposed for removal. Default 5 s. */
   readonly lagMaxMs: number;
-  /** Proposals under way. Default 32. */
+  /** The maximum number of proposals in flight. Default 32. */
   readonly callsMax: number;
-  /** How often partitions that are not settled are looked at. Default 250 ms. */
+  /** How often unsettled partitions are checked. Default 250 ms. */
   readonly periodMs: number;
   readonly onChange: (kind: 'shrink' | 'expand') => void;
 }
@@ -52,7 +52,7 @@ export class IsrProposer {
   readonly #calls: Semaphore;
   readonly #alarm: Alarm;
   readonly #busy = new Set<Replica>();
-  /** After a refusal the partition is left alone for a moment: the metadata that explains it is on its way. */
+  /** A partition pauses briefly after a rejection, because the metadata that explains it has yet to arrive. */
   readonly #pausedUntilMs = new WeakMap<Replica, number>();
   readonly #stopping = new AbortController();
 
@@ -62,7 +62,7 @@ export class IsrProposer {
     this.#alarm = new Alarm({ ...options, onRing: (nowMs) => this.#look(nowMs) });
   }
 
-  /** Something moved in a partition that this broker leads, or a broker came or went. */
+  /** Call this when a partition that this broker leads has changed, or a broker has joined or left. */
   wake(): void {
     this.#alarm.within(this.#options.periodMs);
   }
@@ -72,7 +72,7 @@ export class IsrProposer {
     this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the broker is shutting down'));
   }
 
-  /** Finds what to propose, and proposes it. When to look again. */
+  /** Sends the proposals that are due, and returns when to check again. */
   #look(nowMs: number): number {
     const { partitions, lagMaxMs, image, periodMs } = this.#options;
     let isSettled = true;
@@ -127,7 +127,8 @@ export class IsrProposer {
       if (answer.errorCode !== 0)
         this.#onRefused(replica, proposal, new DomainError(errorName(answer.errorCode), answer.errorMessage));
       if (answer.partition !== undefined) {
-        // With the settings of an older version it could commit what controllers take for impossible: the watch brings both.
+        // Applying this ISR with an older version's settings could commit records that the controllers consider
+        // impossible to commit. Wait for the watch, which delivers both.
         if (answer.metadataVersion > image.version) leader.isr.markUncertain(proposal);
         else replica.assign(assignmentFromProto(answer.partition));
       }
@@ -158,5 +159,5 @@ export class IsrProposer {
   }
 }
 
-/** Errors after which a call may have been carried out. */
+/** Errors after which the call may still have taken effect. */
 const mayHaveActed: ReadonlySet<string> = new Set(['TIMEOUT', 'SHUTTING_DOWN', 'CANCELLED', 'UNKNOWN_ERROR']);

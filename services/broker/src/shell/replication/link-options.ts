@@ -7,13 +7,13 @@ import type { HeartbeatLimits } from './peer-heartbeat.ts';
 import type { TurnLimits } from './send-turns.ts';
 
 export interface LinkLimits extends ProgressLimits, HeartbeatLimits, TurnLimits {
-  /** Batch bytes of one message. Default 1 MiB; a single batch may be larger. */
+  /** The maximum batch bytes in one message. Default 1 MiB. A single batch may be larger. */
   readonly messageBytes: number;
-  /** So long a watermark that moved without data waits for data to go with. Default 50 ms. */
+  /** How long a high watermark update waits for data to accompany it. Default 50 ms. */
   readonly tickMs: number;
-  /** Between two attempts to open a stream. Default 50 ms to 2 s. */
+  /** The backoff between attempts to open a stream. Default 50 ms to 2 s. */
   readonly reconnect: { readonly baseMs: number; readonly maxMs: number };
-  /** Before a feed that was refused is tried again. Default 100 ms to 5 s. */
+  /** The backoff before a rejected feed is retried. Default 100 ms to 5 s. */
   readonly retry: { readonly baseMs: number; readonly maxMs: number };
 }
 
@@ -30,7 +30,7 @@ export const defaultLinkLimits: LinkLimits = {
   retry: { baseMs: 100, maxMs: 5_000 },
 };
 
-/** Where a follower is reached, and under which registration. */
+/** A follower's URL and the broker epoch of its registration. */
 export interface FollowerAddress {
   readonly url: string;
   readonly brokerEpoch: number;
@@ -43,11 +43,11 @@ export interface ReplicatorOptions extends CatchUpThrottlesOptions {
   readonly logger: Logger;
   readonly limits: LinkLimits;
   readonly clusterId: () => string;
-  /** Own registration. */
+  /** Returns this broker's epoch. */
   readonly brokerEpoch: () => number;
-  /** What is known of the metadata. */
+  /** Returns the version of this broker's metadata. */
   readonly metadataVersion: () => number;
-  /** Undefined while it is not known where the broker is. */
+  /** Returns undefined while the broker's address is unknown. */
   readonly addressOf: (brokerId: number) => FollowerAddress | undefined;
   readonly transportOf: (url: string) => LaneTransport;
 }

@@ -13,9 +13,9 @@ import type { Replicator } from './replicator.ts';
 export interface MoveProgress {
   readonly topicId: string;
   readonly partition: number;
-  /** What the replicas that the move brings have of the log, summed up. */
+  /** The total bytes of the log that the reassignment's new replicas have. */
   readonly copiedBytes: number;
-  /** Of the log as it is now, once for each of them. */
+  /** The log's current size multiplied by the number of new replicas. */
   readonly totalBytes: number;
 }
 
@@ -25,7 +25,10 @@ export interface MoveProgressContext {
   readonly replicator: Pick<Replicator, 'copiedBytesOf'>;
 }
 
-/** Of all partitions that move and are led here, by topic id and number. */
+/**
+ * Returns the progress of every partition that this broker leads and that is being reassigned, ordered by topic ID and
+ * partition number.
+ */
 export function moveProgress(context: MoveProgressContext): MoveProgress[] {
   return context.image
     .movingPartitions()
@@ -33,7 +36,7 @@ export function moveProgress(context: MoveProgressContext): MoveProgress[] {
     .filter((progress) => progress !== undefined);
 }
 
-/** The bound of the move that brings this follower to the partition; undefined when there is none. */
+/** Returns the limit of the reassignment that is adding this follower to the partition, if there is one. */
 export function moveLimit(
   image: MetadataImage,
   { topicId, partition }: Pick<Replica, 'topicId' | 'partition'>,

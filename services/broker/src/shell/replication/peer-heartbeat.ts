@@ -10,9 +10,9 @@
 import { type Clock, DomainError, isDomainError, type Timer, type Timers } from '@fleetmq/shared';
 
 export interface HeartbeatLimits {
-  /** A broker that has said nothing for so long is asked. Default 1 s. */
+  /** A broker that has been silent for this long is sent a heartbeat. Default 1 s. */
   readonly heartbeatMs: number;
-  /** It has so long to answer. Default 2 s. */
+  /** How long the broker has to respond. Default 2 s. */
   readonly heartbeatTimeoutMs: number;
 }
 
@@ -20,15 +20,15 @@ export interface PeerHeartbeatOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly limits: HeartbeatLimits;
-  /** Asks the broker; rejects when it does not answer, or not as the one that it should be. */
+  /** Sends a heartbeat. Rejects if there is no response, or if it comes from the wrong broker or incarnation. */
   readonly ask: (signal: AbortSignal) => Promise<void>;
-  /** Nothing was heard since it was asked. The watch is over then. */
+  /** Called if nothing has arrived since the heartbeat was sent. Monitoring then stops. */
   readonly onSilent: (reason: DomainError) => void;
 }
 
-/** Times `heartbeatTimeoutMs`, at most. */
+/** The largest factor by which `heartbeatTimeoutMs` is extended. */
 const patienceMax = 8;
-/** After so long without a silence the usual time counts again. */
+/** The timeout returns to normal once the peer has stayed responsive for this long. */
 const patienceMs = 60_000;
 
 export class PeerHeartbeat {
@@ -43,19 +43,22 @@ export class PeerHeartbeat {
     this.#options = options;
   }
 
-  /** When something came from the broker; never longer ago than silence is borne, for it is this process that may have stood still. */
+  /**
+   * When the broker was last heard from. It is never further back than the tolerated silence, because this process may
+   * be the one that stalled.
+   */
   get heardAtMs(): number {
     const { clock, limits } = this.#options;
     return Math.max(this.#heardAtMs, clock.monotonicMs() - limits.heartbeatMs - limits.heartbeatTimeoutMs);
   }
 
-  /** A stream to the broker is being opened. */
+  /** Call this when a stream to the broker is being opened. */
   start(): void {
     this.heard();
     this.#askIn(this.#options.limits.heartbeatMs);
   }
 
-  /** Something came from the broker. */
+  /** Call this whenever something arrives from the broker. */
   heard(): void {
     this.#heardAtMs = this.#options.clock.monotonicMs();
   }

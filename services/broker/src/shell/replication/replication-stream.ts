@@ -10,9 +10,9 @@ import type { ReplicationReceiver } from './follower.ts';
 
 export interface ReplicationStreamOptions {
   readonly receiver: ReplicationReceiver;
-  /** Where long requests lie. */
+  /** The pool that holds large requests. */
   readonly buffers: BufferPool;
-  /** Unanswered bytes. Default 32 MiB. */
+  /** The maximum unacknowledged bytes. Default 32 MiB. */
   readonly bytesMax: number;
   readonly signal: AbortSignal;
 }
@@ -57,7 +57,7 @@ export async function* runReplicationStream(
     }
   };
   const reading = read();
-  // A failure of the requests is thrown below, once what came before it is answered.
+  // An error in the request stream is thrown below, once all earlier requests have their responses.
   reading.catch(() => undefined);
   const onAbort = (): void => {
     room.set();

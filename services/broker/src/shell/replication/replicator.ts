@@ -25,7 +25,7 @@ export class Replicator implements AsyncDisposable {
     this.#ticker = new Alarm({ ...options, onRing: (nowMs) => this.#tick(nowMs) });
   }
 
-  /** Bytes of messages that were sent since the start, and how many there were. */
+  /** Returns the batch bytes and the number of messages that the current links have sent. */
   totals(): { readonly bytes: number; readonly messages: number } {
     let bytes = 0;
     let messages = 0;
@@ -36,29 +36,29 @@ export class Replicator implements AsyncDisposable {
     return { bytes, messages };
   }
 
-  /** What a follower has of the log of a partition that is led here, in bytes. */
+  /** Returns how many bytes a follower has of a log that this broker leads. */
   copiedBytesOf(replica: Replica, brokerId: number): number {
     return this.#links.get(brokerId)?.copiedBytesOf(replica) ?? 0;
   }
 
-  /** The replica's role or its followers may have changed: makes the feeds equal to what they should be. */
+  /** Reconciles the feeds after the replica's role or its followers may have changed. */
   refresh(replica: Replica): void {
     if (this.#stopped) return;
     const wanted = new Set(replica.state.leader?.followerIds ?? []);
     for (const [brokerId, link] of this.#links) if (!wanted.has(brokerId)) link.remove(replica);
-    // Links that are empty now go, unless they are needed again at once.
+    // The next tick closes the links that are now empty, unless they are needed again before then.
     this.#ticker.within(this.#options.limits.tickMs);
     for (const brokerId of wanted) this.#linkTo(brokerId).add(replica);
   }
 
-  /** There is something new in the replica's log, or its watermark moved. */
+  /** Call this when the replica's log has grown or its high watermark has advanced. */
   onProgress(replica: Replica): void {
     const { leader } = replica.state;
     if (leader === undefined) return;
     for (const brokerId of leader.followerIds) this.#links.get(brokerId)?.notify(replica);
   }
 
-  /** A broker has registered anew, moved, or come into service. */
+  /** Call this when a broker has registered again, changed its address or come into service. */
   onBrokerChanged(brokerId: number): void {
     this.#links.get(brokerId)?.onBrokerChanged();
   }
@@ -92,7 +92,7 @@ export class Replicator implements AsyncDisposable {
         void link.stop();
       } else nextMs = Math.min(nextMs, link.tick(nowMs));
     }
-    // Every feed is looked at: thousands that pause until thousands of different moments are not to cost a look each.
+    // A tick visits every feed, so thousands of feeds whose pauses end at different times must not cause a tick each.
     return Math.max(nextMs, nowMs + this.#options.limits.tickMs);
   }
 }

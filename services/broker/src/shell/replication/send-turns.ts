@@ -10,11 +10,11 @@ import type { CatchUpThrottles } from './catch-up-throttles.ts';
 import type { Feed } from './feed.ts';
 
 export interface TurnLimits {
-  /** Unanswered batch bytes of one link, for in-sync followers. Default 16 MiB. */
+  /** The maximum unacknowledged batch bytes on one link for in-sync feeds. Default 16 MiB. */
   readonly linkWindowBytes: number;
   /**
-   * The same for followers that catch up. Default 512 KiB: what in-sync followers get comes behind it, on the wire and on the
-   * follower's disk, and acknowledgments wait for that. One batch may be larger.
+   * The same limit for feeds that are catching up. The default is only 512 KiB, because in-sync traffic queues behind
+   * this data on the wire and on the follower's disk, which delays acknowledgments. A single batch may be larger.
    */
   readonly catchUpWindowBytes: number;
 }
@@ -32,7 +32,10 @@ export class SendTurns {
   readonly #throttles: CatchUpThrottles;
   readonly #inSync: Lane = { ready: [], inFlightBytes: 0 };
   readonly #catchUp: Lane = { ready: [], inFlightBytes: 0 };
-  /** Throttles hold up all that catch up, thousands perhaps: nobody looks again before `settle`, or until one more comes. */
+  /**
+   * Set when throttles block every catch-up feed. There may be thousands, so they are not scanned again until `settle`
+   * is called or another feed is added.
+   */
   #isHeldUp = false;
 
   constructor(followerId: number, limits: TurnLimits, throttles: CatchUpThrottles) {
@@ -41,12 +44,12 @@ export class SendTurns {
     this.#throttles = throttles;
   }
 
-  /** Whether a feed waits for its turn. */
+  /** Whether any feed is waiting for its turn. */
   get isWaiting(): boolean {
     return this.#inSync.ready.length > 0 || this.#catchUp.ready.length > 0;
   }
 
-  /** The feed has something to send. False: it waits already, and what held it up still does. */
+  /** Queues a feed that has something to send. Returns false if it was already queued and is still blocked. */
   add(feed: Feed): boolean {
     if (feed.isReady) return feed.isCatchUp && this.#settle(feed);
     this.#settle(feed);
@@ -55,39 +58,39 @@ export class SendTurns {
     return true;
   }
 
-  /** Whose turn it is; undefined: nobody's, as long as the windows and throttles stand as they do. */
+  /** Returns the next feed to send, or undefined if the windows and throttles currently allow none. */
   next(nowMs: number): Feed | undefined {
     const feed = this.#nextInSync() ?? this.#nextCatchUp(nowMs);
     if (feed !== undefined) feed.isReady = false;
     return feed;
   }
 
-  /** Whether a throttle alone holds feeds up: then they are to be looked at again soon. */
+  /** Whether feeds are blocked only by a throttle, in which case they must be checked again soon. */
   get isThrottled(): boolean {
     return this.#catchUp.ready.length > 0 && this.#catchUp.inFlightBytes < this.#limits.catchUpWindowBytes;
   }
 
-  /** Time has passed. Feeds whose follower has come into sync while a throttle held them up are held up no more. */
+  /** Call this after time has passed. It releases the feeds whose follower came into sync while they were throttled. */
   settle(): void {
     this.#isHeldUp = false;
     for (const feed of this.#catchUp.ready.filter(({ isInSync }) => isInSync)) this.#settle(feed);
   }
 
-  /** Batch bytes of the next message at most. */
+  /** Returns the maximum batch bytes for the feed's next message. */
   messageBytes(feed: Feed, bytesMax: number): number {
     if (!feed.isCatchUp) return bytesMax;
-    // Two under way: the next one is there when the follower has the first on its disk.
+    // Keep two messages in flight, so that the next has arrived when the follower has written the first to disk.
     const halfWindow = Math.ceil(this.#limits.catchUpWindowBytes / 2);
     return this.#throttles.messageBytes(feed.replica, this.#followerId, Math.min(bytesMax, halfWindow));
   }
 
-  /** A message went out. */
+  /** Accounts for a message that was sent. */
   sent(feed: Feed, bytes: number): void {
     this.count(feed);
     if (feed.isCatchUp && bytes > 0) this.#throttles.spend(feed.replica, this.#followerId, bytes);
   }
 
-  /** What this feed has in flight may have changed. */
+  /** Updates the lane's total after the feed's bytes in flight may have changed. */
   count(feed: Feed): void {
     const { inFlightBytes } = feed.isRemoved ? nothing : feed.progress;
     this.#laneOf(feed).inFlightBytes += inFlightBytes - feed.laneBytes;
@@ -116,7 +119,7 @@ export class SendTurns {
     return isCatchUp ? this.#catchUp : this.#inSync;
   }
 
-  /** Puts the feed into the lane in which it belongs now. False: it is there. */
+  /** Moves the feed to the lane in which it now belongs. Returns false if it was already there. */
   #settle(feed: Feed): boolean {
     const isCatchUp = !feed.isInSync;
     if (feed.isCatchUp === isCatchUp) return false;
