@@ -30,7 +30,7 @@ test('catch-up keeps to its throttle and reports its progress', async () => {
   const records = 64;
   for (let i = 0; i < records; i++) await send('moving', 48 * kibibyte);
 
-  // Broker 3 gets a replica of it: 3 MiB, over the link that carries the other topic as well.
+  // Broker 3 gets a replica, which copies 3 MiB over the link that also carries the other topic.
   const sinceMs = performance.now();
   const brought = [1, 2, 3] as BrokerId[];
   const move = { reassignmentId: 'move', sourceReplicas: brought.slice(0, 2), targetReplicas: brought };

@@ -1,4 +1,4 @@
-/** A compacted topic on brokers: what is read from the leader and from a replica that comes late, and what a restart leaves. */
+/** Tests a compacted topic: what the leader and a late replica contain, and what survives a restart. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 
@@ -24,7 +24,7 @@ describe('a compacted topic', () => {
   });
   after(() => fleet[Symbol.asyncDispose]());
 
-  /** Ten records at a time: `k<i % keys>`, of 200 bytes; a key in `deleted` gets a tombstone in the end. */
+  /** Writes 200-byte records with the keys `k<i % keys>`, ten at a time, then a tombstone for each key in `deleted`. */
   async function write(topic: string, count: number, keys: number, deleted: readonly string[] = []): Promise<void> {
     const { producer } = fleet.clients(1);
     const topicPartition = { topic, partition: 0 };
@@ -41,7 +41,7 @@ describe('a compacted topic', () => {
     }
   }
 
-  /** `offset:key=number` of each record of the log of one broker, whatever its role. */
+  /** Returns `offset:key=number` for each record in one broker's log, whatever its role. */
   async function stored(id: number, topic: string): Promise<string[]> {
     const log = logOf(id, topic)!;
     const records: string[] = [];
@@ -136,7 +136,7 @@ describe('a compacted topic', () => {
       () => fleet.broker(1).partitions.byName('away', 0)?.state.leader?.isr.committed.length === 1,
     );
     await write('away', 0, 5, ['k4']);
-    // Twice: what deletes it could go with the second pass.
+    // Compact twice, because only the second pass could remove the tombstone.
     for (let pass = 0; pass < 2; pass++) {
       await write('away', 200, 4);
       await waitFor('the leader has compacted', async () => (await stored(1, 'away')).length < 60);

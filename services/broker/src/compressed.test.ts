@@ -1,4 +1,6 @@
-/** A broker stores only compressed batches that can be read, and copes with unreadable ones that release 0.1.0 stored. */
+/**
+ * A broker stores only compressed batches that can be read, and copes with unreadable ones that release 0.1.0 stored.
+ */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { create, toBinary } from '@bufbuild/protobuf';

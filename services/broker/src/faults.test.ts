@@ -1,4 +1,4 @@
-/** Disks that fail, hang, or lose what was written: who is told, and which replica goes on. */
+/** Tests disks that fail, hang or lose writes: who is notified, and which replica continues. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
@@ -47,7 +47,7 @@ test('a leader whose disk hangs is reported, so that another one leads, and goes
   assert.ok(topicId);
   const hanging = Promise.withResolvers<void>();
   using end = new DisposableStack();
-  // Before the fleet is closed, which waits for writes.
+  // This must run before the cluster is closed, because closing waits for writes.
   end.defer(hanging.resolve);
   disk.hanging = hanging.promise;
   const waiting = produce(fleet, 'a');
@@ -90,7 +90,7 @@ test('P13, P20: a follower that meets damage where it is to cut its log gives it
   assert.equal(replica()?.failure?.code, 'CORRUPT_LOG');
 });
 
-/** Broker 2 leads; broker 1 joins, follows, and reads its logs again every second. */
+/** Makes broker 2 the leader. Broker 1 joins as a follower and scrubs its logs every second. */
 async function followWithScrubber(fleet: TestFleet, disk = new FaultyDisk()) {
   const settings = { broker: { 'drain-ms': 2_000, 'scrub-round-ms': 1_000 } };
   await fleet.startBroker(1, settings, { wrapDisk: disk.wrap });
@@ -109,7 +109,7 @@ test('P20: damage in a log that nobody reads is found, and the replica is filled
 
   await fleet.damage(1, 'precious');
   await waitFor('the damage was found', () => replicaOf(1)?.failure?.code === 'CORRUPT_LOG');
-  // Nobody writes: the leader is told.
+  // The leader is notified even though nothing is being written.
   await waitFor('it has left the ISR', () => fleet.controller.partition(topicId).inSyncReplicas.length === 2);
   await waitFor('it is back in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3);
   assert.equal(replicaOf(1)?.log?.durableEndOffset, 1);
@@ -171,7 +171,7 @@ test('P14: a damaged log is not rebuilt while an earlier proposal may still brin
   const { topicId, replicaOf } = await followWithScrubber(fleet);
   const { producer } = fleet.clients(2);
   await producer.produce({ topicPartition, records: [record('precious')], acks: ACK_ALL });
-  // No proposal gets an answer: that to take broker 1 in may be carried out at any time.
+  // No proposal gets a response, so the one that adds broker 1 may take effect at any time.
   let attempts = 0;
   fleet.controller.onUpdateIsr = () => {
     attempts++;
@@ -196,7 +196,7 @@ test('P20: a last copy that is damaged is reported and serves on, until another 
   const { topicId } = fleet.controller.createTopic('faulty', [1, 2], { config: { 'min.insync.replicas': '1' } });
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('faulty', 0);
   await waitFor('broker 1 leads', () => replicaOf(1)?.state.leader?.servable === true);
-  // Reads that begin behind the second record do not meet the first one on their way from the index.
+  // Reads that start after the second record do not scan over the first one from the index position.
   for (const text of ['precious', 'x'.repeat(64 * 1024)]) {
     assert.equal((await produce(fleet, text)).errorCode, ErrorCode.OK);
   }

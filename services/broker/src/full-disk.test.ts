@@ -1,4 +1,7 @@
-/** P22: disks without room. What is refused was not written, what is undone may be elsewhere, and writes go on when there is room again. */
+/**
+ * P22: tests full disks. A rejected write was not stored, a rolled-back one may exist on other replicas, and writes
+ * resume when there is space again.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
@@ -64,14 +67,14 @@ test('P5, P22: what a full disk undoes after followers were sent it has an unkno
   const undone = await send(1, 'b', 1);
   assert.equal(undone.errorCode, ErrorCode.TIMEOUT, undone.errorMessage);
   assert.equal(replicaOf(1)?.log?.endOffset, 1);
-  // What comes later reaches nobody: that is certain, and said.
+  // A later write reaches no follower, so the error can say for certain that it was not written.
   disk.beforeFull = () => Promise.resolve();
   const refused = await send(1, 'c', 1);
   assert.equal(refused.errorCode, ErrorCode.DISK_FULL, refused.errorMessage);
 
   fleet.controller.elect(topicId, 2, [2, 3]);
   await waitFor('broker 2 leads', () => replicaOf(2)?.state.leader?.servable === true);
-  // A producer that took the first answer for "not written" would use the sequence again, and lose this one.
+  // A producer that took the first response for "not written" would reuse the sequence number and lose this record.
   const reused = await send(2, 'another', 1);
   assert.equal(reused.offset, 1n);
   assert.equal((await send(2, 'd', 2)).offset, 2n);
@@ -94,14 +97,14 @@ test('P22: a follower whose disk is full while it cuts its log refuses the messa
   };
   const undone = send(1, 1, [frameOf(1, 1), frameOf(2, 1)], 1);
   await writing.promise;
-  // Epoch 2 has something else at offset 2; by the time of the cut the log ends at 1.
+  // Epoch 2 has a different record at offset 2. By the time of the truncation, the log ends at 1.
   const cut = send(2, 2, [frameOf(2, 2)], 1);
   await waitFor('the cut waits', () => replica()?.isBusy === true);
   full.resolve();
   assert.notEqual((await undone).errorCode, ErrorCode.OK);
   assert.equal((await cut).errorCode, ErrorCode.NOT_AVAILABLE);
   disk.fullFor = undefined;
-  // A leader sends again what was refused, here until the log has its producers back.
+  // A leader resends rejected messages. The test does so until the log has recovered its producer state.
   const isTaken = async () => (await send(2, 1, [frameOf(1, 1), frameOf(2, 2)], 1)).durableEndOffset === 3n;
   await waitFor('the message is taken', isTaken);
 });
@@ -140,7 +143,7 @@ test('P22, P25: a leader that undid what somebody had read ahead of its disk goe
   disk.fullFor = /\.log$/;
   const undone = produce(fleet, 'undone');
   await waitFor('it is in the log', () => log.endOffset === 2);
-  // As a coordinator reads its partition.
+  // Read up to the log end, as a coordinator does when it loads its partition.
   await log.read({ from: log.startOffset, upTo: log.endOffset, maxBytes: 10_000 });
   full.resolve();
   assert.equal((await undone).errorCode, ErrorCode.DISK_FULL);
@@ -148,7 +151,10 @@ test('P22, P25: a leader that undid what somebody had read ahead of its disk goe
   await waitFor('writes are taken', async () => (await produce(fleet, 'b')).errorCode === ErrorCode.OK);
 });
 
-/** Broker 1 leads, and what the leader before it, broker 2, had written last it has in memory alone: its disk is full, and slow to say so. */
+/**
+ * Makes broker 1 the leader while it has the last write of the previous leader, broker 2, only in memory. Its disk is
+ * full, but slow to report that.
+ */
 async function ledOnFullDisk(others: readonly number[]) {
   const fleet = await TestFleet.start(others);
   const disk = new FaultyDisk();
@@ -182,7 +188,7 @@ test('P1, P6, P22: what comes in the place of records that a new leader undid do
   await undo();
   const { errorCode, errorMessage } = await send(1, 'in its place');
   assert.equal(errorCode, ErrorCode.DISK_FULL, errorMessage);
-  // The controllers hear of it, and choose another leader.
+  // The controllers learn of the rollback and elect another leader.
   await waitFor('they know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
   fleet.controller.elect(topicId, 3, [3, 1]);
   await waitFor('broker 3 leads', () => replicaOf(3)?.state.leader?.servable === true);

@@ -1,4 +1,4 @@
-/** What a coordinator of groups may say while its broker loses its place, or its followers. */
+/** Tests what a group coordinator may respond while its broker loses its leadership or its followers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
@@ -27,7 +27,7 @@ class Case {
     await waitFor(`broker ${id} leads`, () => partitions.byName(topic, 0)?.state.leader?.servable === true);
   }
 
-  /** Its coordinators move from broker 1 to broker 2, and it has no replica of them any more; it hears of neither. */
+  /** Moves the topic's coordinators from broker 1 to broker 2 and removes broker 1's replica, without telling it. */
   async replaceUnnoticed(topicId: TopicId, topic: string): Promise<void> {
     const others = [2, 3] as BrokerId[];
     this.fleet.controller.deaf.add(1);
@@ -35,7 +35,7 @@ class Case {
     await this.untilLed(2, topic);
   }
 
-  /** Broker 1 takes offset 5; then broker 2 coordinates the group, and broker 1 does not hear of it. */
+  /** Commits offset 5 at broker 1, and then makes broker 2 the group's coordinator without telling broker 1. */
   async electUnnoticed(): Promise<void> {
     await this.untilLed(1);
     await this.commit(1, 5);
@@ -161,7 +161,10 @@ test('a broker that has just become a coordinator lists the transactions that it
   );
 });
 
-/** A broker that coordinates groups, and leads a topic of 100 partitions. One batch takes little of what groups have. */
+/**
+ * Starts a broker that coordinates groups and leads a topic with 100 partitions. One batch holds only a small part of a
+ * group's state.
+ */
 async function startWithSmallBatches(): Promise<TestFleet> {
   await using stack = new AsyncDisposableStack();
   const fleet = stack.use(await TestFleet.start([1]));

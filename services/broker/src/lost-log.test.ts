@@ -1,4 +1,4 @@
-/** A log that somebody has removed while its broker was stopped. */
+/** Tests a log that was deleted while its broker was stopped. */
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -17,7 +17,7 @@ test('P14: a log that is gone is not taken for a new one, and comes back from an
   const send = { topicPartition, records: [record('precious')], acks: AcknowledgmentLevel.ACK_ALL };
   assert.equal((await fleet.clients(1).producer.produce(send)).errorMessage, '');
   const segment = await fleet.segmentOf(1);
-  // All brokers are stopped, broker 1 as the last one.
+  // Stop all brokers, with broker 1 last.
   await fleet.stopBroker(2);
   await fleet.stopBroker(1);
   await rm(dirname(segment), { recursive: true });

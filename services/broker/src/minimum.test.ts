@@ -1,4 +1,4 @@
-/** min.insync.replicas while it changes, and news that come late. */
+/** Tests changes to min.insync.replicas, and metadata that arrives late. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
@@ -18,7 +18,7 @@ async function start() {
   await waitFor('broker 1 leads', () => replicaOf(1)?.state.leader?.servable === true);
   const send = (id: number, text: string, acks: AcknowledgmentLevel) =>
     fleet.clients(id).producer.produce({ topicPartition, records: [record(text)], acks });
-  /** Broker 2 is gone, and broker 1 cannot get it out of the in-sync replicas. */
+  /** Leaves a write waiting: broker 2 is down, and broker 1 cannot remove it from the ISR. */
   const leaveWriteWaiting = async () => {
     fleet.controller.onUpdateIsr = () => {
       throw new Error('the answer is lost');
@@ -39,7 +39,8 @@ test('P4: fewer in-sync replicas and a larger minimum, heard of together, commit
   fleet.controller.change(topicId, { move });
   await waitFor('one is enough', () => replicaOf(1)?.state.leader?.minInsyncReplicas === 1);
   const { answer } = await leaveWriteWaiting();
-  // Both changes come at once, in the snapshot that broker 1 gets when it asks anew; no answer to its own proposals tells it earlier.
+  // Both changes arrive together, in the snapshot that broker 1 gets when it restarts its watch. No response to its own
+  // proposals reveals them earlier.
   fleet.controller.deaf.add(1);
   fleet.controller.change(topicId, { move: undefined });
   fleet.controller.change(topicId, { inSyncReplicas: [1 as BrokerId] });
@@ -86,7 +87,7 @@ test('P4: a partition that gets more replicas takes writes while these are copie
   const { topicId } = fleet.controller.createTopic('m', [1]);
   const leader = () => fleet.broker(1).partitions.byName('m', 0)?.state.leader;
   await waitFor('broker 1 leads', () => leader()?.servable === true);
-  // Brokers 2 and 3 never have anything.
+  // Brokers 2 and 3 are not running, so they never copy anything.
   const replicas = [1, 2, 3] as BrokerId[];
   const move = { reassignmentId: 'r', sourceReplicas: [1] as BrokerId[], targetReplicas: replicas };
   fleet.controller.change(topicId, { replicas, move });

@@ -1,4 +1,4 @@
-/** Defects that other systems had, by their numbers, as far as brokers alone can show that they do not have them. */
+/** Tests for defects that other systems have had, by case number, as far as brokers alone can rule them out. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
@@ -15,7 +15,7 @@ import { record, textsOf } from './testing/one-broker.ts';
 const { ACK_ALL, ACK_LEADER, ACK_MAJORITY } = AcknowledgmentLevel;
 const topicPartition = { topic: 'case', partition: 0 };
 
-/** A broker on which what lies on the disk is what a reader gets. */
+/** Disables the tail cache, so that readers get what is stored on disk. */
 const readsFromDisk = { limits: { 'tail-bytes': 0 } };
 
 class Case {
@@ -63,7 +63,7 @@ test('J1: a leader whose followers are gone acknowledges nothing below min.insyn
     assert.equal((await one.produce(1, 'b', acks)).errorCode, ErrorCode.NOT_ENOUGH_REPLICAS);
   }
   await fleet.stopBroker(1, { handOver: false });
-  // Another replica is up again: it is outside of the ISR, so nothing leads, and nothing is taken or read.
+  // Another replica comes back, but it is not in the ISR, so there is no leader and nothing can be written or read.
   fleet.controller.elect(one.topicId, 0);
   await fleet.startBroker(2);
   await waitFor('broker 2 holds it', () => one.replicaOf(2)?.log !== undefined);
@@ -83,7 +83,7 @@ test('J6: one flipped bit in one of five logs loses nothing and leaves no hole',
   const texts = Array.from({ length: 20 }, (_, i) => `record ${i}`);
   for (const text of texts) assert.equal((await one.produce(1, text)).errorCode, ErrorCode.OK);
   await fleet.damage(1, 'record 7');
-  // The leader is read where the bit is.
+  // Read the leader's log at the flipped bit.
   const { partitions } = await fleet.clients(1).consumer.fetch({ partitions: [{ topicPartition, fetchOffset: 7n }] });
   assert.equal(partitions[0]?.errorCode, ErrorCode.CORRUPT_LOG, partitions[0]?.errorMessage);
   await waitFor('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
@@ -220,11 +220,11 @@ function subscribeAll(answers: AsyncIterable<FetchResponse>) {
   const read = async (): Promise<void> => {
     for await (const { partitions } of answers) texts.push(...partitions.flatMap(({ batches }) => textsOf(batches)));
   };
-  // The broker is killed in the end: how the stream takes that is not asked here.
+  // The broker is killed at the end, and how the stream reacts to that is not under test.
   return { texts, ended: read().catch(() => undefined) };
 }
 
-/** What was written, without the room that is kept for more. */
+/** Returns the segment's written bytes, without its preallocated space. */
 async function segmentBytes(fleet: TestFleet, id: number): Promise<Buffer> {
   const bytes = await readFile(await fleet.segmentOf(id));
   return bytes.subarray(0, fleet.broker(id).partitions.byName('case', 0)?.log?.sizeBytes);

@@ -1,4 +1,4 @@
-/** What a leader tells readers that was replaced, and has not heard of it. */
+/** Tests what a deposed leader that has not learned of its successor tells readers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
@@ -10,14 +10,14 @@ import { record } from './testing/one-broker.ts';
 const topicPartition = { topic: 'm', partition: 0 };
 const atTwo = { position: { case: 'offset', value: 2n } } as const;
 
-/** Broker 1 leads, and has one record. */
+/** Starts broker 1 as the leader of a partition with one record. */
 async function start() {
   const fleet = await TestFleet.start([1]);
   const { topicId } = fleet.controller.createTopic('m', [1]);
   await waitFor('broker 1 leads', () => fleet.broker(1).partitions.byName('m', 0)?.state.leader?.servable === true);
   const { producer, consumer } = fleet.clients(1);
   await producer.produce({ topicPartition, records: [record('a')], acks: AcknowledgmentLevel.ACK_ALL });
-  /** What each way to read says of offset 2. */
+  /** Returns the error code of each kind of read at offset 2. */
   const askForTwo = async (): Promise<(ErrorCode | undefined)[]> => {
     const subscription = consumer.subscribe({ partitions: [{ topicPartition, start: atTwo }] });
     const answers = await Promise.all([

@@ -148,7 +148,7 @@ describe('three brokers', () => {
       if (request.topicId !== topicId) return;
       attempts++;
       if (attempts === 1) {
-        // Carried out, but its answer is lost.
+        // The change takes effect, but its response is lost.
         fleet.controller.change(topicId, { inSyncReplicas: fleet.controller.partition(topicId).replicas });
         throw new Error('the answer is lost');
       }

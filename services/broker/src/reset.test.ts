@@ -1,4 +1,7 @@
-/** A follower that begins anew, because its leader no longer has what it lacks, knows the producers all the same (P15). */
+/**
+ * A follower that is reset because its leader has deleted the records that it lacks still gets the producer state
+ * (P15).
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';

@@ -26,7 +26,7 @@ test('P25: a follower that is cut off without a word leaves the ISR of an idle p
   const { producer } = fleet.clients(1);
   const send = () => producer.produce({ topicPartition, records: [record('x')], acks: ACK_ALL });
   assert.equal((await send()).errorCode, ErrorCode.OK);
-  // Idle for longer than a follower may lag: whoever answers heartbeats stays.
+  // A follower that responds to heartbeats stays in the ISR, even when idle for longer than the maximum lag.
   const idleSinceMs = performance.now();
   await waitFor('it has been idle', () => performance.now() - idleSinceMs > 1_500);
   assert.deepEqual(isrOf(), [1, 2, 3]);

@@ -6,7 +6,10 @@ import { BoundedWall } from './bounded-wall.ts';
 const minute = 60_000;
 const hour = 60 * minute;
 
-/** Reads the clock each minute while `offsetAt` says how wrong the wall is; returns the most that a reading was ahead of true time. */
+/**
+ * Reads the clock every minute while `offsetAt` gives the wall clock's error. Returns how far the readings were ahead
+ * of and behind the true time, at most.
+ */
 function worst(minutes: number, offsetAt: (minute: number) => number): { ahead: number; behind: number } {
   const origin = 1_700_000_000_000;
   const now = { monotonicMs: 0, wallMs: origin + offsetAt(0) };

@@ -1,4 +1,4 @@
-/** What readers of committed transactions get in the place of aborted batches. */
+/** Tests what READ_COMMITTED consumers receive in place of aborted batches. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -13,7 +13,7 @@ import {
 import { concatBytes, tableChecksum } from '@fleetmq/shared';
 import { hideAborted, readsCommitted } from './committed.ts';
 
-/** Two records of a producer; 0: of none. */
+/** Returns a frame with two records. A `producerId` of 0 means no producer. */
 function frame(baseOffset: number, producerId: number, leaderEpoch = 1): Uint8Array {
   const builder = new BatchBuilder();
   for (const part of ['a', 'b']) builder.append(undefined, new TextEncoder().encode(`${producerId}${part}`));
@@ -28,7 +28,7 @@ function marker(baseOffset: number, producerId: bigint): Uint8Array {
   return joinFrame(sealFrame({ ...end, lastOffsetDelta: 0 }, place, tableChecksum));
 }
 
-/** `first-last: records` of each frame. */
+/** Formats each frame as `first-last: records`. */
 function shown(frames: Uint8Array): string[] {
   return splitFrames(frames, tableChecksum).map((bytes) => {
     const batch = openBatch(bytes.subarray(2));

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Exposure } from './exposure.ts';
 import { LeaderState } from './leader.ts';
 
-/** Leads in epoch 3, which began at offset 100. */
+/** Returns the leader of epoch 3, which started at offset 100. */
 function leaderWith(inSyncReplicas: readonly number[]): LeaderState {
   return new LeaderState({
     localId: 1,

@@ -53,7 +53,7 @@ test('timestamps are held to the bounds of the topic', () => {
       message: /Correct the producer.s or the broker.s clock/,
     });
   }
-  // A wall clock that has just jumped by a day, and one that was wrong at the start and has been set right since.
+  // One wall clock has just jumped by a day. The other was wrong at startup and has since been corrected.
   const dayMs = 86_400_000;
   for (const time of [9_000, 10_100]) {
     assertTimestamp(time, { earliestMs: 10_000, latestMs: 10_000 + dayMs }, bounds);

@@ -46,11 +46,11 @@ test('of a gap that compaction has made, only the epoch is compared, and a log t
   const gap = compactedGap(2, 3, 20);
   const ask = message({ baseOffset: 3, previousEpoch: 1, batches: gap });
   const cases = [
-    // It has the whole of it.
+    // The follower has the whole range of the gap.
     [logOf([1, 3], [2, 9], [2, 8], [4, 2]), { truncateTo: undefined, batches: 0, matchedEnd: 20 }],
     [logOf([1, 3], [2, 9], [2, 4]), { truncateTo: undefined, batches: gap.length, matchedEnd: 20 }],
     [logOf([1, 3]), { truncateTo: undefined, batches: gap.length, matchedEnd: 20 }],
-    // It has batches of a leader that was never the leader's.
+    // The follower has batches from an epoch that the leader's log never had.
     [logOf([1, 3], [3, 2]), { truncateTo: 3, batches: gap.length, matchedEnd: 20 }],
     [logOf([1, 3], [2, 6], [3, 2]), { truncateTo: 9, batches: gap.length, matchedEnd: 20 }],
     [logOf([1, 3], [2, 6], [3, 20]), { truncateTo: 9, batches: gap.length, matchedEnd: 20 }],
@@ -137,7 +137,7 @@ test('before its own log start a follower tells where its log ends', () => {
   assert.equal(followerStep(message({ baseOffset: 20, previousEpoch: 7 }), log, 20).kind, 'append');
 });
 
-/** One exchange after the other until the follower has the leader's log; messages may come late or twice. */
+/** Exchanges messages until the follower has the leader's log. Messages may be delayed or duplicated. */
 function replicate(
   leader: ModelLog,
   follower: ModelLog,
@@ -213,7 +213,7 @@ test('P6, P13: whatever history two replicas share, the follower ends with exact
       }
       const committed = leader.endOffset;
       const follower = leader.clone();
-      // Different leaders wrote the two tails: their epochs never meet.
+      // Different leaders wrote the two tails, so they have no epoch in common.
       let odd = epoch * 2 + 1;
       for (const { jump, records } of left) {
         odd += jump * 2;

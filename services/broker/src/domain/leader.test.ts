@@ -128,7 +128,7 @@ test('a follower joins the ISR once it has the watermark, the start of the epoch
   );
   leader.onFollowerStart(3, 40);
   assert.deepEqual(leader.maintainIsr(100, lagMaxMs, () => 4, 40)?.members, [1, 2, 3]);
-  // P7: the joiner counts although nobody has confirmed it.
+  // P7: the joining replica counts although the controllers have not confirmed it.
   leader.onLocalDurable(130);
   leader.onFollowerDurable(2, 130, 1, 100);
   assert.equal(leader.highWatermark, 100);
@@ -266,7 +266,7 @@ test('P25: a follower that falls silent leaves the ISR of an idle partition, and
   assert.equal(maintainUntil(19_500 + lagMaxMs), undefined);
   assert.deepEqual(maintainUntil(19_750 + lagMaxMs), [1, 2]);
   leader.onAssignment({ replicas: [1, 2, 3], inSyncReplicas: [1, 2], partitionEpoch: 8 }, nowMs);
-  // It has everything still, as far as anybody knows; but who is silent does not come back.
+  // The follower is still known to have everything, but it cannot rejoin while it is unresponsive.
   assert.equal(maintainUntil(40_000), undefined);
   leader.onFollowerHeard(3);
   assert.deepEqual(maintainUntil(40_250), [1, 2, 3]);

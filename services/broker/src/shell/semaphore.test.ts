@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Semaphore } from './semaphore.ts';
 
-/** Jobs that end when they are told to, and the order in which they began. */
+/** Creates jobs that end on request, and records the order in which they started. */
 function jobs(semaphore: Semaphore) {
   const begun: string[] = [];
   const ends = new Map<string, () => void>();

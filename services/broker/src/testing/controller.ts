@@ -50,13 +50,13 @@ export class TestController implements AsyncDisposable {
   readonly image = new MetadataImage();
   readonly heartbeats = new Map<number, { failed: readonly { topicId: string; partition: number }[] }>();
   readonly registrations: { brokerId: number; clean: boolean; previousEpoch: bigint }[] = [];
-  /** Answers UpdateISR in place of the usual rule, for tests of lost and refused answers. */
+  /** Called before each UpdateISR is handled, so that tests can lose or reject the response. */
   onUpdateIsr: ((request: UpdateISRRequest) => void) | undefined;
-  /** Brokers that are to stay out of service. */
+  /** The brokers that must stay fenced. */
   readonly keptFenced = new Set<number>();
   /** Brokers that an operator has drained. */
   readonly drained = new Set<number>();
-  /** Brokers that hear of no change of the metadata, until they ask anew. */
+  /** The brokers that receive no metadata changes until they restart their watch. */
   readonly deaf = new Set<number>();
   readonly #watchers = new Set<(message: WatchMetadataResponse) => void>();
   /** Events that `together` has not sent yet. */
@@ -82,7 +82,7 @@ export class TestController implements AsyncDisposable {
     return `${host}:${port}`;
   }
 
-  /** A topic whose partitions all have these replicas; the first one leads. */
+  /** Creates a topic whose partitions all have these replicas, with the first as the leader. */
   createTopic(
     name: string,
     replicas: readonly number[],
@@ -133,7 +133,7 @@ export class TestController implements AsyncDisposable {
     return partition;
   }
 
-  /** Changes a partition; leader epoch and partition epoch rise as they must. */
+  /** Changes a partition. It increments the partition epoch, and the leader epoch if the leader changes. */
   change(
     topicId: TopicId,
     change: Partial<Pick<PartitionImage, 'leaderId' | 'inSyncReplicas' | 'replicas'>> & {
@@ -156,7 +156,7 @@ export class TestController implements AsyncDisposable {
     ]);
   }
 
-  /** The same leader goes on in a new epoch, unless another replica is in sync. */
+  /** Starts a new epoch with the same leader, unless another replica is in sync. */
   #renewEpoch({ topicId, partition: number }: { readonly topicId: string; readonly partition: number }): void {
     const before = this.partition(topicId as TopicId, number);
     if (before.inSyncReplicas.length > 1) return;
@@ -170,7 +170,7 @@ export class TestController implements AsyncDisposable {
     this.change(topicId, { leaderId: leaderId as BrokerId, ...isr });
   }
 
-  /** Brokers hear of these changes in one message, as they do of what they have missed. */
+  /** Delivers the changes in one message, as when a broker catches up on what it has missed. */
   together(changes: () => void): void {
     const events: MetadataEvent[] = [];
     this.#unsent = events;

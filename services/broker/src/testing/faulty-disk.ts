@@ -3,17 +3,17 @@ import { type Disk, type DiskFile, DomainError } from '@fleetmq/shared';
 import { forwardingTo } from '../shell/partitions/timed-disk.ts';
 
 export class FaultyDisk {
-  /** Paths of segments whose next syncs fail. */
+  /** Matches the paths of segments whose syncs fail. */
   failSyncOf: RegExp | undefined;
-  /** Paths of files whose writes find the disk full. */
+  /** Matches the paths of files whose writes fail because the disk is full. */
   fullFor: RegExp | undefined;
-  /** Or too many open files. */
+  /** The error for those writes. LIMIT_EXCEEDED simulates too many open files. */
   fullCode: 'DISK_FULL' | 'LIMIT_EXCEEDED' = 'DISK_FULL';
-  /** Paths of segments that cannot be read. */
+  /** Matches the paths of segments that cannot be read. */
   failReadOf: RegExp | undefined;
-  /** Writes of segments wait for it. */
+  /** Writes to segments wait for this promise. */
   hanging: Promise<void> | undefined;
-  /** Waited for before a write finds the disk full. */
+  /** Awaited before a write fails because the disk is full. */
   beforeFull: () => Promise<void> = () => Promise.resolve();
 
   readonly wrap = (disk: Disk): Disk => ({

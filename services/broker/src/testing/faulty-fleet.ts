@@ -19,7 +19,7 @@ export async function fleetWithFaults(ids: readonly number[]): Promise<{ fleet: 
   return { fleet, disk };
 }
 
-/** Of one record, as a leader stores it. */
+/** Returns a frame with one record, as a leader stores it. */
 export function frameOf(baseOffset: number, leaderEpoch: number): Uint8Array {
   const builder = new BatchBuilder();
   builder.append(undefined, new TextEncoder().encode(`${baseOffset} of ${leaderEpoch}`), undefined, 1);
@@ -30,7 +30,7 @@ export function frameOf(baseOffset: number, leaderEpoch: number): Uint8Array {
 export const produce = (fleet: TestFleet, text: string, acks: AcknowledgmentLevel = AcknowledgmentLevel.ACK_ALL) =>
   fleet.clients(1).producer.produce({ topicPartition, records: [record(text)], acks });
 
-/** Broker 1 follows a broker 2 that is not there: its messages are made by hand. */
+/** Makes broker 1 follow a broker 2 that is not running. The test builds the leader's messages itself. */
 export async function followByHand(fleet: TestFleet, disk = new FaultyDisk()) {
   await fleet.startBroker(1, {}, { wrapDisk: disk.wrap });
   const { topicId } = fleet.controller.createTopic('faulty', [2, 1]);

@@ -40,7 +40,7 @@ export class TestFleet implements AsyncDisposable {
     return join(this.#folder, String(id));
   }
 
-  /** The first segment of a broker that holds one partition. */
+  /** Returns the path of the first segment on a broker that holds a single partition. */
   async segmentOf(id: number): Promise<string> {
     const names = await readdir(this.folderOf(id), { recursive: true });
     const name = names.find((each) => each.startsWith('partitions/') && each.endsWith('.log'));
@@ -48,7 +48,7 @@ export class TestFleet implements AsyncDisposable {
     return join(this.folderOf(id), name);
   }
 
-  /** The first byte of this text in that segment gets another bit. */
+  /** Flips a bit in the first byte of `text` in the broker's first segment. */
   async damage(id: number, text: string): Promise<void> {
     const segment = await this.segmentOf(id);
     const bytes = await readFile(segment);
@@ -94,7 +94,7 @@ export class TestFleet implements AsyncDisposable {
     this.#brokers.delete(id);
   }
 
-  /** Generated clients of one broker, and its raw transport. */
+  /** Returns generated clients for one broker, and their raw transport. */
   clients(id: number, listener: 'client' | 'internal' = 'client') {
     const { host, port } = this.broker(id).listeners[listener];
     const transport = createLaneTransport({ baseUrl: `http://${host}:${port}` });

@@ -1,4 +1,4 @@
-/** A log in memory for the replication properties: real frames, no files, no time. */
+/** An in-memory log for the replication property tests. It has real frames, but no files and no clock. */
 import { BatchBuilder, FrameCursor, joinFrame, sealFrame } from '@fleetmq/record';
 import { concatBytes, tableChecksum } from '@fleetmq/shared';
 
@@ -17,7 +17,7 @@ export class ModelLog {
     return this.batches.at(-1)?.endOffset ?? this.startOffset;
   }
 
-  /** Where the first batch begins that is still there; the log may start inside of it. */
+  /** The base offset of the first remaining batch. The log start may be inside that batch. */
   get firstBatchOffset(): number {
     return this.batches[0]?.baseOffset ?? this.startOffset;
   }
@@ -75,7 +75,7 @@ export class ModelLog {
       : { epoch: last.epoch, endOffset: last.endOffset };
   }
 
-  /** Whole frames from `offset`, at least one if there is any. */
+  /** Returns complete frames from `offset`, and at least one if any exists. */
   read(offset: number, maxBytes: number): { bytes: Uint8Array; endOffset: number } {
     let end = offset;
     const pieces: Uint8Array[] = [];

@@ -10,7 +10,7 @@ export class MuteCable implements Disposable {
   readonly #sockets = new Set<Socket>();
   readonly #target = Promise.withResolvers<number>();
   #isMute = false;
-  /** Towards the server, of all connections together. */
+  /** The total rate of all connections toward the server. */
   #bytesPerSecond = Number.POSITIVE_INFINITY;
   #freeAtMs = 0;
 
@@ -18,7 +18,7 @@ export class MuteCable implements Disposable {
     this.#server = createServer({ noDelay: true }, (near) => void this.#join(near));
   }
 
-  /** Listens on `port`; what comes waits until there is a target. */
+  /** Starts listening on `port`. Incoming connections wait until `leadTo` sets a target. */
   static async open(): Promise<MuteCable> {
     const cable = new MuteCable();
     cable.#server.listen(0, '127.0.0.1');
@@ -76,7 +76,7 @@ export class MuteCable implements Disposable {
     }
   }
 
-  /** The bytes are there when they would be over a line of this speed; nothing more is read until then. */
+  /** Delivers the bytes when a link of this speed would, and reads nothing more until then. */
   #crawl(near: Socket, far: Socket, bytes: Buffer): void {
     const nowMs = performance.now();
     this.#freeAtMs = Math.max(nowMs, this.#freeAtMs) + (bytes.length / this.#bytesPerSecond) * 1_000;

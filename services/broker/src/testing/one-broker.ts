@@ -1,4 +1,4 @@
-/** What the tests of a single broker share: batches and their texts, a topic on it, and the end of its log. */
+/** Helpers for single-broker tests, which build and decode batches, create a topic and read its log end offset. */
 import { fromBinary } from '@bufbuild/protobuf';
 import { type RecordBatch, RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { BatchBuilder } from '@fleetmq/record';
@@ -19,7 +19,7 @@ export function builtBatch(texts: readonly string[], options: Parameters<BatchBu
 export const textsOf = (batches: readonly RecordBatch[]): string[] =>
   batches.flatMap(({ records }) => records.map(({ value }) => decoder.decode(value)));
 
-/** A topic of one partition on broker 1. */
+/** Creates a topic with one partition on broker 1. */
 export async function topicOf(fleet: TestFleet, name: string, config: Record<string, string> = {}) {
   fleet.controller.createTopic(name, [1], { config });
   await waitFor(`${name} is led`, () => fleet.broker(1).partitions.byName(name, 0)?.state.leader?.servable === true);

@@ -67,7 +67,7 @@ test('P14: a broker whose place another process has taken does not go on leading
     },
   } as unknown as ControllerLinkOptions);
   await link.register('', [], new AbortController().signal);
-  // Once while it drains, and once before.
+  // The registration ends during the first drain, and has already ended before the second.
   assert.equal(await link.drain(600_000), 'registration ended');
   assert.ok(wasStopped);
   assert.equal(await link.drain(600_000), 'registration ended');

@@ -5,7 +5,7 @@ import { DomainError } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime';
 import { CoordinatorHost, type HostOptions } from './coordinator-host.ts';
 
-/** Its state is the list of its records. */
+/** A state machine whose state is the list of its records. */
 class Machine {
   readonly records: number[] = [];
 

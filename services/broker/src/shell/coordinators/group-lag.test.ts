@@ -15,7 +15,10 @@ const ends = {
   'b-1': new DomainError('NOT_AVAILABLE', 'b-1 has no leader'),
 };
 
-/** Takes each group as `{ 'topic-partition': committed offset }`. A record's age is 100 ms minus its offset, or unknown for 3. */
+/**
+ * Takes each group as `{ 'topic-partition': committed offset }`. A record's age is 100 ms minus its offset, or unknown
+ * for 3.
+ */
 async function measure(...groups) {
   const calls = [];
   const aged = [];

@@ -11,7 +11,7 @@ import { Inflater } from './inflater.ts';
 const noCodecs = new Set<number>();
 const noMax = 8 * 1024 * 1024;
 
-/** A stored batch of so many records, compressed with lz4. */
+/** Returns a stored batch with this many records, compressed with lz4. */
 function frameOf(baseOffset: number, records: number): Uint8Array {
   const builder = new BatchBuilder();
   for (let i = 0; i < records; i++) builder.append(undefined, new Uint8Array(100).fill(i));

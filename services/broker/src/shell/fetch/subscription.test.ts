@@ -14,7 +14,10 @@ import { runSubscription } from './subscription.ts';
 const target = { topic: 't', partition: 0 };
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** Subscriptions of a log whose batches have `batchBytes` each, and how many answers were read for all of them. Reading beyond the first fails with `failure`. */
+/**
+ * Creates subscriptions to a log whose batches have `batchBytes` each, and counts the reads of all of them. With
+ * `failure`, any read past the first batch fails with that code.
+ */
 function subscriptions(batchBytes: number, failure?: ErrorName) {
   const time = new HandClock();
   const readerAdmission = new ReaderAdmission({ timers: time.timers, placesMax: 4, placeMs: 250 });
@@ -60,7 +63,7 @@ test('of many readers that take nothing a few at a time have a long batch read f
   time.moveTo(250);
   await turn();
   assert.equal(reads.count, 8);
-  // Who takes its answers makes room at once.
+  // A reader that consumes its responses frees its slot immediately.
   await first[7];
   await readers[7]?.next();
   await readers[7]?.next();

@@ -10,7 +10,7 @@ test('KIP-966: the mark of a clean stop names the life that ended so, and is tak
   await leaveCleanMark(disk, 12 as BrokerEpoch);
   assert.equal(await takeCleanMark(disk), 12);
   assert.equal(await takeCleanMark(disk), undefined);
-  // That of older versions, and what is left of a damaged one.
+  // These are the marker of older versions and the remains of corrupt ones.
   for (const text of ['clean\n', '', '-3', '1.5', '9'.repeat(20)]) {
     await disk.writeFileAtomic('clean', new TextEncoder().encode(text));
     assert.equal(await takeCleanMark(disk), 0, text);

@@ -111,7 +111,7 @@ test('a log that could not be removed goes later, and at the latest before its p
   const { disk, folders } = await failing();
   await folders.prepare(folder);
   assert.deepEqual(disk.paths(), []);
-  // What is there now is another log.
+  // The directory now holds a different log.
   disk.put(`partitions/${folder}/checkpoint`, new Uint8Array(10));
   await folders.removeOldStrays();
   await folders.prepare(folder);

@@ -7,7 +7,7 @@ import { Partitions, type PartitionsOptions } from './partitions.ts';
 
 const topicId = 'a'.repeat(32) as never;
 
-/** So many partitions of one topic are held here. Their logs are never opened. */
+/** Returns a broker's partitions with `count` replicas of one topic. Their logs are never opened. */
 function holding(count: number): { readonly held: Partitions; readonly image: MetadataImage } {
   const image = new MetadataImage();
   const partitions = Array.from({ length: count }, (_, partition) => {

@@ -12,7 +12,7 @@ import { Replica } from './replica.ts';
 const settings = { config: new Map() };
 const assignment = { replicas: [1, 2], inSyncReplicas: [1, 2] };
 
-/** A replica on broker 1 whose log holds these numbers of records, one batch each, all durable. */
+/** Opens a replica on broker 1 whose log has one durable batch per argument, with that many records. */
 async function openReplica(...batches: readonly number[]): Promise<Replica> {
   const replica = new Replica({
     localId: 1,
@@ -74,7 +74,7 @@ test('P4: whoever has waited for its log leads with the minimum that holds by th
   assert.equal(replica.state.leader?.minInsyncReplicas, 2);
 });
 
-/** How many DomainErrors `work` makes, thrown or not: for so long their base class is one that counts. */
+/** Counts the DomainErrors that `work` creates, thrown or not, by temporarily replacing their base class. */
 function errorsMadeBy(work: () => void): number {
   let count = 0;
   class CountedError extends Error {

@@ -8,7 +8,7 @@ import { defaultProduceBounds } from '../../domain/produce.ts';
 import type { ProduceOutcome } from '../../wire/produce.ts';
 import { Producer, type ProducerOptions } from './producer.ts';
 
-/** What the first batch of a transactional producer is told, with this log and these answers of the coordinator. */
+/** Returns the outcomes of a transactional producer's first batch, given this log and these coordinator responses. */
 function outcomesOf(
   log: object,
   enlistPartition: ProducerOptions['enlister']['enlistPartition'],

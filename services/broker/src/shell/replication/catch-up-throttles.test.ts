@@ -4,7 +4,7 @@ import type { Replica } from '../partitions/replica.ts';
 import { CatchUpThrottles, type MoveLimit } from './catch-up-throttles.ts';
 
 const mebibyte = 1024 * 1024;
-/** The bounds of moves go by the follower alone here. */
+/** In these tests, a reassignment's limit depends only on the follower. */
 const replica = {} as Replica;
 
 function throttlesOf(catchUpBytesPerSecond: number, moves: Record<number, MoveLimit> = {}) {

@@ -7,7 +7,7 @@ import type { Replica } from '../partitions/replica.ts';
 import { defaultLinkLimits } from './link-options.ts';
 import { Replicator } from './replicator.ts';
 
-/** Timers whose time passes as the test says. */
+/** Timers whose clock the test advances. */
 class Time {
   nowMs = 0;
   fired = 0;
@@ -19,7 +19,7 @@ class Time {
     return { cancel: () => this.#due.delete(timer) };
   };
 
-  /** After each timer all that follows from it takes place. */
+  /** Advances the clock, and lets each timer's consequences run before the next timer fires. */
   async pass(ms: number): Promise<void> {
     const endMs = this.nowMs + ms;
     for (;;) {
@@ -50,7 +50,7 @@ function replicaOf(partition: number, mayRebuild = () => false): Replica {
   return { topicId: 't', partition, name: `t-${partition}`, sendableEnd: 0, state, log, ...told } as unknown as Replica;
 }
 
-/** A follower that opens its logs, and has none yet. */
+/** Simulates a follower that is still opening its logs and therefore rejects every message. */
 function refusingCall() {
   let isOpen = true;
   const asked: ReplicateMessage[] = [];

@@ -56,7 +56,7 @@ test('a follower that comes into sync while a throttle holds it up gets its turn
   assert.equal(turns.next(0), undefined);
   assert.equal(turns.add(feed), false);
   Object.assign(feed, { isInSync: true });
-  // Whoever sleeps has to be woken: no answer will come, and no throttle is looked at any more.
+  // The send loop must be woken, because no response will arrive and the throttle is no longer polled.
   assert.equal(turns.add(feed), true);
   assert.equal(turns.next(0), feed);
 });
