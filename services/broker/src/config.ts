@@ -56,9 +56,7 @@ export const brokerSchema = z.strictObject({
     'lag-time-max-ms': duration({ default: '5s', min: '100ms', max: '10min' }),
     /** A leader probes a follower that has been silent for this long. */
     'heartbeat-ms': duration({ default: '1s', min: '10ms', max: '1min' }),
-    /**
-     * Without a response in this time, the leader reopens the stream and the follower no longer counts as caught up.
-     */
+    /** Without a response in this time, the leader reopens the stream and the follower is no longer caught up. */
     'heartbeat-timeout-ms': duration({ default: '2s', min: '10ms', max: '1min' }),
     /** Unacknowledged batch bytes per partition and follower. */
     'window-bytes': size({ default: '4 MiB', min: '64 KiB', max: '64 MiB' }),
@@ -94,9 +92,7 @@ export const brokerSchema = z.strictObject({
     partitions: count({ default: 16, min: 1, max: 1_000 }),
     /** Replicas of `__transactions`, capped at the number of brokers. */
     'replication-factor': count({ default: 3, min: 1, max: 16 }),
-    /**
-     * The longest transaction timeout that a producer can request. A transaction that exceeds its timeout is aborted.
-     */
+    /** The longest timeout that a producer can request. A transaction that exceeds its timeout is aborted. */
     'timeout-max-ms': duration({ default: '15min', min: '1s', max: '24h' }),
     /** Transactional IDs per partition of `__transactions`. */
     'per-partition': count({ default: 10_000, min: 1, max: 1_000_000 }),

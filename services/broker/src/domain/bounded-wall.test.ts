@@ -8,7 +8,7 @@ const hour = 60 * minute;
 
 /**
  * Reads the clock every minute while `offsetAt` gives the wall clock's error. Returns how far the readings were ahead
- * of and behind the true time, at most.
+ * of the true time at most (`ahead`), and the error of the last reading (`behind`).
  */
 function worst(minutes: number, offsetAt: (minute: number) => number): { ahead: number; behind: number } {
   const origin = 1_700_000_000_000;
