@@ -1,4 +1,4 @@
-/** What brokers and operators ask of one controller, over real sockets. */
+/** Tests the calls that brokers and operators make to one controller, over real sockets. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
@@ -21,11 +21,11 @@ describe('brokers at the controllers', { timeout: 120_000 }, () => {
     const { topic } = await admin.createTopic({ name: 'orders', assignments: [{ replicas: [2, 1] }] });
     const topicId = topic?.topicId ?? '';
     assert.equal(topic?.partitions[0]?.leaderId, 2);
-    // Broker 2 is silent: it is fenced and broker 1 leads.
+    // Broker 2 sends no heartbeats, so it is fenced and broker 1 leads.
     await waitFor('broker 2 to be fenced', () => view.broker(2 as never)?.state === 'fenced');
     const [fenced] = view.partitions(topicId as never);
     assert.deepEqual([fenced?.leaderId, fenced?.inSyncReplicas], [1, [1]]);
-    // It comes back with its next heartbeat, and into the ISR when the leader says so.
+    // Its next heartbeat unfences it, and it rejoins the ISR when the leader requests that.
     await waitFor('broker 2 to be unfenced', async () => !(await two.heartbeat()).fenced, { retryErrors: true });
     const request = {
       brokerId: 1,
@@ -53,7 +53,7 @@ describe('brokers at the controllers', { timeout: 120_000 }, () => {
         [1, true],
       ],
     );
-    // A drain hands the leadership over.
+    // A drain transfers leadership.
     const stopping = await two.heartbeat({ wantShutDown: true });
     assert.equal(stopping.mayShutDown, true);
     assert.equal(view.partition(topicId as never, 0)?.leaderId, 1);

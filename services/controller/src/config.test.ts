@@ -7,7 +7,7 @@ const mebibyte = 1024 * 1024;
 test('a file of the log never gets longer than the next start can read, which is 256 MiB', () => {
   const parse = (bytes: number) => controllerSchema.shape.raft.safeParse({ 'segment-bytes': bytes });
   assert.ok(parse(128 * mebibyte).success);
-  // The last write may add 64 MiB and more.
+  // The last write may overshoot the segment size by 64 MiB or more.
   assert.ok(!parse(192 * mebibyte).success);
 });
 

@@ -1,4 +1,7 @@
-/** Controllers in one process, over real sockets and disks: elections, commands, restarts, snapshots, watches (P10, P24). */
+/**
+ * Tests elections, commands, restarts, snapshots and watches with in-process controllers, over real sockets and disks
+ * (P10, P24).
+ */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { AdminService } from '@fleetmq/gen/controller/admin';
@@ -108,7 +111,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
     );
     const state = Buffer.from(node.stateMachine.snapshotBytes());
     await cluster.stopOne(1, 'kill');
-    // The snapshot, and the log behind it.
+    // The restart loads the snapshot and replays the log after it.
     const again = await cluster.startOne(1);
     assert.ok(again.node.storage.currentSnapshot().index > before);
     await waitFor('the log to be applied', () => again.node.leadership.isReady);
@@ -149,7 +152,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
       [...new Set(versions)].sort((left, right) => left - right),
     );
     assert.equal(watch.image.broker(1 as never)?.brokerId, 1);
-    // Its versions mean nothing to a watcher that has the metadata of another one.
+    // This cluster's versions mean nothing to a watcher that has another cluster's metadata.
     const brokers = cluster.client(ControllerBrokerService, 1);
     const stranger = brokers.watchMetadata({ fromVersion: 3n, clusterId: 'other' })[Symbol.asyncIterator]();
     await rejectsWith(stranger.next(), 'WRONG_CLUSTER');
@@ -161,7 +164,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
     const { term } = leader.node.leadership;
     await cluster.stopOne(leader.node.controllerId, 'stop');
     await cluster.leader();
-    // One election, without anybody waiting for a timeout and failing.
+    // There was exactly one election, and none that timed out and failed.
     assert.ok(cluster.running.every(({ node }) => node.leadership.term === term + 1));
   });
 
@@ -186,7 +189,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
     await registerBroker(cluster, 1);
     const { node } = await cluster.leader();
     const { clusterId } = node.stateMachine.view.cluster;
-    // To a follower, as if from the leader.
+    // Send to a follower, using the leader's ID.
     const senderId = node.controllerId;
     const targetId = cluster.ids.find((id) => id !== senderId) as number;
     const raft = cluster.client(ControllerRaftService, targetId);
@@ -196,7 +199,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
     await rejectsWith(raft.requestVote({ ...vote }), 'INVALID_REQUEST');
     await rejectsWith(raft.requestVote({ ...vote, envelope: { ...good, clusterId: 'x' } }), 'WRONG_CLUSTER');
     await rejectsWith(raft.requestVote({ ...vote, envelope: { ...good, targetId: senderId } }), 'WRONG_TARGET');
-    // Nobody that this node knows, and with a log that has nothing new.
+    // The sender is unknown to this node, and its log is not ahead.
     const nobody = { ...vote, lastLogIndex: 1n, lastLogTerm: 1n, envelope: { ...good, senderId: 9 } };
     await rejectsWith(raft.requestVote(nobody), 'UNAUTHORIZED');
     await rejectsWith(
@@ -212,7 +215,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
       raft.requestVote({ ...vote, envelope: { ...good, targetDiskId: 'not this one' } }),
       'WRONG_TARGET',
     );
-    // The wiped disk under the old id.
+    // The sender has a wiped disk under its old ID.
     await rejectsWith(raft.requestVote({ ...vote, envelope: good }), 'UNAUTHORIZED');
     await rejectsWith(raft.requestVote({ ...vote, version: { major: 2 } }), 'UNSUPPORTED_VERSION');
     await rejectsWith(raft.timeoutNow({ term: 1n, envelope: good }), 'UNAUTHORIZED');

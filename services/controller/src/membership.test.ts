@@ -1,4 +1,7 @@
-/** Members of the quorum that come and go, over real sockets and disks (P24; the fault rows on membership and wiped disks). */
+/**
+ * Tests adding and removing quorum members, over real sockets and disks. Covers P24 and the fault table's rows on
+ * membership and wiped disks.
+ */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
@@ -34,7 +37,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     const grownTo = load.answered.length;
     assert.ok(grownTo > 0);
 
-    // Whoever leads goes first, twice; the one that stays is whoever is left.
+    // Alternately remove the leader and a follower, until one controller is left.
     let left = [...all];
     while (left.length > 1) {
       const leaderId = (await cluster.leader()).node.controllerId;
@@ -59,7 +62,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
       load.answered.filter((name) => !names.has(name)),
       [],
     );
-    // A restart goes by what was agreed on, whatever quorum.peers says.
+    // A restart uses the replicated membership, whatever quorum.peers says.
     await cluster.stopOne(left[0] as number, 'kill');
     const again = await cluster.startOne(left[0] as number);
     await cluster.leader();
@@ -82,7 +85,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
         [false, false],
       ],
     );
-    // Asking again, just so, changes nothing.
+    // Repeating the same request changes nothing.
     const before = cluster.one(1).node.quorum.report().appliedIndex;
     await admin.add(2, true);
     assert.equal(cluster.one(1).node.quorum.report().appliedIndex, before);
@@ -105,7 +108,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     await admin.remove(gone);
     const { node } = cluster.one(gone);
     await waitFor('the removed one to know', () => node.memberStatus.state === 'removed');
-    // Again and again: on a busy machine its election timeout may be over before anybody looks.
+    // Retry, because on a busy machine the election timeout may expire before the check runs.
     await waitFor('the heartbeat to be taken', () => {
       const term = (node.driver.leadership.term + 1) as Term;
       node.driver.step(createMessage('MsgHeartbeat', { from: leader.node.controllerId, to: gone, term }));
@@ -123,7 +126,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     await cluster.startJoiner(4);
     const { diskId } = await cluster.client(ControllerRaftService, 4).getConfiguration({});
     await cluster.stopOne(4, 'kill');
-    // It is away: it cannot catch up before the leader is gone.
+    // The learner is down, so it cannot catch up before the leader is killed.
     const { configuration } = await callsTo(cluster, [1, 2, 3]).unary(ControllerRaftService.method.addPeer, {
       peer: { ...cluster.addressOf(4), diskId },
     });
@@ -158,7 +161,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     await votersToBe(cluster, [1, 2, 3]);
     const newDisk = leader.node.identity.diskOf(wiped);
     assert.notEqual(newDisk, oldDisk);
-    // The old disk has no standing any more.
+    // The old disk is now rejected.
     const raft = cluster.client(ControllerRaftService, leader.node.controllerId);
     const { clusterId } = leader.node.stateMachine.view.cluster;
     const envelope = { clusterId, senderId: wiped, targetId: leader.node.controllerId, senderDiskId: oldDisk ?? '' };
@@ -166,7 +169,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     const refused = await raft.requestVote(vote);
     assert.deepEqual([refused.voteGranted, refused.removed], [false, true]);
     await rejectsWith(raft.appendEntries({ term: 99n, envelope }), 'UNAUTHORIZED', /was removed/);
-    // The new one votes: with it alone there is a majority.
+    // The new disk votes, so it and the leader form a majority.
     const other = cluster.ids.find((id) => id !== wiped && id !== leader.node.controllerId) as number;
     await cluster.stopOne(other, 'kill');
     await admin.create('with-the-new-disk');

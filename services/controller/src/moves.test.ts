@@ -1,4 +1,4 @@
-/** Moves of replicas and levels of features as calls, over real sockets and disks. The brokers are played by the test. */
+/** Tests the reassignment and feature level calls, over real sockets and disks. The test plays the brokers. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
@@ -42,13 +42,13 @@ class Fleet implements AsyncDisposable {
     return this.cluster.client(ControllerBrokerService, (await this.cluster.leader()).node.controllerId);
   }
 
-  /** From now on it says only what the test lets it say. */
+  /** Stops the broker's automatic heartbeats, and sends one with these fields. */
   async play(brokerId: number, fields: Parameters<TestBroker['heartbeat']>[0]): Promise<void> {
     this.#heartbeats.get(brokerId)?.[Symbol.dispose]();
     await (this.#brokers[brokerId - 1] as TestBroker).heartbeat(fields);
   }
 
-  /** What the leader of the partition does once these have everything. */
+  /** Changes the ISR, as the partition leader does once these replicas have caught up. */
   async changeIsr(topicId: string, partition: number, members: readonly number[]): Promise<void> {
     const { node } = await this.cluster.leader();
     const now = node.stateMachine.view.partition(topicId as TopicId, partition);
@@ -204,7 +204,7 @@ describe('moves of replicas', { timeout: 120_000 }, () => {
     );
     const after = (await admin.describeTopic({ name: 'orders' })).topic?.partitions ?? [];
     assert.deepEqual(after.flatMap((each) => each.replicas).sort(), [1, 1, 2, 2]);
-    // Nothing is left to be moved.
+    // Nothing is left to move.
     assert.equal((await admin.drainBroker({ brokerId: 3, moveReplicas: true })).reassignmentId, '');
     await rejectsWith(admin.drainBroker({ brokerId: 3, moveReplicas: true, cancel: true }), 'INVALID_REQUEST');
   });
@@ -271,7 +271,7 @@ describe('failed logs', { timeout: 120_000 }, () => {
     assert.deepEqual(shapeOf((await admin.describeCluster({})).failedReplicas), told);
     assert.deepEqual(shapeOf((await admin.describeTopic({ name: 'orders' })).failedReplicas), told);
     assert.deepEqual((await admin.describeTopic({ name: 'other' })).failedReplicas, []);
-    // It is the preferred leader, and in sync until the new leader says otherwise.
+    // The failed replica is the preferred leader, and stays in the ISR until the new leader removes it.
     assert.deepEqual((await admin.electLeaders({})).results, []);
     const { results } = await admin.electLeaders({ choices: [{ topicPartition: topicPartition(0) }] });
     assert.equal(results[0]?.errorCode, ErrorCode.NOT_AVAILABLE);
@@ -332,7 +332,7 @@ describe('levels of features', { timeout: 120_000 }, () => {
     await rejectsWith(admin.updateFeatures({ levels: { 'metadata.version': 1 } }), 'INVALID_REQUEST', /only increase/);
     await rejectsWith(admin.updateFeatures({ levels: { 'metadata.version': 99 } }), 'UNSUPPORTED_VERSION');
     await rejectsWith(admin.updateFeatures({ levels: { other: 1 } }), 'INVALID_REQUEST', /unknown feature "other"/);
-    // One that is away may not know: nothing rises without it.
+    // A controller that is down may not support a level, so none can be raised without it.
     const leaderId = (await fleet.cluster.leader()).node.controllerId;
     const away = fleet.cluster.ids.find((id) => id !== leaderId) as number;
     await fleet.cluster.stopOne(away, 'kill');

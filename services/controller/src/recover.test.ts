@@ -1,4 +1,4 @@
-/** The loss of a majority, over real sockets and disks (P24). */
+/** Tests recovery from the loss of a majority, over real sockets and disks (P24). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@fleetmq/shared';
@@ -28,15 +28,15 @@ test('P24: the last of three controllers goes on alone with the metadata, and ta
   const { node } = await cluster.startOne(1);
   await waitFor('it to lead', () => node.leadership.isReady);
   const after = node.stateMachine.view.partition(topicId, 0);
-  // What the lost ones may have given out since does not come again.
+  // Values that the lost controllers may have issued are not reissued.
   assert.ok((after?.leaderEpoch ?? 0) > (before?.leaderEpoch ?? 0) + 100);
   assert.ok(node.stateMachine.view.version > view.version + 1_000);
   assert.ok(node.stateMachine.view.cluster.nextProducerId > view.cluster.nextProducerId + 1_000_000n);
   await admin.create('after');
-  // The broker did not notice.
+  // The broker's registration is still valid.
   assert.equal((await broker.heartbeat()).fenced, false);
 
-  // One that comes back after all is told that it does not belong any more.
+  // A lost controller that returns after all is told that it was removed.
   const old = await cluster.startOne(3);
   await waitFor('the old one to be quiet', () => old.node.memberStatus.state === 'removed');
   await cluster.stopOne(3, 'kill');
@@ -47,7 +47,7 @@ test('P24: the last of three controllers goes on alone with the metadata, and ta
   }
   await votersToBe(cluster, [1, 2, 3]);
 
-  // One of these goes on alone, too, though it was never among the first voters that it was told of.
+  // An added controller can recover too, although its quorum.peers does not list it.
   for (const id of [1, 2, 3]) await cluster.stopOne(id, 'kill');
   const added = cluster.config(2);
   const peers = `1@127.0.0.1:${cluster.addressOf(1).port}`;

@@ -1,4 +1,4 @@
-/** Controllers that take the place of others, over real sockets and disks (P24). */
+/** Tests replacing controllers, over real sockets and disks (P24). */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { AdminService } from '@fleetmq/gen/controller/admin';
@@ -23,7 +23,7 @@ describe('replacement of controllers', { timeout: 120_000 }, () => {
       ] as const) {
         const joiner = await cluster.startJoiner(id);
         await admin.replace(replacedId, id);
-        // Asking again, just so, changes nothing.
+        // Repeating the same request changes nothing.
         await admin
           .replace(replacedId, id)
           .catch((error: DomainError) => assert.match(error.message, /is not a voter|already a voter/));
@@ -52,7 +52,7 @@ describe('replacement of controllers', { timeout: 120_000 }, () => {
       node.stateMachine.membership.retired.map(({ controllerId }) => controllerId),
       [1, 2, 3],
     );
-    // A restart goes by what was agreed on.
+    // A restart uses the replicated membership.
     await cluster.stopOne(4, 'kill');
     assert.deepEqual(votersOf(await cluster.startOne(4)), [4, 5, 6]);
   });
@@ -64,7 +64,7 @@ describe('replacement of controllers', { timeout: 120_000 }, () => {
     await admin.create('before');
     await cluster.startJoiner(2);
     await rejectsWith(admin.replace(9, 2), 'INVALID_REQUEST', /controller 9 .* not a voter/);
-    // One that waits to be added knows nothing, not even what the cluster can do.
+    // A joining controller has no metadata, not even the cluster's feature levels.
     const joiner = cluster.client(AdminService, 2);
     await rejectsWith(joiner.replaceController({ ...cluster.addressOf(2), replacedId: 1 }), 'NOT_LEADER');
     await admin.replace(1, 2);

@@ -1,4 +1,4 @@
-/** A controller at the end of a slow line: it gets what it lacks in parts that arrive before their senders give them up. */
+/** Tests that a controller on a slow link catches up, in appends small enough to arrive before they time out. */
 import { test } from 'node:test';
 import type { TopicId } from '@fleetmq/shared';
 import { slowLine } from '@fleetmq/shared/runtime/testing/slow-line';
@@ -9,7 +9,7 @@ import { joinEntryData } from './wire/entry-data.ts';
 
 const kibibyte = 1024;
 
-/** A command that is refused, and in the log all the same. */
+/** Returns a command that the state machine rejects, but that still takes up space in the log. */
 function entryOf(bytes: number): Uint8Array {
   const rest = { topicId: 'a'.repeat(32) as TopicId, assignments: [], config: new Map(), internal: false };
   const command = encodeCommand({ kind: 'create-topic', name: 'x'.repeat(bytes), ...rest });

@@ -1,4 +1,4 @@
-/** A disk that neither works nor fails, as one behind a network that is cut. */
+/** Tests a disk that hangs instead of failing, as a network disk does when it is disconnected. */
 import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { TestCluster } from './testing/cluster.ts';
@@ -9,7 +9,7 @@ test('a leader whose disk hangs lets another one lead', { timeout: 90_000 }, asy
   const { storage } = node;
   const hanging = Promise.withResolvers<void>();
   using end = new DisposableStack();
-  // Before the cluster is closed, which waits for writes.
+  // Release the disk before the cluster closes, because closing waits for writes.
   end.defer(hanging.resolve);
   const persist = storage.persist.bind(storage);
   storage.persist = (writes) => hanging.promise.then(() => persist(writes));

@@ -1,4 +1,4 @@
-/** Brokers that stop, and brokers that an operator has drained, from metadata.version 3 on. */
+/** Tests controlled shutdown and operator drains, from metadata.version 3 on. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { PartitionImage } from '@fleetmq/metadata';

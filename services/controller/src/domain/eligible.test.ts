@@ -193,7 +193,7 @@ interface Step {
   readonly flag: boolean;
 }
 
-/** Records of one partition on four brokers: how far each log goes, and how far the leader has committed. */
+/** Models the records of one partition on four brokers: each log's end, and the leader's committed offset. */
 class Records {
   readonly machine = Machine.at(level, 1, 2, 3);
   readonly #ends = new Map<number, number>([1, 2, 3, 4].map((broker) => [broker, 0]));
@@ -237,7 +237,7 @@ class Records {
     this.#ends.set(broker, Math.min(end, this.#ends.get(broker) as number));
   }
 
-  /** Out of the ISR, or into it, if it has all that is committed. */
+  /** Removes the broker from the ISR, or adds it if it has all committed records. */
   #changeIsr(leaderId: number, broker: number, inSync: readonly number[]): void {
     if (inSync.includes(broker))
       this.machine.changeIsr(
@@ -248,7 +248,7 @@ class Records {
       this.machine.changeIsr(leaderId, [...inSync, broker]);
   }
 
-  /** As a broker does: its log is made anew once it counts for nothing. */
+  /** Like a real broker, recreates the failed log once the replica is neither in sync nor eligible. */
   #fail(broker: number): void {
     const before = this.machine.partition;
     if (!before.replicas.includes(id(broker))) return;
@@ -258,7 +258,10 @@ class Records {
     if (!counts && leaderId !== 0 && leaderId !== broker) this.#ends.set(broker, 0);
   }
 
-  /** Followers cut to a new leader; the leader commits; nobody who may lead lacks a committed record. */
+  /**
+   * Followers truncate to a new leader's log, and the leader commits. Asserts that no possible leader lacks a committed
+   * record.
+   */
   #settle(): void {
     const { machine } = this;
     const { leaderId, leaderEpoch, replicas, inSyncReplicas, eligibleReplicas = [] } = machine.partition;

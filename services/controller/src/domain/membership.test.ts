@@ -43,7 +43,7 @@ describe('membership of the controllers', () => {
     assert.deepEqual([shrunk.promoting, memberOf(shrunk, 5)], [[], undefined]);
     assert.ok(isRetired(shrunk, 5, 'disk-5'));
     assert.ok(!isRetired(shrunk, 5, 'disk-6') && !isRetired(shrunk, 4, 'disk-5'));
-    // A disk that nobody has ever seen cannot be kept out by its name.
+    // A disk whose ID was never seen cannot be retired.
     assert.deepEqual(withoutMember(withMember(three, member(6, { diskId: '' }), true), 6).retired, []);
   });
 
@@ -108,14 +108,14 @@ describe('membership of the controllers', () => {
     const { next } = added;
     assert.deepEqual([next.promoting, replacedBy(next, 4), replacedBy(next, 3)], [[4], 3, undefined]);
     assert.equal(planReplacement(next, member(4), { replacedId: 3, voters }).kind, 'nothing');
-    // A learner that is there already, and another voter after all.
+    // Use an existing learner, and then change which voter is replaced.
     const learner = withMember(three, member(4), false);
     const late = planReplacement(learner, member(4), { replacedId: 3, voters });
     assert.ok(late.kind === 'update' && replacedBy(late.next, 4) === 3 && late.next.promoting.includes(4));
     const other = planReplacement(next, member(4), { replacedId: 2, voters });
     assert.ok(other.kind === 'update');
     assert.deepEqual(other.next.replacing, [{ controllerId: 4, replacedId: 2 }]);
-    // Whichever of the two goes, or is promoted: it is over.
+    // The replacement ends if either controller is removed or the learner is promoted.
     for (const each of [withoutMember(next, 3), withoutMember(next, 4), withoutPromotion(next, 4)]) {
       assert.deepEqual(each.replacing, []);
     }
@@ -159,7 +159,7 @@ describe('membership of the controllers', () => {
 
   const learning = { ...three, promoting: [3] };
   const again: readonly (readonly [string, Membership, Member, boolean, boolean, readonly number[] | undefined])[] = [
-    // membership, member, promote, isVoter -> whom the next one promotes; undefined: nothing changes
+    // Columns: name, membership, member, promote, isVoter, and the resulting `promoting` (undefined if unchanged).
     ['a voter, just so', three, member(2), true, true, undefined],
     ['a learner, just so', three, member(3), false, false, undefined],
     ['a learner, to be promoted after all', three, member(3), true, false, [3]],
@@ -185,7 +185,7 @@ describe('membership of the controllers', () => {
     boolean,
     string,
   ])[] = [
-    // voters, learners, who, active, force -> code
+    // Columns: voters, learners, the controller to remove, active members, force, and the expected error code.
     [[1, 2, 3], [], 3, [1, 2, 3], false, ''],
     [[1, 2, 3], [], 3, [1, 2], false, ''],
     [[1, 2, 3], [], 2, [1, 2], false, 'NOT_ENOUGH_REPLICAS'],
@@ -217,7 +217,7 @@ test('a learner is ready when it has gone through a short round, and is alive', 
   const first = judgeLearner(undefined, at(0, 0, 100), 300);
   assert.deepEqual(first, { kind: 'wait', round: { target: 100, startedAtMs: 0 } });
   const round = { target: 100, startedAtMs: 0 };
-  // The round goes on; it ends late; it ends in time but the learner is silent; it ends in time.
+  // In order, the round continues, ends late, ends in time with a silent learner, and ends in time.
   assert.deepEqual(judgeLearner(round, at(200, 99, 150), 300), { kind: 'wait', round });
   const next = { kind: 'wait', round: { target: 150, startedAtMs: 301 } };
   assert.deepEqual(judgeLearner(round, at(301, 100, 150), 300), next);

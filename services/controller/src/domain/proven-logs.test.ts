@@ -15,7 +15,7 @@ function endAt(lastEpoch: number, endOffset: number): LogEnd {
   };
 }
 
-/** Three replicas that have all lost their power, of which the ISR has one and two are eligible. */
+/** Three replicas have all lost power. One is in the ISR, and two are eligible. */
 function powerLoss(): Machine {
   const machine = Machine.at(3, 1, 2, 3);
   machine.do({

@@ -7,7 +7,7 @@ import { planUnclean } from './unclean.ts';
 
 const topicPartition = { topic: 'topic-1', partition: 0 as PartitionId };
 
-/** Broker 1 is in sync, 2 is eligible, 3 and 4 are behind. */
+/** Broker 1 is in sync, broker 2 is eligible, and brokers 3 and 4 lag. */
 function shrunk({ level = 5, internal = false, away = [1, 2] } = {}): Machine {
   const machine = Machine.at(level);
   for (const broker of [1, 2, 3, 4]) {

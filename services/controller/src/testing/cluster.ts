@@ -1,4 +1,4 @@
-/** Controllers for tests: in this process, on free ports and real sockets, with folders of their own. */
+/** Runs controllers for tests in this process, with real sockets on free ports and their own data directories. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,9 +19,9 @@ import { type ControllerConfig, controllerSchema } from '../config.ts';
 import { type Controller, type ControllerPorts, createController } from '../controller.ts';
 
 export interface TestClusterOptions {
-  /** First voters. */
+  /** The number of initial voters. */
   readonly count: number;
-  /** Ports for so many controllers more, which `startJoiner` starts. */
+  /** The number of additional controllers to reserve ports for. `startJoiner` starts them. */
   readonly joiners?: number;
   readonly snapshotEntries?: number;
   readonly sessionTimeoutMs?: number;
@@ -42,7 +42,7 @@ export class TestCluster implements AsyncDisposable {
     this.#ports = ports;
   }
 
-  /** All controllers are started; none needs to lead yet. */
+  /** Starts all initial voters, without waiting for a leader. */
   static async start(options: TestClusterOptions): Promise<TestCluster> {
     const root = await mkdtemp(join(tmpdir(), 'fleetmq-controllers-'));
     const { controllers } = await freePorts({ controllers: options.count + (options.joiners ?? 0), brokers: 0 });
@@ -69,13 +69,13 @@ export class TestCluster implements AsyncDisposable {
     return controller;
   }
 
-  /** With an empty folder it waits to be added. */
+  /** Starts a controller that, if its data directory is empty, waits to be added. */
   startJoiner(id: number): Promise<Controller> {
     this.#joiners.add(id);
     return this.startOne(id);
   }
 
-  /** `port`: where it listens, if not where it is configured. */
+  /** `port` overrides the configured listener port. */
   async startOne(id: number, { port }: { port?: number } = {}): Promise<Controller> {
     const config = this.config(id);
     if (port !== undefined) config.listen.internal.port = port;
@@ -84,14 +84,14 @@ export class TestCluster implements AsyncDisposable {
     return controller;
   }
 
-  /** `kill`: without handing over. */
+  /** `kill` stops the controller without a leadership transfer. */
   async stopOne(id: number, how: 'kill' | 'stop'): Promise<void> {
     const controller = this.one(id);
     this.#running.delete(id);
     await controller.stop({ handOver: how === 'stop' });
   }
 
-  /** A new disk for a controller that does not run. */
+  /** Deletes a stopped controller's data directory, so that it restarts with a new disk. */
   async wipe(id: number): Promise<void> {
     await rm(this.folderOf(id), { recursive: true });
   }
@@ -145,7 +145,7 @@ export interface TestBroker {
   readonly brokerEpoch: bigint;
   readonly life: { readonly brokerId: number; readonly brokerEpoch: bigint };
   heartbeat(fields?: MessageInitShape<typeof BrokerHeartbeatRequestSchema>): Promise<BrokerHeartbeatResponse>;
-  /** One every 100 ms, until disposed of. */
+  /** Sends a heartbeat every 100 ms until the result is disposed of. */
   heartbeats(): Disposable;
 }
 
@@ -182,7 +182,7 @@ export async function registerBroker(
     life: { brokerId, brokerEpoch },
     heartbeat,
     heartbeats: () => {
-      // A heartbeat that fails while the cluster is closing concerns nobody.
+      // Ignore failures, which are expected while the cluster is closing.
       const timer = setInterval(() => void heartbeat().catch(() => undefined), 100);
       return { [Symbol.dispose]: () => clearInterval(timer) };
     },

@@ -23,18 +23,18 @@ interface RegisterOptions {
   readonly incarnation?: string;
   readonly disk?: string;
   readonly clean?: boolean;
-  /** That its disk names after a clean stop. Default: its last one. */
+  /** The broker epoch that the disk records after a clean shutdown. Defaults to the broker's latest epoch. */
   readonly previous?: number;
   readonly features?: Readonly<Record<string, number>>;
 }
 
-/** A state machine without a log: the index counts up, and is the clock too. */
+/** Each command increments the index, which also serves as the clock. */
 export class Machine {
   image = new MetadataImage();
   index = 1;
 
   try<Command extends MetadataCommand>(command: Command): ErrorName | 'ok' {
-    // As it travels: through bytes.
+    // Round-trip the command through its encoding, as the log does.
     const outcome = applyCommand(this.image, decodeCommand(encodeCommand(command)), {
       index: ++this.index as LogIndex,
       timestampMs: this.index,
@@ -82,18 +82,18 @@ export class Machine {
     this.do({ kind: 'fence-broker', ...this.life(broker) });
   }
 
-  /** Its replica of the first partition, as one whose log was found whole. */
+  /** Returns the broker's replica of the first partition, as one whose log was verified as intact. */
   proven(broker: number): ProvenReplica {
     const { leaderEpoch } = this.partition;
     return { ...this.life(broker), topicId: topicId(1), partition: 0 as PartitionId, leaderEpoch };
   }
 
-  /** Brokers in service, and one topic with one partition on all of them. */
+  /** Creates a machine with these brokers in service, and one topic whose only partition is on all of them. */
   static with(...brokers: readonly number[]): Machine {
     return Machine.at(1, ...brokers);
   }
 
-  /** As `with`, at this metadata.version. */
+  /** Like `with`, at the given metadata.version. */
   static at(level: number, ...brokers: readonly number[]): Machine {
     const machine = new Machine();
     if (level > 1) {
@@ -111,7 +111,7 @@ export class Machine {
     return this.image.partition(topicId(1), 0) as PartitionImage;
   }
 
-  /** Moves the first partition of the topic. */
+  /** Reassigns the topic's first partition. */
   move(targets: readonly number[], reassignmentId = `r${this.index}`, topic = 1): ErrorName | 'ok' {
     const sourceReplicas = this.image.partition(topicId(topic), 0)?.replicas ?? [];
     const move = {
@@ -152,7 +152,7 @@ export function topicOn(brokers: readonly number[], number = 1, name = `topic-${
   };
 }
 
-/** Leader, in-sync and eligible replicas, as `1: 1 2 3` and `1: 1 (2 3)`. */
+/** Formats the leader, the ISR and the eligible replicas, for example as `1: 1 2 3` or `1: 1 (2 3)`. */
 export function shape({ leaderId, inSyncReplicas, eligibleReplicas = [] }: PartitionImage): string {
   const eligible = eligibleReplicas.length === 0 ? '' : ` (${eligibleReplicas.join(' ')})`;
   return `${leaderId}: ${inSyncReplicas.join(' ')}${eligible}`;

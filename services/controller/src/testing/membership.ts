@@ -7,7 +7,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import type { Controller } from '../controller.ts';
 import type { TestCluster } from './cluster.ts';
 
-/** Calls to whoever leads, as a gateway makes them. */
+/** Returns a client that calls the current leader, as a gateway does. */
 export function callsTo(cluster: TestCluster, ids: readonly number[]): ControllerCalls {
   return new ControllerCalls({
     controllers: ids.map((id) => cluster.addressOf(id)),
@@ -46,7 +46,7 @@ export async function stateOf(cluster: TestCluster, id: number): Promise<string>
   return (await cluster.client(ControllerRaftService, id).getConfiguration({})).state;
 }
 
-/** Makes topics without a pause; each one that was answered must be there at the end. */
+/** Creates topics continuously. Every topic whose creation was acknowledged must exist at the end. */
 export class TopicLoad implements AsyncDisposable {
   readonly answered: string[] = [];
   readonly failures: unknown[] = [];
@@ -68,7 +68,7 @@ export class TopicLoad implements AsyncDisposable {
         await create(`load-${number}`);
         this.answered.push(`load-${number}`);
       } catch (error) {
-        // Whether it was made is not known; everything else would be a refusal.
+        // After a TIMEOUT the outcome is unknown. Any other error is a rejection.
         if (!(error instanceof DomainError && error.code === 'TIMEOUT')) this.failures.push(error);
       }
     }

@@ -1,7 +1,7 @@
 /**
- * The Disk port in memory, for tests: it keeps a journal of what was done to it, from which the disk can be built again as
- * a crash at any moment would leave it. Two extremes of what a crash keeps: everything written so far, or only what was
- * made durable (a file's bytes by its sync, a name by the sync of its folder).
+ * An in-memory Disk for tests. It keeps a journal of operations, from which a test can rebuild the disk as a crash at
+ * any moment would leave it. Two extremes are modeled: a crash keeps everything written so far, or only what was
+ * durable. A file's bytes are durable once the file is synced, and its name once its directory is synced.
  */
 import type { Disk, DiskFile, OpenMode } from '@fleetmq/shared';
 import { DomainError } from '@fleetmq/shared';
@@ -16,13 +16,13 @@ export type DiskStep =
   | { readonly kind: 'rename'; readonly source: string; readonly target: string }
   | { readonly kind: 'remove'; readonly path: string }
   | { readonly kind: 'sync-folder'; readonly path: string }
-  /** Set by the test: what it was promised up to here. */
+  /** Added by the test to record what the storage had promised at this point. */
   | { readonly kind: 'mark'; readonly value: unknown };
 
 export class MemoryDisk implements Disk {
   readonly files: Map<string, Uint8Array>;
   readonly journal: DiskStep[] = [];
-  /** When set, the next syncs of files fail with it, after so many that do not. */
+  /** When set, file syncs fail with this error after `syncsBeforeFailure` more have succeeded. */
   syncFailure: DomainError | undefined;
   syncsBeforeFailure = 0;
 
@@ -100,7 +100,7 @@ export class MemoryDisk implements Disk {
   }
 }
 
-/** The files after these steps, with everything that was written. */
+/** Returns the files after these steps, keeping everything that was written. */
 export function filesAfter(steps: readonly DiskStep[]): Map<string, Uint8Array> {
   const files = new Map<string, Uint8Array>();
   for (const step of steps) applyStep(files, step);
@@ -108,8 +108,8 @@ export function filesAfter(steps: readonly DiskStep[]): Map<string, Uint8Array> 
 }
 
 /**
- * The files after these steps, without what was not durable: writes since a file's last sync, and new names without a folder sync.
- * As on Linux, what a failed sync was to keep counts as written from then on: no later one keeps it.
+ * Returns the files after these steps, without the writes since each file's last sync and without new names whose
+ * directory was not synced. As on Linux, the data of a failed sync counts as written, so no later sync persists it.
  */
 export function durableFilesAfter(steps: readonly DiskStep[]): Map<string, Uint8Array> {
   const present = new Map<string, Uint8Array>();

@@ -1,4 +1,4 @@
-/** For tests of the Raft storage: one on a disk in memory, what is written to it, and what it holds. */
+/** Helpers for Raft storage tests, which open it on an in-memory disk, build writes and describe its contents. */
 import { type Entry, emptyConfState, type Snapshot } from '@fleetmq/raft';
 import { type LogIndex, silentLogger, type Term, tableChecksum } from '@fleetmq/shared';
 import { DiskRaftStorage, type StorageWrite } from '../shell/storage/raft-storage.ts';
@@ -44,7 +44,7 @@ export function snapshotAt(index: number, term: number): Snapshot {
   };
 }
 
-/** Everything that a storage promises, as comparable text. */
+/** Describes everything that the storage promises to keep, as text that tests can compare. */
 export function contentOf(storage: DiskRaftStorage): string {
   const snapshot = storage.currentSnapshot();
   const entries: string[] = [];

@@ -1,6 +1,6 @@
 /**
- * What the simulator takes of the controller: a node below its listeners, the calls that it serves, and the classes that
- * planted bugs patch from the outside. For `@fleetmq/simulator` alone.
+ * The controller's exports for `@fleetmq/simulator` only: a node without its listeners, the calls that it serves, and
+ * the classes that mutants patch from the outside.
  */
 export { type ControllerConfig, controllerSchema } from '../config.ts';
 export { applyCommand } from '../domain/apply/apply.ts';

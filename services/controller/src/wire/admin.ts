@@ -40,13 +40,13 @@ export function topicAnswerToProto({ topic, partitions }: TopicAnswer): TopicMet
   });
 }
 
-/** All settings of the topic with their sources, by name. */
+/** Returns all of the topic's settings with their sources, sorted by name. */
 export function topicConfigToProto(image: MetadataImage, { topic, partitions }: TopicAnswer): ConfigEntry[] {
   const replicationFactor = partitions[0] === undefined ? 0 : replicationFactorOf(partitions[0]);
   return describeTopicConfig(topic, image.cluster, replicationFactor).map(configEntryToProto);
 }
 
-/** Of both services that have the call. */
+/** Accepts the request of either service that has this call. */
 export function clusterChangeFromProto(
   request: Pick<AlterClusterConfigRequest, 'set' | 'remove' | 'expectedVersion'>,
 ): Pick<AlterConfig, 'set' | 'remove' | 'expectedVersion'> {
@@ -54,12 +54,12 @@ export function clusterChangeFromProto(
   return { set: toMap(set), remove, expectedVersion: versionFromProto(expectedVersion) };
 }
 
-/** All of the cluster's own settings with their sources, by name. */
+/** Returns all cluster-wide settings with their sources, sorted by name. */
 export function clusterConfigToProto({ cluster }: Pick<ClusterAnswer, 'cluster'>): ConfigEntry[] {
   return describeClusterConfig(cluster).map(configEntryToProto);
 }
 
-/** INVALID_REQUEST when it is missing. */
+/** Throws INVALID_REQUEST if the field is missing. */
 export function topicPartitionFromProto(message: TopicPartitionMessage | undefined): TopicPartition {
   if (message === undefined) throw new DomainError('INVALID_REQUEST', 'topic_partition is missing');
   return { topic: message.topic, partition: message.partition as PartitionId };

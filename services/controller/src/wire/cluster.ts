@@ -104,7 +104,7 @@ export function addPartitionsFromProto(request: CreatePartitionsRequest): AddPar
   return { name: topic, totalCount, assignments: assignments.map(assignmentFromProto) };
 }
 
-/** 1,000 unless the caller says how many, and 100,000 at most. */
+/** A count of 0 selects the default of 1,000. The limit is 100,000. */
 export function producerIdCount(count: number): number {
   if (count > producerIdsMax) {
     throw new DomainError('INVALID_REQUEST', `too many producer IDs requested: ${count} (limit ${producerIdsMax})`);

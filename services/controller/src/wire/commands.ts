@@ -1,7 +1,7 @@
 /**
- * Commands of the metadata log: `MetadataCommand` of the contract <-> values, both ways, and their bytes in log entries.
- * Equal commands have equal bytes (map entries are sorted). A command that this version does not know is refused with
- * UNSUPPORTED_VERSION: to skip it would make this node's metadata differ from everybody else's.
+ * Converts metadata log commands between domain values, the `MetadataCommand` message and the bytes of log entries. Map
+ * entries are sorted, so equal commands have equal bytes. An unknown command is rejected with UNSUPPORTED_VERSION,
+ * because skipping it would make this node's metadata diverge from the others'.
  */
 import { create, fromBinary, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import {
@@ -55,7 +55,7 @@ export function encodeCommand(command: MetadataCommand): Uint8Array {
   return toBinary(MetadataCommandSchema, create(MetadataCommandSchema, { command: commandCase(command) }));
 }
 
-/** UNSUPPORTED_VERSION, INVALID_REQUEST. */
+/** Throws UNSUPPORTED_VERSION or INVALID_REQUEST. */
 export function decodeCommand(bytes: Uint8Array): MetadataCommand {
   return commandFromProto(fromBinary(MetadataCommandSchema, bytes));
 }
@@ -257,7 +257,7 @@ function registerFromProto(message: RegisterBrokerCommand): RegisterBroker {
   };
 }
 
-/** The command and the leader's request have the same fields. */
+/** The fields that the logged command and the partition leader's request share. */
 interface IsrChangeMessage
   extends Pick<
     ChangeIsrCommand,
@@ -350,18 +350,18 @@ function provenFromProto(message: ProvenReplicaMessage): ProvenReplica {
   };
 }
 
-/** 0 stands for none. */
+/** 0 means no throttle. */
 export function throttleFromProto(bytesPerSecondMax: bigint): Pick<StartReassignment, 'bytesPerSecondMax'> {
   if (bytesPerSecondMax === 0n) return {};
   return { bytesPerSecondMax: toSafeInteger<number>(bytesPerSecondMax, 'bytes_per_second_max') };
 }
 
-/** 0 stands for none. */
+/** 0 means no expected version. */
 export function versionFromProto(version: bigint): MetadataVersion | undefined {
   return version === 0n ? undefined : toSafeInteger<MetadataVersion>(version, 'expected_version');
 }
 
-/** Map entries of the wire, by name. */
+/** Converts a protobuf map to a Map that is sorted by key. */
 export function toMap<Value>(object: Readonly<Record<string, Value>>): ReadonlyMap<string, Value> {
   return new Map(Object.entries(object).sort(([left], [right]) => compareText(left, right)));
 }

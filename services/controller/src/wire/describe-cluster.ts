@@ -49,7 +49,7 @@ export interface NodeDisk {
 
 export type FailedOnBroker = FailedReplica & { readonly brokerId: BrokerId };
 
-/** By topic, partition and broker; those that are replicas still. */
+/** Sorts by topic, partition and broker, and omits brokers that are no longer replicas. */
 export function failedReplicasToProto(image: MetadataImage, failed: readonly FailedOnBroker[]): FailedMessage[] {
   const named = failed.flatMap(({ topicId, partition, brokerId, reason }) => {
     const topic = image.topicById(topicId)?.name;
@@ -67,7 +67,7 @@ export function failedReplicasToProto(image: MetadataImage, failed: readonly Fai
 
 const failedMax = 10_000;
 
-/** By id. */
+/** Returns the controllers, sorted by ID. */
 export function controllersToProto({ members, progress }: QuorumReport): ControllerStatus[] {
   return members.map((member) => {
     const known = progress.find((each) => each.controllerId === member.controllerId);

@@ -8,7 +8,7 @@ import { assert, DomainError, viewOf } from '@fleetmq/shared';
 const timestampBytes = 8;
 
 export interface EntryData {
-  /** A whole number. */
+  /** Must be an integer. */
   readonly timestampMs: number;
   readonly command: Uint8Array;
 }
@@ -21,7 +21,7 @@ export function joinEntryData(data: EntryData): Uint8Array {
   return bytes;
 }
 
-/** `command` is a view. Throws CORRUPT_LOG for bytes that `joinEntryData` did not make. */
+/** `command` is a view of `bytes`. Throws CORRUPT_LOG if they are too short to come from `joinEntryData`. */
 export function splitEntryData(bytes: Uint8Array): EntryData {
   if (bytes.length < timestampBytes)
     throw new DomainError('CORRUPT_LOG', `a log entry's data is too short (${bytes.length} bytes)`);

@@ -30,7 +30,7 @@ export function encodeMembership(membership: Membership): Uint8Array {
   return toBinary(RaftMembershipSchema, membershipToProto(membership));
 }
 
-/** INVALID_REQUEST for bytes that are no membership. */
+/** Throws INVALID_REQUEST if the bytes are not a valid membership. */
 export function decodeMembership(bytes: Uint8Array): Membership {
   let message: RaftMembership;
   try {

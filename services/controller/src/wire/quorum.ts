@@ -20,7 +20,7 @@ export const progressNames: Readonly<Record<ProgressState, string>> = {
   StateSnapshot: 'snapshot',
 };
 
-/** What a node says of itself beside its quorum. */
+/** What a node reports about itself, in addition to its view of the quorum. */
 export interface OwnState {
   readonly diskId: string;
   readonly state: string;
@@ -45,7 +45,7 @@ export function quorumToProto(report: QuorumReport, own: OwnState): GetConfigura
   });
 }
 
-/** With everybody's address and disk. */
+/** Returns the configuration with each member's address and disk. */
 export function reportedConfiguration({ confState, members }: QuorumReport): RaftConfiguration {
   const configuration = configurationToProto(confState);
   configuration.peers = members.map(memberToProto);

@@ -44,7 +44,7 @@ const transitions: Readonly<Record<ConfChangeTransition, string>> = {
 export function entryToProto(entry: Entry): LogEntry {
   const place = { term: BigInt(entry.term), index: BigInt(entry.index) };
   if (entry.type !== 'EntryNormal') {
-    // The leader's own request to leave a joint configuration has no bytes at all, and keeps none.
+    // The entry with which the leader itself leaves a joint configuration has empty data, which must stay empty.
     const data = entry.data.length === 0 ? entry.data : changeToBytes(decodeConfChange(entry.type, entry.data));
     return create(LogEntrySchema, { ...place, type: LogEntryType.LOG_CONFIGURATION, data });
   }
@@ -54,7 +54,7 @@ export function entryToProto(entry: Entry): LogEntry {
   return create(LogEntrySchema, { ...place, type: LogEntryType.LOG_COMMAND, data: command, timestamp });
 }
 
-/** INVALID_REQUEST for what is no entry. */
+/** Throws INVALID_REQUEST if the message is not a valid entry. */
 export function entryFromProto(message: LogEntry): Entry {
   const term = toSafeInteger<Term>(message.term, 'term');
   const index = toSafeInteger<LogIndex>(message.index, 'log index');
@@ -78,7 +78,7 @@ export function entryFromProto(message: LogEntry): Entry {
   }
 }
 
-/** Without the members' addresses, which are configuration of each node. */
+/** Omits the members' addresses, which are not part of the core's configuration. */
 export function configurationToProto(state: ConfState): RaftConfiguration {
   return create(RaftConfigurationSchema, {
     voters: [...state.voters],
@@ -110,7 +110,7 @@ function changeToBytes(change: ConfChange): Uint8Array {
   return toBinary(RaftConfigurationChangeSchema, message);
 }
 
-/** For readers of the wire; what counts is the context. */
+/** This field is only informational, for readers of the wire format. The context is authoritative. */
 function peerOf(context: Uint8Array, controllerId: number): { peer: RaftPeer } | undefined {
   const member = memberOf(decodeMembership(context), controllerId);
   return member && { peer: memberToProto(member) };
@@ -120,7 +120,7 @@ function changeFromBytes(bytes: Uint8Array): ConfChange {
   const message = fromBinary(RaftConfigurationChangeSchema, bytes);
   const changes = message.changes.map(singleFromProto);
   const { context } = message;
-  // Bytes that nobody could apply must not get into the log.
+  // Validate the context, because bytes that no node could apply must not enter the log.
   decodeMembership(context);
   if (message.singleStep) {
     const single = changes[0];

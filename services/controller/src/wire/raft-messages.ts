@@ -26,23 +26,23 @@ import { createMessage, type EntryId, type Message } from '@fleetmq/raft';
 import { type LogIndex, type Term, toSafeInteger, WireReader, WireWriter } from '@fleetmq/shared';
 import { entryFromProto, entryToProto } from './raft-entries.ts';
 
-/** Between which two controllers a message goes. */
+/** The IDs of a message's sender and recipient. */
 export interface Ends {
   readonly from: number;
   readonly to: number;
 }
 
-/** MsgVote. */
+/** Converts a MsgVote. */
 export function voteRequest(message: Message, envelope: RaftEnvelope): VoteRequest {
   return create(VoteRequestSchema, { ...candidacy(message, envelope), preVote: false });
 }
 
-/** MsgPreVote. */
+/** Converts a MsgPreVote. */
 export function preVoteRequest(message: Message, envelope: RaftEnvelope): PreVoteRequest {
   return create(PreVoteRequestSchema, candidacy(message, envelope));
 }
 
-/** Both doors of a vote: RequestVote (with pre_vote: a pre-vote) and PreVote. */
+/** Converts the request of either RequestVote, which is a pre-vote if `pre_vote` is set, or PreVote. */
 export function voteFromProto(
   request: Pick<VoteRequest, 'term' | 'lastLogIndex' | 'lastLogTerm' | 'leadershipTransfer'>,
   ends: Ends,
@@ -57,7 +57,7 @@ export function voteFromProto(
   });
 }
 
-/** The end of the candidate's log. */
+/** Returns the last entry of the candidate's log. */
 export function lastEntryFromProto(request: Pick<VoteRequest, 'lastLogIndex' | 'lastLogTerm'>): EntryId {
   return { index: toIndex(request.lastLogIndex), term: toTerm(request.lastLogTerm) };
 }
@@ -74,7 +74,7 @@ export function voteResponseFromProto(
   return createMessage(type, { ...ends, term: toTerm(term), reject: !voteGranted, committedEntry });
 }
 
-/** MsgApp or MsgHeartbeat. */
+/** Converts a MsgApp or MsgHeartbeat. */
 export function appendRequest(message: Message, envelope: RaftEnvelope): AppendEntriesRequest {
   const isHeartbeat = message.type === 'MsgHeartbeat';
   return create(AppendEntriesRequestSchema, {
@@ -104,7 +104,7 @@ export function appendFromProto(request: AppendEntriesRequest, ends: Ends): Mess
   });
 }
 
-/** MsgAppResp or MsgHeartbeatResp. */
+/** Converts a MsgAppResp or MsgHeartbeatResp. */
 export function appendResponse(answer: Message, envelope: RaftEnvelope): AppendEntriesResponse {
   return create(AppendEntriesResponseSchema, {
     term: BigInt(answer.term),
@@ -133,7 +133,7 @@ export function appendResponseFromProto(response: AppendEntriesResponse, ends: E
   });
 }
 
-/** MsgTimeoutNow. */
+/** Converts a MsgTimeoutNow. */
 export function timeoutNowRequest(message: Message, envelope: RaftEnvelope): TimeoutNowRequest {
   const leaderId = String(message.from);
   return create(TimeoutNowRequestSchema, { term: BigInt(message.term), leaderId, envelope, version: apiVersion });
@@ -143,7 +143,7 @@ export function timeoutNowFromProto(request: TimeoutNowRequest, ends: Ends): Mes
   return createMessage('MsgTimeoutNow', { ...ends, term: toTerm(request.term) });
 }
 
-/** The MsgAppResp that answers a snapshot. */
+/** Converts the MsgAppResp that replies to a snapshot. */
 export function snapshotResponse(answer: Message, envelope: RaftEnvelope, received: number): InstallSnapshotResponse {
   return create(InstallSnapshotResponseSchema, {
     term: BigInt(answer.term),
@@ -191,7 +191,7 @@ function candidacy(message: Message, envelope: RaftEnvelope) {
   };
 }
 
-/** Fields of VoteResponse and PreVoteResponse alike. */
+/** Returns the fields that VoteResponse and PreVoteResponse share. */
 export function verdict(answer: Message, envelope: RaftEnvelope): Verdict {
   const { term, reject, committedEntry } = answer;
   return {
@@ -203,7 +203,7 @@ export function verdict(answer: Message, envelope: RaftEnvelope): Verdict {
   };
 }
 
-/** The number of the youngest read that a heartbeat confirms; none for 0. */
+/** Encodes the sequence number of the newest read that a heartbeat confirms. 0 is encoded as no bytes. */
 function encodeSequence(sequence: number): Uint8Array {
   return sequence === 0 ? new Uint8Array(0) : new WireWriter(10).varint(sequence).finish();
 }

@@ -42,7 +42,7 @@ export function plannedMoveToProto(move: PlannedMove): PlannedMoveMessage {
   });
 }
 
-/** What moves as part of this reassignment, as a plan. */
+/** Returns the moves of this reassignment that are still in progress, in the form of a plan. */
 export function movesOf(image: MetadataImage, reassignmentId: string): PlannedMoveMessage[] {
   return movingPartitions(image)
     .filter(({ move }) => move.reassignmentId === reassignmentId)
@@ -111,7 +111,7 @@ interface MovingPartition {
   readonly move: PartitionMove;
 }
 
-/** By name and number. */
+/** Returns the partitions being reassigned, sorted by topic name and then partition number. */
 function movingPartitions(image: MetadataImage): readonly MovingPartition[] {
   return image
     .movingPartitions()

@@ -1,4 +1,6 @@
-/** Validates the users, ACLs and quotas in admin requests and converts them to metadata entries. Throws INVALID_REQUEST. */
+/**
+ * Validates the users, ACLs and quotas in admin requests and converts them to metadata entries. Throws INVALID_REQUEST.
+ */
 import { create } from '@bufbuild/protobuf';
 import { type Acl, type Quota, QuotaSchema, type UpsertScramUserRequest } from '@fleetmq/gen/controller/admin';
 import type { AclEntry, QuotaEntry, UserEntry } from '@fleetmq/metadata';

@@ -9,14 +9,14 @@ import { type Membership, noMembership } from '../domain/membership.ts';
 import type { MetadataView } from '../domain/view.ts';
 import { membershipFromProto, membershipToProto } from './membership.ts';
 
-/** All at once; what a controller saves comes from `SnapshotPages`. */
+/** Encodes the whole image at once. The snapshots that a running controller saves come from `SnapshotPages`. */
 export function encodeImage(view: Pick<MetadataView, 'snapshot'>, membership = noMembership): Uint8Array {
   const message = snapshotToProto(view.snapshot());
   if (membership !== noMembership) message.membership = membershipToProto(membership);
   return toBinary(MetadataSnapshotSchema, message);
 }
 
-/** INVALID_REQUEST for bytes that are no snapshot. */
+/** Throws INVALID_REQUEST if the bytes are not a valid snapshot. */
 export function decodeImage(bytes: Uint8Array): MetadataImage {
   return decodeState(bytes).image;
 }
@@ -26,7 +26,7 @@ export interface DecodedState {
   readonly membership: Membership;
 }
 
-/** INVALID_REQUEST for bytes that are no snapshot. */
+/** Throws INVALID_REQUEST if the bytes are not a valid snapshot. */
 export function decodeState(bytes: Uint8Array): DecodedState {
   const { snapshot, message } = decodeSnapshot(bytes);
   return { image: MetadataImage.fromSnapshot(snapshot), membership: membershipFromProto(message.membership) };

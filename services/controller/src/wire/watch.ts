@@ -6,24 +6,24 @@ import { toBinary } from '@bufbuild/protobuf';
 import { type RaftPeer, RaftPeerSchema } from '@fleetmq/gen/controller/raft';
 import { type MetadataVersion, type Term, WireWriter } from '@fleetmq/shared';
 
-/** Number of the field of events. */
+/** The protobuf field number of `events`. */
 export const eventsField = 4;
 
 export interface WatchMessage {
   readonly version: MetadataVersion;
   readonly term: Term;
   readonly leaderId: number;
-  /** Fields of number `eventsField`. */
+  /** Already encoded as fields with the number `eventsField`. */
   readonly events: readonly Uint8Array[];
-  /** Empty: as before. */
+  /** Empty means unchanged. */
   readonly controllers: readonly RaftPeer[];
-  /** A part of a snapshot, in pieces. */
+  /** One part of a snapshot, as encoded pieces. */
   readonly snapshot?: readonly Uint8Array[];
-  /** Of the same snapshot. */
+  /** Whether more parts of the same snapshot follow. */
   readonly hasMoreParts?: boolean;
 }
 
-/** The pieces of a WatchMetadataResponse. */
+/** Returns the pieces that, concatenated, form a WatchMetadataResponse. */
 export function encodeWatchMessage(message: WatchMessage): Uint8Array[] {
   const { version, term, leaderId, events, controllers, snapshot, hasMoreParts } = message;
   const head = new WireWriter(32).varintField(1, version).varintField(2, term);

@@ -1,4 +1,4 @@
-/** Whatever commands come, in whatever order: what holds of every partition, and that a snapshot is worth its log. */
+/** Checks, for any commands in any order, that the partition invariants hold and that a snapshot equals a replay. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { MetadataImage, PartitionImage } from '@fleetmq/metadata';
@@ -9,7 +9,7 @@ import { decodeImage, encodeImage } from '../../wire/snapshot.ts';
 import type { MetadataCommand } from '../commands.ts';
 import { possibleLeaders } from './apply-proven.ts';
 
-/** A step whose meaning depends on the state that it meets. */
+/** A step whose meaning depends on the state that it is applied to. */
 interface Step {
   readonly action: number;
   readonly broker: number;
@@ -117,7 +117,7 @@ function checkPartition(image: MetadataImage, partition: PartitionImage, level: 
     replicas.filter((each) => inSyncReplicas.includes(each)),
   );
   const inService = inSyncReplicas.filter((each) => (image.broker(each)?.state ?? 'fenced') !== 'fenced');
-  // P11, and: who can lead does.
+  // P11, and a partition has a leader whenever some replica can lead.
   const mayLead =
     inSyncReplicas.length > 1 || level < 3 ? inService : inService.filter((each) => image.broker(each)?.cleanStart);
   if (leaderId === 0) assert.deepEqual(mayLead, [], 'nobody leads although somebody could');
@@ -125,7 +125,7 @@ function checkPartition(image: MetadataImage, partition: PartitionImage, level: 
   checkMove(image, partition);
 }
 
-/** While it moves, the target replicas come first and those that are to go behind them; it has not arrived. */
+/** During a move, the target replicas come before those being removed, and the move is not ready to complete. */
 function checkMove(image: MetadataImage, { replicas, inSyncReplicas, move }: PartitionImage): void {
   if (move === undefined) return;
   const leaving = move.sourceReplicas.filter((each) => !move.targetReplicas.includes(each));
@@ -135,7 +135,7 @@ function checkMove(image: MetadataImage, { replicas, inSyncReplicas, move }: Par
   assert.ok(!hasAll || !couldLead, 'a partition has arrived and goes on');
 }
 
-/** A reassignment has as many partitions on their way as it has not counted as done or cancelled. */
+/** Each of a reassignment's partitions is either still moving or counted as done or canceled. */
 function checkReassignments(image: MetadataImage): void {
   for (const each of image.reassignments()) {
     const moving = image.movingPartitions().filter(({ move }) => move?.reassignmentId === each.reassignmentId);
@@ -148,7 +148,7 @@ function checkChange(command: MetadataCommand, before: PartitionImage, after: Pa
   const isChanged = before !== after;
   assert.equal(after.partitionEpoch, before.partitionEpoch + (isChanged ? 1 : 0));
   assert.equal(after.leaderEpoch, before.leaderEpoch + (after.leaderId === before.leaderId ? 0 : 1));
-  // Alone: an eligible replica that leads now.
+  // The exception is an eligible replica that was elected and is now the only ISR member.
   const isElected = after.inSyncReplicas.length === 1 && before.eligibleReplicas?.includes(after.leaderId) === true;
   const joined = after.inSyncReplicas.filter((each) => !isElected && !before.inSyncReplicas.includes(each));
   if (joined.length > 0) assert.equal(command.kind, 'change-isr', 'only the leader may let a replica into the ISR');
@@ -169,7 +169,7 @@ describe('properties of the state machine', () => {
             checkPartition(machine.image, partition, level);
             const known = before.get(key);
             if (known === undefined) continue;
-            // Whatever happens, somebody who has all that is committed stays.
+            // The ISR always keeps a replica that has all committed records.
             assert.ok(
               possibleLeaders(known).some((each) => partition.inSyncReplicas.includes(each)),
               'an ISR was exchanged',

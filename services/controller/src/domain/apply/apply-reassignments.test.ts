@@ -85,7 +85,7 @@ describe('moves of replicas', () => {
     assert.deepEqual(machine.partition.replicas, [1, 2]);
     assert.equal(shape(machine.partition), '1: 1');
     assert.equal(progressOf(machine, 'r'), '0+1/1 ended');
-    // Again: nothing more to take back.
+    // A second cancellation has nothing to revert.
     assert.deepEqual(machine.do({ kind: 'cancel-reassignment', reassignmentId: 'r' }), { cancelled: 0, remaining: 0 });
   });
 
@@ -117,7 +117,7 @@ describe('moves of replicas', () => {
   test('it does not arrive where nobody could lead; it does when one of them is in service again', () => {
     const machine = withSpare([1], 2);
     machine.move([2], 'r');
-    // A clean restart stays in sync, but is fenced.
+    // After a clean restart, a broker stays in the ISR but is fenced.
     const before = machine.life(1);
     machine.register(2, { clean: true });
     assert.equal(machine.changeIsr(1, [1, 2]), 'NOT_AVAILABLE');
@@ -130,7 +130,7 @@ describe('moves of replicas', () => {
     other.move([3, 2], 'r');
     other.register(2, { clean: true });
     assert.equal(shape(other.partition), '1: 2 1');
-    // Broker 2 is in the ISR, fenced; with 3 all targets are in sync, and 3 can lead.
+    // Broker 2 is in the ISR but fenced. Once broker 3 joins, all targets are in sync and broker 3 can lead.
     assert.equal(other.changeIsr(1, [1, 2, 3]), 'ok');
     assert.equal(shape(other.partition), '3: 3 2');
   });
@@ -244,7 +244,7 @@ describe('levels of features', () => {
     const changed = machine.image.cluster.configVersion;
     assert.equal(changed, machine.image.version);
     machine.register(1, { features: { 'metadata.version': 2 } });
-    // What else happens does not count.
+    // Changes to other metadata do not affect the settings version.
     assert.equal(alter('3', changed), 'ok');
     assert.equal(alter('4', changed), 'STALE_EPOCH');
     assert.equal(machine.image.cluster.config.get('retention.ms'), '3');

@@ -26,7 +26,7 @@ describe('lives of brokers', () => {
     assert.equal(shape(machine.partition), '3: 3');
     machine.fence(3);
     assert.equal(shape(machine.partition), '0: 3');
-    // P11: who is back but not in sync does not lead.
+    // P11: a broker that returns but is not in sync does not lead.
     machine.unfence(1);
     assert.equal(shape(machine.partition), '0: 3');
     machine.unfence(3);
@@ -77,7 +77,7 @@ describe('lives of brokers', () => {
     machine.do({ kind: 'drain-broker', ...machine.life(1) });
     assert.equal(shape(machine.partition), '2: 1 2');
     assert.equal(shape(machine.image.partition(topicId(2), 0) as PartitionImage), '1: 1');
-    // The other one goes away: a draining broker is better than none.
+    // When the other broker is fenced, a draining leader is better than none.
     machine.fence(2);
     assert.equal(shape(machine.partition), '1: 1');
     machine.unfence(1);
@@ -117,7 +117,7 @@ describe('P10: the ISR changes by compare-and-set', () => {
     assert.equal(shape(machine.partition), '1: 1 2');
     assert.equal(machine.partition.leaderEpoch, leaderEpoch);
     assert.equal(machine.partition.partitionEpoch, partitionEpoch + 2);
-    // P7: the same set again voids what the leader has asked for before.
+    // P7: requesting the same ISR again invalidates the leader's earlier requests.
     assert.equal(machine.changeIsr(1, [1, 2]), 'ok');
     assert.equal(machine.partition.partitionEpoch, partitionEpoch + 3);
     assert.equal(machine.changeIsr(1, [1], { partitionEpoch: partitionEpoch + 2 }), 'STALE_EPOCH');

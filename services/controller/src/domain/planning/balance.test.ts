@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { id, Machine, topicId, topicOn } from '../../testing/machine.ts';
 import { balancingElections, preferredElections } from './balance.ts';
 
-/** Ten partitions that broker 1 should lead, one each that the others should; broker 1 was away and is back. */
+/** Broker 1 is the preferred leader of ten partitions, and broker 2 of one. Broker 1 was fenced and has returned. */
 function uneven(): Machine {
   const machine = Machine.at(3, 1, 2, 3);
   for (let number = 2; number <= 10; number++) machine.do(topicOn([1, 2], number));

@@ -11,7 +11,7 @@ const wish = (topic: string, replicas: readonly number[] = [], replicationFactor
   replicationFactor,
 });
 
-/** Brokers 1 to `count`, all in service, the last `idle` of them without a replica; topics of one partition. */
+/** Brokers 1 to `count` are in service, and each assignment becomes a topic with one partition. */
 function cluster(count: number, assignments: readonly (readonly number[])[]): Machine {
   const machine = Machine.at(2);
   for (let broker = 1; broker <= count; broker++) {
@@ -103,7 +103,7 @@ describe('plans of moves', () => {
     const added = moves.flatMap(({ sourceReplicas, targetReplicas }) =>
       targetReplicas.filter((each) => !sourceReplicas.includes(each)),
     );
-    // A quarter of the 36 replicas, each to the idle one.
+    // A quarter of the 36 replicas move, all to the idle broker.
     assert.deepEqual(
       added,
       Array.from({ length: 9 }, () => 4),
@@ -212,7 +212,7 @@ describe('plans of moves', () => {
           assert.equal(new Set(targetReplicas).size, sourceReplicas.length);
         }
         carryOut(machine, moves);
-        // All the way: whoever is added is let in by the leader.
+        // Complete the moves by having each leader add the new replicas to its ISR.
         for (const { topicId: topic, partition } of machine.image.movingPartitions()) {
           const moving = machine.image.partition(topic, partition);
           if (moving === undefined) continue;

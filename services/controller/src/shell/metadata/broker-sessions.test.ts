@@ -5,7 +5,7 @@ import type { MetadataCommand } from '../../domain/commands.ts';
 import { Machine, topicId, topicOn } from '../../testing/machine.ts';
 import { BrokerSessions, type BrokerSessionsOptions } from './broker-sessions.ts';
 
-/** Time stands still, unless `rest` lets it pass. */
+/** The clock is frozen unless `rest` overrides it. */
 function sessionsOf(
   machine: Machine,
   propose: (command: MetadataCommand) => Promise<unknown>,
@@ -32,7 +32,7 @@ test('P25: the partitions of a disk that has died get other leaders together, no
   const partitions = 300;
   const machine = Machine.at(3, 1, 2);
   for (let number = 2; number <= partitions; number++) machine.do(topicOn([1, 2], number));
-  // What is proposed until the disk of the controllers has its turn is committed in one go.
+  // Everything proposed before the controllers' next disk write is committed in one batch.
   let waiting: (() => void)[] = [];
   let commits = 0;
   const commit = (): void => {
@@ -89,7 +89,7 @@ test('after a power loss of all a heartbeat costs what it tells, however many pa
   assert.ok(looks < 20, `it has looked at ${looks} partitions`);
 });
 
-/** Three brokers in service, and time that passes. */
+/** Three brokers in service, with a clock that the test advances. */
 class Cluster implements Disposable {
   readonly machine = Machine.at(3, 1, 2, 3);
   readonly fenced: number[] = [];
@@ -126,7 +126,7 @@ class Cluster implements Disposable {
     this.elect();
   }
 
-  /** This controller leads anew. */
+  /** Makes this controller the leader again. */
   elect(): void {
     this.#tell({ isLeader: false });
     this.#tell({ isLeader: true });
@@ -136,13 +136,13 @@ class Cluster implements Disposable {
     this.#sessions[Symbol.dispose]();
   }
 
-  /** A new process asks to be this broker; `clean`: the one before has stopped in order. */
+  /** Registers a new process as this broker. `clean` means that the previous one shut down cleanly. */
   async register(broker: number, clean: boolean): Promise<void> {
     const { signal } = new AbortController();
     await this.#sessions.register(this.machine.registration(broker, { clean }), signal);
   }
 
-  /** These brokers are heard; those of `behind` do not know the metadata yet. */
+  /** Advances time while `brokers` and `behind` send heartbeats. Those in `behind` have no metadata yet. */
   async pass(untilMs: number, brokers: readonly number[], behind: readonly number[] = []): Promise<void> {
     const { signal } = new AbortController();
     const beat = { wantShutDown: false, failedPartitions: [], logEnds: [], moving: [] };
@@ -163,7 +163,7 @@ for (const takesOver of [true, false]) {
   test(`P25: a leader that hears no broker any more ${what}`, async () => {
     using cluster = new Cluster(takesOver);
     await cluster.pass(3_000, [1, 2, 3]);
-    // One that is silent alone is fenced.
+    // A single silent broker is fenced.
     await cluster.pass(9_000, [1, 2]);
     assert.deepEqual([cluster.fenced, cluster.handedOver], [[3], 0]);
     await cluster.pass(15_000, []);
@@ -212,7 +212,7 @@ test('P14: a process with a copy of the data folder does not take the place of a
   const before = cluster.machine.life(1);
   await assert.rejects(cluster.register(1, false), { code: 'NOT_AVAILABLE', message: /^broker 1 is already running/ });
   assert.deepEqual(cluster.machine.life(1), before);
-  // One that has stopped in order is back at once, one that was killed as soon as it has missed its heartbeats.
+  // A broker can register at once after a clean shutdown. After a kill, it must first miss its heartbeats.
   await cluster.register(1, true);
   await cluster.pass(3_300, [1, 2, 3]);
   await cluster.pass(4_800, [2, 3]);

@@ -7,7 +7,7 @@ import { LeaderAdmin, type LeaderAdminOptions } from './leader-admin.ts';
 
 test('P14: nobody can be made leader whose log is not proven yet', async () => {
   const machine = Machine.at(3, 1, 2);
-  // All have lost their power: broker 2 alone is in sync, and has not told of its log.
+  // All brokers have lost power. Only broker 2 is in sync, and it has not reported its log end.
   for (const broker of [1, 2]) machine.register(broker);
   for (const broker of [1, 2]) machine.unfence(broker);
   assert.deepEqual([machine.partition.leaderId, machine.partition.inSyncReplicas], [0, [2]]);

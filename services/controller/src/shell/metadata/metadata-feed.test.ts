@@ -43,7 +43,7 @@ class Fixture {
     });
   }
 
-  /** One change of the metadata; its version is its number. */
+  /** Applies one metadata change with this version. */
   change(version: number): void {
     const cluster: ClusterImage = { ...this.image.cluster, clusterId: `v${version}` };
     this.apply(version, [{ kind: 'cluster-changed', cluster }]);
@@ -60,7 +60,7 @@ class Fixture {
   }
 }
 
-/** As the watcher reads it. */
+/** Returns the next message, decoded as a watcher would see it. */
 async function next(watch: AsyncGenerator<WatchMessage>): Promise<WatchMetadataResponse> {
   const result = await watch.next();
   assert.equal(result.done, false);
@@ -98,7 +98,7 @@ describe('the metadata feed', { timeout: 20_000 }, () => {
     assert.equal(shape(news), '2 1');
     assert.deepEqual([news.leaderId, news.term], [2, 5n]);
     for (const version of [3, 4, 6, 9]) fixture.change(version);
-    // Bounded in events; the version is that of the last one.
+    // A response holds a limited number of events, and carries the version of the last one.
     assert.equal(shape(await next(watch)), '6 3');
     assert.equal(shape(await next(watch)), '9 1');
   });
@@ -109,7 +109,7 @@ describe('the metadata feed', { timeout: 20_000 }, () => {
     const watch = fixture.watch(0);
     const parts = [await next(watch)];
     const whole = fixture.image.snapshot();
-    // What comes meanwhile is no part of it.
+    // A change made during the transfer is not part of the snapshot.
     const more = topicWith(13, 4);
     fixture.apply(13, more);
     while (parts.at(-1)?.snapshotPart === true) parts.push(await next(watch));
@@ -127,7 +127,7 @@ describe('the metadata feed', { timeout: 20_000 }, () => {
     const watch = fixture.watch(6);
     assert.equal(shape(await next(watch)), '6 0');
     assert.equal(shape(await next(watch)), '8 2');
-    // The last five changes are kept, 4 to 8: version 3 can be continued, version 2 cannot.
+    // The last five changes, 4 to 8, are kept. A watch can resume from version 3, but not from version 2.
     assert.equal(shape(await next(fixture.watch(3))), '3 0');
     assert.equal(shape(await next(fixture.watch(2))), '8 snapshot 0');
   });
@@ -176,7 +176,7 @@ describe('the metadata feed', { timeout: 20_000 }, () => {
     await assert.rejects(watch.next(), hasCode('NOT_AVAILABLE'));
     await assert.rejects(fixture.watch(1).next(), hasCode('NOT_AVAILABLE'));
     await assert.rejects(fixture.watch(2).next(), hasCode('NOT_AVAILABLE'));
-    // It may be the only one that somebody knows who has nothing: it names the others.
+    // A watcher without metadata may know only this controller, so it gets a snapshot that lists the others.
     assert.equal(shape(await next(fixture.watch(0))), '1 snapshot 0');
   });
 
@@ -187,9 +187,9 @@ describe('the metadata feed', { timeout: 20_000 }, () => {
     await next(watch);
     assert.equal(shape(await next(watch)), '1 0');
     fixture.leadership.update({ role: 'StateFollower', leaderId: 0, term: 6 as Term });
-    // Without a leader this node may be cut off: silence, then the end.
+    // Without a leader this node may be isolated, so it sends nothing and then ends the watch.
     await assert.rejects(watch.next(), hasCode('NOT_AVAILABLE'));
-    // A watcher that comes back is not told either that it is up to date; one that has nothing gets what there is.
+    // A reconnecting watcher is not told that it is up to date either. One without metadata gets what is available.
     await assert.rejects(fixture.watch(1).next(), hasCode('NOT_AVAILABLE'));
     assert.equal(shape(await next(fixture.watch(0))), '1 snapshot 0');
     const slow = new Fixture();

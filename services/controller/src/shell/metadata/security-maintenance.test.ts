@@ -13,7 +13,7 @@ import { SecurityMaintenance } from './security-maintenance.ts';
 
 const dayMs = 86_400_000;
 
-/** A leader whose proposals commit at once. `tick` stands for its timer. */
+/** A leader whose proposals commit at once. `tick` fires its timer. */
 function start({ level = 6, isSecured = true, administrator = undefined } = {}) {
   const image = new MetadataImage();
   const cluster = { ...emptyCluster, clusterId: 'c', features: new Map([['metadata.version', level]]) };

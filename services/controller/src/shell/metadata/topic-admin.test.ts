@@ -16,7 +16,7 @@ const term = 5 as Term;
 const call = { signal: new AbortController().signal, validateOnly: false };
 const hasCode = (code: string) => (error: unknown) => error instanceof DomainError && error.code === code;
 
-/** A leader with the topic `topic-1`, whose reads wait until somebody confirms them, or until it is told that it was deposed. */
+/** A leader with the topic `topic-1`. Its reads wait until the test confirms them or deposes it. */
 class Fixture {
   readonly machine = Machine.with(1);
   readonly leadership = new LeadershipState(new Map(), { role: 'StateLeader', leaderId: 1, term });
@@ -72,7 +72,7 @@ class Fixture {
   }
 }
 
-/** Everything that a leader may refuse because of the topics that it knows. */
+/** Every request that a leader may reject because of the topics that it knows. */
 const refused: readonly (readonly [string, string, (topics: TopicAdmin) => Promise<unknown>])[] = [
   ['a creation', 'TOPIC_ALREADY_EXISTS', (topics) => topics.create(creation('topic-1'), call)],
   ['a deletion', 'TOPIC_NOT_FOUND', (topics) => topics.delete({ name: 'absent', topicId: undefined }, call.signal)],
@@ -156,7 +156,7 @@ test("a dry run on the cluster's settings answers what they would be, and change
 });
 
 describe('a creation that is repeated because its answer was lost', () => {
-  // The ids of this machine's topics begin so.
+  // The IDs of this machine's topics start with this prefix.
   const requestId = '0'.repeat(16);
 
   test('is answered with the topic that it has made, by who sees it at once and by who finds it in the log', async () => {

@@ -7,7 +7,7 @@ import { MemberStatus, type QuorumNews } from './member-status.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** Learner 4 of 1 to 3 at index 26, which has heard nobody for a while; what it is after it has asked. */
+/** Returns the state of learner 4 after it queries voters 1 to 3. It is at index 26 and has heard nothing lately. */
 async function statusAfter(news: Readonly<Record<number, QuorumNews>>): Promise<string> {
   let look = (): void => undefined;
   await using memberStatus = new MemberStatus({

@@ -159,7 +159,7 @@ describe('proposals', () => {
       const done = fixture.proposals.propose(other);
       fixture.proposals.settle({ index: 12 as LogIndex, term: 5 as Term }, ok);
       await done;
-      // Whoever is done makes room.
+      // A completed proposal frees its slot.
       fixture.proposals.settle({ index: 10 as LogIndex, term: 5 as Term }, ok);
       waiting.push(fixture.proposals.propose(storm));
       fixture.proposals.close();

@@ -23,7 +23,7 @@ function openStorage(disk: MemoryDisk, voters: readonly number[]): Promise<DiskR
 interface TestDriver extends AsyncDisposable {
   readonly driver: RaftDriver;
   readonly stateMachine: StateMachine;
-  /** To other nodes. */
+  /** The messages sent to other nodes. */
   readonly sent: readonly Message[];
 }
 

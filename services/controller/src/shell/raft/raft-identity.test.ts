@@ -1,4 +1,6 @@
-/** Whose messages are taken, by what the node has applied, what lies in its log, and what the message wants of it. */
+/**
+ * Tests which senders are accepted, given what the node has applied, what its log holds and what the message claims.
+ */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { create } from '@bufbuild/protobuf';
@@ -67,7 +69,7 @@ describe('identity of controllers', () => {
   const renewed = withMember(removed, member(3, 'new'), true);
   const joiner = { members: new Set<number>(), membership: () => noMembership, clusterId: () => '' };
   const table: readonly (readonly [string, Partial<RaftIdentityOptions>, RaftEnvelope, string])[] = [
-    // verdicts for an answer, a leader's message, a candidate that is ahead, one that is not
+    // The verdicts are for a response, a leader's message, a candidate that is ahead and one that is not.
     ['a member', {}, envelope(2), 'ok ok ok ok'],
     ['a member with a wiped disk', {}, envelope(2, { senderDiskId: 'x' }), 'no ok no no'],
     ['nobody that is known', {}, envelope(9), 'no ok ok no'],
@@ -121,7 +123,7 @@ describe('identity of controllers', () => {
     await assert.rejects(again.check(envelope(2, { senderDiskId: 'wiped' })), { code: 'UNAUTHORIZED' });
     membership = members(member(1), member(2, 'wiped'), member(3, ''));
     assert.equal(await again.check(envelope(2, { senderDiskId: 'wiped' })), 2);
-    // One whose disk nobody knew at that time is still free to say.
+    // A member whose disk was unknown at that time is still pinned by its first message.
     assert.equal(await again.check(envelope(3)), 3);
     assert.equal(again.diskOf(3), 'disk-3');
     assert.deepEqual([again.envelopeFor(2).targetDiskId, again.envelopeFor(9).targetDiskId], ['wiped', '']);
@@ -145,7 +147,7 @@ describe('identity of controllers', () => {
     for (let bit = 0; bit < bytes.length * 8; bit++) {
       bytes[bit >> 3]! ^= 1 << (bit & 7);
       const opened = await identityWith(options).catch((error: unknown) => error);
-      // Some bits between the values mean nothing.
+      // Some bits between the values are not significant.
       if (opened instanceof RaftIdentity) assert.equal(opened.diskOf(2), 'disk-2');
       else assert.equal(isDomainError(opened) && opened.code, 'CORRUPT_LOG');
       bytes[bit >> 3]! ^= 1 << (bit & 7);

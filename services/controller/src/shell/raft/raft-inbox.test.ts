@@ -29,7 +29,7 @@ describe('the inbox of Raft calls', () => {
     inbox.answer(answer('MsgAppResp', 2, 6));
     assert.deepEqual([(await first).index, (await second).index, (await other).index], [5, 6, 30]);
     assert.equal((await heartbeat).type, 'MsgHeartbeatResp');
-    // Nobody waits: lost.
+    // No call is waiting, so the reply is dropped.
     inbox.answer(answer('MsgAppResp', 2, 7));
   });
 

@@ -10,7 +10,7 @@ function entry(index: number, bytes = 1): Entry {
   return { index: index as LogIndex, term: 1 as Term, type: 'EntryNormal', data: new Uint8Array(bytes) };
 }
 
-/** An append of `count` entries behind `index`. */
+/** Returns an append of `count` entries after `index`. */
 function append(index: number, count: number, { term = 1, commit = 0, bytes = 1 } = {}): Message {
   const entries = Array.from({ length: count }, (_, position) => entry(index + 1 + position, bytes));
   return createMessage('MsgApp', {
@@ -27,7 +27,7 @@ function heartbeat(readSequence: number, term = 1): Message {
   return createMessage('MsgHeartbeat', { to: 2, term: term as Term, readSequence });
 }
 
-/** Calls that end when the test says so. */
+/** Calls that complete only when the test ends them. */
 class Calls {
   readonly sent: Message[] = [];
   readonly #ends: (() => void)[] = [];
@@ -39,7 +39,7 @@ class Calls {
     });
   };
 
-  /** The oldest one ends. */
+  /** Completes the oldest call. */
   async end(): Promise<void> {
     this.#ends.shift()?.();
     await new Promise((resolve) => setImmediate(resolve));

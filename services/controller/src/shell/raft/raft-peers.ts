@@ -30,21 +30,24 @@ export interface RaftPeersOptions {
   readonly identity: RaftIdentity;
   readonly driver: Pick<RaftDriver, 'step' | 'reportUnreachable' | 'reportSnapshot'>;
   readonly transportTo: (controllerId: number) => Transport;
-  /** A controller has answered. */
+  /** Called when a controller responds. */
   readonly onHeard: (controllerId: number) => void;
-  /** A controller refuses a vote because this node was removed. */
+  /** Called when a controller rejects a vote request because this node was removed. */
   readonly onRemoved: (by: number) => void;
   readonly checksum: Checksum;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** Between heartbeats. */
+  /** The heartbeat interval. */
   readonly heartbeatMs: number;
-  /** Of every call but snapshots: a later answer is of no use. An election timeout; long entries have more, by their length. */
+  /**
+   * The timeout for every call except snapshots. It is an election timeout, because a later response is useless.
+   * Appends get extra time in proportion to their size.
+   */
   readonly callTimeoutMs: number;
   readonly snapshots: SnapshotLimits;
 }
 
-/** Calls under way to one node. */
+/** The limits on in-flight calls to one node. */
 const callsMax: Partial<Record<MessageType, number>> = {
   MsgApp: 128,
   MsgHeartbeat: 8,
@@ -53,17 +56,17 @@ const callsMax: Partial<Record<MessageType, number>> = {
   MsgTimeoutNow: 2,
 };
 
-/** An entry that never arrives would hold up all behind it, for ever. */
+/** The slowest link that append timeouts allow for. An entry that always timed out would block all later ones. */
 const slowestBytesPerMs = 64;
 
 type RaftClient = Client<typeof ControllerRaftService>;
 
 export class RaftPeers implements AsyncDisposable {
-  /** A client is made once per connection, not once per message. */
+  /** One client per connection, so that none is created per message. */
   readonly #clients = new WeakMap<Transport, RaftClient>();
   readonly #options: RaftPeersOptions;
   readonly #open = new Map<string, number>();
-  /** Of appends and of heartbeats, per node. */
+  /** Each node has one outbox for appends and one for heartbeats. */
   readonly #outboxes = new Map<string, RaftOutbox>();
   readonly #snapshots: SnapshotSender;
   readonly #running = new Set<Promise<void>>();
@@ -80,7 +83,7 @@ export class RaftPeers implements AsyncDisposable {
     });
   }
 
-  /** Never throws and never waits. */
+  /** Never throws or blocks. */
   send(message: Message): void {
     if (this.#stopping.signal.aborted) return;
     if (!this.#isMeant(message)) return;
@@ -115,7 +118,7 @@ export class RaftPeers implements AsyncDisposable {
   }
 
   async #track(sending: Promise<void>): Promise<void> {
-    // Only a broken invariant of the core gets here, and the driver has stopped the node for it.
+    // Only a broken invariant in the core gets here, and the driver has already stopped the node.
     const call = sending.catch((error: unknown) =>
       this.#options.logger.error({ error }, 'the Raft core failed on a response'),
     );
@@ -139,7 +142,7 @@ export class RaftPeers implements AsyncDisposable {
     }
   }
 
-  /** The call, and its answer into the core. */
+  /** Makes the call and steps its response into the core. */
   async #exchange(message: Message): Promise<void> {
     const { driver, callTimeoutMs } = this.#options;
     if (!this.#isMeant(message)) return;
@@ -178,7 +181,7 @@ export class RaftPeers implements AsyncDisposable {
         await client.timeoutNow(wire.timeoutNowRequest(message, envelope), options);
         return undefined;
       default:
-        // Proposals and reads are not forwarded, and answers leave as answers.
+        // Proposals and reads are not forwarded, and replies are sent as RPC responses.
         return unreachable(message.type as never);
     }
   }
@@ -195,8 +198,8 @@ export class RaftPeers implements AsyncDisposable {
   }
 
   /**
-   * False when the node was removed between the message and now, also while it waited in an outbox: which disk it is meant
-   * for cannot be said any more, and another may be there.
+   * Returns false if the target was removed after the message was created, including while it waited in an outbox. The
+   * intended disk is then unknown, and a different one may be at that address.
    */
   #isMeant(message: Message): boolean {
     return this.#options.identity.isMember(message.to);
@@ -222,7 +225,7 @@ export class RaftPeers implements AsyncDisposable {
   #lost(message: Message, error: unknown): void {
     if (this.#stopping.signal.aborted) return;
     const { driver, logger } = this.#options;
-    // A node that is away is no news; one that refuses this node is.
+    // An unreachable node is routine, but one that rejects this node deserves a warning.
     const isRefusal = isDomainError(error) && refusals.has(error.code);
     const fields = { error, controller: message.to, message: message.type };
     if (isRefusal) logger.warn(fields, "a controller is rejecting this node's messages");

@@ -7,7 +7,7 @@ import { HandClock } from '@fleetmq/shared/testing';
 import type { DiskRaftStorage } from '../storage/raft-storage.ts';
 import { SnapshotMaker } from './snapshot-maker.ts';
 
-/** A hundred entries are applied; the newest snapshot is at the first. */
+/** The maker starts with 100 applied entries, and its newest snapshot is at index 1. */
 function makerOf(
   time: HandClock,
   snapshotEntries: number,

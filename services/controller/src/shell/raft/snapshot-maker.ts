@@ -10,50 +10,55 @@ import type { Clock, Logger, Timer, Timers } from '@fleetmq/shared';
 import type { StateMachine } from '../metadata/state-machine.ts';
 import type { DiskRaftStorage } from '../storage/raft-storage.ts';
 
-/** What the newest snapshot that this node has made took. */
+/** The size and cost of the latest snapshot that this node created. */
 export interface SnapshotFigures {
   readonly bytes: number;
-  /** In all slices together. */
+  /** The total over all slices. */
   readonly encodeMs: number;
-  /** Until it was durable and the log was cut. */
+  /** The time until the snapshot was durable and the log was compacted. */
   readonly writeMs: number;
 }
 
 export interface SnapshotMakerOptions {
   readonly storage: Pick<DiskRaftStorage, 'currentSnapshot' | 'saveSnapshot'>;
   readonly stateMachine: StateMachine;
-  /** As of the state machine's last entry. */
+  /** The configuration at the state machine's last applied entry. */
   readonly confState: () => ConfState;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** One is made every so many entries. */
+  /** The number of entries between snapshots. */
   readonly snapshotEntries: number;
-  /** Carries out what a timer has to do; what that throws is fatal. */
+  /** Runs a timer's work, and treats anything that it throws as fatal. */
   readonly guard: (work: () => void) => void;
 }
 
 const retryMs = 1_000;
-/** Of commands behind the newest snapshot, or as many as that has, if it is larger: then one is made before its time. */
+/**
+ * A snapshot is taken early once the commands after the latest one reach this size, or that snapshot's size if it is
+ * larger.
+ */
 const logBytesMax = 64 * 1024 * 1024;
-/** Topics and partitions that are encoded in one go: some milliseconds. */
+/** The number of topics and partitions encoded per slice, which takes a few milliseconds. */
 const sliceItems = 2_000;
-/** Between two slices. */
 const slicePauseMs = 1;
-/** Metadata that change faster than they are encoded: after so many items for each one that there is, the rest waits no more. */
+/**
+ * Metadata may change faster than it is encoded. After this many times its item count has been encoded in slices, the
+ * rest is encoded at once.
+ */
 const slicedRounds = 2;
 
 export class SnapshotMaker {
   readonly #options: SnapshotMakerOptions;
-  /** The quorum has changed since the last one. */
+  /** Set when the membership has changed since the last snapshot. */
   #isDue = false;
-  /** Of the commands that were applied since the last one was begun. */
+  /** The size of the commands applied since the last snapshot was started. */
   #logBytes = 0;
   #saving: Promise<void> | undefined;
-  /** Until it is time to try again. */
+  /** Set during the pause before a retry. */
   #retry: Timer | undefined;
   #last: SnapshotFigures | undefined;
-  /** While a snapshot is being prepared. */
+  /** Set while a snapshot is being prepared. */
   #preparing: { items: number; encodeMs: number; timer: Timer | undefined } | undefined;
   #isStopped = false;
 
@@ -61,40 +66,40 @@ export class SnapshotMaker {
     this.#options = options;
   }
 
-  /** Undefined until this process has made one. */
+  /** Undefined until this process has created a snapshot. */
   get last(): SnapshotFigures | undefined {
     return this.#last;
   }
 
-  /** While one is being written. Never rejects. */
+  /** The snapshot write in flight, if any. Never rejects. */
   get saving(): Promise<void> | undefined {
     return this.#saving;
   }
 
-  /** The quorum has changed: the next `tick` makes one, however few entries there are. */
+  /** Makes the next `tick` take a snapshot, however few entries there are. Call this when the membership changes. */
   becomeDue(): void {
     this.#isDue = true;
   }
 
-  /** These are applied, or in a snapshot that came from the leader. */
+  /** Counts entries that were applied, or that a snapshot from the leader covers. */
   noteApplied(entries: readonly Entry[]): void {
     this.#logBytes += payloadSize(entries);
   }
 
-  /** Begins one if it is time for it, or goes on with the one that is being prepared. */
+  /** Starts a snapshot if one is due, or continues the one being prepared. */
   tick(): void {
     const { storage, stateMachine, snapshotEntries } = this.#options;
     if (this.#saving !== undefined || this.#retry !== undefined) return;
     const missing = stateMachine.appliedIndex - storage.currentSnapshot().index;
     if (missing < (this.#isDue || this.#isLong() ? 1 : snapshotEntries)) {
-      // Also when one that came from the leader has made it superfluous.
+      // This also abandons a snapshot in preparation that one from the leader has made unnecessary.
       this.#preparing = undefined;
       return;
     }
     if (this.#prepare()) this.#save();
   }
 
-  /** Its timers end; a snapshot that is being written is finished. */
+  /** Cancels the timers. A snapshot that is already being written still completes. */
   stop(): void {
     this.#isStopped = true;
     this.#retry?.cancel();
@@ -105,7 +110,7 @@ export class SnapshotMaker {
     return this.#logBytes >= Math.max(logBytesMax, this.#options.storage.currentSnapshot().data.length);
   }
 
-  /** One slice of the work; false while there is more, which a timer goes on with. */
+  /** Encodes one slice. Returns false if more remain, in which case a timer continues the work. */
   #prepare(): boolean {
     const { stateMachine, clock, timers, guard } = this.#options;
     this.#preparing ??= { items: 0, encodeMs: 0, timer: undefined };
@@ -130,7 +135,7 @@ export class SnapshotMaker {
     const wasDue = this.#isDue;
     this.#isDue = false;
     const index = stateMachine.appliedIndex;
-    // Half of it stays in the log, for followers that are a little behind.
+    // Half of these entries stay in the log, for followers that lag slightly.
     const replaced = this.#isLong()
       ? Math.min(snapshotEntries, index - storage.currentSnapshot().index)
       : snapshotEntries;
@@ -147,7 +152,7 @@ export class SnapshotMaker {
         this.#last = { bytes: snapshot.data.length, encodeMs, writeMs };
         logger.info({ index, ...this.#last }, 'snapshot created');
       },
-      // If the log itself was hit, the next append says so.
+      // If the failure affected the log too, the next append reports it.
       (error: unknown) => {
         logger.error({ error, index }, 'could not create a snapshot');
         this.#logBytes += logBytes;

@@ -18,20 +18,20 @@ export interface SnapshotReceiverOptions {
   readonly controllerId: number;
   readonly identity: Pick<RaftIdentity, 'check'>;
   readonly checksum: Checksum;
-  /** Largest snapshot. Default 256 MiB. */
+  /** The size limit for a snapshot. Default 240 MiB (`raft.snapshot-bytes-max`). */
   readonly snapshotBytesMax: number;
-  /** How long the disk may take with it. Default 30 s. */
+  /** How long writing the snapshot to disk may take. Default 30 s. */
   readonly answerTimeoutMs: number;
 }
 
-/** What has come of one snapshot. */
+/** A partly received snapshot. */
 interface Incoming {
   readonly key: string;
   readonly data: Uint8Array;
   receivedBytes: number;
 }
 
-/** `message` undefined: a header alone came, or the snapshot is not whole. */
+/** `message` is undefined if only a header arrived or the snapshot is incomplete. */
 export interface ReceivedSnapshot {
   readonly sender: RaftEnvelope | undefined;
   readonly message: Message | undefined;
@@ -51,7 +51,7 @@ export class SnapshotReceiver {
     return this.#options.answerTimeoutMs;
   }
 
-  /** INVALID_REQUEST for damaged chunks, and for chunks that do not begin where those before ended. */
+  /** Throws INVALID_REQUEST for a corrupt chunk, or for one that does not start where the previous one ended. */
   async receive(parts: AsyncIterable<InstallSnapshotRequest>, signal: AbortSignal): Promise<ReceivedSnapshot> {
     const iterator = parts[Symbol.asyncIterator]();
     const header = await this.#header(iterator);
@@ -81,7 +81,7 @@ export class SnapshotReceiver {
     return part.value;
   }
 
-  /** The same snapshot goes on; any other begins anew. */
+  /** Resumes if the header names the same snapshot, and otherwise starts over. */
   #incomingOf(header: InstallSnapshotHeader): Incoming {
     const { snapshotBytesMax } = this.#options;
     const size = toSafeInteger<number>(header.sizeBytes, 'snapshot size');
@@ -96,7 +96,7 @@ export class SnapshotReceiver {
     return this.#incoming;
   }
 
-  /** False when there was no chunk. */
+  /** Returns false if the stream had no chunks. */
   async #collect(
     incoming: Incoming,
     iterator: AsyncIterator<InstallSnapshotRequest>,
@@ -108,7 +108,7 @@ export class SnapshotReceiver {
       const { part } = next.value;
       if (part.case !== 'chunk') throw new DomainError('INVALID_REQUEST', 'the snapshot stream has a second header');
       const { data } = part.value;
-      // The first one may lie anywhere in what is here already.
+      // The first chunk may start anywhere within the bytes already received.
       const begin = toSafeInteger<number>(part.value.position, 'chunk offset');
       if (
         begin !== (position ?? Math.min(begin, incoming.receivedBytes)) ||

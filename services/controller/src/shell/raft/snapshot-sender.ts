@@ -26,22 +26,22 @@ export interface SnapshotSenderOptions {
   readonly client: (controllerId: number) => Client<typeof ControllerRaftService>;
   readonly driver: Pick<RaftDriver, 'step' | 'reportSnapshot'>;
   readonly envelopeFor: (controllerId: number) => RaftEnvelope;
-  /** Throws unless the answer comes from this controller. */
+  /** Throws unless the response comes from this controller. */
   readonly check: (controllerId: number, envelope: RaftEnvelope | undefined) => Promise<void>;
   readonly checksum: Checksum;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** Bytes of a snapshot in one message; at most 1 MiB. Default 256 KiB. */
+  /** The snapshot bytes per message, at most 1 MiB. Default 256 KiB. */
   readonly chunkBytes: number;
-  /** To one node. Default 64 MiB. */
+  /** The transfer rate to each node. Default 64 MiB. */
   readonly bytesPerSecond: number;
-  /** Without a chunk that was taken. Default 5 s. */
+  /** How long to wait for the receiver to accept a chunk. Default 5 s. */
   readonly stallTimeoutMs: number;
-  /** From the last chunk to the answer: the receiver's disk has to take it. Default 30 s. */
+  /** How long to wait for the response after the last chunk, while the receiver writes to disk. Default 30 s. */
   readonly answerTimeoutMs: number;
 }
 
-/** One snapshot to one node. */
+/** The transfer of one snapshot to one node. */
 interface Transfer {
   readonly message: Message;
   readonly snapshot: Snapshot;
@@ -52,14 +52,14 @@ interface Transfer {
 export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
   readonly #running = new Map<number, AbortController>();
-  /** By node: the checksum of the snapshot whose transfer broke off last. */
+  /** For each node, the checksum of the snapshot whose transfer was last interrupted. */
   readonly #broken = new Map<number, number>();
 
   constructor(options: SnapshotSenderOptions) {
     this.#options = options;
   }
 
-  /** Resolves when the snapshot has arrived or was given up. Does not throw unless the core breaks. */
+  /** Resolves when the snapshot has arrived or the transfer is abandoned. Rejects only if the core fails. */
   async send(message: Message, stopping: AbortSignal): Promise<void> {
     const { driver, logger, checksum } = this.#options;
     const { to } = message;
@@ -99,7 +99,7 @@ export class SnapshotSender {
     );
   }
 
-  /** Where to go on. The last byte is sent again in any case, since a header alone is a question. */
+  /** Returns the position to resume from. The last byte is always resent, because a header alone is only a query. */
   async #receivedBytes(transfer: Transfer, signal: AbortSignal): Promise<number> {
     const { data } = transfer.snapshot;
     const { receivedBytes } = await this.#call(transfer, data.length, signal);
@@ -158,7 +158,7 @@ export class SnapshotSender {
     };
   }
 
-  /** As long as so many bytes may take: others get their turn meanwhile. */
+  /** Waits as long as the rate limit requires for these bytes, which lets other messages through. */
   #pause(bytes: number): Promise<void> {
     const { timers, bytesPerSecond } = this.#options;
     return new Promise((resolve) => {

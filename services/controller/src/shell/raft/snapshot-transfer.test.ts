@@ -24,17 +24,17 @@ function snapshotOf(index: number, bytes = 10_500): Message {
   return createMessage('MsgSnap', { from: 1, to: 2, term: 3 as Term, snapshot });
 }
 
-/** One node that sends and one that receives, with a link that does to the parts what the test wants. */
+/** A sender and a receiver, connected by a link on which the test can alter the parts. */
 class Link {
   /** Positions of the chunks that were sent, one list per call. */
   readonly calls: number[][] = [];
   readonly installed: Message[] = [];
   readonly reports: string[] = [];
-  /** What becomes of a part; throws to break the call off. */
+  /** Transforms each part. Throw to interrupt the call. */
   onPart: (part: InstallSnapshotRequest, call: number) => InstallSnapshotRequest | Promise<InstallSnapshotRequest> = (
     part,
   ) => part;
-  /** Called behind the last part; throws to break the call off there. */
+  /** Called after the last part. Throw to interrupt the call there. */
   onEnd: (call: number) => void = () => undefined;
   readonly #receiver = new SnapshotReceiver({
     controllerId: 2,
@@ -122,7 +122,7 @@ describe('snapshots on their way', () => {
     link.onPart = breakAt(7_000, 3);
     await link.send(snapshotOf(40));
     await link.send(snapshotOf(40));
-    // Each later attempt asks first, without chunks.
+    // Each retry first queries the receiver, with a call that has no chunks.
     assert.deepEqual(link.calls, [positions(0, 4_000), [], positions(4_000, 7_000), [], positions(7_000)]);
     assert.deepEqual(link.installed[0]?.snapshot, snapshotOf(40).snapshot);
     assert.deepEqual(link.reports, ['2 failed', '2 failed', '2 finished']);
@@ -145,7 +145,7 @@ describe('snapshots on their way', () => {
     await link.send(snapshotOf(40));
     await link.send(snapshotOf(50));
     assert.deepEqual(link.calls[1], positions(0));
-    // Another one came in between: of the first nothing is kept.
+    // If another snapshot arrives in between, nothing of the first is kept.
     const other = new Link();
     other.onPart = breakAt(4_000, 1);
     await other.send(snapshotOf(40));

@@ -16,24 +16,24 @@ export class TermGate {
     this.#send = send;
   }
 
-  /** The newest term that a crash cannot take back. */
+  /** The newest term that survives a crash. */
   get durableTerm(): Term {
     return this.#durableTerm;
   }
 
-  /** Pre-votes name a term that nobody is in yet: they promise nothing. */
+  /** Sends the message, or holds it. Pre-votes are never held: they name a future term and promise nothing. */
   pass(message: Message): void {
     const isPreVote = message.type === 'MsgPreVote' || message.type === 'MsgPreVoteResp';
     if (message.term > this.#durableTerm && !isPreVote) this.#held.push(message);
     else this.#send(message);
   }
 
-  /** This term is durable. What was held for it stays until `release`. */
+  /** Records that a term is durable. Messages held for it are not sent until `release`. */
   raise(term: Term): void {
     if (term > this.#durableTerm) this.#durableTerm = term;
   }
 
-  /** Those whose term is still newer stay. */
+  /** Sends the held messages, except those whose term is still not durable. */
   release(): void {
     const held = this.#held;
     this.#held = [];

@@ -16,13 +16,15 @@ export interface DiskReserveOptions {
   readonly reserveBytes: number;
   /** Default 2 s. */
   readonly checkMs?: number;
-  /** Lets another controller lead, if this one does. */
+  /** Transfers leadership if this node is the leader. */
   readonly handOver: () => Promise<unknown>;
 }
 
-/** Where nobody has room the leadership must not go round all the time. */
+/** Spaces out transfers, so that leadership does not rotate constantly when every controller's disk is full. */
 const checksPerHandOver = 5;
-/** The last part of the reserve is for votes and other leaders' entries, because a failed write stops the controller. */
+/**
+ * The last part of the reserve is for votes and other leaders' entries, because a failed write stops the controller.
+ */
 const raftReserveBytes = 256 * 1024;
 
 /** A consumer group needs its internal topic even to read, and reads continue on a full disk. */
@@ -35,7 +37,7 @@ export class DiskReserve implements Disposable {
   readonly #ticker: Timer;
   #freeBytes = Number.POSITIVE_INFINITY;
   #isChecking = false;
-  /** In a row. */
+  /** The number of consecutive checks that found the disk low on space. */
   #lowChecks = 0;
 
   constructor(options: DiskReserveOptions) {

@@ -44,13 +44,13 @@ export class HardStateFiles {
     return [`${folder}/hard-state.0`, `${folder}/hard-state.1`];
   }
 
-  /** Writes both copies anew. */
+  /** Creates or overwrites both copies. */
   static async create(disk: Disk, folder: string, checksum: Checksum, ballot: Ballot): Promise<void> {
     const bytes = encodeCopy({ ...ballot, sequence: 1 }, checksum);
     for (const path of HardStateFiles.copyPaths(folder)) await disk.writeFileAtomic(path, bytes);
   }
 
-  /** CORRUPT_LOG when neither copy is good. */
+  /** Throws CORRUPT_LOG if neither copy is valid. */
   static async open(disk: Disk, folder: string, checksum: Checksum): Promise<HardStateFiles> {
     const paths = HardStateFiles.copyPaths(folder);
     const copies: (Copy | undefined)[] = [];
@@ -67,7 +67,7 @@ export class HardStateFiles {
           'vote again: restore one of them from a copy of this disk, or replace the node',
       );
     }
-    // Equal again before anything else is written, so that the next change may tear either of them.
+    // Make the copies equal before any other write, so that the next change can safely tear either one.
     const bytes = encodeCopy(newest, checksum);
     for (const [position, path] of paths.entries()) {
       if (copies[position]?.sequence !== newest.sequence) await disk.writeFileAtomic(path, bytes);
@@ -76,7 +76,7 @@ export class HardStateFiles {
     for (const path of paths) {
       const file = await disk.open(path, 'read-write');
       files.push(file);
-      // After a failed sync a copy may be readable that is not on the disk, and that no further sync would keep.
+      // After a failed sync, a copy may be readable but not on disk, and another sync alone would not persist it.
       await file.write([bytes], 0);
       await file.sync();
     }
@@ -87,7 +87,7 @@ export class HardStateFiles {
     return this.#current;
   }
 
-  /** Durable in both copies when it resolves. Not to be called again before. */
+  /** Resolves once the ballot is durable in both copies. Calls must not overlap. */
   async save(ballot: Ballot): Promise<void> {
     const next: Copy = { term: ballot.term, vote: ballot.vote, sequence: this.#current.sequence + 1 };
     const bytes = encodeCopy(next, this.#checksum);
@@ -103,7 +103,7 @@ export class HardStateFiles {
   }
 }
 
-/** As the core wants it, with a commit index from elsewhere. */
+/** Builds the core's HardState from the ballot and a commit index, which is stored elsewhere. */
 export function hardStateWith(ballot: Ballot, commit: LogIndex): HardState {
   return { term: ballot.term, vote: ballot.vote, commit };
 }

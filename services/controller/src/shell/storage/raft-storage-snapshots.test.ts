@@ -5,7 +5,7 @@ import { contentOf, entry, openStorage, snapshotAt, write } from '../../testing/
 import type { DiskRaftStorage } from './raft-storage.ts';
 
 describe('snapshots beside the log', () => {
-  /** Atomic writes wait until the test lets them go. */
+  /** Atomic writes wait until the test releases them. */
   class SlowDisk extends MemoryDisk {
     readonly held: (() => void)[] = [];
     isSlow = false;

@@ -5,7 +5,7 @@ import { type DiskStep, durableFilesAfter, filesAfter, MemoryDisk } from '../../
 import { confState, contentOf, entry, openStorage, snapshotAt, write } from '../../testing/raft-storage.ts';
 import type { DiskRaftStorage } from './raft-storage.ts';
 
-/** Elections, appends, overwritten tails, an own snapshot with compaction, an installed snapshot. */
+/** Covers elections, appends, overwritten tails, local snapshots with compaction, and an installed snapshot. */
 const script: readonly ((storage: DiskRaftStorage) => Promise<void>)[] = [
   (storage) => storage.persist(write({ term: 2, vote: 1, commit: 1 })),
   (storage) => storage.persist(write({ entries: [entry(2, 2), entry(3, 2)] })),
@@ -51,7 +51,7 @@ describe('Raft storage', () => {
     let cuts = 0;
     for (const [position, step] of journal.entries()) {
       if (step.kind === 'mark') promised = step.value as number;
-      // Before the first promise the folder may be made anew from nothing.
+      // Before the first promise, the directory may be recreated from scratch.
       const allowed = promised < 0 ? [contents[0]] : [contents[promised], contents[promised + 1]];
       const before = journal.slice(0, position);
       for (const steps of cutsOf(step).map((cut) => [...before, ...cut])) {
@@ -202,7 +202,7 @@ describe('Raft storage', () => {
   test('what a killed process left in the page cache is durable before it counts', async () => {
     const disk = new MemoryDisk();
     await (await openStorage(disk)).persist(write({ term: 2, vote: 1, commit: 1, entries: [entry(2, 2)] }));
-    // The process dies before any sync of the log or of a folder; the next one finds all that was written.
+    // The process dies before any sync of the log or a directory, and the next one sees everything written.
     const isLog = (step: DiskStep): boolean => 'path' in step && step.path.startsWith('raft/wal/');
     const journal = disk.journal.filter((step) => {
       return step.kind !== 'sync-folder' && !(step.kind === 'sync' && isLog(step));
@@ -212,7 +212,7 @@ describe('Raft storage', () => {
     for (const [path, bytes] of filesAfter(journal)) next.files.set(path, bytes);
     const recovered = contentOf(await openStorage(next));
     assert.match(recovered, /2\/2/);
-    // Then the power goes.
+    // Then power is lost.
     const left = new MemoryDisk(durableFilesAfter(next.journal));
     assert.equal(contentOf(await openStorage(left)), recovered);
   });
@@ -223,7 +223,7 @@ describe('Raft storage', () => {
     for (let syncs = 0; ; syncs++) {
       const disk = new MemoryDisk();
       const storage = await openStorage(disk);
-      // The next entry begins a segment.
+      // The next entry starts a new segment.
       for (const index of [2, 3]) await storage.persist(write({ entries: [entry(index, 1, 150)] }));
       Object.assign(disk, { syncFailure: failure, syncsBeforeFailure: syncs });
       try {
@@ -234,13 +234,13 @@ describe('Raft storage', () => {
       }
       const last = disk.journal.at(-1) as Extract<DiskStep, { readonly kind: 'failed-sync' }>;
       failed.add(last.path);
-      // The process ends, and the next one finds all that was written.
+      // The process exits, and the next one sees everything written.
       const next = new MemoryDisk(disk.files);
       next.journal.push(...disk.journal);
       const restarted = await openStorage(next);
       const recovered = contentOf(restarted);
       assert.equal(contentOf(await openStorage(new MemoryDisk(durableFilesAfter(next.journal)))), recovered);
-      // What follows must find it there when the power goes, and may tear one copy of the vote.
+      // Later writes depend on that data surviving a power loss, which may also tear one copy of the vote.
       const { term } = restarted.initialState().hardState;
       await restarted.persist(write({ term, vote: 1, commit: 1, entries: [entry(restarted.lastIndex() + 1, term)] }));
       const left = durableFilesAfter(next.journal);
@@ -277,7 +277,7 @@ describe('Raft storage', () => {
     assert.equal(storage.firstIndex(), 46);
     const after = await segments();
     assert.ok(after < before, `${after} of ${before} segments are left`);
-    // One damaged snapshot is no loss.
+    // One corrupt snapshot loses nothing.
     const damaged = new MemoryDisk(disk.files);
     (damaged.files.get('raft/snapshots/00000000000000000050.snapshot') as Uint8Array)[60]! ^= 1;
     const reopened = await openStorage(damaged);
@@ -286,13 +286,13 @@ describe('Raft storage', () => {
   });
 });
 
-/** The step torn at every byte, if it is a write; else not done at all. */
+/** Returns the ways a crash can interrupt a step. A write is torn at every byte, and any other step is skipped. */
 function cutsOf(step: DiskStep): readonly (readonly DiskStep[])[] {
   if (step.kind !== 'write') return [[]];
   return Array.from({ length: step.bytes.length }, (_, length) => [{ ...step, bytes: step.bytes.slice(0, length) }]);
 }
 
-/** A step writes snapshot, ballot and log one after the other: each part is as before or as after. */
+/** A step writes the snapshot, ballot and log in turn, so each must be in either its old or its new state. */
 function isBetween(content: string, allowed: readonly (string | undefined)[]): boolean {
   const parts = (text: string): readonly string[] => {
     const [, ballot = '', snapshot = '', entries = ''] = /^(\S+) snapshot (\S+) (.*)$/.exec(text) ?? [];
@@ -304,7 +304,7 @@ function isBetween(content: string, allowed: readonly (string | undefined)[]): b
   const last = ends[ends.length - 1] as readonly string[];
   if (![first[0], last[0]].includes(ballot) || ![first[1], last[1]].includes(snapshot)) return false;
   if ([first[2], last[2]].includes(entries)) return true;
-  // The new snapshot with the old log behind it.
+  // The new snapshot may be followed by the rest of the old log.
   const index = Number(snapshot.split('/')[0]);
   const behind = (first[2] ?? '').split(' ').filter((each) => Number(each.split('/')[0]) > index);
   return entries === behind.join(' ') || entries === '';

@@ -31,15 +31,15 @@ export interface RaftStorageOptions {
   readonly checksum: Checksum;
   readonly logger: Logger;
   /**
-   * What a new node begins with. Every first voter of a quorum is given the same, at index 1 of term 1; a node that is to be
-   * added has an empty configuration at index 0 of term 0.
+   * The snapshot that a new node starts from. All initial voters get the same one, at index 1 of term 1. A joining node
+   * gets an empty configuration at index 0 of term 0.
    */
   readonly first: Snapshot;
-  /** Bytes of a segment of the log. Default 16 MiB. */
+  /** The size of a log segment. Default 16 MiB. */
   readonly segmentBytes?: number;
 }
 
-/** What one MsgStorageAppend asks for. A term of 0 means that ballot and commit are as before. */
+/** The contents of one MsgStorageAppend. A term of 0 means that the ballot and commit index are unchanged. */
 export interface StorageWrite extends HardState {
   readonly entries: readonly Entry[];
   readonly snapshot: Snapshot | undefined;
@@ -53,10 +53,10 @@ export class DiskRaftStorage implements RaftStorage {
   readonly #hardState: HardStateFiles;
   readonly #wal: RaftWal;
   readonly #snapshots: SnapshotFiles;
-  /** Entries up to here may leave the log on disk: a snapshot behind the newest one holds them. */
+  /** Entries up to this index may be deleted from disk, because even the older retained snapshot covers them. */
   #keptFrom: LogIndex;
   #commit: LogIndex;
-  /** The commit index that the log on disk has. */
+  /** The commit index recorded in the log on disk. */
   #notedCommit: LogIndex;
   #last: Promise<void> = Promise.resolve();
 
@@ -80,7 +80,10 @@ export class DiskRaftStorage implements RaftStorage {
     this.#notedCommit = parts.commit;
   }
 
-  /** Recovers the folder, or makes it. CORRUPT_LOG when something that was durable is damaged: the node must not vote. */
+  /**
+   * Recovers the directory, or creates it. Throws CORRUPT_LOG if durable data is corrupt, in which case the node must
+   * not vote.
+   */
   static async open(options: RaftStorageOptions): Promise<DiskRaftStorage> {
     const { disk, folder, checksum, logger } = options;
     const walOptions = {
@@ -101,13 +104,13 @@ export class DiskRaftStorage implements RaftStorage {
       await RaftWal.create(walOptions);
       await disk.writeFileAtomic(`${folder}/format`, new TextEncoder().encode(formatText));
     }
-    // A process that was killed may have left names that the disk does not have yet: what follows rests on them.
+    // A killed process may have left directory entries that are not durable yet, and recovery depends on them.
     for (const path of [folder, `${folder}/snapshots`]) await disk.syncFolder(path);
     const hardState = await HardStateFiles.open(disk, folder, checksum);
     const { wal, recovered } = await RaftWal.open(walOptions);
     const readable = await snapshots.load();
     const { snapshot, entries, isCutOff } = joinSnapshotAndLog(readable, recovered);
-    // What the log holds is not what follows the snapshot: from here on it is empty on disk, too.
+    // The log's entries do not continue the snapshot, so the log is reset on disk too.
     if (isCutOff) await wal.append([{ kind: 'reset', index: snapshot.index, term: snapshot.term }]);
     const lastEntry = entries[entries.length - 1];
     if (lastEntry !== undefined && lastEntry.term > hardState.ballot.term) {
@@ -148,14 +151,14 @@ export class DiskRaftStorage implements RaftStorage {
     return this.#memory.snapshot();
   }
 
-  /** The newest snapshot; there always is one. */
+  /** Returns the newest snapshot. There is always one. */
   currentSnapshot(): Snapshot {
     return this.#memory.snapshot() as Snapshot;
   }
 
   /**
-   * Durable when it resolves. Several writes are made durable together, in their order; at most the last of them may install
-   * a snapshot. Not empty.
+   * Resolves once the writes are durable. They are persisted together and in order. `writes` must not be empty, and
+   * only the last one may install a snapshot.
    */
   persist(writes: readonly StorageWrite[]): Promise<void> {
     return this.#inRow(async () => {
@@ -166,8 +169,8 @@ export class DiskRaftStorage implements RaftStorage {
 
       const records = writes.flatMap(recordsOf);
       const commit = newest?.commit ?? this.#commit;
-      // Whoever finds a change of members in its log after a crash must find, too, that the change before it is committed, or
-      // it would ask for votes in a configuration that is two changes old.
+      // A node that finds a membership change in its log after a crash must also find that the previous change is
+      // committed. Otherwise it would request votes in a configuration that is two changes old.
       if (records.length > 0 && commit > this.#notedCommit) records.push({ kind: 'commit', index: commit });
       if (records.length > 0) {
         await this.#wal.append(records);
@@ -184,7 +187,7 @@ export class DiskRaftStorage implements RaftStorage {
     });
   }
 
-  /** Durable when it resolves: the next start knows that everything up to `index` is committed. */
+  /** Resolves once the next startup is certain to know that everything up to `index` is committed. */
   noteCommit(index: LogIndex): Promise<void> {
     return this.#inRow(async () => {
       if (index <= this.#notedCommit) return;
@@ -194,19 +197,20 @@ export class DiskRaftStorage implements RaftStorage {
   }
 
   /**
-   * Makes the state after `index` the newest snapshot, and drops the entries that it makes superfluous, but for the last
-   * `entriesKept`, which spare followers that lag a little a whole snapshot. Does nothing when there is a newer one. Its file
-   * is written beside the log: entries do not wait for it. DISK_FULL when it has no room.
+   * Saves the state at `index` as the newest snapshot and drops the entries that it covers. The last `entriesKept`
+   * remain, so that followers that lag slightly need no snapshot. Does nothing if a newer snapshot exists.
+   *
+   * The file is written concurrently with the log, so appends do not wait for it. Throws DISK_FULL if it does not fit.
    */
   async saveSnapshot(snapshot: Omit<Snapshot, 'term'>, entriesKept: number): Promise<void> {
     const { index, confState, data } = snapshot;
-    // Of an applied entry, which keeps its place.
+    // The entry is applied, so its term cannot change.
     const term = this.#memory.term(index);
     if (index <= this.currentSnapshot().index || term === undefined) return;
     await this.#snapshots.requireRoom(data.length);
     const keptFrom = await this.#snapshots.save({ index, term, confState, data });
     await this.#inRow(async () => {
-      // One that came from the leader meanwhile has emptied the log already.
+      // A snapshot that arrived from the leader in the meantime has already reset the log.
       if (index <= this.currentSnapshot().index) return;
       this.#keptFrom = keptFrom;
       this.#memory.createSnapshot(index, confState, data);
@@ -216,7 +220,7 @@ export class DiskRaftStorage implements RaftStorage {
     });
   }
 
-  /** Notes the commit index, so that the next start need not wait for a leader to learn it, and closes the files. */
+  /** Records the commit index, so that the next startup need not learn it from a leader, and closes the files. */
   close(): Promise<void> {
     return this.#inRow(async () => {
       try {
@@ -241,7 +245,7 @@ export class DiskRaftStorage implements RaftStorage {
   }
 }
 
-/** A snapshot empties the log; entries follow it. */
+/** A snapshot resets the log, and the write's entries follow the reset. */
 function recordsOf({ snapshot, entries }: StorageWrite): WalRecord[] {
   const reset: WalRecord[] =
     snapshot === undefined ? [] : [{ kind: 'reset', index: snapshot.index, term: snapshot.term }];
@@ -249,8 +253,9 @@ function recordsOf({ snapshot, entries }: StorageWrite): WalRecord[] {
 }
 
 /**
- * The newest readable snapshot and the entries behind it. Where the log has another entry at the snapshot's place, or ends
- * before it, the node died between installing the snapshot and emptying its log: the log's rest is not the leader's.
+ * Returns the newest readable snapshot and the entries after it. If the log has a different entry at the snapshot's
+ * index, or ends before it, the node crashed between installing the snapshot and resetting its log. The rest of the log
+ * is then not the leader's, and is discarded.
  */
 function joinSnapshotAndLog(
   snapshots: readonly Snapshot[],
@@ -275,13 +280,13 @@ function joinSnapshotAndLog(
   return { snapshot, entries: entries.slice(snapshot.index + 1 - first), isCutOff: false };
 }
 
-/** A folder that is not complete may be made anew only if this node cannot have promised anything. */
+/** An incomplete directory may be recreated only if this node cannot have promised anything. */
 async function refuseIfUsed(disk: Disk, folder: string, checksum: Checksum): Promise<void> {
   let isBallotThere = false;
   for (const path of HardStateFiles.copyPaths(folder)) {
     if ((await disk.readFile(path)) === undefined) continue;
     isBallotThere = true;
-    // What is there was written whole: if it cannot be read it is damaged, and may have held a vote.
+    // These files are created atomically, so unreadable ones are corrupt and may have held a vote.
     const files = await HardStateFiles.open(disk, folder, checksum);
     const { ballot } = files;
     await files.close();
@@ -291,7 +296,7 @@ async function refuseIfUsed(disk: Disk, folder: string, checksum: Checksum): Pro
       `${folder}/format is missing, but this node has voted in term ${ballot.term}: restore the file`,
     );
   }
-  // The log is made after the ballot.
+  // The log is created after the ballot, so a log without a ballot means that files were lost.
   if (isBallotThere || (await disk.list(`${folder}/wal`)).length === 0) return;
   throw new DomainError(
     'CORRUPT_LOG',

@@ -27,7 +27,7 @@ export interface WalOptions {
   readonly folder: string;
   readonly checksum: Checksum;
   readonly logger: Logger;
-  /** A segment that is longer is closed and a new one begun. Default 16 MiB. */
+  /** A segment that reaches this size is closed, and a new one is started. Default 16 MiB. */
   readonly segmentBytes: number;
 }
 
@@ -47,7 +47,7 @@ export class RaftWal {
   #file: DiskFile;
   #position: number;
   #lastBatch: number;
-  /** Of the log as it is now. */
+  /** The current last index of the whole log. */
   #lastIndex: number;
   #endWrite: Promise<void> = Promise.resolve();
   #failure: unknown;
@@ -73,14 +73,14 @@ export class RaftWal {
     this.#lastIndex = state.lastIndex;
   }
 
-  /** Makes an empty log. */
+  /** Creates an empty log. */
   static async create(options: WalOptions): Promise<void> {
     await options.disk.makeFolder(options.folder);
     const { file } = await createSegment(options, { segment: 1, batch: 1, lastIndex: 0 });
     await file.close();
   }
 
-  /** Opens what `create` made, cuts a torn tail, and returns what the log holds. CORRUPT_LOG as `recoverWal`. */
+  /** Opens an existing log, truncates a torn tail and returns the contents. Throws CORRUPT_LOG like `recoverWal`. */
   static async open(options: WalOptions): Promise<{ wal: RaftWal; recovered: RecoveredWal }> {
     const { disk, folder, checksum, logger } = options;
     const files: SegmentBytes[] = [];
@@ -104,7 +104,7 @@ export class RaftWal {
     const { lastBatch, entries, base } = recovered;
     const lastIndex = entries[entries.length - 1]?.index ?? base;
     if (last.end === 0) {
-      // The node died while it made this segment: nothing was ever in it.
+      // The node crashed while creating this segment, so it never held anything.
       const begun = { segment: last.segment, batch: lastBatch + 1, lastIndex };
       const { file, position } = await createSegment(options, begun);
       const state = { segments, file, endFile, position, lastBatch: lastBatch + 1, lastIndex };
@@ -112,9 +112,9 @@ export class RaftWal {
     }
     const file = await disk.open(segmentPath(folder, last.segment), 'read-write');
     if (recovered.tornBytes > 0) await file.truncate(last.end);
-    // A process that was killed may have left a batch, or a segment's name, that the disk does not have yet: what counts as
-    // durable from here on must be. After a failed sync the system takes the batch for written, and no further sync would
-    // keep it, unless it is written anew. The batches before it were durable before it was begun.
+    // A killed process may have left a batch or a segment's directory entry that is not on disk yet, and everything
+    // recovered must be durable from now on. After a failed sync, the OS considers the batch written, so another sync
+    // persists it only if it is rewritten. Earlier batches were durable before the last one was started.
     const { bytes } = files[files.length - 1] as SegmentBytes;
     await file.write([bytes.subarray(last.tail, last.end)], last.tail);
     await file.sync();
@@ -124,12 +124,12 @@ export class RaftWal {
     return { wal: new RaftWal(options, state), recovered };
   }
 
-  /** A call has failed: what is on disk is not known, and every further one is refused. */
+  /** Whether a call has failed. The state on disk is then unknown, and all further calls are rejected. */
   get hasFailed(): boolean {
     return this.#failure !== undefined;
   }
 
-  /** Durable when it resolves. Not to be called again before; `records` is not empty. */
+  /** Resolves once the records are durable. Calls must not overlap, and `records` must not be empty. */
   async append(records: readonly WalRecord[]): Promise<void> {
     await this.#guarded(async () => {
       if (this.#position >= this.#options.segmentBytes) await this.#roll();
@@ -150,14 +150,14 @@ export class RaftWal {
     });
   }
 
-  /** Removes the segments whose entries are all at or before `index`. Not to be called while an append runs. */
+  /** Removes the segments whose entries are all at or before `index`. Must not overlap with an append. */
   async compact(index: number): Promise<void> {
     await this.#guarded(async () => {
       const { disk, folder } = this.#options;
       let removed = 0;
       for (let first = this.#closed[0]; first !== undefined && first.lastIndex <= index; first = this.#closed[0]) {
         await disk.remove(segmentPath(folder, first.segment));
-        // One by one and durable in order: a gap in the numbers would be taken for damage.
+        // Make each removal durable before the next, because recovery treats a gap in the numbers as corruption.
         await disk.syncFolder(folder);
         this.#closed.shift();
         removed++;
@@ -184,11 +184,11 @@ export class RaftWal {
     this.#lastBatch++;
   }
 
-  /** Waits for the note before, not for this one. */
+  /** Starts a write to the `end` file. It waits for the previous write, but not for this one. */
   async #noteEnd(): Promise<void> {
     await this.#endWrite;
     this.#endWrite = writeEnd(this.#endFile, this.#lastBatch, this.#options.checksum);
-    // Its failure is thrown where it is awaited, by the next append.
+    // The next append awaits this promise and throws its failure.
     this.#endWrite.catch(() => undefined);
   }
 
@@ -233,8 +233,8 @@ async function refuseIfShorter(endFile: DiskFile, recovered: RecoveredWal, check
   const bytes = await endFile.read(0, 2 * endSlotBytes);
   const noted = Math.max(decodeEndSlot(bytes, 0, checksum), decodeEndSlot(bytes, 1, checksum));
   if (noted > recovered.lastBatch) {
-    // The note is the only proof, and may be in the page cache alone: without it the next start would take the log for whole.
-    // Written anew, since after a failed sync no further one would keep it.
+    // The `end` file is the only evidence, and may exist only in the page cache. Without it, the next startup would
+    // accept the log as intact. It is rewritten because, after a failed sync, a sync alone would not persist it.
     await endFile.write([bytes], 0);
     await endFile.sync();
     throw new DomainError(
@@ -245,7 +245,7 @@ async function refuseIfShorter(endFile: DiskFile, recovered: RecoveredWal, check
   }
 }
 
-/** Notes a batch that is durable. Two slots take turns, so that a torn note leaves the one before. */
+/** Records the number of a durable batch. Two slots alternate, so that a torn write leaves the previous value. */
 function writeEnd(endFile: DiskFile, batch: number, checksum: Checksum): Promise<void> {
   const bytes = new Uint8Array(endSlotBytes);
   const view = viewOf(bytes);
@@ -254,7 +254,7 @@ function writeEnd(endFile: DiskFile, batch: number, checksum: Checksum): Promise
   return endFile.write([bytes], (batch % 2) * endSlotBytes);
 }
 
-/** 0 for a slot that was never written, or is torn. */
+/** Returns 0 for a slot that is torn or was never written. */
 function decodeEndSlot(bytes: Uint8Array, slot: number, checksum: Checksum): number {
   const start = slot * endSlotBytes;
   if (bytes.length < start + 12) return 0;

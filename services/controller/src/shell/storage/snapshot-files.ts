@@ -22,7 +22,7 @@ import {
 
 const magicBytes = new TextEncoder().encode('FMQSNAP1');
 const keptSnapshots = 2;
-/** Left free beside a snapshot of this node. */
+/** The space that must remain free after this node writes a snapshot of its own. */
 const spareBytes = 1024 * 1024;
 const fileName = /^([0-9]{20})\.snapshot$/;
 
@@ -39,7 +39,7 @@ export class SnapshotFiles {
     this.#logger = options.logger;
   }
 
-  /** The readable ones, newest first. Damaged ones are reported and put aside under another name. */
+  /** Returns the readable snapshots, newest first. Corrupt ones are logged and renamed. */
   async load(): Promise<readonly Snapshot[]> {
     const snapshots: Snapshot[] = [];
     for (const index of await this.#indexes()) {
@@ -51,14 +51,14 @@ export class SnapshotFiles {
         continue;
       }
       this.#logger.error({ path }, 'ignoring a corrupt snapshot');
-      // Out of the way, or it would count as one of the two that are kept.
+      // Unless it is renamed, it would count as one of the two snapshots that are kept.
       await this.#disk.rename(path, `${path}.damaged`);
       await this.#disk.syncFolder(this.#folder);
     }
     return snapshots;
   }
 
-  /** DISK_FULL when a snapshot with so much data would take the last room, which entries and votes need meanwhile. */
+  /** Throws DISK_FULL if a snapshot of this size would use the last free space, which entries and votes need. */
   async requireRoom(dataBytes: number): Promise<void> {
     const freeBytes = await this.#disk.freeBytes();
     if (freeBytes >= dataBytes + spareBytes) return;
@@ -68,7 +68,7 @@ export class SnapshotFiles {
     );
   }
 
-  /** Durable when it resolves. Returns the index from which the log must be kept. */
+  /** Resolves once the snapshot is durable, with the index from which the log must be kept. */
   async save(snapshot: Snapshot): Promise<LogIndex> {
     await this.#disk.makeFolder(this.#folder);
     await this.#disk.writeFileAtomic(this.#path(snapshot.index), encodeSnapshot(snapshot, this.#checksum));
@@ -110,7 +110,7 @@ function encodeSnapshot(snapshot: Snapshot, checksum: Checksum): Uint8Array {
     .finish();
 }
 
-/** Undefined for bytes that are no whole snapshot. */
+/** Returns undefined if the bytes are not an intact snapshot. */
 function decodeSnapshot(bytes: Uint8Array, checksum: Checksum): Snapshot | undefined {
   if (bytes.length < 16 || !magicBytes.every((byte, position) => bytes[position] === byte)) return undefined;
   const view = viewOf(bytes);

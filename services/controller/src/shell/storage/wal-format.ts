@@ -29,11 +29,14 @@ import { type Checksum, DomainError, type LogIndex, type Term, viewOf, WireReade
 
 export const walVersion = 1;
 const headBytes = 8;
-/** A body of more bytes is damage: entries are far smaller. */
+/** A longer body indicates corruption, because entries are far smaller. */
 const bodyBytesMax = 64 * 1024 * 1024;
 
 export type WalRecord =
-  /** `lastIndex`: of the log when the segment was begun; 0: it was empty, or a version that did not note it wrote this. */
+  /**
+   * `lastIndex` is the log's last index when the segment was started. It is 0 if the log was empty, or if the segment
+   * was written by a version that did not record it.
+   */
   | { readonly kind: 'start'; readonly version: number; readonly segment: number; readonly lastIndex: number }
   | { readonly kind: 'entry'; readonly entry: Entry }
   | { readonly kind: 'commit'; readonly index: LogIndex }
@@ -43,7 +46,7 @@ const kinds = ['start', 'entry', 'commit', 'reset'] as const;
 const entryTypes: readonly EntryType[] = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2'];
 const lastOfBatch = 128;
 
-/** The bytes of one batch, which is not empty. */
+/** Encodes one batch, which must not be empty. */
 export function encodeBatch(batch: number, records: readonly WalRecord[], checksum: Checksum): Uint8Array {
   const out = new WireWriter(1024);
   for (const [position, record] of records.entries()) {
@@ -82,7 +85,7 @@ interface Framed {
   readonly next: number;
 }
 
-/** Undefined when no whole record with a right checksum stands at `position`. */
+/** Returns undefined unless a complete record with a valid checksum starts at `position`. */
 function readRecord(bytes: Uint8Array, position: number, checksum: Checksum): Framed | undefined {
   if (bytes.length - position < headBytes) return undefined;
   const view = viewOf(bytes);
@@ -143,28 +146,28 @@ export interface SegmentBytes {
 
 export interface RecoveredSegment {
   readonly segment: number;
-  /** Highest index of an entry that was ever written to it; 0: none. */
+  /** The highest index of any entry ever written to the segment, or 0 if there is none. */
   readonly lastIndex: number;
-  /** Where its last whole batch begins. */
+  /** The position at which the segment's last complete batch starts. */
   readonly tail: number;
-  /** Bytes up to the end of its last whole batch. */
+  /** The position at which the segment's last complete batch ends. */
   readonly end: number;
 }
 
 export interface RecoveredWal {
   readonly segments: readonly RecoveredSegment[];
-  /** Behind the last whole batch of the last segment are this many bytes of a torn one. */
+  /** The size of the torn write after the last complete batch of the last segment. */
   readonly tornBytes: number;
-  /** Number of the last whole batch; 0: there is none. */
+  /** The number of the last complete batch, or 0 if there is none. */
   readonly lastBatch: number;
-  /** What the log holds after all records: contiguous, by index. */
+  /** The entries that remain after replaying all records, contiguous and in index order. */
   readonly entries: readonly Entry[];
-  /** Entry before the first one, by the last reset or the start of the first segment; 0: there was none. */
+  /** The index before the first entry, from the last reset or the first segment's start record. 0 if there is none. */
   readonly base: number;
   readonly commit: LogIndex;
 }
 
-/** Segments by number. CORRUPT_LOG when something durable is damaged or missing. */
+/** `files` must be sorted by segment number. Throws CORRUPT_LOG if durable data is corrupt or missing. */
 export function recoverWal(files: readonly SegmentBytes[], checksum: Checksum): RecoveredWal {
   const segments: RecoveredSegment[] = [];
   const log = new ReplayedLog();
@@ -213,7 +216,7 @@ function readSegment(
     if (framed.record.kind === 'start') checkStart(framed.record, segment);
     const isContinued = pending.length > 0;
     const expected = lastBatch + 1;
-    // The first segment that is left begins with whatever batch came then.
+    // Earlier segments may have been compacted, so the first remaining one can start with any batch number.
     const isFree = isFirst && context.lastBatch === undefined;
     if (!isFree && framed.batch !== expected) {
       throw corrupt(
@@ -244,7 +247,7 @@ function checkStart(record: Extract<WalRecord, { kind: 'start' }>, segment: numb
   if (record.segment !== segment) throw corrupt(segment, 0, `identifies itself as segment ${record.segment}`);
 }
 
-/** A whole record of a batch behind the torn one proves that the torn one was durable once. */
+/** A complete record from a later batch proves that the apparently torn batch was once durable. */
 function refuseIfDurable(file: SegmentBytes, read: ReadSegment, checksum: Checksum): void {
   const { bytes, segment } = file;
   for (let position = read.end; position + headBytes < bytes.length; position++) {
@@ -255,7 +258,7 @@ function refuseIfDurable(file: SegmentBytes, read: ReadSegment, checksum: Checks
   }
 }
 
-/** The log as the records so far leave it. */
+/** The log that results from the records replayed so far. */
 class ReplayedLog {
   entries: Entry[] = [];
   base = 0;
@@ -271,7 +274,7 @@ class ReplayedLog {
     } else if (record.kind === 'entry') {
       this.#append(record.entry, segment);
     } else if (this.entries.length === 0) {
-      // What a segment says that is gone by now: a snapshot has it, or it was lost.
+      // The start record names entries from deleted segments. Either a snapshot covers them, or they were lost.
       this.base = Math.max(this.base, record.lastIndex);
     }
   }

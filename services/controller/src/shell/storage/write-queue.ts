@@ -13,7 +13,7 @@ export interface WriteQueueOptions {
   readonly onDurable: (writes: readonly Message[]) => void;
   readonly failpoint?: Failpoints | undefined;
   readonly clock: Pick<Clock, 'monotonicMs'>;
-  /** Writes that wait; more are a broken invariant, since the core itself bounds what is under way. */
+  /** The limit on queued writes. The core bounds what is in flight, so exceeding this is a broken invariant. */
   readonly writesMax: number;
 }
 
@@ -21,7 +21,7 @@ export class WriteQueue {
   readonly #options: WriteQueueOptions;
   readonly #writes: Ring<Message>;
   #wake: (() => void) | undefined;
-  /** When the write under way began. */
+  /** When the in-flight write began. */
   #sinceMs: number | undefined;
   #isStopped = false;
 
@@ -30,18 +30,18 @@ export class WriteQueue {
     this.#writes = new Ring(options.writesMax);
   }
 
-  /** How long the write under way has taken so far; 0: there is none. */
+  /** How long the in-flight write has taken so far, or 0 if there is none. */
   get writeMs(): number {
     return this.#sinceMs === undefined ? 0 : this.#options.clock.monotonicMs() - this.#sinceMs;
   }
 
-  /** A MsgStorageAppend. */
+  /** Queues a MsgStorageAppend. */
   push(write: Message): void {
     assert(this.#writes.push(write), `the write queue is full (${this.#writes.capacity} writes pending)`);
     this.#wake?.();
   }
 
-  /** Works the queue off until it is stopped. Once. */
+  /** Processes the queue until it is stopped. Call this once. */
   async run(): Promise<void> {
     const { failpoint, storage, onDurable, clock } = this.#options;
     while (!this.#isStopped) {
@@ -63,13 +63,13 @@ export class WriteQueue {
     }
   }
 
-  /** A write under way is finished, but nobody hears of it. */
+  /** An in-flight write still completes, but is not reported. */
   stop(): void {
     this.#isStopped = true;
     this.#wake?.();
   }
 
-  /** All that wait, up to and with the first that installs a snapshot. */
+  /** Takes the queued writes, up to and including the first that installs a snapshot. */
   #take(): readonly Message[] {
     const taken: Message[] = [];
     for (let next = this.#writes.shift(); next !== undefined; next = this.#writes.shift()) {
