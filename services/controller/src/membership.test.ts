@@ -1,5 +1,5 @@
 /**
- * Tests adding and removing quorum members, over real sockets and disks. Covers P24 and the fault table's rows on
+ * Tests adding and removing quorum members, over real sockets and disks. Covers P24, and the faults that involve
  * membership and wiped disks.
  */
 import assert from 'node:assert/strict';

@@ -1,6 +1,6 @@
 /**
- * P14, KIP-966: who may lead when no in-sync replica can, as tables, and as a property with records on top of the
- * metadata.
+ * Tests which replica may lead when no in-sync replica can (P14, KIP-966), with examples and with a property that
+ * models records on top of the metadata.
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -228,7 +228,8 @@ class Records {
   }
 
   /**
-   * An older image of the disk, taken after a clean stop. The last in-sync replica has nobody who could know better.
+   * Restores an older disk image, taken after a clean shutdown. The last in-sync replica is skipped, because no other
+   * replica is known to have the records that it would lose.
    */
   #restore(broker: number, end: number): void {
     const { inSyncReplicas } = this.machine.partition;
