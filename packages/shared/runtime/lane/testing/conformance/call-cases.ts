@@ -190,14 +190,14 @@ const metadata: readonly WireCase[] = [
   {
     name: 'headers that are too long one by one',
     kind: 'unary',
-    headers: { 'x-long': 'x'.repeat(17_000) },
+    headers: { 'x-long': 'x'.repeat(33_000) },
     steps: sends(asking('a')),
     expect: { http: 0, type: 'none', status: -1, reset: 'ENHANCE_YOUR_CALM' },
   },
   {
     name: 'headers that are too many bytes together',
     kind: 'unary',
-    headers: Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`x-${i + 100}`, 'x'.repeat(130)])),
+    headers: Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`x-${i + 100}`, 'x'.repeat(295)])),
     steps: sends(asking('a')),
     expect: { http: 0, type: 'none', status: -1, reset: 'ENHANCE_YOUR_CALM' },
   },
