@@ -285,7 +285,7 @@ export const ErrorCode = {
   STALE_BROKER_EPOCH: 29,
 
   /**
-   * Status failed_precondition, not retriable. Connect to the right cluster, or use an empty data directory.
+   * Status failed_precondition, not retriable. Check the controller addresses and the data directories of the controllers, and keep all data.
    *
    * @generated from enum value: WRONG_CLUSTER = 30;
    */
