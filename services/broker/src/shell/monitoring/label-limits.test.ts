@@ -43,9 +43,13 @@ test('the groups that lag most are kept, from one measurement, despite a coordin
     return { coordinator };
   };
   const highWatermarks = t.mock.fn(async () => [10]);
-  const agesMs = async (offsets) => offsets.map(({ offset }) => (10 - offset) * 2_000);
+  const resumePoints = async (offsets) => offsets.map(({ offset }) => ({ offset, ageMs: (10 - offset) * 2_000 }));
   const watch = { image: { topicByName: () => ({ partitionCount: 2 }) } };
-  observeGroups(registry, { groups: { hostAt }, peers: { lagLookups: () => ({ highWatermarks, agesMs }) }, watch }, 2);
+  observeGroups(
+    registry,
+    { groups: { hostAt }, peers: { lagLookups: () => ({ highWatermarks, resumePoints }) }, watch },
+    2,
+  );
   assert.deepEqual(await valuesOf(registry, 'group_lag_seconds'), { 'far t': 18, 'middle t': 10 });
   assert.equal(highWatermarks.mock.callCount(), 1);
   assert.deepEqual(await valuesOf(registry, 'group_lag_records'), { 'far t': 9, 'middle t': 5 });
