@@ -92,6 +92,7 @@ const mutants: readonly FleetMutant[] = [
     name: 'permission-cached-forever',
     about: 'a cached permission survives the removal of its ACL',
     caughtBy: 'records come only from allowed principals',
+    seed: 2,
     apply: () => cacheForever(true),
   },
   {

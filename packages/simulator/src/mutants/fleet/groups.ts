@@ -75,6 +75,7 @@ export const groupMutants: readonly FleetMutant[] = [
     name: 'static-members-begin-anew',
     about: 'a returning static member is treated as new, and its partitions wait for its old session to expire',
     caughtBy: 'an instance has one member',
+    seed: 2,
     fixed: { ...busy, hasStaticMembers: true },
     apply: () =>
       method(GroupCoordinator.prototype, 'join').withArguments(([request, moment]) => {
@@ -130,7 +131,7 @@ export const groupMutants: readonly FleetMutant[] = [
   {
     name: 'answered-before-committed',
     about: 'a coordinator responds as soon as it has decided, before its records are committed (J16)',
-    seed: 6,
+    seed: 7,
     caughtBy: 'no committed offset is lost',
     fixed: busy,
     apply: () =>

@@ -182,7 +182,7 @@ export const leadershipMutants: readonly FleetMutant[] = [
     name: 'failed-logs-count',
     about: 'confirmations from a failed log still count after the follower starts an empty one (P14)',
     caughtBy: 'every electable replica has all committed records',
-    seed: 36,
+    seed: 48,
     fixed: { fleetFaults: ['failing-disk'], faultEveryMs: 2_000, faultLastsMs: 2_000, lagTimeMaxMs: 1_000 },
     apply: () =>
       together(

@@ -63,7 +63,7 @@ export const logMutants: readonly FleetMutant[] = [
     name: 'failed-sync-believed',
     about: 'a log continues after a failed fsync as if the data were durable (P21)',
     caughtBy: 'no log is corrupt on an intact disk',
-    seed: 3,
+    seed: 6,
     fixed: { ...powerLosses, fleetFaults: ['failing-disk', 'power-loss', 'power-loss-of-all'] },
     apply: () =>
       patch(
@@ -79,7 +79,7 @@ export const logMutants: readonly FleetMutant[] = [
     name: 'checkpoint-ahead-of-disk',
     about: 'the recovery point covers data that is not yet durable',
     caughtBy: 'no log is corrupt on an intact disk',
-    seed: 62,
+    seed: 64,
     fixed: { ...powerLosses, logSegmentBytes: 4_096 },
     apply: () => {
       const states = new WeakMap<Bookkeeper, LogState>();

@@ -22,7 +22,7 @@ export const transactionMutants: readonly FleetMutant[] = [
     name: 'markers-end-later-transactions',
     about: 'a delayed marker ends whichever transaction its producer has open by then (J12)',
     caughtBy: 'no producer is fenced without a successor',
-    seed: 7,
+    seed: 8,
     fixed: busy,
     apply: () =>
       method(Log.prototype, 'endTransaction').withArguments(([end, at], log) => {
@@ -100,7 +100,7 @@ export const transactionMutants: readonly FleetMutant[] = [
     name: 'aborted-ones-forgotten-when-cut',
     about: 'a truncated log forgets which transactions were aborted',
     caughtBy: 'the history of records is in order',
-    seed: 48,
+    seed: 60,
     fixed: busy,
     apply: () => {
       const opened = new WeakSet<Bookkeeper>();
@@ -138,7 +138,7 @@ export const transactionMutants: readonly FleetMutant[] = [
     name: 'overdue-transactions-stay',
     about: 'a transaction whose producer is gone is never ended',
     caughtBy: 'all replicas are in sync and equal within a bounded time',
-    seed: 9,
+    seed: 11,
     fixed: busy,
     apply: () => patch(TransactionCoordinator.prototype, 'expire', () => function* expire() {}),
   },
