@@ -1,6 +1,6 @@
 /**
  * Decides which `metadata.version` a command needs. A controller stops at a log entry that it cannot decode, even one
- * that the others go on to reject, so `Proposals` checks every command here before it enters the log. `applyCommand`
+ * that the others then reject, so `Proposals` checks every command here before it enters the log. `applyCommand`
  * repeats the check, for dry runs and for entries that release 0.2.0 wrote without it.
  *
  * A new command or kind of security entry does not compile until it has a level here. A new field needs one too,
