@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorsPage, errorsPagePath } from './errors-page.ts';
 import { formatSeconds, root, runTool, type ToolResult } from './tools.ts';
+import { versionedFiles } from './version.ts';
 
 interface Check {
   readonly name: string;
@@ -26,6 +27,7 @@ const checks: readonly Check[] = [
   { name: 'contract: baseline', run: requireBaseline },
   { name: 'generated code', run: compareGenerated },
   { name: 'page of errors', run: compareErrorsPage },
+  { name: 'version', run: compareVersion },
   { name: 'unused code', run: () => runTool('knip', ['--treat-config-hints-as-errors']) },
 ];
 
@@ -59,6 +61,14 @@ async function compareErrorsPage(): Promise<ToolResult> {
     output: equal ? '' : 'run `npm run generate` and commit docs/reference/errors.md',
     tookMs: 0,
   };
+}
+
+async function compareVersion(): Promise<ToolResult> {
+  const stale = Object.entries(versionedFiles()).filter(
+    ([path, text]) => readFileSync(join(root, path), 'utf8') !== text,
+  );
+  const output = stale.map(([path]) => `run \`npm run generate\` and commit ${path}`).join('\n');
+  return { code: stale.length === 0 ? 0 : 1, output, tookMs: 0 };
 }
 
 /** Generates into a scratch folder and compares with gen/es, file by file. */

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Contents } from './reachable.ts';
+import { version } from './version.ts';
 
 export interface WorkspacePackage {
   readonly directory: string;
@@ -10,7 +11,8 @@ export interface WorkspacePackage {
 
 interface Manifest extends Contents {
   readonly name: string;
-  readonly version: string;
+  /** Workspace packages have none, because they share the version of the root package. */
+  readonly version?: string;
   readonly description?: string;
   readonly license: string;
   readonly engines?: { readonly node: string };
@@ -29,7 +31,7 @@ export function readManifest(directory: string): Manifest {
 
 /** Fields that are undefined are omitted from the JSON. */
 export function publishedManifest({ directory, manifest }: WorkspacePackage, isDual: boolean): Published {
-  const { name, version, description, license, engines, exports, bin, dependencies, optionalDependencies } = manifest;
+  const { name, description, license, engines, exports, bin, dependencies, optionalDependencies } = manifest;
   // An optional addon may compile for minutes when it is installed, so users opt in by installing it themselves.
   const peers = { ...optionalDependencies, ...manifest.peerDependencies };
   const peerDependencies = Object.keys(peers).length > 0 ? peers : undefined;
@@ -55,7 +57,10 @@ export function publishedManifest({ directory, manifest }: WorkspacePackage, isD
     },
     // For TypeScript's `moduleResolution: node10`, which ignores `exports`.
     typesVersions: exports && { '*': { ...Object.fromEntries(declarations), 'package.json': ['./package.json'] } },
-    dependencies: mapValues(dependencies, (_, needed) => readManifest(join(directory, 'node_modules', needed)).version),
+    dependencies: mapValues(
+      dependencies,
+      (_, needed) => readManifest(join(directory, 'node_modules', needed)).version ?? version,
+    ),
     peerDependencies,
     peerDependenciesMeta: mapValues(peerDependencies, () => ({ optional: true })),
   };

@@ -4,6 +4,7 @@
  *
  * To add a group, write those two files and list it in `groups`.
  */
+import { releaseVersion } from '@fleetmq/shared';
 import { Command, CommanderError } from 'commander';
 import { describeFailure, exitCode, formatFailure, UsageError } from './failure.ts';
 import { addAcl } from './grammar/acl.ts';
@@ -58,8 +59,6 @@ const groups = [
   addCompletion,
 ];
 
-const version = '0.1.0';
-
 const gettingStarted = `
 Getting started:
   fleetmq server
@@ -102,7 +101,7 @@ export async function run(terminal: Terminal, args: readonly string[]): Promise<
 export function createProgram(terminal: Terminal): Command {
   const program = new Command('fleetmq')
     .description('Produce and consume records, and manage a FleetMQ cluster.')
-    .version(version)
+    .version(releaseVersion)
     // Otherwise a value such as `--key -V` would print the version and exit with 0.
     .enablePositionalOptions()
     .showSuggestionAfterError()
@@ -110,7 +109,7 @@ export function createProgram(terminal: Terminal): Command {
   for (const add of groups) add(program, terminal);
   for (const command of everyCommand(program).slice(1)) {
     refuseRepeatedOptions(command);
-    command.version(version);
+    command.version(releaseVersion);
     command.options.at(-1)?.hideHelp();
   }
   return program;

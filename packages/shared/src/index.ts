@@ -17,6 +17,7 @@ export { pause } from './pause.ts';
 export * from './ports.ts';
 export { seededRandom } from './prng.ts';
 export { randomId } from './random-id.ts';
+export { releaseVersion } from './release.ts';
 export { Ring } from './ring.ts';
 export * from './statuses.ts';
 export * from './trace-context.ts';

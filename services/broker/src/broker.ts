@@ -16,6 +16,7 @@ import {
   DomainError,
   type Logger,
   type Random,
+  releaseVersion,
   silentLogger,
   type Timers,
 } from '@fleetmq/shared';
@@ -43,7 +44,7 @@ import {
 } from '@fleetmq/shared/runtime';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { BrokerConfig } from './config.ts';
-import { brokerRoutes, serverVersion } from './rpc/routes.ts';
+import { brokerRoutes } from './rpc/routes.ts';
 import { condition, ServiceState } from './shell/cluster/service-state.ts';
 import { Inflater } from './shell/fetch/inflater.ts';
 import { type BrokerNode, createBrokerNode } from './shell/node.ts';
@@ -165,7 +166,7 @@ async function openWatching(
   opened: AsyncDisposableStack,
 ): Promise<Watching> {
   const registry = new MetricsRegistry();
-  opened.use(addProcessMetrics(registry, { service: 'broker', version: serverVersion }));
+  opened.use(addProcessMetrics(registry, { service: 'broker', version: releaseVersion }));
   const readiness = new Readiness(Object.values(condition));
   const health = createHealthState();
   const hostGuard = security.hostGuard(config.listen.ops.host);
@@ -201,7 +202,7 @@ async function openListeners(
   opened: AsyncDisposableStack,
 ): Promise<Record<keyof Listeners, RpcServer>> {
   const telemetry = opened.use(
-    await openTelemetry({ role: 'broker', version: serverVersion, config, metrics: registry, logger }),
+    await openTelemetry({ role: 'broker', version: releaseVersion, config, metrics: registry, logger }),
   );
   const client = telemetry.traced('client', brokerRoutes(node, 'client'));
   service.serves(['', ...client.map((routes) => routes.service.typeName)]);

@@ -9,6 +9,7 @@ import {
   DomainError,
   type Logger,
   type Random,
+  releaseVersion,
   silentLogger,
   type Timers,
 } from '@fleetmq/shared';
@@ -68,7 +69,6 @@ export interface Controller extends AsyncDisposable {
   stop(options?: { readonly handOver?: boolean }): Promise<void>;
 }
 
-const version = '0.1.0';
 const joined = 'quorum joined';
 const serving = 'not stopping';
 /** Why a node without a leader is not ready. */
@@ -95,7 +95,7 @@ export async function createController(
   const node = opened.use(await createNode(config, folder, peers, { ...ports, checksum: nodeChecksum, transportAt }));
 
   const metrics = new MetricsRegistry();
-  opened.use(addProcessMetrics(metrics, { service: 'controller', version }));
+  opened.use(addProcessMetrics(metrics, { service: 'controller', version: releaseVersion }));
   addRaftMetrics(metrics, node);
   addClusterMetrics(metrics, node);
   addDiskMetrics(metrics, config.data.folder);
@@ -104,7 +104,9 @@ export async function createController(
   const readiness = new Readiness([joined, serving]);
   const health = createHealthState();
   const stopping = new AbortController();
-  const telemetry = opened.use(await openTelemetry({ role: 'controller', version, config, metrics, logger }));
+  const telemetry = opened.use(
+    await openTelemetry({ role: 'controller', version: releaseVersion, config, metrics, logger }),
+  );
   const routes = telemetry.traced('internal', controllerRoutes(node, config, stopping.signal));
   const server = await security.listen('internal', {
     listen: config.listen.internal,

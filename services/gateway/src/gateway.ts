@@ -13,6 +13,7 @@ import {
   DomainError,
   type Logger,
   type Random,
+  releaseVersion,
   type Timers,
 } from '@fleetmq/shared';
 import {
@@ -40,7 +41,7 @@ import {
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';
 import { loopbackOrigins, originMatcher } from './domain/origins.ts';
-import { gatewayRoutes, serverVersion } from './rpc/routes.ts';
+import { gatewayRoutes } from './rpc/routes.ts';
 import { consoleOptionsOf } from './shell/http/console.ts';
 import { createWeb } from './shell/http/web.ts';
 import { createGatewayNode } from './shell/node.ts';
@@ -94,7 +95,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   );
 
   const metrics = new MetricsRegistry();
-  stack.use(addProcessMetrics(metrics, { service: 'gateway', version: serverVersion }));
+  stack.use(addProcessMetrics(metrics, { service: 'gateway', version: releaseVersion }));
   const readiness = new Readiness([metadataKnown]);
   const health = createHealthState();
 
@@ -131,7 +132,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   const ops = stack.use(await startOps({ ...config.listen.ops, readiness, metrics, hostGuard }));
   observeAnswers(metrics, 'fleetmq_gateway', node.answers);
   const telemetry = stack.use(
-    await openTelemetry({ role: 'gateway', version: serverVersion, config, metrics, logger }),
+    await openTelemetry({ role: 'gateway', version: releaseVersion, config, metrics, logger }),
   );
   const services = telemetry.traced('client', gatewayRoutes(node));
   const options = { config, security, services, health, readiness, metrics, logger };

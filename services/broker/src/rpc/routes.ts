@@ -7,7 +7,7 @@ import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { metadataRoutes } from '@fleetmq/metadata/link';
 import { protectClientRoutes, protectInternalRoutes, topicAccessOf } from '@fleetmq/security/gate';
-import { DomainError } from '@fleetmq/shared';
+import { DomainError, releaseVersion } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { clientFetchBounds, internalFetchBounds } from '../domain/fetch.ts';
 import type { BrokerNode } from '../shell/node.ts';
@@ -19,8 +19,6 @@ import { partitionRoutes } from './partition.ts';
 import { producerRoutes } from './producer.ts';
 import { replicationRoutes } from './replication.ts';
 import { transactionRoutes } from './transactions.ts';
-
-export const serverVersion = '0.1.0';
 
 /** Returns the services of one of the node's listeners. Call it once per listener. */
 export function brokerRoutes(node: BrokerNode, listener: 'client' | 'internal'): readonly ServiceRoutes[] {
@@ -39,7 +37,7 @@ export function brokerRoutes(node: BrokerNode, listener: 'client' | 'internal'):
       replicationBytesMax: 2 * replica['link-window-bytes'],
     },
     securityMode: config.security.mode,
-    serverVersion,
+    serverVersion: releaseVersion,
   };
   return listener === 'client'
     ? protectClientRoutes(node.gate, node.logins, [...clientRoutes(context), node.logins.routes])

@@ -3,6 +3,7 @@
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { metadataRoutes } from '@fleetmq/metadata/link';
 import { protectClientRoutes, topicAccessOf } from '@fleetmq/security/gate';
+import { releaseVersion } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import type { GatewayNode } from '../shell/node.ts';
 import { fetchBounds } from '../wire/fetch.ts';
@@ -11,8 +12,6 @@ import { consumerRoutes } from './consumer.ts';
 import { monitoringRoutes } from './monitoring.ts';
 import { producerRoutes } from './producer.ts';
 import { streamingRoutes } from './streaming.ts';
-
-export const serverVersion = '0.1.0';
 
 export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
   const { config, ports, watch, latest } = node;
@@ -26,7 +25,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     latest,
     listener: 'client',
     securityMode: config.security.mode,
-    serverVersion,
+    serverVersion: releaseVersion,
     accessOf: topicAccessOf,
   } as const;
   return protectClientRoutes(node.gate, node.logins, [
