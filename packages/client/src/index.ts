@@ -77,6 +77,7 @@ export type { ConsumerOptions } from './consumer/options.ts';
 export type { Until } from './consumer/progress.ts';
 export { type ConsumedBatch, ConsumedRecord } from './consumer/record.ts';
 export { type OnUnreadable, UnreadableBatchError } from './consumer/unreadable.ts';
+export { headerBytes, headerText } from './headers.ts';
 export type { CallBounds, Entrance } from './metadata.ts';
 export type { Isolation, PartitionListing, PartitionRef, Position } from './offsets.ts';
 export type { CompressionName, DeliveryReport, ProducerOptions, RetryReport } from './producer/options.ts';

@@ -3,7 +3,7 @@
  * waits for the records in flight. A record that fails ends its phase with that error, so no figure includes one.
  */
 import { randomUUID } from 'node:crypto';
-import type { ConsumerOptions } from '@fleetmq/client';
+import { type ConsumerOptions, headerText } from '@fleetmq/client';
 import { Unhealthy } from '../failure.ts';
 import { countOf } from '../output/words.ts';
 import { type Measurement, Meter } from './meter.ts';
@@ -60,12 +60,11 @@ export async function measureLatency(workload: Workload, acknowledged: Meter, ra
   const prefix = `${randomUUID()} `;
   let expected = Number.POSITIVE_INFINITY;
   const reading = (async () => {
-    for await (const { headers, valueBytes } of consumer) {
-      const header = headers.find(({ key }) => key === headerName);
-      const text = header === undefined ? '' : Buffer.from(header.value).toString();
+    for await (const record of consumer) {
+      const text = headerText(record, headerName) ?? '';
       if (!text.startsWith(prefix)) continue;
       delivered.addLatency(performance.now() - Number(text.slice(prefix.length)));
-      delivered.count(valueBytes?.length ?? 0);
+      delivered.count(record.valueBytes?.length ?? 0);
       if (delivered.records >= expected) return;
     }
   })();

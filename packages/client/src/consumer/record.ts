@@ -116,7 +116,7 @@ export class ConsumedRecord<Key, Value> {
     return recordBytesField(this.#origin.batch, this.#start, this.#end, recordField.value);
   }
 
-  /** The headers in the order in which they were sent, including repeated keys. */
+  /** The headers in the order in which they were sent, including repeated keys. `headerText` reads one by name. */
   get headers(): readonly RecordHeader[] {
     const known = this.#fields?.headers;
     if (known !== undefined) return known;

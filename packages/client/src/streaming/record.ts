@@ -22,7 +22,7 @@ export class QueryRecord<Key = Uint8Array, Value = Uint8Array> {
   readonly keyBytes: Uint8Array | undefined;
   /** The undecoded value, if there is one. */
   readonly valueBytes: Uint8Array | undefined;
-  /** The headers in the order in which they were sent, including repeated keys. */
+  /** The headers in the order in which they were sent, including repeated keys. `headerText` reads one by name. */
   readonly headers: readonly RecordHeader[];
   readonly #serdes: Pick<RecordSelection<Key, Value>, 'key' | 'value'>;
   #key: Key | null | undefined;

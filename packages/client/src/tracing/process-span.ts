@@ -13,10 +13,10 @@ import {
   type Tracer,
   trace,
 } from '@opentelemetry/api';
+import { headerText } from '../headers.ts';
 import type { TracedRecord } from './hooks.ts';
 import { markFailed, messagingAttributes, positionAttributes } from './spans.ts';
 
-const utf8 = new TextDecoder();
 const consumerKind = { kind: SpanKind.CONSUMER };
 
 export class ProcessSpans {
@@ -81,13 +81,8 @@ export async function runInSpan<Result>(
   }
 }
 
-function producerOf({ headers }: TracedRecord): SpanContext | undefined {
-  if (headers.length === 0) return undefined;
-  const text = (name: string): string | undefined => {
-    const header = headers.findLast(({ key }) => key === name);
-    return header && utf8.decode(header.value);
-  };
-  const parent = parseTraceparent(text('traceparent'));
-  const state = parent && text('tracestate');
+function producerOf(record: TracedRecord): SpanContext | undefined {
+  const parent = parseTraceparent(headerText(record, 'traceparent'));
+  const state = parent && headerText(record, 'tracestate');
   return parent && { ...parent, isRemote: true, ...(state && { traceState: createTraceState(state) }) };
 }
