@@ -62,6 +62,17 @@ test('a read that must fit is empty where the first frame is longer, in memory a
   }
 });
 
+test('a read that must fit returns the small frames before a large one in the same index interval', async () => {
+  const log = await openTestLog(new MemoryDisk(), { indexIntervalBytes: 1000 });
+  for (const value of ['a', 'b', 'x'.repeat(5000), 'c']) log.appendAsLeader(batch([value]), at(1));
+  await log.flush();
+  const read = async (from: number): Promise<string[]> => {
+    const request = { from: toOffset(from), upTo: toOffset(4), maxBytes: 500, mustFit: true, fromDisk: true };
+    return recordsOf((await log.read(request)).bytes);
+  };
+  assert.deepEqual(await Promise.all([0, 1, 2, 3].map(read)), [['0:a', '1:b'], ['1:b'], [], ['3:c']]);
+});
+
 test('a read starts with the frame that holds the offset, has whole frames, and stops at its bounds', async () => {
   const log = await openTestLog(new MemoryDisk(), { indexIntervalBytes: 100 });
   for (let i = 0; i < 10; i++) log.appendAsLeader(batch([`a${i}`, `b${i}`, `c${i}`]), at(i));

@@ -68,10 +68,11 @@ interface Source extends ReadMeans {
 
 async function readFrames(source: Source, request: ReadRequest): Promise<ReadAnswer> {
   const place = source.index.placeOf(request.from);
-  // Index entries are this far apart only if the last frame between them is larger than `maxBytes`.
+  // Index entries are this far apart only if the last frame between them is larger than `maxBytes`. The frames
+  // before that one end within the interval.
   const isTooLong = place.nextPosition - place.position > request.maxBytes + source.intervalBytes;
-  if (request.mustFit && isTooLong) return emptyAnswer(request.from);
-  let wanted = Math.min(request.maxBytes + source.intervalBytes, source.segment.size - place.position);
+  const extraBytes = request.mustFit && isTooLong ? 0 : request.maxBytes;
+  let wanted = Math.min(extraBytes + source.intervalBytes, source.segment.size - place.position);
   for (;;) {
     const lease = source.buffers?.take(wanted);
     const bytes = await source.file.read(place.position, wanted, lease?.bytes);
