@@ -56,12 +56,13 @@ export class ConfProposals implements Disposable {
 
   /**
    * Resolves when this node applies the change. Throws synchronously if it cannot be proposed, with NOT_LEADER,
-   * NOT_AVAILABLE (another change is in progress) or PROPOSAL_DROPPED. Rejects with PROPOSAL_DROPPED if the change is
-   * certainly lost, or with TIMEOUT if the outcome is unknown.
+   * NOT_AVAILABLE (another change is in progress), PROPOSAL_DROPPED or the reason of an aborted signal. Rejects with
+   * PROPOSAL_DROPPED if the change is certainly lost, or with TIMEOUT if the outcome is unknown.
    */
   propose(step: ConfStep, next: Membership, options: { what: string; signal: AbortSignal }): Promise<void> {
     const { driver, leadership, logger } = this.#options;
     const { what, signal } = options;
+    signal.throwIfAborted();
     leadership.requireReady();
     this.#refuseWhileBusy(step);
     const place = driver.proposeConfChange({ ...step, context: encodeMembership(next) } as ConfChange);
