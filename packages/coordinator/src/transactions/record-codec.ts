@@ -6,6 +6,7 @@
  *            7 outcome of the previous epoch (1 committed, 2 aborted, 3 renewed)   8 that epoch   9 incarnation id
  */
 import {
+  DomainError,
   formatTopicPartition,
   readMessage,
   readText,
@@ -35,7 +36,7 @@ export function encodeTransactionRecord({ transactionalId, value }: TransactionR
   return { key, value: value && encodeProducer(value) };
 }
 
-/** Returns undefined for a barrier. Throws INVALID_REQUEST for a malformed record. */
+/** Returns undefined for a barrier. Throws INVALID_REQUEST for a malformed record, or an unknown phase or outcome. */
 export function decodeTransactionRecord({ key, value }: StoredRecord): TransactionRecord | undefined {
   let transactionalId = '';
   visitFields(new WireReader(key), (field, reader) => {
@@ -83,9 +84,14 @@ function decodeProducer(reader: WireReader, transactionalId: string): Transactio
     else if (field === 8) before.producerEpoch = readUint53(value, 'ended_epoch');
     else if (field === 9) plain.incarnationId = readText(value, 'incarnation_id', textMax);
   });
-  const outcome = outcomes[before.outcome];
+  const named = <Name>(names: readonly Name[], number: number, what: string): Name => {
+    if (number < names.length) return names[number] as Name;
+    const text = `the stored state of transactional ID ${JSON.stringify(transactionalId)} has the unknown ${what} ${number}`;
+    throw new DomainError('INVALID_REQUEST', `${text}; a newer release may have written it`);
+  };
+  const outcome = named(outcomes, before.outcome, 'outcome');
   const ended = outcome && { outcome, producerEpoch: before.producerEpoch };
-  return { ...plain, transactionalId, producerId, phase: phases[phase] ?? 'idle', partitions, groups, ended };
+  return { ...plain, transactionalId, producerId, phase: named(phases, phase, 'phase'), partitions, groups, ended };
 }
 
 function readTopic(value: WireReader): EnlistedPartition[] {
