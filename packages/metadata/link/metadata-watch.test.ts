@@ -212,14 +212,26 @@ describe('metadata watch', () => {
     assert.equal(watch.image.cluster.clusterId, 'old');
   });
 
-  test('bounds a snapshot', async () => {
-    const [large, small] = [new FakeController(), new FakeController()];
-    large.append(9, cluster('c'), broker(1), broker(2), broker(3));
-    small.append(3, cluster('c'), broker(1));
-    await using watch = watching([large, small], { snapshotItemsMax: 2 });
-    await watch.waitForVersion(3, soon());
-    assert.equal(watch.version, 3);
-  });
+  const limits = { produceBytesPerSecond: 1, consumeBytesPerSecond: 0, requestMsPerSecond: 0 };
+  const counts = { totalPartitions: 1, donePartitions: 0, cancelledPartitions: 0 };
+  const extraItems = {
+    brokers: broker(2),
+    reassignments: {
+      kind: 'reassignment-changed',
+      reassignment: { reassignmentId: topicId, startedAtMs: 1, endedAtMs: 0, ...counts },
+    },
+    'security entries': { kind: 'security-changed', entry: { kind: 'quota', user: 'a', clientId: '', ...limits } },
+  };
+  for (const [name, extra] of Object.entries(extraItems)) {
+    test(`counts ${name} towards the limit of a snapshot`, async () => {
+      const [large, small] = [new FakeController(), new FakeController()];
+      large.append(9, cluster('c'), broker(1), extra);
+      small.append(3, cluster('c'), broker(1));
+      await using watch = watching([large, small], { snapshotItemsMax: 1 });
+      await watch.waitForVersion(3, soon());
+      assert.equal(watch.version, 3);
+    });
+  }
 
   test('ends waits by version, signal, bound and stop', async () => {
     const controller = new FakeController();

@@ -64,7 +64,7 @@ export interface MetadataWatchOptions {
   readonly silenceMaxMs?: number;
   /** The delay between attempts. Default 50 ms to 1 s. */
   readonly backoff?: BackoffOptions;
-  /** The maximum number of brokers, topics and partitions in one snapshot. Default 5,000,000. */
+  /** The most brokers, topics, partitions, reassignments and security entries in one snapshot. Default 5,000,000. */
   readonly snapshotItemsMax?: number;
   /** The maximum number of concurrent `waitForVersion` calls. Default 10,000. */
   readonly waitersMax?: number;
@@ -344,8 +344,8 @@ export class MetadataWatch implements AsyncDisposable {
     const { snapshotItemsMax = 5_000_000 } = this.#options;
     this.#parts.push(part);
     let items = 0;
-    for (const { brokers, topics, partitions } of this.#parts) {
-      items += brokers.length + topics.length + partitions.length;
+    for (const { brokers, topics, partitions, reassignments, security = [] } of this.#parts) {
+      items += brokers.length + topics.length + partitions.length + reassignments.length + security.length;
     }
     if (items > snapshotItemsMax) {
       throw new DomainError('LIMIT_EXCEEDED', `the metadata has more than ${snapshotItemsMax} items`);
