@@ -14,7 +14,14 @@ import type { Feed, FeedPart } from './feed.ts';
 import type { ReplicatorOptions } from './link-options.ts';
 import type { SendTurns } from './send-turns.ts';
 
+/** The batch bytes and messages sent. */
+export interface SentTotals {
+  bytes: number;
+  messages: number;
+}
+
 interface MessageParts {
+  readonly sent: SentTotals;
   readonly turns: SendTurns;
   readonly ticker: Pick<Alarm, 'at'>;
   /** Requeues a feed that sent nothing in its turn but needs another. */
@@ -27,8 +34,6 @@ export class FeedMessages {
   readonly #followerId: number;
   readonly #options: ReplicatorOptions;
   readonly #parts: MessageParts;
-  /** The total batch bytes and messages sent. */
-  readonly sent = { bytes: 0, messages: 0 };
   #nextCorrelationId = 1;
 
   constructor(followerId: number, options: ReplicatorOptions, parts: MessageParts) {
@@ -105,8 +110,8 @@ export class FeedMessages {
     feed.sent(log, part, correlationId);
     const bytes = part.bytes.length + part.producerState.length;
     this.#parts.turns.sent(feed, bytes);
-    this.sent.bytes += bytes;
-    this.sent.messages++;
+    this.#parts.sent.bytes += bytes;
+    this.#parts.sent.messages++;
     return message;
   }
 

@@ -20,7 +20,7 @@ import { askPeer } from './ask-peer.ts';
 import type { CatchUpThrottles } from './catch-up-throttles.ts';
 import { Feed } from './feed.ts';
 import { FeedAnswers } from './feed-answers.ts';
-import { FeedMessages } from './feed-messages.ts';
+import { FeedMessages, type SentTotals } from './feed-messages.ts';
 import type { FollowerAddress, ReplicatorOptions } from './link-options.ts';
 import { PeerHeartbeat } from './peer-heartbeat.ts';
 import { SendTurns } from './send-turns.ts';
@@ -30,6 +30,7 @@ export interface LinkParts {
   /** Set whenever something waits for time to pass. It calls `tick` when it fires. */
   readonly ticker: Pick<Alarm, 'at' | 'within'>;
   readonly throttles: CatchUpThrottles;
+  readonly sent: SentTotals;
 }
 
 export class FollowerLink {
@@ -50,13 +51,14 @@ export class FollowerLink {
   #brokerEpoch = 0;
   #isSilent = false;
 
-  constructor(brokerId: number, options: ReplicatorOptions, { ticker, throttles }: LinkParts) {
+  constructor(brokerId: number, options: ReplicatorOptions, { ticker, throttles, sent }: LinkParts) {
     this.#brokerId = brokerId;
     this.#options = options;
     this.#ticker = ticker;
     this.#turns = new SendTurns(brokerId, options.limits, throttles);
     this.#messages = new FeedMessages(brokerId, options, {
       ticker,
+      sent,
       turns: this.#turns,
       again: (feed) => this.#markReady(feed),
     });
@@ -72,11 +74,6 @@ export class FollowerLink {
         this.#call?.close();
       },
     });
-  }
-
-  /** The total batch bytes and messages sent. */
-  get sent(): { readonly bytes: number; readonly messages: number } {
-    return this.#messages.sent;
   }
 
   get isEmpty(): boolean {

@@ -143,3 +143,17 @@ test('a follower that is told to begin its log anew is asked again soon, however
   await time.pass(1_000);
   assert.ok(replicator.totals().messages - before >= 3);
 });
+
+test('the totals keep what a link sent after the link is closed', async () => {
+  const time = new Time();
+  const replicator = replicatorOf(time);
+  const replica = replicaOf(0);
+  replicator.refresh(replica);
+  await time.pass(1_000);
+  const before = replicator.totals();
+  assert.ok(before.messages > 0);
+  replica.state.leader = undefined;
+  replicator.refresh(replica);
+  await time.pass(1_000);
+  assert.deepEqual(replicator.totals(), before);
+});

@@ -9,6 +9,7 @@
 import { Alarm } from '../alarm.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { CatchUpThrottles } from './catch-up-throttles.ts';
+import type { SentTotals } from './feed-messages.ts';
 import { FollowerLink } from './follower-link.ts';
 import type { ReplicatorOptions } from './link-options.ts';
 
@@ -17,6 +18,7 @@ export class Replicator implements AsyncDisposable {
   readonly #links = new Map<number, FollowerLink>();
   readonly #ticker: Alarm;
   readonly #throttles: CatchUpThrottles;
+  readonly #sent: SentTotals = { bytes: 0, messages: 0 };
   #stopped = false;
 
   constructor(options: ReplicatorOptions) {
@@ -25,15 +27,9 @@ export class Replicator implements AsyncDisposable {
     this.#ticker = new Alarm({ ...options, onRing: (nowMs) => this.#tick(nowMs) });
   }
 
-  /** Returns the batch bytes and the number of messages that the current links have sent. */
-  totals(): { readonly bytes: number; readonly messages: number } {
-    let bytes = 0;
-    let messages = 0;
-    for (const link of this.#links.values()) {
-      bytes += link.sent.bytes;
-      messages += link.sent.messages;
-    }
-    return { bytes, messages };
+  /** Returns the batch bytes and the number of messages that all links have sent, including those that are closed. */
+  totals(): Readonly<SentTotals> {
+    return { ...this.#sent };
   }
 
   /** Returns how many bytes a follower has of a log that this broker leads. */
@@ -78,7 +74,8 @@ export class Replicator implements AsyncDisposable {
   #linkTo(brokerId: number): FollowerLink {
     let link = this.#links.get(brokerId);
     if (link === undefined) {
-      link = new FollowerLink(brokerId, this.#options, { ticker: this.#ticker, throttles: this.#throttles });
+      const shared = { ticker: this.#ticker, throttles: this.#throttles, sent: this.#sent };
+      link = new FollowerLink(brokerId, this.#options, shared);
       this.#links.set(brokerId, link);
     }
     return link;
