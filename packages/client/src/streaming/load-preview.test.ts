@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { clean, savedAs } from '@fleetmq/record/testing/saved-csv';
 import fc from 'fast-check';
 import { previewLoad } from './load-preview.ts';
 
@@ -10,22 +11,6 @@ const column = async (cells: string[], delimiter = ';', csv = {}) => {
   return (await read(text, csv)).map((json) => /"v":(.*)}/.exec(json)[1]).join(' ');
 };
 
-const clean = ['{"id":1,"name":"Zoë","price":2.50}', '{"id":2,"name":"Bo","price":-3}'];
-const savedAs = {
-  'no final line ending': 'id,name,price\n1,Zoë,2.50\n2,Bo,-3',
-  'BOM and CRLF': '\ufeffid,name,price\r\n1,Zoë,2.50\r\n2,Bo,-3\r\n\x1a',
-  'CR alone': 'id,name,price\r1,Zoë,2.50\r2,Bo,-3\r',
-  'semicolons and decimal commas': 'id;name;price\n1;Zoë;2,50\n2;Bo;-3\n',
-  tabs: 'id\tname\tprice\n1\tZoë\t2.50\n2\tBo\t-3\n',
-  'a declared delimiter': '\ufeffsep=^\r\nid^name^price\r\n1^Zoë^2.50\r\n2^Bo^-3\r\n',
-  'everything quoted': '\ufeff"id";"name";"price"\n"1";"Zoë";"2.50"\n"2";"Bo";"-3"\n',
-  'spaces after commas': 'id, name, price\n1, "Zoë", 2.50\n2, Bo, -3\n',
-  'empty rows': '\n,,\nid,name,price\n\n1,Zoë,2.50\n,,\n \n2,Bo,-3\n,,\n',
-  'a title': 'Prices\nid,name,price\n1,Zoë,2.50\n2,Bo,-3\n',
-  'a padded title with a comma': 'Prices, May;;\n;;\nid;name;price\n1;Zoë;2.50\n2;Bo;-3\n',
-  'labels above the header': 'From:,shop\nMonth:,May\n\nid,name,price\n1,Zoë,2.50\n2,Bo,-3\n',
-  'trailing delimiters': 'id,name,price,\n1,Zoë,2.50,,\n2,Bo,-3\n',
-};
 for (const [name, text] of Object.entries(savedAs)) {
   test(`CSV with ${name} is read like a clean file`, async () => assert.deepEqual(await read(text), clean));
 }
