@@ -17,7 +17,13 @@ export { type OpenBatch, type OpenBatchOptions, openBatch, openBatchInBackground
 export { batchOfFrame, FrameCursor, type FrameStatus, nextValidFrame, splitFrames } from './frames.ts';
 export { halveBatch } from './halves.ts';
 export { type BatchHeader, readBatchHeader, readTrailer, recordsChecksum, Trailer } from './header.ts';
-export { type InflateFramesOptions, type InflateOptions, inflateFrame, inflateFrames } from './inflate.ts';
+export {
+  type InflateFramesOptions,
+  type InflateOptions,
+  inflateFrame,
+  inflateFrames,
+  UnreadableFrameError,
+} from './inflate.ts';
 export * from './layout.ts';
 export {
   type BatchLimits,

@@ -5,7 +5,7 @@
  * Release 0.1.0 stored compressed batches without verifying them, so the decompression limits and the structure of the
  * records are checked again here.
  */
-import { type Checksum, concatBytes, DomainError, isDomainError } from '@fleetmq/shared';
+import { type Checksum, concatBytes, DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
 import { type Codecs, inflateRecords, requireCodec } from './compression.ts';
 import { checkInflated } from './decode.ts';
 import { encodeHeader } from './encode.ts';
@@ -28,6 +28,17 @@ export interface InflateFramesOptions extends InflateOptions {
   readonly answerBytesMax?: number;
 }
 
+/** A stored batch cannot be decompressed. */
+export class UnreadableFrameError extends DomainError {
+  /** The offset after the batch. */
+  readonly resumeOffset: number;
+
+  constructor(code: ErrorName, message: string, resumeOffset: number, cause?: unknown) {
+    super(code, message, { cause });
+    this.resumeOffset = resumeOffset;
+  }
+}
+
 /**
  * Returns the uncompressed equivalent of a stored frame, or the frame itself if it is not compressed. Throws
  * CORRUPT_BATCH, UNSUPPORTED_CODEC, or RECORD_TOO_LARGE if the decompression limits are exceeded.
@@ -42,7 +53,7 @@ export function inflateFrame(frame: Uint8Array, options: InflateOptions): Uint8A
 /**
  * Decompresses the frames whose codec is not `accepted` and passes the others through. Returns the input itself if
  * nothing changed, and the number of frames returned. The result ends before an unreadable batch. If that batch is the
- * first, the error names the offset to resume from.
+ * first, it throws an UnreadableFrameError.
  */
 export function inflateFrames(
   bytes: Uint8Array,
@@ -84,9 +95,9 @@ function inflateUnlessUnreadable(
     if (!isDomainError(error)) throw error;
     if (!isFirst) return undefined;
     const { baseOffset, endOffset } = cursor.trailer;
-    // The client parses both offsets from this text to build its UnreadableBatchError.
+    // Clients of 0.2.0 parse this text, so it must not change.
     const text = `cannot read offsets ${baseOffset} to ${endOffset - 1}: ${error.message}; to skip them, resume from offset ${endOffset}`;
-    throw new DomainError(error.code, text, { cause: error });
+    throw new UnreadableFrameError(error.code, text, endOffset, error);
   }
 }
 

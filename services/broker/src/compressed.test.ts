@@ -92,6 +92,7 @@ describe('compressed batches on one broker', () => {
     const corrupt = await fetchFrom(topicPartition, 4n);
     assert.equal(corrupt.errorCode, ErrorCode.CORRUPT_BATCH);
     assert.match(corrupt.errorMessage, /resume from offset 7$/);
+    assert.deepEqual([first.resumeOffset, tooLarge.resumeOffset, corrupt.resumeOffset], [0n, 4n, 7n]);
     assert.deepEqual(textsOf((await fetchFrom(topicPartition, 7n)).batches), ['c']);
 
     const codes = [];

@@ -241,7 +241,8 @@ export class Fetcher {
     const error = errorOfResult(fetched, name);
     if (error !== undefined) {
       // A gateway says so of a partition without a leader, and goes on looking for one itself.
-      if (error.code !== 'NOT_AVAILABLE' || !this.#metadata.viaGateway) this.#failed(progress, error);
+      if (error.code !== 'NOT_AVAILABLE' || !this.#metadata.viaGateway)
+        this.#failed(progress, error, fetched.resumeOffset);
       return;
     }
     progress.highWatermark = Math.max(progress.highWatermark, fetched.highWatermark);
@@ -267,7 +268,7 @@ export class Fetcher {
   }
 
   /** Plans another attempt for the partition, or ends the consumer. */
-  #failed(progress: PartitionProgress, error: DomainError): void {
+  #failed(progress: PartitionProgress, error: DomainError, resumeOffset = 0): void {
     if (!this.#partitions.has(progress)) return;
     const nowMs = this.#ports.clock.monotonicMs();
     progress.subscription++;
@@ -275,7 +276,7 @@ export class Fetcher {
       this.#reset(progress, error);
       return;
     }
-    const unreadable = reportedUnreadable(error);
+    const unreadable = reportedUnreadable(error, resumeOffset);
     if (unreadable !== undefined && progress.skipTo(unreadable.endOffset)) {
       // The reader applies `onUnreadable` when it reaches this entry. Its size keeps a run of such batches within the buffer's limit.
       const { generation } = progress;

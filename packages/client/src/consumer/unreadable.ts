@@ -33,15 +33,18 @@ const unreadableCodes: readonly ErrorName[] = ['CORRUPT_BATCH', 'RECORD_TOO_LARG
 
 /**
  * A broker decompresses batches for a client that lacks their codec, as a browser may. If that fails, it reports the end of the
- * batch only in its message (see `inflateFrames`). Returns undefined for any other error.
+ * batch in `resume_offset`. Returns undefined for any other error.
  */
-export function reportedUnreadable({
-  code,
-  message,
-}: DomainError): Pick<BufferedBatch, 'endOffset' | 'error'> | undefined {
-  const match = /cannot read offsets \d+ to \d+: (.*); to skip them, resume from offset (\d+)$/s.exec(message);
-  if (match === null || !unreadableCodes.includes(code)) return undefined;
-  return { endOffset: Number(match[2]), error: new DomainError(code, match[1] as string) };
+export function reportedUnreadable(
+  { code, message }: DomainError,
+  resumeOffset: number,
+): Pick<BufferedBatch, 'endOffset' | 'error'> | undefined {
+  // UnreadableBatchError adds the same words around the reason. Brokers of 0.2.0 report the offset only there.
+  const [, reason = message, offsetInText = 0] =
+    /cannot read offsets \d+ to \d+: (.*); to skip them, resume from offset (\d+)$/s.exec(message) ?? [];
+  const endOffset = resumeOffset || Number(offsetInText);
+  if (endOffset === 0 || !unreadableCodes.includes(code)) return undefined;
+  return { endOffset, error: new DomainError(code, reason) };
 }
 
 export class UnreadableBatches {

@@ -50,6 +50,8 @@ export interface FetchedPartition {
   logStartOffset: number;
   /** 0 when the server did not say. */
   nextOffset: number;
+  /** The offset after a batch that the broker could not decompress, or 0. */
+  resumeOffset: number;
   /** RecordBatch messages. */
   readonly batches: Uint8Array[];
 }
@@ -86,6 +88,7 @@ const field = {
   errorMessage: 7,
   hint: 8,
   next: 10,
+  resume: 12,
 } as const;
 
 function decodePartition(bytes: Uint8Array): FetchedPartition {
@@ -98,6 +101,7 @@ function decodePartition(bytes: Uint8Array): FetchedPartition {
     highWatermark: 0,
     logStartOffset: 0,
     nextOffset: 0,
+    resumeOffset: 0,
     batches: [],
   };
   const reader = new WireReader(bytes);
@@ -131,4 +135,5 @@ function readNumberField(number: number, value: number, fetched: FetchedPartitio
   else if (number === field.highWatermark) fetched.highWatermark = value;
   else if (number === field.logStart) fetched.logStartOffset = value;
   else if (number === field.next) fetched.nextOffset = value;
+  else if (number === field.resume) fetched.resumeOffset = value;
 }

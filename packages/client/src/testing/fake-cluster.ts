@@ -22,7 +22,7 @@ import {
 } from '@fleetmq/gen/client/producer';
 import type { ErrorCode } from '@fleetmq/gen/common/errors';
 import { type RecordBatch, RecordBatchSchema } from '@fleetmq/gen/common/types';
-import { defaultBatchLimits, validateProduced } from '@fleetmq/record';
+import { defaultBatchLimits, UnreadableFrameError, validateProduced } from '@fleetmq/record';
 import { DomainError, type ErrorName, errorNumber, isDomainError } from '@fleetmq/shared';
 import {
   nodeChecksum,
@@ -341,7 +341,8 @@ export class FakeCluster implements FakeMetadata, AsyncDisposable {
       };
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      return { topicPartition, ...bodyOf(error) };
+      const resumeOffset = BigInt(error instanceof UnreadableFrameError ? error.resumeOffset : 0);
+      return { topicPartition, resumeOffset, ...bodyOf(error) };
     }
   }
 

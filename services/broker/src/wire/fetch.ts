@@ -3,6 +3,7 @@
  * response is a list of pieces: small encoded headers, with the log's bytes between them exactly as they were read.
  * Stored frames are `batches` entries of FetchPartitionResponse, so the concatenated pieces form a valid message.
  */
+import { UnreadableFrameError } from '@fleetmq/record';
 import {
   DomainError,
   encodeTopicPartition,
@@ -316,6 +317,7 @@ function encodePartitionHeader(partition: PartitionAnswer): Uint8Array {
   const writer = WireWriter.transient(128);
   writer.bytesField(1, encodeTopicPartition(target));
   if (error !== undefined) writeError(writer, error, { code: 2, message: 7, hint: 8 });
+  if (error instanceof UnreadableFrameError) writer.varintField(12, error.resumeOffset);
   writer.varintField(3, partition.highWatermark);
   writer.varintField(4, partition.lastStableOffset);
   writer.varintField(5, partition.logStartOffset);

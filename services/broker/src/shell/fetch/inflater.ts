@@ -7,7 +7,7 @@
  * the next job starts a new one.
  */
 import { Worker } from 'node:worker_threads';
-import type { CompressedRecords, InflationLimits } from '@fleetmq/record';
+import { type CompressedRecords, type InflationLimits, UnreadableFrameError } from '@fleetmq/record';
 import { CountedLease, DomainError, type ErrorName, type Lease, type Logger } from '@fleetmq/shared';
 import { Semaphore } from '../semaphore.ts';
 
@@ -25,6 +25,7 @@ export type InflationJob =
 export type InflationResult =
   | { readonly kind: 'done'; readonly inflated?: Inflated }
   | { readonly kind: 'refused'; readonly code: ErrorName; readonly message: string }
+  | { readonly kind: 'unreadable'; readonly code: ErrorName; readonly message: string; readonly resumeOffset: number }
   | { readonly kind: 'failed'; readonly message: string };
 
 export interface ThreadOptions {
@@ -169,7 +170,8 @@ class InflationThread {
     const pending = this.#inFlight.shift();
     if (result.kind === 'done') pending?.resolve(result.inflated);
     else if (result.kind === 'refused') pending?.reject(new DomainError(result.code, result.message));
-    else pending?.reject(new Error(result.message));
+    else if (result.kind === 'failed') pending?.reject(new Error(result.message));
+    else pending?.reject(new UnreadableFrameError(result.code, result.message, result.resumeOffset));
   }
 
   #lose(error: DomainError): void {

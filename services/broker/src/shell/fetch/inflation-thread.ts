@@ -5,7 +5,7 @@
  */
 import { constants, getPriority, setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
-import { inflateFrames, verifyCompressed } from '@fleetmq/record';
+import { inflateFrames, UnreadableFrameError, verifyCompressed } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { isDomainError } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
@@ -33,6 +33,9 @@ function run(job: InflationJob): InflationResult {
     verifyCompressed(job, scratch.codecs);
     return { kind: 'done' };
   } catch (error) {
+    if (error instanceof UnreadableFrameError) {
+      return { kind: 'unreadable', code: error.code, message: error.message, resumeOffset: error.resumeOffset };
+    }
     if (isDomainError(error)) return { kind: 'refused', code: error.code, message: error.message };
     return { kind: 'failed', message: error instanceof Error ? (error.stack ?? error.message) : String(error) };
   }
