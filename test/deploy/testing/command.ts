@@ -3,7 +3,6 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { text } from 'node:stream/consumers';
 import { root } from '../../../scripts/tools.ts';
 
 const bin = join(root, 'apps/cli/bin/fleetmq.mjs');
@@ -14,11 +13,11 @@ export function fleetmq(args: readonly string[], variables: NodeJS.ProcessEnv = 
   const child = spawn(process.execPath, [bin, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
   const lines: string[] = [];
   const output = createInterface({ input: child.stdout }).on('line', (line) => lines.push(line));
-  const ended = Promise.all([once(child, 'close'), text(child.stderr)]).then(([[code], stderr]) => ({
-    code,
-    stdout: lines.join('\n'),
-    stderr,
-  }));
+  let stderr = '';
+  child.stderr.setEncoding('utf8').on('data', (chunk: string) => {
+    stderr += chunk;
+  });
+  const ended = once(child, 'close').then(([code]) => ({ code, stdout: lines.join('\n'), stderr }));
   const stop = (signal: NodeJS.Signals = 'SIGTERM') => {
     child.kill(signal);
     return ended;
@@ -27,6 +26,7 @@ export function fleetmq(args: readonly string[], variables: NodeJS.ProcessEnv = 
     pid: child.pid,
     ended,
     stop,
+    stderr: () => stderr,
     async ready() {
       const failure = lines.length > 0 ? undefined : await Promise.race([once(output, 'line').then(() => {}), ended]);
       if (failure !== undefined) throw new Error(`fleetmq ${args.join(' ')}: exit ${failure.code}\n${failure.stderr}`);

@@ -57,7 +57,14 @@ export const securitySettings = z.strictObject({
 export const controllerSecuritySettings = z.strictObject({
   ...common,
   /** The first administrator, who is created if the cluster has no users. */
-  bootstrap: z.strictObject({ user: text.default('admin'), 'password-file': text.optional() }).prefault({}),
+  bootstrap: z
+    .strictObject({
+      user: text.default('admin'),
+      'password-file': text.optional(),
+      /** Restores this user's password and ACLs even if the cluster has users, when this controller first leads. */
+      reset: z.boolean().default(false),
+    })
+    .prefault({}),
 });
 
 export type SecuritySettings = z.output<typeof securitySettings>;

@@ -1,7 +1,7 @@
 /** Wires up the services that a node offers to brokers, gateways and operators on top of its consensus layer. */
 import type { MetadataImage } from '@fleetmq/metadata';
 import { readPasswordFile } from '@fleetmq/security/login';
-import type { LogIndex } from '@fleetmq/shared';
+import { DomainError, type LogIndex } from '@fleetmq/shared';
 import { defaultPlanLimits } from '../domain/planning/plan.ts';
 import { BrokerRemoval } from './metadata/broker-removal.ts';
 import { BrokerSessions } from './metadata/broker-sessions.ts';
@@ -120,6 +120,9 @@ function createFeed({ config, ports }: Start, stateMachine: StateMachine, raft: 
 function maintainSecurity({ config, ports, opened }: Start, stateMachine: StateMachine, raft: RaftParts): void {
   const { mode, bootstrap } = config.security;
   const file = bootstrap['password-file'];
+  if (bootstrap.reset && file === undefined) {
+    throw new DomainError('INVALID_CONFIG', 'security.bootstrap.reset needs security.bootstrap.password-file');
+  }
   if (mode === 'open' && file === undefined) return;
   const maintenance = new SecurityMaintenance({
     ...ports,
@@ -127,6 +130,7 @@ function maintainSecurity({ config, ports, opened }: Start, stateMachine: StateM
     leadership: raft.leadership,
     proposals: raft.proposals,
     isSecured: mode === 'secured',
+    resetsAdministrator: bootstrap.reset,
     administrator: file === undefined ? undefined : { name: bootstrap.user, password: () => readPasswordFile(file) },
   });
   opened.use(maintenance);

@@ -14,7 +14,7 @@ import { SecurityMaintenance } from './security-maintenance.ts';
 const dayMs = 86_400_000;
 
 /** A leader whose proposals commit at once. `tick` fires its timer. */
-function start({ level = 6, isSecured = true, administrator = undefined } = {}) {
+function start({ level = 6, isSecured = true, administrator = undefined, resetsAdministrator = false } = {}) {
   const image = new MetadataImage();
   const cluster = { ...emptyCluster, clusterId: 'c', features: new Map([['metadata.version', level]]) };
   image.apply(1, [{ kind: 'cluster-changed', cluster }]);
@@ -33,6 +33,7 @@ function start({ level = 6, isSecured = true, administrator = undefined } = {}) 
     proposals: { propose },
     isSecured,
     administrator,
+    resetsAdministrator,
     clock: { wallMs: () => leader.nowMs },
     timers: {
       every: (_periodMs, callback) => {
@@ -123,4 +124,17 @@ test('below metadata.version 6 the leader says once why nobody can log in', asyn
   await tick();
   assert.deepEqual([leader.commands, leader.logs.length], [[], 1]);
   assert.match(leader.logs[0], /^nobody can log in: .* the cluster is at 5; restart in open mode and run/);
+});
+
+test('a reset is retried until it commits, and then never repeated', async () => {
+  const administrator = { name: 'root', password: async () => 'new' };
+  const { leader, tick } = start({ isSecured: false, administrator, resetsAdministrator: true });
+  leader.failure = new DomainError('TIMEOUT', 'no response');
+  await tick(() => leader.logs.length === 1);
+  leader.failure = undefined;
+  await tick(() => leader.logs.length === 2);
+  assert.match(leader.logs.join('|'), /^cannot reset the administrator: no response\|administrator reset/);
+  administrator.password = () => assert.fail('the password was read again');
+  await tick();
+  assert.deepEqual([leader.logs.length, leader.commands.map((each) => each.onlyIfNoUsers)], [2, [false, false]]);
 });

@@ -1,7 +1,8 @@
 /**
- * The leader's background task for authentication: it creates the first administrator while no user exists, and creates
- * and rotates the token keys. The administrator comes first, because nodes ask clients to retry their login until a key
- * exists. A failure is logged once and retried every second.
+ * The leader's background task for authentication: it creates the first administrator while no user exists, resets the
+ * administrator if the operator has configured that, and creates and rotates the token keys. The administrator comes
+ * first, because nodes ask clients to retry their login until a key exists. A failure is logged once and retried every
+ * second.
  */
 import { create } from '@bufbuild/protobuf';
 import { UpsertScramUserRequestSchema } from '@fleetmq/gen/controller/admin';
@@ -17,7 +18,7 @@ import { planKeyRotation } from './token-keys.ts';
 
 interface Administrator {
   readonly name: string;
-  /** Called only while no user exists, so the password file can be deleted afterwards. */
+  /** Called only while no user exists or for a reset, so the password file can be deleted afterwards. */
   readonly password: () => Promise<string>;
 }
 
@@ -27,6 +28,8 @@ export interface SecurityMaintenanceOptions {
   readonly proposals: Pick<Proposals, 'propose'>;
   readonly isSecured: boolean;
   readonly administrator: Administrator | undefined;
+  /** Whether to restore the administrator's password and ACLs once, even if users exist. */
+  readonly resetsAdministrator?: boolean;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -40,9 +43,11 @@ export class SecurityMaintenance implements Disposable {
   readonly #proposedKeys = new Map<number, TokenKeyEntry>();
   readonly #reported = new Set<string>();
   #isRunning = false;
+  #isResetDue: boolean;
 
   constructor(options: SecurityMaintenanceOptions) {
     this.#options = options;
+    this.#isResetDue = options.resetsAdministrator ?? false;
     const run = (): void => void this.#run();
     this.#timer = options.timers.every(1_000, run);
     options.leadership.addListener(run);
@@ -72,7 +77,9 @@ export class SecurityMaintenance implements Disposable {
       return;
     }
     this.#isRunning = true;
-    if (security.list('user').length === 0) {
+    if (this.#isResetDue && administrator !== undefined) {
+      await this.#try('reset the administrator', this.#reset(administrator));
+    } else if (security.list('user').length === 0) {
       if (administrator !== undefined) await this.#try('create the first administrator', this.#create(administrator));
       else if (security.list('acl').length === 0) {
         this.#report('error', 'the cluster has no users and no ACLs: set security.bootstrap.password-file');
@@ -82,8 +89,26 @@ export class SecurityMaintenance implements Disposable {
     this.#isRunning = false;
   }
 
-  async #create({ name, password }: Administrator): Promise<void> {
-    const { proposals, stateMachine, random, logger } = this.#options;
+  async #create(administrator: Administrator): Promise<void> {
+    const { stateMachine, logger } = this.#options;
+    const { name } = administrator;
+    await this.#put(administrator, { onlyIfNoUsers: true });
+    if (stateMachine.image.security.get({ kind: 'user', name }) === undefined) return;
+    logger.info({ audit: true, principal: `User:${name}` }, 'first administrator created');
+  }
+
+  async #reset(administrator: Administrator): Promise<void> {
+    await this.#put(administrator, { onlyIfNoUsers: false });
+    this.#isResetDue = false;
+    this.#options.logger.warn(
+      { audit: true, principal: `User:${administrator.name}` },
+      'administrator reset: remove security.bootstrap.reset, or the next start resets the password again',
+    );
+  }
+
+  /** Stores the user, and ACLs that allow everything. */
+  async #put({ name, password }: Administrator, { onlyIfNoUsers }: { onlyIfNoUsers: boolean }): Promise<void> {
+    const { proposals, random } = this.#options;
     const credential = await deriveCredential(await password(), { salt: random.bytes(16) });
     const principal = `User:${name}`;
     const everything = { principal, host: '*', allow: true, operation: 'ALL', resourceName: '*', prefixed: false };
@@ -91,9 +116,7 @@ export class SecurityMaintenance implements Disposable {
     for (const resourceType of resourceTypes) {
       put.push({ kind: 'acl', ...checkAcl({ ...everything, resourceType }), sequence: 0 });
     }
-    await proposals.propose({ kind: 'alter-security', put, remove: [], onlyIfNoUsers: true });
-    if (stateMachine.image.security.get({ kind: 'user', name }) === undefined) return;
-    logger.info({ audit: true, principal }, 'first administrator created');
+    await proposals.propose({ kind: 'alter-security', put, remove: [], onlyIfNoUsers });
   }
 
   async #rotateKeys(): Promise<void> {
