@@ -20,7 +20,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file client/auth.proto.
  */
 export const file_client_auth: GenFile = /*@__PURE__*/
-  fileDesc("ChFjbGllbnQvYXV0aC5wcm90bxINcnVzdG1xLmNsaWVudCI7Cg1Mb2dvdXRSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24iVQoOTG9nb3V0UmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkiWgoFR3JhbnQSEQoJb3BlcmF0aW9uGAEgASgJEhUKDXJlc291cmNlX3R5cGUYAiABKAkSFQoNcmVzb3VyY2VfbmFtZRgDIAEoCRIQCghwcmVmaXhlZBgEIAEoCCKlAQoSQ3JlYXRlVG9rZW5SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEiMKBXNjb3BlGAMgAygLMhQucnVzdG1xLmNsaWVudC5HcmFudBIrCghsaWZldGltZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiKYAQoTQ3JlYXRlVG9rZW5SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgV0b2tlbhgDIAEoCRItCgpleHBpcmVzX2luGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIjsKDVdob0FtSVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbiLdAQoOV2hvQW1JUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSEQoJcHJpbmNpcGFsGAMgASgJEg4KBmdyb3VwcxgEIAMoCRIOCgZtZXRob2QYBSABKAkSLgoKZXhwaXJlc19hdBgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASIwoFc2NvcGUYByADKAsyFC5ydXN0bXEuY2xpZW50LkdyYW50IkUKF0xpc3RMb2dpbk1ldGhvZHNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24isgEKGExpc3RMb2dpbk1ldGhvZHNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIVCg1zZWN1cml0eV9tb2RlGAMgASgJEg8KB21ldGhvZHMYBCADKAkSKQoEb2lkYxgFIAEoCzIbLnJ1c3RtcS5jbGllbnQuT2lkY1Byb3ZpZGVyIlMKDE9pZGNQcm92aWRlchIOCgZpc3N1ZXIYASABKAkSEAoIYXVkaWVuY2UYAiABKAkSEQoJY2xpZW50X2lkGAMgASgJEg4KBnNjb3BlcxgEIAMoCTKzAwoLQXV0aFNlcnZpY2USWwoMQXV0aGVudGljYXRlEiQucnVzdG1xLmNvbW1vbi5BdXRoZW50aWNhdGlvblJlcXVlc3QaJS5ydXN0bXEuY29tbW9uLkF1dGhlbnRpY2F0aW9uUmVzcG9uc2USRQoGTG9nb3V0EhwucnVzdG1xLmNsaWVudC5Mb2dvdXRSZXF1ZXN0Gh0ucnVzdG1xLmNsaWVudC5Mb2dvdXRSZXNwb25zZRJUCgtDcmVhdGVUb2tlbhIhLnJ1c3RtcS5jbGllbnQuQ3JlYXRlVG9rZW5SZXF1ZXN0GiIucnVzdG1xLmNsaWVudC5DcmVhdGVUb2tlblJlc3BvbnNlEkUKBldob0FtSRIcLnJ1c3RtcS5jbGllbnQuV2hvQW1JUmVxdWVzdBodLnJ1c3RtcS5jbGllbnQuV2hvQW1JUmVzcG9uc2USYwoQTGlzdExvZ2luTWV0aG9kcxImLnJ1c3RtcS5jbGllbnQuTGlzdExvZ2luTWV0aG9kc1JlcXVlc3QaJy5ydXN0bXEuY2xpZW50Lkxpc3RMb2dpbk1ldGhvZHNSZXNwb25zZWIGcHJvdG8z", [file_common_errors, file_common_metadata, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChFjbGllbnQvYXV0aC5wcm90bxINcnVzdG1xLmNsaWVudCI7Cg1Mb2dvdXRSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24iVQoOTG9nb3V0UmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkiWgoFR3JhbnQSEQoJb3BlcmF0aW9uGAEgASgJEhUKDXJlc291cmNlX3R5cGUYAiABKAkSFQoNcmVzb3VyY2VfbmFtZRgDIAEoCRIQCghwcmVmaXhlZBgEIAEoCCKlAQoSQ3JlYXRlVG9rZW5SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEiMKBXNjb3BlGAMgAygLMhQucnVzdG1xLmNsaWVudC5HcmFudBIrCghsaWZldGltZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiKYAQoTQ3JlYXRlVG9rZW5SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgV0b2tlbhgDIAEoCRItCgpleHBpcmVzX2luGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uImsKDVdob0FtSVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIuCgZjaGVja3MYAiADKAsyHi5ydXN0bXEuY2xpZW50LlBlcm1pc3Npb25DaGVjayJSCg9QZXJtaXNzaW9uQ2hlY2sSEQoJb3BlcmF0aW9uGAEgASgJEhUKDXJlc291cmNlX3R5cGUYAiABKAkSFQoNcmVzb3VyY2VfbmFtZRgDIAEoCSLuAQoOV2hvQW1JUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSEQoJcHJpbmNpcGFsGAMgASgJEg4KBmdyb3VwcxgEIAMoCRIOCgZtZXRob2QYBSABKAkSLgoKZXhwaXJlc19hdBgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASIwoFc2NvcGUYByADKAsyFC5ydXN0bXEuY2xpZW50LkdyYW50Eg8KB2FsbG93ZWQYCCADKAgiRQoXTGlzdExvZ2luTWV0aG9kc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbiKyAQoYTGlzdExvZ2luTWV0aG9kc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhUKDXNlY3VyaXR5X21vZGUYAyABKAkSDwoHbWV0aG9kcxgEIAMoCRIpCgRvaWRjGAUgASgLMhsucnVzdG1xLmNsaWVudC5PaWRjUHJvdmlkZXIiUwoMT2lkY1Byb3ZpZGVyEg4KBmlzc3VlchgBIAEoCRIQCghhdWRpZW5jZRgCIAEoCRIRCgljbGllbnRfaWQYAyABKAkSDgoGc2NvcGVzGAQgAygJMrMDCgtBdXRoU2VydmljZRJbCgxBdXRoZW50aWNhdGUSJC5ydXN0bXEuY29tbW9uLkF1dGhlbnRpY2F0aW9uUmVxdWVzdBolLnJ1c3RtcS5jb21tb24uQXV0aGVudGljYXRpb25SZXNwb25zZRJFCgZMb2dvdXQSHC5ydXN0bXEuY2xpZW50LkxvZ291dFJlcXVlc3QaHS5ydXN0bXEuY2xpZW50LkxvZ291dFJlc3BvbnNlElQKC0NyZWF0ZVRva2VuEiEucnVzdG1xLmNsaWVudC5DcmVhdGVUb2tlblJlcXVlc3QaIi5ydXN0bXEuY2xpZW50LkNyZWF0ZVRva2VuUmVzcG9uc2USRQoGV2hvQW1JEhwucnVzdG1xLmNsaWVudC5XaG9BbUlSZXF1ZXN0Gh0ucnVzdG1xLmNsaWVudC5XaG9BbUlSZXNwb25zZRJjChBMaXN0TG9naW5NZXRob2RzEiYucnVzdG1xLmNsaWVudC5MaXN0TG9naW5NZXRob2RzUmVxdWVzdBonLnJ1c3RtcS5jbGllbnQuTGlzdExvZ2luTWV0aG9kc1Jlc3BvbnNlYgZwcm90bzM", [file_common_errors, file_common_metadata, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * Ends a session.
@@ -210,6 +210,13 @@ export type WhoAmIRequest = Message<"rustmq.client.WhoAmIRequest"> & {
    * @generated from field: rustmq.common.ApiVersion version = 1;
    */
   version?: ApiVersion | undefined;
+
+  /**
+   * Up to 100 permissions of the caller to check. More, or an invalid one, is INVALID_REQUEST. A check is not audited.
+   *
+   * @generated from field: repeated rustmq.client.PermissionCheck checks = 2;
+   */
+  checks: PermissionCheck[];
 };
 
 /**
@@ -218,6 +225,41 @@ export type WhoAmIRequest = Message<"rustmq.client.WhoAmIRequest"> & {
  */
 export const WhoAmIRequestSchema: GenMessage<WhoAmIRequest> = /*@__PURE__*/
   messageDesc(file_client_auth, 5);
+
+/**
+ * An operation that the caller may or may not be allowed.
+ *
+ * @generated from message rustmq.client.PermissionCheck
+ */
+export type PermissionCheck = Message<"rustmq.client.PermissionCheck"> & {
+  /**
+   * As in a Grant.
+   *
+   * @generated from field: string operation = 1;
+   */
+  operation: string;
+
+  /**
+   * As in a Grant.
+   *
+   * @generated from field: string resource_type = 2;
+   */
+  resourceType: string;
+
+  /**
+   * One resource. "*" means every resource of the type, and empty means at least one. It need not exist.
+   *
+   * @generated from field: string resource_name = 3;
+   */
+  resourceName: string;
+};
+
+/**
+ * Describes the message rustmq.client.PermissionCheck.
+ * Use `create(PermissionCheckSchema)` to create a new message.
+ */
+export const PermissionCheckSchema: GenMessage<PermissionCheck> = /*@__PURE__*/
+  messageDesc(file_client_auth, 6);
 
 /**
  * The caller's identity.
@@ -273,6 +315,13 @@ export type WhoAmIResponse = Message<"rustmq.client.WhoAmIResponse"> & {
    * @generated from field: repeated rustmq.client.Grant scope = 7;
    */
   scope: Grant[];
+
+  /**
+   * The result of each of the request's checks, in order. All are true in open mode. Release 0.2.0 returns none.
+   *
+   * @generated from field: repeated bool allowed = 8;
+   */
+  allowed: boolean[];
 };
 
 /**
@@ -280,7 +329,7 @@ export type WhoAmIResponse = Message<"rustmq.client.WhoAmIResponse"> & {
  * Use `create(WhoAmIResponseSchema)` to create a new message.
  */
 export const WhoAmIResponseSchema: GenMessage<WhoAmIResponse> = /*@__PURE__*/
-  messageDesc(file_client_auth, 6);
+  messageDesc(file_client_auth, 7);
 
 /**
  * Asks how a client can log in.
@@ -301,7 +350,7 @@ export type ListLoginMethodsRequest = Message<"rustmq.client.ListLoginMethodsReq
  * Use `create(ListLoginMethodsRequestSchema)` to create a new message.
  */
 export const ListLoginMethodsRequestSchema: GenMessage<ListLoginMethodsRequest> = /*@__PURE__*/
-  messageDesc(file_client_auth, 7);
+  messageDesc(file_client_auth, 8);
 
 /**
  * The ways to log in.
@@ -350,7 +399,7 @@ export type ListLoginMethodsResponse = Message<"rustmq.client.ListLoginMethodsRe
  * Use `create(ListLoginMethodsResponseSchema)` to create a new message.
  */
 export const ListLoginMethodsResponseSchema: GenMessage<ListLoginMethodsResponse> = /*@__PURE__*/
-  messageDesc(file_client_auth, 8);
+  messageDesc(file_client_auth, 9);
 
 /**
  * The OpenID Connect provider whose access tokens the cluster accepts as bearer tokens.
@@ -392,7 +441,7 @@ export type OidcProvider = Message<"rustmq.client.OidcProvider"> & {
  * Use `create(OidcProviderSchema)` to create a new message.
  */
 export const OidcProviderSchema: GenMessage<OidcProvider> = /*@__PURE__*/
-  messageDesc(file_client_auth, 9);
+  messageDesc(file_client_auth, 10);
 
 /**
  * Served by gateways and on the client listener of brokers. Authenticate and ListLoginMethods need no credentials.
@@ -435,7 +484,7 @@ export const AuthService: GenService<{
     output: typeof CreateTokenResponseSchema;
   },
   /**
-   * Returns the identity of the caller.
+   * Returns the identity of the caller, and whether it has the permissions in `checks`.
    *
    * @generated from rpc rustmq.client.AuthService.WhoAmI
    */

@@ -13,6 +13,7 @@ import {
   type Identity,
   type LoginMethods,
 } from './auth/calls.ts';
+import type { Grant } from './auth/grants.ts';
 import { type Auth, assertEncrypted, authRule, checkAuth, type PasswordAuth } from './auth/options.ts';
 import { Session } from './auth/session.ts';
 import { checkCloseBounds, checkReadBounds } from './call-bounds.ts';
@@ -170,6 +171,17 @@ export class Client implements AsyncDisposable {
    */
   whoAmI(bounds: CallBounds = {}): Promise<Identity> {
     return this.#auth.whoAmI(bounds);
+  }
+
+  /**
+   * Returns whether this client has each permission, for example to disable a button. The `resourceName` `*` means every
+   * resource of the type, and none means at least one. Unlike `admin.acls.check`, this needs no permission.
+   *
+   * @example
+   * const [mayWrite] = await client.checkPermissions([{ operation: 'WRITE', resourceType: 'topic', resourceName: 'orders' }]);
+   */
+  checkPermissions(permissions: readonly Omit<Grant, 'prefixed'>[], bounds: CallBounds = {}): Promise<boolean[]> {
+    return this.#auth.checkPermissions(permissions, bounds);
   }
 
   /**

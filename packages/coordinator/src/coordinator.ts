@@ -206,8 +206,8 @@ export class GroupCoordinator {
   }
 
   /** Returns one page of groups, sorted by ID. */
-  list(page: GroupPage): GroupSummary[] {
-    return pageOf(this.groups, page);
+  list(page: GroupPage, topics?: TopicsView): GroupSummary[] {
+    return pageOf(this.groups, page, topics);
   }
 
   /** Throws GROUP_NOT_FOUND. */

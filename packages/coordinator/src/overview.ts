@@ -1,7 +1,7 @@
 /** The summaries and descriptions of groups that ListGroups and DescribeGroup return. */
 import { loadGroupPrefix, type TopicPartitionName } from '@fleetmq/shared';
 import type { OffsetAnswer } from './requests.ts';
-import { type Group, type Member, owesPartitions, readableBy } from './values.ts';
+import { type Group, type Member, owesPartitions, readableBy, type TopicsView } from './values.ts';
 
 /** A group is `reconciling` while partitions are moving between members. */
 export type GroupStage = 'empty' | 'reconciling' | 'stable';
@@ -17,7 +17,8 @@ export interface GroupDescription extends GroupSummary {
   readonly offsets: readonly OffsetAnswer[];
 }
 
-export interface MemberDescription extends Pick<Member, 'memberId' | 'instanceId' | 'clientId' | 'epoch'> {
+export interface MemberDescription
+  extends Pick<Member, 'memberId' | 'instanceId' | 'clientId' | 'epoch' | 'topics' | 'topicPattern'> {
   /** The partitions that the member may read. */
   readonly assignment: readonly TopicPartitionName[];
 }
@@ -27,6 +28,8 @@ export interface GroupPage {
   readonly prefix: string;
   /** Lists only groups whose ID sorts after this one. */
   readonly after: string;
+  /** If not empty, lists only groups that subscribe to this topic or have committed offsets in it. */
+  readonly topic?: string;
   /** The maximum number of groups to return. */
   readonly size: number;
 }
@@ -37,8 +40,8 @@ export function summaryOf(group: Group): GroupSummary {
 
 export function membersOf({ members }: Group): MemberDescription[] {
   return [...members.values()].map((member) => {
-    const { memberId, instanceId, clientId, epoch } = member;
-    return { memberId, instanceId, clientId, epoch, assignment: readableBy(member) };
+    const { memberId, instanceId, clientId, epoch, topics, topicPattern } = member;
+    return { memberId, instanceId, clientId, epoch, topics, topicPattern, assignment: readableBy(member) };
   });
 }
 
@@ -46,14 +49,23 @@ export function membersOf({ members }: Group): MemberDescription[] {
  * Returns the next page of groups in ID order. The groups of bulk loads have no consumers, and are listed only if the
  * prefix selects them.
  */
-export function pageOf(groups: ReadonlyMap<string, Group>, { prefix, after, size }: GroupPage): GroupSummary[] {
+export function pageOf(groups: ReadonlyMap<string, Group>, page: GroupPage, topics?: TopicsView): GroupSummary[] {
+  const { prefix, after, size, topic = '' } = page;
+  const topicId = topics?.(topic)?.topicId;
   const wantsLoads = prefix.startsWith(loadGroupPrefix);
   return [...groups.values()]
     .filter(({ groupId }) => groupId > after && groupId.startsWith(prefix))
     .filter(({ groupId }) => wantsLoads || !groupId.startsWith(loadGroupPrefix))
+    .filter((group) => topic === '' || readsTopic(group, topic, topicId))
     .sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
     .slice(0, size)
     .map(summaryOf);
+}
+
+/** Offsets from an earlier topic of the same name do not count. */
+function readsTopic({ head, members, offsets }: Group, topic: string, topicId: string | undefined): boolean {
+  if (members.size > 0 && head.partitionCounts.has(topic)) return true;
+  return [...offsets.values()].some((offset) => offset.topic === topic && offset.topicId === topicId);
 }
 
 function stageOf({ members }: Group): GroupStage {

@@ -5,7 +5,8 @@ import { connectionKey } from '@fleetmq/shared/runtime';
 import { AccessGate } from './access-gate.ts';
 import { callerOf } from './admission.ts';
 
-export interface ClientAccessDeps extends Omit<LoginDeps, 'connectionOf' | 'callerOf' | 'onFailedLogin'> {
+export interface ClientAccessDeps
+  extends Omit<LoginDeps, 'connectionOf' | 'callerOf' | 'authorizer' | 'onFailedLogin'> {
   readonly watch: LoginDeps['watch'] & Pick<MetadataWatch, 'onChange'>;
 }
 
@@ -25,6 +26,7 @@ export function createClientAccess(deps: ClientAccessDeps): ClientAccess {
     logger: gate.audit.limit(logger),
     connectionOf: ({ values }) => values.get(connectionKey),
     callerOf,
+    authorizer: gate.authorizer,
     onFailedLogin(method) {
       // The gate counts the other methods, whose credentials come with each call.
       if (method === 'PLAIN' || method === 'SCRAM-SHA-256') gate.counts.authenticationFailures++;

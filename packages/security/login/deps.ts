@@ -1,7 +1,7 @@
 /** What authentication needs from the gateway or broker that it runs in. */
 import type { HandlerContext } from '@connectrpc/connect';
 import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
-import type { Caller } from '@fleetmq/security';
+import type { Authorizer, Caller } from '@fleetmq/security';
 import type { deriveCredential } from '@fleetmq/security/scram';
 import type { Clock, Logger, Random, Timers } from '@fleetmq/shared';
 import type { PeerConnection, SecuritySettings } from '@fleetmq/shared/runtime';
@@ -24,6 +24,8 @@ export interface LoginDeps {
   readonly connectionOf: (context: HandlerContext) => Connection;
   /** The caller that was authenticated for Logout, CreateToken or WhoAmI. Not called in open mode. */
   readonly callerOf: (context: HandlerContext) => Caller | undefined;
+  /** Decides the checks of WhoAmI. */
+  readonly authorizer: Pick<Authorizer, 'allowsPattern'>;
   /** Called for every failed login that is written to the audit log, so that a metric can count them. */
   readonly onFailedLogin?: ((method: LoginMethod) => void) | undefined;
   /** Hashes the passwords of PLAIN logins. The default uses the thread pool, which a simulation does not control. */

@@ -2,10 +2,10 @@
 
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type { HandlerContext } from '@connectrpc/connect';
-import { AuthService } from '@fleetmq/gen/client/auth';
+import { AuthService, type PermissionCheck } from '@fleetmq/gen/client/auth';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
-import type { Caller } from '@fleetmq/security';
+import { type Access, type Caller, checkGrant } from '@fleetmq/security';
 import { scramMechanism } from '@fleetmq/security/scram';
 import { apiVersion, DomainError } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
@@ -15,6 +15,8 @@ import { hostOf, unauthenticated } from './refusals.ts';
 import { createScopedToken } from './scoped-tokens.ts';
 import type { TokenKeys } from './token-keys.ts';
 import { lastExpiryOf } from './tokens.ts';
+
+const checksMax = 100;
 
 export function authRoutes(deps: LoginDeps, keys: TokenKeys, passwords: PasswordLogins): ServiceRoutes {
   const { settings, connectionOf } = deps;
@@ -35,9 +37,12 @@ export function authRoutes(deps: LoginDeps, keys: TokenKeys, passwords: Password
       const { token, lifetimeMs } = createScopedToken(deps, keys, callerOf(context), request);
       return { token, expiresIn: durationToProto(lifetimeMs) };
     },
-    whoAmI(_request, context) {
-      const { principal, groups, method, expiresAtMs, scope = [] } = callerOf(context);
-      return { principal, groups: [...groups], method, expiresAt: timestampFromMs(expiresAtMs), scope: [...scope] };
+    whoAmI({ checks }, context) {
+      const caller = callerOf(context);
+      const { principal, groups, method, expiresAtMs, scope = [] } = caller;
+      const allowed = accessesOf(checks).map((access) => deps.authorizer.allowsPattern(caller, access));
+      const expiresAt = timestampFromMs(expiresAtMs);
+      return { principal, groups: [...groups], method, expiresAt, scope: [...scope], allowed };
     },
     listLoginMethods(_request, context) {
       const methods = [scramMechanism, 'PLAIN', ...(connectionOf(context).encrypted ? ['certificate'] : [])];
@@ -57,8 +62,26 @@ function openRoutes(): ServiceRoutes {
     authenticate: refuse,
     logout: refuse,
     createToken: refuse,
-    whoAmI: () => ({ principal: 'User:ANONYMOUS', method: 'none' }),
+    whoAmI: ({ checks }) => ({
+      principal: 'User:ANONYMOUS',
+      method: 'none',
+      allowed: accessesOf(checks).map(() => true),
+    }),
     listLoginMethods: () => ({ securityMode: 'open' }),
+  });
+}
+
+/** Any name may be checked, including one that no ACL could name. */
+function accessesOf(checks: readonly PermissionCheck[]): Access[] {
+  if (checks.length > checksMax) {
+    throw new DomainError(
+      'INVALID_REQUEST',
+      `the request has ${checks.length} checks; at most ${checksMax} are allowed`,
+    );
+  }
+  return checks.map((check) => {
+    const { operation, resourceType } = checkGrant({ ...check, resourceName: '*', prefixed: false });
+    return { operation, resourceType, resourceName: resourceType === 'cluster' ? '*' : check.resourceName };
   });
 }
 

@@ -55,6 +55,13 @@ export class AclIndex {
     return asAdministrator.allowed ? asAdministrator : decision;
   }
 
+  /** The rules that apply to the subject's principal, groups and host. */
+  rulesOf({ principal, groups, host }: AclSubject): AclRule[] {
+    return [principal, ...groups, 'User:*']
+      .flatMap((name) => this.#byPrincipal.get(name) ?? [])
+      .filter((rule) => rule.host === '*' || rule.host === host);
+  }
+
   #match({ principal, groups, host }: AclSubject, access: Access): Decision {
     let allowedBy: AclRule | undefined;
     for (const name of [principal, ...groups, 'User:*']) {

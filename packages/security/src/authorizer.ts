@@ -2,7 +2,7 @@
  * Decides accesses by the ACLs in a node's metadata and by the scope of the caller's token. Decisions are cached per
  * subject object, and discarded as soon as any ACL changes.
  */
-import type { AclRule, MetadataImage } from '@fleetmq/metadata';
+import type { AclRule, Grant, MetadataImage } from '@fleetmq/metadata';
 import { type Access, AclIndex, covers } from './acl-index.ts';
 import type { Subject } from './subject.ts';
 
@@ -40,6 +40,24 @@ export class Authorizer {
     if (this.#cachedCharacters > cachedCharactersMax) this.#clearCache();
     else this.#decisions.set(subject, (this.#decisions.get(subject) ?? new Map()).set(key, isAllowed));
     return isAllowed;
+  }
+
+  /**
+   * Like `allows`, but the name `*` means every resource of the type, and an empty name means at least one. The decision
+   * changes only at the names and prefixes that rules and grants have, so one sample of each covers all names.
+   */
+  allowsPattern(subject: Subject, access: Access): boolean {
+    const { resourceName: pattern } = access;
+    if (pattern !== '' && pattern !== '*') return this.allows(subject, access);
+    this.#refresh();
+    const isAllowed = ({ resourceName, prefixed }: Pick<Grant, 'resourceName' | 'prefixed'>): boolean => {
+      // No rule's name or prefix contains a star, so this sample matches only the prefixes that it must.
+      const sample = { ...access, resourceName: prefixed ? `${resourceName}*` : resourceName };
+      return this.isInScope(subject, sample) && this.#index.decide(subject, sample).allowed;
+    };
+    const rules = this.#index.rulesOf(subject).filter(({ resourceType }) => resourceType === access.resourceType);
+    if (pattern === '') return [...(subject.scope ?? []), ...rules.filter(({ allow }) => allow)].some(isAllowed);
+    return [{ resourceName: '*', prefixed: false }, ...rules.filter(({ allow }) => !allow)].every(isAllowed);
   }
 
   isInScope({ scope }: Subject, access: Access): boolean {

@@ -21,6 +21,11 @@ export interface ListGroupsOptions extends CallBounds {
   /** Lists only groups whose ID starts with this. Default: all groups. */
   readonly prefix?: string;
   /**
+   * Lists only groups that subscribe to this topic or have committed offsets in it, and limits `lag` to it. Brokers of
+   * release 0.2.0 ignore it. Default: all topics.
+   */
+  readonly topic?: string;
+  /**
    * Sets each group's `lag`: the number of records past its committed offsets, whether or not it has members. Deleted
    * records and topics that its members have left do not count. Also sets `lagTime`, the age of the oldest record. Both stay
    * undefined if the group has no committed offsets or the leader of one of those partitions is unreachable. Default: false.
@@ -54,8 +59,9 @@ export class Groups {
    */
   async list(options: ListGroupsOptions = {}): Promise<readonly GroupSummary[]> {
     const { clientId } = this.#calls;
+    const selection = { prefix: options.prefix ?? '', topic: options.topic ?? '', includeLag: options.lag ?? false };
     const pages = await allPages((pageToken) => {
-      const request = { clientId, prefix: options.prefix ?? '', pageSize, pageToken, includeLag: options.lag ?? false };
+      const request = { clientId, ...selection, pageSize, pageToken };
       return this.#metadata.call(this.#calls.bounds(options), async (channel, call) =>
         checkBody(await channel.unary(ConsumerService.method.listGroups, request, call), 'list groups'),
       );

@@ -1,6 +1,6 @@
 /** The calls of AuthService that applications make, with their results as plain values. `Client` documents them. */
 import { AuthService } from '@fleetmq/gen/client/auth';
-import { DomainError } from '@fleetmq/shared';
+import { chunksOf, DomainError } from '@fleetmq/shared';
 import { orDone } from '../admin/calls.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
 import { is } from '../check-options.ts';
@@ -57,6 +57,7 @@ export interface OidcProvider {
   readonly scopes: readonly string[];
 }
 
+const checksPerCall = 100;
 const scopeRule = is.rule('a list of { operation, resourceType, resourceName }', Array.isArray);
 
 export class AuthCalls {
@@ -82,6 +83,23 @@ export class AuthCalls {
       expiresAt: expiresAt && new Date(durationMs(expiresAt)),
       scope: scope.map(completeGrant),
     };
+  }
+
+  async checkPermissions(permissions: readonly Omit<Grant, 'prefixed'>[], options: CallBounds): Promise<boolean[]> {
+    const { prefixed: _, ...rules } = grantRules;
+    const all = checkEach('a permission', permissions, rules).map(completeGrant);
+    const bounds = checkReadBounds('checkPermissions()', options);
+    const results: boolean[] = [];
+    for (const checks of chunksOf(all, checksPerCall)) {
+      const { allowed } = await this.#metadata.call(bounds, async (channel, call) =>
+        checkBody(await channel.unary(AuthService.method.whoAmI, { checks: [...checks] }, call), 'check permissions'),
+      );
+      if (allowed.length !== checks.length) {
+        throw new DomainError('UNSUPPORTED_VERSION', 'this server cannot check permissions: upgrade it');
+      }
+      results.push(...allowed);
+    }
+    return results;
   }
 
   async loginMethods(bounds: CallBounds): Promise<LoginMethods> {

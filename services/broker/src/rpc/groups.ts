@@ -154,9 +154,10 @@ function overviewCalls({
       const list = async (partition: number) => {
         const host = await groups.hostAt(partition, listener);
         const listed = await host.call((coordinator, moment) => {
-          const answer = visibleGroups(rights, coordinator, page).map((summary) => {
+          const answer = visibleGroups(rights, coordinator, page, moment.topics).map((summary) => {
             const offsets = includeLag ? coordinator.offsets(summary.groupId, [], moment) : [];
-            return { ...summary, offsets: visibleOffsets(rights, offsets) };
+            const measured = page.topic ? offsets.filter(({ target }) => target.topic === page.topic) : offsets;
+            return { ...summary, offsets: visibleOffsets(rights, measured) };
           });
           return { answer, records: [] };
         });

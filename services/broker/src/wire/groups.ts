@@ -80,8 +80,8 @@ export interface OffsetReset {
 }
 
 /** Applies the default and the maximum page size. */
-export function pageFromProto({ prefix, pageToken, pageSize }: ListGroupsRequest): GroupPage {
-  return { prefix, after: pageToken, size: Math.min(pageSizeMax, pageSize === 0 ? pageSizeDefault : pageSize) };
+export function pageFromProto({ prefix, topic, pageToken, pageSize }: ListGroupsRequest): GroupPage {
+  return { prefix, topic, after: pageToken, size: Math.min(pageSizeMax, pageSize === 0 ? pageSizeDefault : pageSize) };
 }
 
 /** Each figure is undefined if it is unknown. */
@@ -112,8 +112,8 @@ export function descriptionToProto(
 ) {
   return {
     group: summaryToProto(group, total),
-    members: group.members.map(({ epoch, assignment, ...member }) => {
-      return { ...member, memberEpoch: epoch, assignment: [...assignment] };
+    members: group.members.map(({ epoch, assignment, topics, ...member }) => {
+      return { ...member, memberEpoch: epoch, topics: [...topics], assignment: [...assignment] };
     }),
     lags: group.offsets.map(({ target, offset = 0, isUnsubscribed: unsubscribed = false }, index) => {
       const end = lags[index]?.end ?? 0;

@@ -1,10 +1,18 @@
 /**
  * Applies a caller's rights on topics and groups to the calls of the group coordinator, which knows nothing of ACLs.
  */
-import type { GroupCoordinator, GroupDescription, GroupPage, GroupSummary, OffsetAnswer } from '@fleetmq/coordinator';
+import type {
+  GroupCoordinator,
+  GroupDescription,
+  GroupPage,
+  GroupSummary,
+  OffsetAnswer,
+  TopicsView,
+} from '@fleetmq/coordinator';
 import type { AclOperation } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
 import { DomainError, type TopicPartitionName } from '@fleetmq/shared';
+import { splitPattern } from './topic-matcher.ts';
 
 /**
  * Runs `serve` for the entries whose topics allow the operation, and merges its results with the denials in request
@@ -45,6 +53,9 @@ export function visibleGroup(rights: Rights, group: GroupDescription): GroupDesc
   const members = group.members.map((member) => {
     return {
       ...member,
+      topics: member.topics.filter((topic) => rights.allows('DESCRIBE', 'topic', topic)),
+      // The stored text also has the member's identity.
+      topicPattern: splitPattern(member.topicPattern).pattern,
       assignment: member.assignment.filter(({ topic }) => rights.allows('DESCRIBE', 'topic', topic)),
     };
   });
@@ -52,8 +63,14 @@ export function visibleGroup(rights: Rights, group: GroupDescription): GroupDesc
 }
 
 /** Filters before paging, so that a page is short only at the end of the list. */
-export function visibleGroups(rights: Rights, coordinator: GroupCoordinator, page: GroupPage): GroupSummary[] {
-  if (rights.restriction === undefined) return coordinator.list(page);
-  const all = coordinator.list({ ...page, size: Number.POSITIVE_INFINITY });
+export function visibleGroups(
+  rights: Rights,
+  coordinator: GroupCoordinator,
+  page: GroupPage,
+  topics: TopicsView,
+): GroupSummary[] {
+  if (rights.restriction === undefined) return coordinator.list(page, topics);
+  if (page.topic && !rights.allows('DESCRIBE', 'topic', page.topic)) return [];
+  const all = coordinator.list({ ...page, size: Number.POSITIVE_INFINITY }, topics);
   return all.filter(({ groupId }) => rights.allows('DESCRIBE', 'group', groupId)).slice(0, page.size);
 }

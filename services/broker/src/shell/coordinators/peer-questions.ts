@@ -146,13 +146,13 @@ export class PeerQuestions {
    * unreachable.
    */
   async groups(
-    { prefix, after, size }: GroupPage,
+    { prefix, after, size, topic = '' }: GroupPage,
     withLag: boolean,
     rights: Rights,
     signal: AbortSignal,
   ): Promise<GroupSummary[]> {
     const { partitionCount } = this.#options.watch.image.topicByName(groupsTopic) ?? { partitionCount: 0 };
-    const request = { version: apiVersion, prefix, pageToken: after };
+    const request = { version: apiVersion, prefix, topic, pageToken: after };
     const ask = async (partition: number, pageSize: number, includeLag: boolean): Promise<GroupSummary[]> => {
       const coordinator = this.#leaderOf({ topic: groupsTopic, partition });
       const asked = { ...request, pageSize, includeLag, coordinatorPartition: partition };

@@ -28,7 +28,7 @@ export function patternFor({ restriction }: Rights, topicPattern: string): strin
   return `${identityMark}${encodeSubject(restriction.subject)}\n${topicPattern}`;
 }
 
-function splitPattern(stored: string): { readonly identity?: string; readonly pattern: string } {
+export function splitPattern(stored: string): { readonly identity?: string; readonly pattern: string } {
   if (!stored.startsWith(identityMark)) return { pattern: stored };
   const end = stored.indexOf('\n');
   return { identity: stored.slice(identityMark.length, end), pattern: stored.slice(end + 1) };
