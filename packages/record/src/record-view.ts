@@ -146,6 +146,11 @@ export class RecordView {
     return headers;
   }
 
+  /** Whether the record has a timestamp of its own. */
+  get hasTimestamp(): boolean {
+    return recordBytesField(this.#batch, this.#start, this.#end, recordField.timestamp) !== undefined;
+  }
+
   /** The record's own timestamp or, if it has none, the batch's append time. It is 0 if both are missing. */
   get timestampMs(): number {
     let timestampMs: number | undefined;

@@ -3,6 +3,7 @@
  * the previous one is fully written, so a slow reader slows it down, and a group never commits a record that was not written.
  */
 import type { Client, Consumer, GroupConsumerOptions } from '@fleetmq/client';
+import { recordToJson } from '@fleetmq/client/formats';
 import { isDomainError } from '@fleetmq/shared';
 import type { Position, parseEnd, Start } from '../arguments/parse.ts';
 import { Cancelled, CommandError, describeFailure, UsageError } from '../failure.ts';
@@ -10,7 +11,7 @@ import { escapeBytes } from '../output/escape.ts';
 import { say, sayWhenIdle } from '../output/notices.ts';
 import { countOf, formatPosition } from '../output/words.ts';
 import { compileFormat } from '../records/format.ts';
-import { recordToJson, type StoredRecord } from '../records/record-json.ts';
+import type { StoredRecord } from '../records/record-json.ts';
 import { type ConnectionOptions, ifAvailable, withClient } from '../session.ts';
 import { type Terminal, write } from '../terminal.ts';
 

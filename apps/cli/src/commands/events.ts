@@ -1,5 +1,6 @@
 /** `fleetmq events`. It prints one line per record or cluster event until `-n`, Ctrl-C or a closed pipe stops it. */
 import type { ClusterEventCategory, FeedEvent } from '@fleetmq/client';
+import { recordToJson } from '@fleetmq/client/formats';
 import { isDomainError } from '@fleetmq/shared';
 import type { Position } from '../arguments/parse.ts';
 import { UsageError } from '../failure.ts';
@@ -8,7 +9,6 @@ import { say } from '../output/notices.ts';
 import { listOf } from '../output/words.ts';
 import { describeFailures, quantity } from '../query/report.ts';
 import { validate } from '../query/validate.ts';
-import { recordToJson } from '../records/record-json.ts';
 import { type ConnectionOptions, withClient } from '../session.ts';
 import { type Terminal, write } from '../terminal.ts';
 

@@ -105,3 +105,55 @@ test('stdin resumes by the ID that a failure prints', async () => {
   await fleet.succeed(['load', topic, '-', '--id', /--id (\S+) to resume/.exec(err)[1]], '{"n":1}\n{}\n');
   assert.equal(await stored(), '{"n":1}\n{}\n');
 });
+
+test('exported records load back with their keys, headers and timestamps, and other JSON stays a value', async () => {
+  const source = await newTopic();
+  const now = Date.now();
+  const records = [
+    {
+      timestamp: now,
+      key: '=a',
+      value: '{"id":9007199254740993, "x":1.0}',
+      headers: [
+        ['h', '1'],
+        ['h', { base64: '/g==' }],
+      ],
+    },
+    { timestamp: 0, key: { base64: '/wA=' }, value: null },
+    { timestamp: now - 5, key: null, value: '' },
+    { timestamp: now, key: '', value: '\0'.repeat(700_000) },
+  ].map((record, offset) => ({ topic: 'old', partition: 9, offset, ...record }));
+  const lines = records.map((record) => `${JSON.stringify(record)}\n`);
+  const dump = (topic, output) => fleet.succeed(['query', topic, '-o', output]);
+  const assertRestored = async ({ topic }) =>
+    assert.deepEqual(
+      JSON.parse(await dump(topic, 'json')).results,
+      records.map((each) => ({ ...each, topic, partition: 0 })),
+    );
+
+  const broken = await source.load('a.ndjson', `${lines[0]}{"value":1}\n`);
+  assert.match(broken.err, /line 2: not an exported record/);
+  assert.match((await source.load('a.ndjson', lines.join(''))).err, /is an export.*3 records.*after 1 from earlier/s);
+  await assertRestored(source);
+  const files = {
+    'b.json': await dump(source.topic, 'json'),
+    'c.json': JSON.stringify(records, null, 2),
+    d: gzipSync(await dump(source.topic, 'ndjson')),
+  };
+  for (const [name, content] of Object.entries(files)) {
+    const copy = await newTopic();
+    await copy.load(name, content);
+    await assertRestored(copy);
+  }
+
+  const plain = await newTopic();
+  const own = '{"key":"k","value":"21.5","timestamp":1}\n';
+  await plain.load('own.ndjson', own);
+  await plain.load('whole.ndjson', lines[0], '--format', 'ndjson');
+  await plain.load('keyed.ndjson', lines[0], '--key', 'value.key');
+  assert.equal(await plain.stored(), own + lines[0] + lines[0]);
+
+  const keys = ['query', source.topic, '-s', 'key', '-n', '1', '-o', 'csv'];
+  assert.equal(await fleet.succeed(keys), "key\n'=a\n");
+  assert.equal(await fleet.succeed([...keys, '--no-formula-guard']), 'key\n=a\n');
+});

@@ -12,11 +12,11 @@ import {
   type LoadSource,
   previewLoad,
 } from '@fleetmq/client';
+import { describeReading } from '@fleetmq/client/formats';
 import { Cancelled, UsageError } from '../failure.ts';
 import { openSource, type Source } from '../input/source.ts';
 import { explain } from '../load/explain.ts';
 import { type Format, type InputOptions, prepare } from '../load/prepare.ts';
-import { describeReading } from '../load/report.ts';
 import { say, sayWhenIdle } from '../output/notices.ts';
 import { printOne } from '../output/print.ts';
 import { startProgress } from '../output/progress.ts';
@@ -26,7 +26,6 @@ import type { Terminal } from '../terminal.ts';
 
 interface LoadCommandOptions extends CommonOptions, InputOptions {
   readonly id?: string;
-  readonly key?: string;
   readonly create?: boolean;
   readonly allowDuplicates?: boolean;
   readonly dryRun?: boolean;
@@ -155,7 +154,8 @@ async function openInput(job: Job, onRead: (bytes: number, isChecking: boolean) 
     using reopened = await openSource(file, terminal.stdin);
     yield* (await prepare(read(reopened), file, options)).chunks;
   }
-  const { format, chunks } = await prepare(read(source), file, options);
+  const { format, chunks, note } = await prepare(read(source), file, options);
+  if (note !== undefined) await say(terminal, options, note);
   const unread = [chunks];
   // On macOS, opening /dev/stdin or /dev/fd/N again shares the position of the first reader.
   const isRereadable = format === 'csv' && source.size !== undefined && !/^\/dev\/(stdin|fd\/)/.test(file);

@@ -42,6 +42,7 @@ interface CommandOptions extends ConnectionOptions {
   readonly timeMax?: number;
   readonly pageToken?: string;
   readonly validate?: boolean;
+  readonly formulaGuard?: boolean;
 }
 
 /** Keeps a forgotten filter from flooding a terminal. Files and pipes get every result. */
@@ -64,6 +65,8 @@ export async function query(terminal: Terminal, topics: readonly string[], optio
 function specOf(terminal: Terminal, topics: readonly string[], options: CommandOptions): QueryOptions {
   const { where, select, groupBy, follow, from, until, newestFirst, pageToken } = options;
   if (typeof from === typeof until && Number(from) > Number(until)) throw new UsageError('--from is after --until');
+  if (options.formulaGuard === false && options.output !== 'csv')
+    throw new UsageError('--no-formula-guard needs -o csv');
   if (options.scanMax === 0) throw new UsageError('--scan-max must be at least 1 byte');
   return {
     topics,
@@ -110,7 +113,7 @@ class QueryPrinter {
     this.#checkCombination();
     this.#arrange = arrangement(shape.columns, orderBy, limit);
     const format = follow && options.output === 'json' ? 'ndjson' : options.output;
-    this.#format = createFormat(terminal, format, shape.columns, spec.topics?.length ?? 0);
+    this.#format = createFormat(terminal, format, shape.columns, spec.topics?.length ?? 0, options);
     this.#status = new StatusLine(terminal, options);
     this.#output = new BatchedOutput(async (results) => {
       await this.#print(this.#format.next(results));

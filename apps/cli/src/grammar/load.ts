@@ -7,9 +7,14 @@ import { checked, clusterCommand, durationOption, examples, lazyActions, repeata
 
 export function addLoad(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/load.ts'));
-  clusterCommand(program, 'load <topic> <file>', 'load a CSV or JSON file once, and resume if run again', {
-    timeout: durationOption('--timeout', 'how long to keep retrying a chunk', '2m'),
-  })
+  clusterCommand(
+    program,
+    'load <topic> <file>',
+    'load a CSV or JSON file, or exported records, once, and resume if run again',
+    {
+      timeout: durationOption('--timeout', 'how long to keep retrying a chunk', '2m'),
+    },
+  )
     .option('--id <name>', "the name under which the load resumes (default: the file's name)")
     .option('-k, --key <expression>', 'a CEL expression for the key of each record, such as value.id')
     .option('--create', 'create the topic, with default settings, if it does not exist')
@@ -21,6 +26,7 @@ export function addLoad(program: Command, terminal: Terminal): void {
         'csv',
         'ndjson',
         'json',
+        'records',
         'batches',
       ]),
     )

@@ -37,6 +37,7 @@ export function addQuery(program: Command, terminal: Terminal): void {
     .option('--scan-max <size>', 'stop after reading about this much, such as 1GiB', checked(parseByteSize))
     .option('--time-max <duration>', 'stop after this long', checked(parseDelay))
     .option('--page-token <token>', 'continue where the same query stopped')
+    .option('--no-formula-guard', 'with -o csv, do not put an apostrophe before text that begins like a formula')
     .option('--validate', 'check the query and print its columns, without reading records')
     .addHelpText(
       'after',

@@ -4,44 +4,22 @@
  */
 import type { Transform } from 'node:stream';
 import { createGunzip, createZstdDecompress, type Zlib } from 'node:zlib';
+import { binaryFormatOf } from '@fleetmq/client/formats';
 import { InputError } from './input-error.ts';
 import { peek } from './peek.ts';
 
 type Decoder = Transform & Zlib;
 
-const decoders: readonly (readonly [signature: string, name: string, create: () => Decoder])[] = [
-  ['\x1f\x8b', 'gzip', createGunzip],
-  ['\x28\xb5\x2f\xfd', 'zstd', createZstdDecompress],
-  // pzstd starts its output with a skippable frame.
-  ['\x50\x2a\x4d\x18', 'zstd', createZstdDecompress],
-];
-
-const exportAsText = 'export it as text first';
-
-const refused: readonly (readonly [offset: number, signature: string, what: string, advice: string])[] = [
-  [0, '\x1f\x8b', 'compressed twice', 'pipe it through gzip -dc'],
-  [0, '\x28\xb5\x2f\xfd', 'compressed twice', 'remove one layer of compression first'],
-  [0, '\xfd7zXZ\0', 'compressed with xz', 'pipe it through xz -dc'],
-  [4, '1AY&SY', 'compressed with bzip2', 'pipe it through bzip2 -dc'],
-  [0, '\x04\x22\x4d\x18', 'compressed with LZ4', 'pipe it through lz4 -dc'],
-  [0, '\xff\x06\0\0sNaPpY', 'compressed with Snappy', 'decompress it first'],
-  [0, 'PK\x03\x04', 'a ZIP archive or an Office file', `pipe it through unzip -p, or ${exportAsText}`],
-  [0, '7z\xbc\xaf\x27\x1c', 'a 7-Zip archive', 'extract it first'],
-  [0, 'Rar!\x1a\x07', 'a RAR archive', 'extract it first'],
-  [257, 'ustar\0', 'a tar archive', 'pipe it through tar -xO'],
-  [257, 'ustar  \0', 'a tar archive', 'pipe it through tar -xO'],
-  [0, '\xd0\xcf\x11\xe0', 'an Office file', exportAsText],
-  [0, 'PAR1\x15', 'a Parquet file', exportAsText],
-  [0, 'Obj\x01', 'an Avro file', exportAsText],
-];
+const decoders = { gzip: createGunzip, zstd: createZstdDecompress };
 
 /** Passes uncompressed input through unchanged. */
 export async function* decompress(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const outer = await peek(chunks);
-  const [, name = '', create] = decoders.find(([signature]) => outer.head.startsWith(signature)) ?? [];
-  const { head, all } = create === undefined ? outer : await peek(decodeFrames(outer.all, name, create));
-  const [, , what, advice] = refused.find(([offset, signature]) => head.startsWith(signature, offset)) ?? [];
-  if (what !== undefined) throw new InputError(`the input is ${what}`, advice);
+  const codec = binaryFormatOf(outer.head)?.codec;
+  const { head, all } = codec === undefined ? outer : await peek(decodeFrames(outer.all, codec, decoders[codec]));
+  const inner = binaryFormatOf(head);
+  if (inner?.codec !== undefined) throw new InputError('the input is compressed twice', `pipe it through ${codec} -dc`);
+  if (inner !== undefined) throw new InputError(`the input is ${inner.what}`, inner.advice);
   yield* all;
 }
 

@@ -2,21 +2,14 @@
  * Converts text to UTF-8 and removes its byte order mark (BOM). Only a BOM or the caller names an encoding: other input passes
  * through unchanged, whether or not it is valid UTF-8.
  */
+import { markedEncodingOf } from '@fleetmq/client/formats';
 import { InputError } from './input-error.ts';
 import { peek } from './peek.ts';
-
-const marks: readonly (readonly [mark: string, encoding: string])[] = [
-  ['\xff\xfe\0\0', 'utf-32'],
-  ['\0\0\xfe\xff', 'utf-32'],
-  ['\xff\xfe', 'utf-16le'],
-  ['\xfe\xff', 'utf-16be'],
-  ['\xef\xbb\xbf', 'utf-8'],
-];
 
 /** @param encoding A label that `TextDecoder` knows, such as `latin1` or `utf-16le`. */
 export async function* decodeText(chunks: AsyncIterable<Buffer>, encoding?: string): AsyncGenerator<Buffer> {
   const { head, all } = await peek(chunks);
-  const marked = marks.find(([mark]) => head.startsWith(mark))?.[1];
+  const marked = markedEncodingOf(head);
   if (marked === 'utf-32') throw new InputError('the input is UTF-32', 'pipe it through iconv -f UTF-32 -t UTF-8');
   // The label `utf-16` leaves the byte order to the BOM.
   const named = encoding === undefined || (/^utf-16$/i.test(encoding) && marked === 'utf-16be') ? marked : encoding;

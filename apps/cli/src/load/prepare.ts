@@ -1,5 +1,6 @@
 /** Decides the format of a file for `fleetmq load`, and turns it into uncompressed UTF-8 CSV or NDJSON. */
 import type { LoadOptions } from '@fleetmq/client';
+import { isExport } from '@fleetmq/client/formats';
 import { UsageError } from '../failure.ts';
 import { decompress } from '../input/decompress.ts';
 import { decodeText } from '../input/encoding.ts';
@@ -13,6 +14,14 @@ export type Format = LoadOptions['format'] | 'json';
 export interface InputOptions {
   readonly format?: Format;
   readonly encoding?: string;
+  readonly key?: string;
+}
+
+interface Prepared {
+  readonly format: Format;
+  readonly chunks: AsyncIterable<Buffer>;
+  /** How an export was read, if the options left that open. */
+  readonly note?: string;
 }
 
 const formatsByName: readonly (readonly [RegExp, Format])[] = [
@@ -24,42 +33,68 @@ const formatsByName: readonly (readonly [RegExp, Format])[] = [
 /** A first line that is longer than the largest record is one array of records. */
 const firstLineBytesMax = 3 * 1024 * 1024;
 
-export async function prepare(
+export async function prepare(bytes: AsyncIterable<Buffer>, file: string, options: InputOptions): Promise<Prepared> {
+  const { format, key } = options;
+  if (format === 'records' && key !== undefined) throw new UsageError('--key has no effect with --format records');
+  const prepared = await prepareValues(bytes, file, options);
+  if (format !== undefined || prepared.format === 'csv') return prepared;
+  const { found, all: chunks } = await peekUntil(prepared.chunks, (start, isAll) => isExport(start.toString(), isAll));
+  if (!found) return { ...prepared, chunks };
+  // A key expression reads the lines as values, so it settles what they are.
+  if (key !== undefined) {
+    return { ...prepared, chunks, note: 'the file is an export, but with --key each whole record becomes a value' };
+  }
+  const asValues = prepared.format === 'json' ? 'json' : 'ndjson';
+  const note = `the file is an export: restoring keys, headers and timestamps, from which retention counts; --format ${asValues} stores it as values`;
+  return { format: 'records', chunks, note };
+}
+
+async function prepareValues(
   bytes: AsyncIterable<Buffer>,
   file: string,
   { format, encoding }: InputOptions,
-): Promise<{ readonly format: Format; readonly chunks: AsyncIterable<Buffer> }> {
+): Promise<Prepared> {
   if (format === 'batches') {
     if (encoding !== undefined) throw new UsageError('--encoding has no effect with --format batches');
     return { format, chunks: decompress(bytes) };
   }
   const { head, all: text } = await peek(decodeText(decompress(bytes), encoding));
-  const mayBeArrays = format !== 'csv' && format !== 'ndjson' && /^\s*\[/.test(head);
-  const { isArrayLines, all } = mayBeArrays ? await peekArrayLines(text) : { isArrayLines: false, all: text };
-  if (isArrayLines) return { format: 'ndjson', chunks: all };
+  if (format === 'csv' || format === 'ndjson') return { format, chunks: text };
+  const { found, all } = await peekUntil(text, (start, isAll) =>
+    /^\s*\[/.test(head) ? hasArrayLines(start, isAll) : format !== 'json' && isExport(start.toString(), isAll),
+  );
+  if (found) return { format: format === 'records' ? format : 'ndjson', chunks: all };
   const byContent = /^\s*(\[\s*([{["]|$)|\{\s*\n)/.test(head) ? 'json' : /^\s*\{/.test(head) ? 'ndjson' : 'csv';
+  if (format === 'records') return { format, chunks: byContent === 'json' ? oneValuePerLine(all) : all };
   const chosen = format ?? formatsByName.find(([pattern]) => pattern.test(file))?.[1] ?? byContent;
   return { format: chosen, chunks: chosen === 'json' ? oneValuePerLine(all) : all };
 }
 
-/** Finds out whether the first line is a complete JSON array that another value follows. */
-async function peekArrayLines(
+/** Reads until `decide` has seen enough of the start, and returns its verdict and the whole stream. */
+async function peekUntil(
   chunks: AsyncIterable<Buffer>,
-): Promise<{ readonly isArrayLines: boolean; readonly all: AsyncIterable<Buffer> }> {
+  decide: (start: Buffer, isAll: boolean) => boolean | undefined,
+): Promise<{ readonly found: boolean; readonly all: AsyncIterable<Buffer> }> {
   const iterator = chunks[Symbol.asyncIterator]();
   let start = Buffer.alloc(0);
-  let firstLine: string | undefined;
-  while (firstLine === undefined && start.length < firstLineBytesMax) {
+  let found: boolean | undefined;
+  while (found === undefined) {
     const { done, value } = await iterator.next();
-    if (done === true) break;
-    start = Buffer.concat([start, value]);
-    firstLine = /^\s*(\[[^\r\n]*)[\r\n]\s*\S/.exec(start.toString('latin1'))?.[1];
+    if (done !== true) start = Buffer.concat([start, value]);
+    found = decide(start, done === true);
   }
   async function* all(): AsyncGenerator<Buffer> {
     yield start;
     yield* { [Symbol.asyncIterator]: () => iterator };
   }
-  return { isArrayLines: firstLine !== undefined && isJson(firstLine), all: all() };
+  return { found, all: all() };
+}
+
+/** Whether the first line is a complete JSON array that another value follows. */
+function hasArrayLines(start: Buffer, isAll: boolean): boolean | undefined {
+  const firstLine = /^\s*(\[[^\r\n]*)[\r\n]\s*\S/.exec(start.toString('latin1'))?.[1];
+  if (firstLine !== undefined) return isJson(firstLine);
+  return isAll || start.length >= firstLineBytesMax ? false : undefined;
 }
 
 function isJson(text: string): boolean {

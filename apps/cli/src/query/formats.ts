@@ -3,8 +3,8 @@
  * its way to a program.
  */
 import type { QueryColumn, QueryRecord, QueryRow } from '@fleetmq/client';
+import { type CsvStyle, csvField, recordCells, recordColumns, recordToJson } from '@fleetmq/client/formats';
 import { escapeJson, escapeText } from '../output/escape.ts';
-import { bytesToJson, recordToJson } from '../records/record-json.ts';
 import type { Terminal } from '../terminal.ts';
 import { sizeOf } from './screen.ts';
 import { TableLayout } from './table.ts';
@@ -21,35 +21,25 @@ export interface Format {
   readonly hasShortened?: boolean;
 }
 
-/** The JSON text of each field of a record, for the formats that have columns. */
-const recordFields = {
-  topic: ({ topic }) => JSON.stringify(topic),
-  partition: ({ partition }) => `${partition}`,
-  offset: ({ offset }) => `${offset}`,
-  timestamp: ({ timestampMs }) => `"${new Date(timestampMs).toISOString()}"`,
-  key: ({ key }) => JSON.stringify(key && bytesToJson(key)),
-  value: ({ value }) => JSON.stringify(value && bytesToJson(value)),
-  headers: ({ headers }) =>
-    JSON.stringify(headers.length === 0 ? null : headers.map(({ key, value }) => [key, bytesToJson(value)])),
-} satisfies Record<string, (record: QueryRecord) => string>;
-
-type RecordField = keyof typeof recordFields;
-
 /** `columns` is empty if the query returns records. */
 export function createFormat(
   terminal: Terminal,
   name: FormatName,
   columns: readonly QueryColumn[],
   topicCount: number,
+  style: CsvStyle = {},
 ): Format {
   const names = columns.map((column) => column.name);
   if (name === 'ndjson') return { next: (results) => lines(results.map((each) => toJson(each, names))), end: () => '' };
   if (name === 'json') return jsonFormat(names);
-  const isShown = (field: RecordField): boolean => field !== 'headers' && (field !== 'topic' || topicCount > 1);
-  const fields = (Object.keys(recordFields) as RecordField[]).filter((field) => name === 'csv' || isShown(field));
-  const cellsOf = (result: Result): readonly string[] =>
-    'cells' in result ? result.cells : fields.map((field) => recordFields[field](result));
-  if (name === 'csv') return csvFormat(terminal, names.length > 0 ? names : fields, cellsOf);
+  const isShown = (field: string): boolean => field !== 'headers' && (field !== 'topic' || topicCount > 1);
+  const fields = recordColumns.filter((field) => name === 'csv' || isShown(field));
+  const cellsOf = (result: Result): readonly string[] => {
+    if ('cells' in result) return result.cells;
+    const cells = recordCells(result);
+    return fields.map((field) => cells[recordColumns.indexOf(field)] as string);
+  };
+  if (name === 'csv') return csvFormat(terminal, names.length > 0 ? names : fields, cellsOf, style);
   return tableFormat(terminal, names.length > 0 ? names : fields.map((field) => field.toUpperCase()), cellsOf);
 }
 
@@ -96,26 +86,20 @@ function toJson(result: Result, names: readonly string[]): string {
   return escapeJson(`{${names.map((name, at) => `${JSON.stringify(name)}:${result.cells[at]}`).join(',')}}`);
 }
 
-function csvFormat({ isOutputTerminal }: Terminal, titles: readonly string[], cellsOf: CellsOf): Format {
+function csvFormat(
+  { isOutputTerminal }: Terminal,
+  titles: readonly string[],
+  cellsOf: CellsOf,
+  style: CsvStyle,
+): Format {
   const lineOf = (cells: readonly string[]): string => {
-    const line = cells.map(csvField).join(',');
+    const line = cells.map((cell) => csvField(cell, style)).join(',');
     return isOutputTerminal ? escapeText(line) : line;
   };
   const pending = [lineOf(titles.map((title) => JSON.stringify(title)))];
   const next = (results: readonly Result[]): string =>
     lines([...pending.splice(0), ...results.map(cellsOf).map(lineOf)]);
   return { next, end: () => next([]) };
-}
-
-/**
- * RFC 4180 quoting. Null is an empty field, and an empty string is `""`. Text that a spreadsheet would run as a formula gets a
- * leading apostrophe (https://owasp.org/www-community/attacks/CSV_Injection), and negative numbers do not. Semicolons and tabs
- * are quoted too, because some spreadsheets split at them.
- */
-export function csvField(json: string): string {
-  if (json === 'null') return '';
-  const text: string = json.startsWith('"') ? JSON.parse(json).replace(/^(?=[\t\r]|\s*[=+@＝＋－＠-])/, "'") : json;
-  return /[",;\t\r\n]|^\s|\s$|^$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
 function lines(texts: readonly string[]): string {

@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import stringWidth from 'string-width';
 import { collectExpressions } from './arguments.ts';
-import { csvField } from './formats.ts';
 import { TableLayout } from './table.ts';
 import { markMistake } from './validate.ts';
 
@@ -22,21 +21,6 @@ test('the marker stays under the mistake after wide and escaped characters, and 
   const [line, marker] = markMistake(`${'a || '.repeat(50)}?${' || a'.repeat(50)}`, { start: 250, end: 251 });
   assert.ok(line.length < 80);
   assert.equal(marker.indexOf('^'), line.indexOf('?'));
-});
-
-test('CSV keeps digits, tells null from empty, and keeps formulas text', () => {
-  const cases = [
-    ['18446744073709551615', '18446744073709551615'],
-    ['-5', '-5'],
-    ['null', ''],
-    ['""', '""'],
-    ['"a,\\"b\\"\\n"', '"a,""b""\n"'],
-    ['{"a":1}', '"{""a"":1}"'],
-    ['"a;=1"', '"a;=1"'],
-    ...['=1+1', '+1', '-1+1', '@SUM(A1)', ' =1'].map((text) => [JSON.stringify(text), `'${text}`]),
-    ['"\\t=1"', '"\'\t=1"'],
-  ];
-  for (const [json, field] of cases) assert.equal(csvField(json), field);
 });
 
 test('a table shortens its widest text, and never a number', () => {

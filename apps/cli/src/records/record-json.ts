@@ -1,18 +1,13 @@
 /**
- * The JSON form of a record. `consume -o ndjson` writes it and `produce --ndjson` reads it, so piping one into the other copies
- * every byte.
- *
- *     {"key": ..., "value": ..., "headers": [["name", ...], ...], "partition": 0, "timestamp": 1700000000000}
- *
- * Keys, values and header values are strings if their bytes are UTF-8, and {"base64": "..."} otherwise. A null value is a tombstone.
- * On input, any other JSON is stored as its own text, digit for digit, and the headers may be an object.
+ * Reads the records of `produce --ndjson`. It accepts what `consume -o ndjson` writes, and also records that people or other
+ * programs have written: only `value` is required, any JSON other than a string or {"base64": "..."} is stored as its own
+ * text, digit for digit, and the headers may be an object.
  */
-import { isUtf8 } from 'node:buffer';
-import type { ConsumedRecord, QueryRecord } from '@fleetmq/client';
+import type { ConsumedRecord } from '@fleetmq/client';
+import { fromBase64 } from '@fleetmq/client/formats';
 import { parseTimestamp } from '../arguments/time.ts';
 import { InputError } from '../input/input-error.ts';
 import { elementsOf, excerpt, membersOf, stringOf } from '../input/json-text.ts';
-import { escapeJson } from '../output/escape.ts';
 import { listOf } from '../output/words.ts';
 
 export type StoredRecord = ConsumedRecord<Uint8Array, Uint8Array>;
@@ -32,32 +27,6 @@ export interface RecordFields {
 const fieldNames = ['key', 'value', 'headers', 'partition', 'timestamp', 'topic', 'offset'];
 const storeWhole =
   'to store each JSON value as it is, omit --ndjson, or use --json-values for an array or indented JSON';
-
-export function recordToJson({
-  topic,
-  partition,
-  offset,
-  timestampMs,
-  key,
-  value,
-  headers,
-}: StoredRecord | QueryRecord): string {
-  const json = JSON.stringify({
-    topic,
-    partition,
-    offset,
-    timestamp: timestampMs,
-    key: key === null ? null : bytesToJson(key),
-    value: value === null ? null : bytesToJson(value),
-    headers: headers.length === 0 ? undefined : headers.map((header) => [header.key, bytesToJson(header.value)]),
-  });
-  return escapeJson(json);
-}
-
-export function bytesToJson(bytes: Uint8Array): string | { readonly base64: string } {
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  return isUtf8(buffer) ? buffer.toString() : { base64: buffer.toString('base64') };
-}
 
 /** @param json Text from `readJson`. */
 export function recordFromJson(json: string): RecordFields {
@@ -103,11 +72,10 @@ function bytesFromJson(json: string): Uint8Array {
   if (json.startsWith('"')) return Buffer.from(stringOf(json));
   const members = json.startsWith('{"base64":"') ? membersOf(json) : [];
   if (members.length !== 1) return Buffer.from(json);
-  const text = stringOf(members[0]?.[1] as string).replace(/\s/g, '');
-  // Buffer.from skips characters that are not base64, and stops at the first padding.
-  const digits = /^([\w+/-]*)={0,2}$/.exec(text)?.[1];
-  if (digits === undefined || digits.length % 4 === 1) throw new InputError(`invalid base64: ${excerpt(text)}`);
-  return Buffer.from(digits, 'base64');
+  const text = stringOf(members[0]?.[1] as string);
+  const bytes = fromBase64(text);
+  if (bytes === undefined) throw new InputError(`invalid base64: ${excerpt(text)}`);
+  return Buffer.from(bytes.buffer);
 }
 
 function headersFromJson(json: string): Header[] {

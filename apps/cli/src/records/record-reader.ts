@@ -1,4 +1,5 @@
 /** Turns the input of `produce` into records, as its options say. Whatever it leaves out of the input, it reports in `notes`. */
+import { isExport } from '@fleetmq/client/formats';
 import type { Pair } from '../arguments/parse.ts';
 import { UsageError } from '../failure.ts';
 import { decompress } from '../input/decompress.ts';
@@ -47,6 +48,7 @@ export class RecordReader {
   #blankLines = 0;
   #otherTopic: string | undefined;
   #startsWithArray = false;
+  #startsWithExport = false;
 
   constructor(topic: string, options: ReadOptions) {
     const { ndjson, jsonValues, raw, keepBlankLines, tombstones, keySeparator } = options;
@@ -98,6 +100,9 @@ export class RecordReader {
     if (this.#startsWithArray && this.#count === 1) {
       notes.push('the JSON array became one record; --json-values writes a record for each element');
     }
+    if (this.#startsWithExport) {
+      notes.push('each exported record was stored as a value; --ndjson restores keys, headers and timestamps');
+    }
     return notes;
   }
 
@@ -116,6 +121,7 @@ export class RecordReader {
   /** Splitting a JSON document into lines would store fragments such as `[` and `},`. */
   #inspectFirstLine(bytes: Buffer): void {
     const text = bytes.toString().trim();
+    this.#startsWithExport = isExport(text, true) === true;
     if (!/^(\[$|\{$|\[\s*\{\s*("|$))/.test(text)) return;
     this.#startsWithArray = text.endsWith(']');
     if (!/[[{},]$/.test(text)) return;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
+import { recordToJson } from '@fleetmq/client/formats';
 import { testSeed } from '@fleetmq/shared/testing/seed';
 import fc from 'fast-check';
 import { escapeBytes } from '../output/escape.ts';
 import { compileFormat } from './format.ts';
-import { recordToJson } from './record-json.ts';
 import { RecordReader } from './record-reader.ts';
 
 const bytes = (text) => Buffer.from(text);
@@ -55,7 +55,10 @@ test('every record that consume prints is read back unchanged', async () => {
   });
   await fc.assert(
     fc.asyncProperty(stored, async (record) => {
-      const { records, notes } = await read(recordToJson({ ...record, topic: 'source', offset: 3 }), { ndjson: true });
+      const fields = { keyBytes: record.key ?? undefined, valueBytes: record.value ?? undefined };
+      const { records, notes } = await read(recordToJson({ ...record, ...fields, topic: 'source', offset: 3 }), {
+        ndjson: true,
+      });
       const [{ key = null, value, headers = [], partition, timestamp }] = records;
       const again = { key, value, partition, timestampMs: timestamp };
       assert.deepEqual(

@@ -8,17 +8,18 @@ import { type LoadRemedy, ReadFault } from './load-fault.ts';
 /** The options that decide which records an input holds. */
 export interface ReadOptions {
   /**
-   * `ndjson`: each line becomes a record's value. `csv`: each row becomes a JSON object named by the header. `batches`:
+   * `ndjson`: each line becomes a record's value. `csv`: each row becomes a JSON object named by the header. `records`:
+   * an export of the console or the command line, whose keys, values, headers and timestamps are restored. `batches`:
    * length-prefixed `RecordBatch` messages.
    */
-  readonly format: 'ndjson' | 'csv' | 'batches';
-  /** The encoding of CSV or NDJSON bytes, as a label that `TextDecoder` knows, such as `windows-1252`. Default: UTF-8. */
+  readonly format: 'ndjson' | 'csv' | 'records' | 'batches';
+  /** The encoding of a text format, as a label that `TextDecoder` knows, such as `windows-1252`. Default: UTF-8. */
   readonly encoding?: string | undefined;
   readonly csv?: CsvOptions | undefined;
 }
 
 export interface PreviewOptions extends ReadOptions {
-  readonly format: 'ndjson' | 'csv';
+  readonly format: 'ndjson' | 'csv' | 'records';
   /** How many records to return. The whole input is checked regardless. Default 10. */
   readonly limit?: number | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -78,7 +79,7 @@ export interface LoadProgress {
 export interface LoadPreview extends Pick<LoadProgress, 'csv' | 'columns'> {
   /** The number of records in the input. */
   readonly records: number;
-  /** The values of the first records, as JSON text. */
+  /** The values of the first records, as JSON text. For the format `records`, the whole records. */
   readonly first: readonly string[];
 }
 
@@ -119,7 +120,7 @@ export interface CsvLayout {
 /** A load has stopped. To resume it, call `load()` again with `progress.loadId` and the input from its start. */
 export class LoadError extends DomainError {
   readonly progress: LoadProgress;
-  /** The line on which the invalid row starts, or the number of the invalid batch. */
+  /** The line on which the invalid row starts, or the number of the batch or exported record that was refused. */
   readonly line: number | undefined;
   /** The message without the remedies, for a program that presents them in its own terms. */
   readonly problem: string;
@@ -168,7 +169,14 @@ export function checkLoadOptions(options: LoadOptions): LoadOptions {
     allowDuplicates: is.boolean,
     onProgress: is.function,
   };
-  return checkReading(checkCall('load()', options, rules));
+  const checked = checkReading(checkCall('load()', options, rules));
+  if (checked.format === 'records' && checked.key) {
+    throw new DomainError(
+      'INVALID_REQUEST',
+      'the format records takes no key expression: its records have their own keys',
+    );
+  }
+  return checked;
 }
 
 /** Accepts the options of a load, so that one object serves both calls. */
@@ -176,7 +184,7 @@ export function checkPreviewOptions(options: PreviewOptions): PreviewOptions {
   const rules = { ...readRules, limit: is.integer(0, 10_000), signal: is.signal };
   const shared = ['loadId', 'key', 'allowDuplicates', 'onProgress', 'timeoutMs'];
   const checked = checkOptions('previewLoad()', options, rules, { code: 'INVALID_REQUEST', shared });
-  checkValue('format', checked.format, is.oneOf('csv', 'ndjson'), 'INVALID_REQUEST');
+  checkValue('format', checked.format, is.oneOf('csv', 'ndjson', 'records'), 'INVALID_REQUEST');
   return checkReading(checked);
 }
 

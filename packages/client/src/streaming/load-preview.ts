@@ -6,11 +6,12 @@ import { cancelled } from '../rpc/errors.ts';
 import { ReadFault, syntaxFault } from './load-fault.ts';
 import { LoadInput } from './load-input.ts';
 import { checkPreviewOptions, LoadError, type LoadPreview, type PreviewOptions } from './load-options.ts';
+import { ExportReader } from './load-records.ts';
 import { RowBuffer } from './load-rows.ts';
 import { type LoadSource, sizeOfSource } from './load-source.ts';
 
 /**
- * Checks a whole CSV or NDJSON input as `client.load()` would read it, and returns its first records. It stores nothing
+ * Checks a whole input in a text format as `client.load()` would read it, and returns its first records. It stores nothing
  * and calls no server, so it does not check the key expression or the topic's limits.
  *
  * @throws LoadError with the `line` of the first fault, and the `remedies` that would settle it.
@@ -30,7 +31,10 @@ export async function previewLoad(source: LoadSource, options: PreviewOptions): 
   const buffer = new RowBuffer({ position: 0, line: 1 });
   const first: string[] = [];
   let records = 0;
-  const push = (piece: Uint8Array, isLast: boolean): void =>
+  const exported = new ExportReader((_, json) => {
+    if (++records <= limit) first.push(json);
+  });
+  const pushValues = (piece: Uint8Array, isLast: boolean): void =>
     buffer.push(piece, isLast, (bytes, start, line) => {
       try {
         const row = readNdjsonRow(bytes, start, isLast);
@@ -40,6 +44,7 @@ export async function previewLoad(source: LoadSource, options: PreviewOptions): 
         throw syntaxFault(error, line);
       }
     });
+  const push = format === 'records' ? exported.push.bind(exported) : pushValues;
   try {
     const pieces = format === 'csv' ? input.converted() : input.unconverted();
     // `gather` ends when the signal aborts, even while the source is silent.

@@ -6,14 +6,16 @@ import { ReadFault } from './load-fault.ts';
 type RowReader = (bytes: Uint8Array, start: number, line: number) => { next: number; lines: number } | undefined;
 
 /** The highest `load.row-bytes` that a gateway can have. */
-const rowBytesMax = 3 * 1024 * 1024;
+const gatewayRowBytesMax = 3 * 1024 * 1024;
 
 export class RowBuffer {
   #rest: Uint8Array = new Uint8Array(0);
   #toSkip: number;
   #line: number;
+  readonly #rowBytesMax: number;
 
-  constructor(firstRow: { readonly position: number; readonly line: number }) {
+  constructor(firstRow: { readonly position: number; readonly line: number }, rowBytesMax = gatewayRowBytesMax) {
+    this.#rowBytesMax = rowBytesMax;
     this.#toSkip = firstRow.position;
     this.#line = firstRow.line;
   }
@@ -29,8 +31,8 @@ export class RowBuffer {
       this.#line += row.lines;
     }
     this.#rest = bytes.subarray(start);
-    if (!isLast && this.#rest.length > rowBytesMax) {
-      const problem = `the row exceeds ${rowBytesMax} bytes; a quote may be open, or the line endings may be missing`;
+    if (!isLast && this.#rest.length > this.#rowBytesMax) {
+      const problem = `the row exceeds ${this.#rowBytesMax} bytes; a quote may be open, or the line endings may be missing`;
       throw new ReadFault(this.#line, problem);
     }
   }

@@ -6,6 +6,7 @@
  *
  * CSV is sent as NDJSON, so that checksum also covers every option that changes how a stored row is read. A load that was
  * started with the gateway's own CSV reader, as release 0.2.0 did, has a checkpoint for the raw file and continues there.
+ * Exported records are sent as batches.
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type LoadChunkRequestSchema, type LoadChunkResponse, StreamingService } from '@fleetmq/gen/streaming/stream';
@@ -18,6 +19,7 @@ import { cancelled, toClientError } from '../rpc/errors.ts';
 import { ReadFault, syntaxFault } from './load-fault.ts';
 import { LoadInput } from './load-input.ts';
 import { type CsvLayout, checkLoadOptions, LoadError, type LoadOptions, type LoadProgress } from './load-options.ts';
+import { exportToBatches } from './load-records.ts';
 import { type LoadSource, sizeOfSource } from './load-source.ts';
 
 /** Leaves room for the header within the smallest message size that a gateway can have. */
@@ -29,6 +31,7 @@ const targetMs = 1_000;
 /** How long rows from a slow source wait for more. */
 const lingerMs = 100;
 const restartsMax = 20;
+const sentFormats: Partial<Record<string, LoadOptions['format']>> = { csv: 'ndjson', records: 'batches' };
 
 export class Load {
   readonly #topic: string;
@@ -60,7 +63,7 @@ export class Load {
     this.#source = source;
     this.#options = checkLoadOptions(options);
     this.#deps = deps;
-    this.#sentFormat = this.#options.format === 'csv' ? 'ndjson' : this.#options.format;
+    this.#sentFormat = sentFormats[this.#options.format] ?? this.#options.format;
     const { loadId = randomId(deps.ports.random) } = this.#options;
     const totalBytes = sizeOfSource(source);
     this.#progress = { loadId, bytes: 0, totalBytes, records: 0, earlierRecords: 0, csv: undefined };
@@ -75,9 +78,7 @@ export class Load {
     this.#input = input;
     try {
       await this.#begin();
-      const { checksum } = this.#deps;
-      const stored = { bytes: this.#storedBytes, crc: this.#storedCrc, records: this.#progress.records, checksum };
-      await this.#sendAll(input, this.#isConverted ? input.converted(stored) : input.unconverted());
+      await this.#sendAll(input, this.#piecesToSend(input));
       return this.#progress;
     } catch (error) {
       throw error instanceof ReadFault ? new LoadError(error, this.#progress) : error;
@@ -97,10 +98,18 @@ export class Load {
     return this.#sentFormat !== this.#options.format;
   }
 
+  #piecesToSend(input: LoadInput): AsyncIterable<Uint8Array> {
+    const { checksum } = this.#deps;
+    if (this.#options.format === 'records') return exportToBatches(input.unconverted(), checksum);
+    const stored = { bytes: this.#storedBytes, crc: this.#storedCrc, records: this.#progress.records, checksum };
+    return this.#isConverted ? input.converted(stored) : input.unconverted();
+  }
+
   /** Reads the earlier progress, and finds out in which format it was sent. */
   async #begin(): Promise<void> {
     let response = await this.#call(undefined);
-    if (this.#isConverted && errorName(response.errorCode) === 'DUPLICATE_REQUEST' && response.csv !== undefined) {
+    const isCsv = this.#options.format === 'csv';
+    if (isCsv && errorName(response.errorCode) === 'DUPLICATE_REQUEST' && response.csv !== undefined) {
       this.#sentFormat = 'csv';
       const { columns, quoting, skipFooter } = this.#options.csv ?? {};
       if (columns !== undefined || quoting === false || skipFooter) {
@@ -197,7 +206,9 @@ export class Load {
     this.#progress = { ...this.#progress, ...reading, bytes: this.#storedSourceBytes(), records, earlierRecords };
     if (response.errorMessage !== '') {
       const line = Number(response.errorLine) || undefined;
-      const error = new DomainError(errorName(response.errorCode), response.errorMessage);
+      const { errorCode, errorMessage } = response;
+      const text = this.#options.format === 'records' ? errorMessage.replace(/^batch /, 'record ') : errorMessage;
+      const error = new DomainError(errorName(errorCode), text);
       throw new LoadError((line !== undefined && this.#faultOfRefusedRow(line)) || error, this.#progress, line);
     }
     this.#options.onProgress?.(this.#progress);

@@ -3,4 +3,5 @@ export { cellsOf, columnNames, isBlank, scanRow } from './csv-syntax.ts';
 export { afterValue } from './json-scan.ts';
 export { readNdjsonRow } from './ndjson.ts';
 export { RowSyntaxError } from './row.ts';
-export { decodeText, excerpt, isLineEnd } from './text.ts';
+export { binaryFormatOf, headOf, markedEncodingOf } from './signatures.ts';
+export { decodeText, excerpt, isLineEnd, readLine } from './text.ts';

@@ -1,17 +1,9 @@
 /** Line endings and decoding for the text formats of a bulk load, which must be UTF-8. Lines end with LF, CRLF or CR. */
-import { RowSyntaxError } from './row.ts';
+import { type RowExtent, RowSyntaxError } from './row.ts';
+import { binaryFormatOf, headOf, markedEncodingOf } from './signatures.ts';
 
 const [lineFeed, carriageReturn] = [10, 13];
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-
-const otherFormats: readonly (readonly [signature: string, what: string])[] = [
-  ['\xff\xfe', 'UTF-16: convert it to UTF-8'],
-  ['\xfe\xff', 'UTF-16: convert it to UTF-8'],
-  ['\x1f\x8b', 'compressed with gzip: decompress it first'],
-  ['\x28\xb5\x2f\xfd', 'compressed with zstd: decompress it first'],
-  ['PK\x03\x04', 'a ZIP archive or an Office file: export it as CSV'],
-  ['\xd0\xcf\x11\xe0', 'an Office file: export it as CSV'],
-];
 
 export function isLineEnd(byte: number | undefined): boolean {
   return byte === lineFeed || byte === carriageReturn;
@@ -44,9 +36,13 @@ export function decodeText(bytes: Uint8Array): string {
   } catch {
     // Reported below.
   }
-  const head = String.fromCharCode(...bytes.subarray(0, 4));
-  const what = otherFormats.find(([signature]) => head.startsWith(signature))?.[1];
-  if (what !== undefined) throw new RowSyntaxError('binary', `the input is ${what}`);
+  const head = headOf(bytes);
+  const format = binaryFormatOf(head);
+  if (format !== undefined) throw new RowSyntaxError('binary', `the input is ${format.what}: ${format.advice}`);
+  const encoding = markedEncodingOf(head) ?? 'utf-8';
+  if (encoding !== 'utf-8') {
+    throw new RowSyntaxError('binary', `the input is ${encoding.toUpperCase()}: convert it to UTF-8`);
+  }
   if (hasNul) {
     throw new RowSyntaxError(
       'binary',
@@ -57,6 +53,20 @@ export function decodeText(bytes: Uint8Array): string {
     'encoding',
     'the text is not UTF-8: convert the input from its encoding, such as windows-1252',
   );
+}
+
+/** Returns the line at `start` as text, or undefined if it may continue after `bytes`. */
+export function readLine(
+  bytes: Uint8Array,
+  start: number,
+  isLast: boolean,
+): (RowExtent & { readonly text: string }) | undefined {
+  let end = start;
+  while (end < bytes.length && !isLineEnd(bytes[end])) end++;
+  const next = afterLineEnd(bytes, end, isLast);
+  if (next === undefined) return undefined;
+  const isUnterminated = next === end;
+  return { next, lines: isUnterminated ? 0 : 1, isUnterminated, text: decodeText(bytes.subarray(start, end)) };
 }
 
 /** The start of a user's text, for a message. */

@@ -40,9 +40,10 @@ export function batchReader(rules: BatchRules): RowReader {
 function recordsOf(bytes: Uint8Array, rules: BatchRules): LoadRecord[] {
   const { codecs, checksum, wallMs, timestampAfterMaxMs = Infinity, timestampBeforeMaxMs = Infinity } = rules;
   const { headersMax } = defaultBatchLimits;
-  return Array.from(viewRecords(openBatch(bytes, { codecs, checksum })), ({ key, value, headers, timestampMs }) => {
+  return Array.from(viewRecords(openBatch(bytes, { codecs, checksum })), (record) => {
+    const { key, value, headers, timestampMs } = record;
     if (headers.length > headersMax) throw corruptBatch(`a record has more than ${headersMax} headers`);
-    if (timestampMs === 0) return { key, value, headers };
+    if (timestampMs === 0 && !record.hasTimestamp) return { key, value, headers };
     const isAhead = timestampMs - wallMs > timestampAfterMaxMs;
     if (!isAhead && wallMs - timestampMs <= timestampBeforeMaxMs) return { key, value, headers, timestampMs };
     throw invalid(

@@ -1,6 +1,6 @@
 /** Describes how a CSV file was read, and the cells that did not fit their column. */
-import type { CsvCells, CsvColumn, LoadProgress } from '@fleetmq/client';
-import { countOf } from '../output/words.ts';
+import type { CsvCells, CsvColumn, LoadProgress } from '../streaming/load-options.ts';
+import { countOf } from './quantities.ts';
 
 const columnsShown = 100;
 

@@ -1,0 +1,144 @@
+/**
+ * The JSON form in which records are exported. Reading it back restores every byte.
+ *
+ *     {"topic":"t","partition":0,"offset":7,"timestamp":1700000000000,"key":...,"value":...,"headers":[["name",...]]}
+ *
+ * Keys, values and header values are strings if their bytes are UTF-8, and {"base64": "..."} otherwise. A null value is a
+ * tombstone, and `headers` is left out if there are none. Only an object with exactly these fields counts as an export, so a
+ * user's own data is not mistaken for one because it has a `key` or a `value`.
+ */
+import type { RecordHeader } from '@fleetmq/record';
+import { excerpt } from '@fleetmq/record/rows';
+import { DomainError } from '@fleetmq/shared';
+import { escapeJson, toLatin1, toText } from './escape.ts';
+
+/** What the records of a consumer, a query and an event feed have in common. */
+export interface ExportedRecord {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestampMs: number;
+  readonly keyBytes: Uint8Array | undefined;
+  readonly valueBytes: Uint8Array | undefined;
+  readonly headers: readonly RecordHeader[];
+}
+
+type JsonBytes = string | { readonly base64: string };
+
+/** JSON escapes can make a line six times as long as the largest record. */
+export const exportedLineBytesMax: number = 20 * 1024 * 1024;
+/** The first line of `fleetmq query -o json`. Each following line has a record, and the last one has a summary. */
+export const resultsOpening = '{"results":[';
+
+const encoder = new TextEncoder();
+
+export function recordToObject({
+  topic,
+  partition,
+  offset,
+  timestampMs,
+  keyBytes,
+  valueBytes,
+  headers,
+}: ExportedRecord) {
+  return {
+    topic,
+    partition,
+    offset,
+    timestamp: timestampMs,
+    key: keyBytes === undefined ? null : bytesToJson(keyBytes),
+    value: valueBytes === undefined ? null : bytesToJson(valueBytes),
+    headers: headers.length === 0 ? undefined : headers.map(({ key, value }) => [key, bytesToJson(value)]),
+  };
+}
+
+export function recordToJson(record: ExportedRecord): string {
+  return escapeJson(JSON.stringify(recordToObject(record)));
+}
+
+function bytesToJson(bytes: Uint8Array): JsonBytes {
+  return toText(bytes) ?? { base64: toBase64(bytes) };
+}
+
+export function toBase64(bytes: Uint8Array): string {
+  return btoa(toLatin1(bytes));
+}
+
+/** Accepts both alphabets, white space and missing padding. Returns undefined for anything else. */
+export function fromBase64(text: string): Uint8Array | undefined {
+  const digits = /^([\w+/-]*)={0,2}$/.exec(text.replace(/\s/g, ''))?.[1];
+  if (digits === undefined || digits.length % 4 === 1) return undefined;
+  const latin1 = atob(digits.replaceAll('-', '+').replaceAll('_', '/'));
+  const bytes = new Uint8Array(latin1.length);
+  for (let at = 0; at < bytes.length; at++) bytes[at] = latin1.charCodeAt(at);
+  return bytes;
+}
+
+/** Whether a file's first record is an exported one. Undefined if `start` ends before that is known. */
+export function isExport(start: string, isAll: boolean): boolean | undefined {
+  const [matched = '', line = ''] = /^\s*(?:\{"results":\[\s+)?([^\r\n]*)/.exec(start) ?? [];
+  if (line !== '' && !line.startsWith('{')) return false;
+  if (matched.length === start.length && !isAll && start.length < exportedLineBytesMax) return undefined;
+  try {
+    readExportedRecord(line.replace(/,$/, ''));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** @throws INVALID_REQUEST unless the text is an exported record. */
+export function readExportedRecord(json: string): ExportedRecord {
+  const { topic, partition, offset, timestamp, key, value, headers = [], ...others } = objectOf(json);
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined) throw notExported(`it has the field "${excerpt(unknown)}"`);
+  if (typeof topic !== 'string') throw invalidField('topic', topic);
+  if (!Array.isArray(headers)) throw invalidField('headers', headers);
+  return {
+    topic,
+    partition: integerOf('partition', partition),
+    offset: integerOf('offset', offset),
+    timestampMs: integerOf('timestamp', timestamp),
+    keyBytes: key === null ? undefined : bytesOf('key', key),
+    valueBytes: value === null ? undefined : bytesOf('value', value),
+    headers: headers.map((pair: unknown) => {
+      if (!Array.isArray(pair) || pair.length !== 2 || !isText(pair[0])) throw invalidField('headers', pair);
+      return { key: pair[0], value: bytesOf('headers', pair[1]) };
+    }),
+  };
+}
+
+function objectOf(json: string): Record<string, unknown> {
+  try {
+    if (json.startsWith('{')) return JSON.parse(json);
+  } catch {
+    // Reported below.
+  }
+  throw notExported(`it is not a complete JSON object: ${excerpt(json)}`);
+}
+
+function integerOf(name: string, value: unknown): number {
+  if (Number.isSafeInteger(value)) return value as number;
+  throw invalidField(name, value);
+}
+
+function bytesOf(name: string, value: unknown): Uint8Array {
+  if (isText(value)) return encoder.encode(value);
+  const { base64, ...others } = Object(value);
+  const bytes = typeof base64 === 'string' && Object.keys(others).length === 0 ? fromBase64(base64) : undefined;
+  if (bytes === undefined) throw invalidField(name, value);
+  return bytes;
+}
+
+/** UTF-8 cannot represent half a surrogate pair. */
+function isText(value: unknown): value is string {
+  return typeof value === 'string' && value.isWellFormed();
+}
+
+function invalidField(name: string, value: unknown): DomainError {
+  return notExported(value === undefined ? `it has no "${name}"` : `invalid ${name} ${excerpt(JSON.stringify(value))}`);
+}
+
+function notExported(reason: string): DomainError {
+  return new DomainError('INVALID_REQUEST', `not an exported record: ${reason}`);
+}
