@@ -94,8 +94,12 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.click('Export');
     await tab.fill({ Format: ['CSV, for spreadsheets'] });
     const csv = await tab.download('Export');
-    assert.match(csv, /,"'=1\+1","{""id"":9007199254740993,/);
+    assert.match(csv, /,'=1\+1,"{""id"":9007199254740993,/);
     assert.match(csv, /"{""base64"":""\/wANCg==""}"/);
+    await tab.click('Export');
+    await tab.fill({ Format: ['CSV, for spreadsheets'] });
+    await tab.click('Omit the formula guard', 'checkbox');
+    assert.equal(await tab.download('Export'), csv.replace("'=1+1", '=1+1'));
   });
 
   test('pages through records newest first, and jumps to an offset or a time that the URL keeps', async () => {
@@ -151,7 +155,8 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.click('Follow new records', 'checkbox');
     await producer.send('orders', '{"n":300,"country":"DE"}', { timestamp: firstMs });
     await tab.seesRows('Aggregates', columns(0, 1), ['DE 101', 'JP 100', 'US 100']);
-    assert.equal(await tab.download('Export CSV'), '\ufeffcountry,count()\r\nDE,101\r\nJP,100\r\nUS,100\r\n');
+    await tab.click('Export CSV');
+    assert.equal(await tab.download('Export'), '\ufeffcountry,count()\r\nDE,101\r\nJP,100\r\nUS,100\r\n');
     await tab.fill({ 'Group by (one per line)': '', 'Time window': ['1 minute'] });
     await tab.click('Run');
     await tab.seesRows('Aggregates', columns(1), ['60', '60', '60', '60', '61']);
@@ -186,11 +191,7 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.go('topics/shops');
     for (const outcome of ['Imported 2 records.', 'An earlier import of this file stored 2 records.']) {
       await tab.click('Import');
-      await tab.field('File').setInputFiles({
-        name: 'shops.csv',
-        mimeType: 'text/csv',
-        buffer: Buffer.from('name,zip\nKiosk,01067\nDeli,5\n'),
-      });
+      await tab.chooseFile('shops.csv', 'name,zip\nKiosk,01067\nDeli,5\n');
       await tab.submit('Import', outcome);
     }
     await tab.seesRows('Records', columns(4), ['{"name":"Deli","zip":"5"}', '{"name":"Kiosk","zip":"01067"}']);
@@ -200,8 +201,8 @@ describe('the console of an open cluster', needsChromium, () => {
     await client.admin.createTopic('partial');
     await tab.go('topics/partial');
     await tab.click('Import');
-    const buffer = Buffer.from(`${'{"n":1}\n'.repeat(5_000)}{broken\n`);
-    await tab.field('File').setInputFiles({ name: 'partial.ndjson', mimeType: 'text/plain', buffer });
+    await tab.chooseFile('partial.ndjson', `${'{"n":1}\n'.repeat(5_000)}{broken\n`);
+    await tab.sees(/line 5001: invalid JSON.*would store only the records before/s);
     await tab.submit('Import', /^5,000 records stored/);
     assert.equal((await read('partial')).length, 5_000);
     await tab.click('Cancel');
@@ -219,7 +220,7 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.click('Settings', 'link');
     await tab.click('Edit retention.bytes');
     await tab.fill({ Value: '1GiB' });
-    await tab.submit('Save', '1073741824 (1 GiB)');
+    await tab.submit('Save', '1073741824 (1.0 GiB)');
     await tab.audit();
     await tab.submit('Delete topic', /permanently deletes shops and its 2 records/);
     await tab.fill({ 'Type the name to confirm': 'shop' });
@@ -254,6 +255,7 @@ describe('the console of an open cluster', needsChromium, () => {
     const running = consumer.run({ eachRecord: () => undefined });
     await tab.seesRows('Members', columns(3), ['orders 0']);
     await tab.sees('Caught up');
+    await tab.sees('Subscribes to orders');
     await tab.audit();
     await consumer.close();
     await running;

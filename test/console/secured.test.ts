@@ -29,21 +29,23 @@ describe('the console of a secured cluster', needsChromium, () => {
     };
     // The browser competes for the CPU, which must not make a broker miss its heartbeats.
     const settings = { gateway: oidc, broker: oidc, controller: { 'broker.session-timeout-ms': 10_000 } };
-    fleet = stack.use(
-      await startFleet({ controllers: 1, brokers: 1, secure: true, settings, topics: { orders: {}, salaries: {} } }),
-    );
+    fleet = stack.use(await startFleet({ controllers: 1, brokers: 1, secure: true, settings }));
     provider.allowBrowserLogin(`${fleet.url}/`, audience);
-    await fleet.client.producer().send('orders', 'one coffee');
     tab = await ConsoleTab.open(stack.use(await launchChromium()), fleet.url, { ignoreHTTPSErrors: true });
   });
   after(() => stack.disposeAsync());
 
   test('a link leads to its screen after the login, which survives a reload', async () => {
-    await tab.go('topics/orders');
+    await tab.go('topics');
     await logIn('nobody', 'wrong');
     await tab.sees('cannot log in as "nobody"');
     await tab.audit();
     await logIn(fleet.security.user, fleet.security.password);
+    await tab.sees('No topics yet');
+    await tab.sees('fleetmq produce greetings');
+    for (const topic of ['orders', 'salaries']) await fleet.client.admin.createTopic(topic);
+    await fleet.client.producer().send('orders', 'one coffee');
+    await tab.go('topics/orders');
     await tab.sees('one coffee');
     await tab.page.reload();
     await tab.sees('one coffee');
@@ -81,6 +83,22 @@ describe('the console of a secured cluster', needsChromium, () => {
     await tab.submit('Check', 'Denied, because no rule matches.');
   });
 
+  test('the ACL forms have shortcuts for producers and consumers', async () => {
+    await tab.go('access/acls?q=User:shop');
+    await tab.click('Add ACL');
+    await tab.fill({ Principal: 'User:shop', Operation: ['Consumer'], Topic: 'orders', Group: 'shop-*' });
+    await tab.audit();
+    await tab.submit('Add', 'Added 2 ACLs.');
+    await tab.click('Add ACL');
+    await tab.fill({ Principal: 'User:shop', Operation: ['Producer'], Topic: 'sales' });
+    await tab.click('Add');
+    await tab.seesRows('ACLs', columns(2, 3), ['READ topic orders', 'READ group shop-*', 'WRITE topic sales']);
+    await tab.click('Check', 'link');
+    await tab.fill({ Principal: 'User:shop', Operation: ['Consumer'], Topic: 'orders', Group: 'billing' });
+    await tab.submit('Check', 'READ topic orders: Allowed');
+    await tab.sees('READ group billing: Denied');
+  });
+
   test('creates a token with exactly the chosen scope', async () => {
     await tab.click('Tokens', 'link');
     await tab.sees('Create a scoped token');
@@ -93,16 +111,25 @@ describe('the console of a secured cluster', needsChromium, () => {
     ]);
   });
 
-  test("logging out revokes the token, and the next user's ACLs decide what they see and may do", async () => {
+  test("tabs share a login, logging out revokes its token, and the next user's ACLs decide what they see and may do", async () => {
     const token = await tab.page.evaluate(() => sessionStorage.getItem('fleetmq.token'));
+    const second = await tab.openAnother();
+    await second.go('topics/orders');
+    await second.sees('one coffee');
+    const lasting = await second.page.evaluate(() => JSON.stringify([localStorage, document.cookie]));
+    assert.ok(!lasting.includes(token));
     await tab.submit('Log out', 'User name');
+    await second.sees('User name');
     await assert.rejects(connectWith(token), { code: 'UNAUTHENTICATED' });
 
     await logIn('alice', 'a secret');
+    await second.sees(/^alice$/);
+    await second.page.close();
     await tab.click('Overview', 'link');
     await tab.sees('The overview needs DESCRIBE on the cluster');
     await tab.click('Topics', 'link');
     await tab.seesRows('Topics', columns(0), ['orders']);
+    assert.equal(await tab.whyDisabled('Create topic'), 'You need CREATE on a topic.');
     await fleet.client.admin.groups.reset('payroll', 0, { partitions: [{ topic: 'salaries', partition: 0 }] });
     await tab.click('Groups', 'link');
     await tab.sees('No consumer groups are visible to you');
@@ -113,8 +140,47 @@ describe('the console of a secured cluster', needsChromium, () => {
     await tab.audit();
     await tab.go('topics/orders?from=oldest');
     await tab.sees('one coffee');
-    await tab.click('Produce');
-    await tab.submit('Send', 'User:alice may not WRITE topic "orders"');
+  });
+
+  test('actions that the user may not take are disabled, and their tooltips name the permission', async () => {
+    const { acls, groups } = fleet.client.admin;
+    const allow = (operation, resourceType, resourceName, prefixed = false) =>
+      acls.create({ principal: 'User:alice', operation, resourceType, resourceName, prefixed });
+    await allow('DESCRIBE', 'cluster');
+    await allow('DESCRIBE', 'group', 'payroll');
+    await allow('CREATE', 'topic', 'alice-', true);
+    for (const [route, button, permission] of [
+      ['topics/orders', 'Produce', 'WRITE on topic orders'],
+      ['topics/orders', 'Import', 'WRITE on topic orders'],
+      ['topics/orders/partitions', 'Add partitions', 'ALTER on topic orders'],
+      ['topics/orders/settings', 'Edit retention.ms', 'ALTER on topic orders'],
+      ['topics/orders/settings', 'Delete topic', 'DELETE on topic orders'],
+      ['groups/payroll', 'Delete', 'DELETE on group payroll'],
+      ['groups/payroll', 'Reset offsets', 'READ on group payroll'],
+      ['access/users', 'Add user', 'ALTER on a user'],
+      ['access/users', 'Delete alice', 'DELETE on user alice'],
+      ['access/acls', 'Add ACL', 'ALTER on the cluster'],
+      ['access/tokens', 'Create token', 'CREATE on token alice'],
+    ]) {
+      await tab.go(route);
+      assert.equal(await tab.whyDisabled(button), `You need ${permission}.`);
+    }
+    await tab.go('topics');
+    await tab.click('Create topic');
+    await tab.fill({ Name: 'alice-notes' });
+    await tab.submit('Create', 'Created topic alice-notes.');
+
+    // A group's subscription and a topic's groups reveal no hidden topic, and no member's identity.
+    await using consumer = fleet.client.consumer({ group: 'payroll', topics: ['orders', 'salaries'] });
+    await using byPattern = fleet.client.consumer({ group: 'payroll', topics: /^ord/i });
+    for (const member of [consumer, byPattern]) void member.run({ eachRecord: () => undefined });
+    await tab.go('groups/payroll');
+    await tab.seesRows('Members', (rows) => columns(4)(rows).sort(), ['/^ord/i', 'orders']);
+    await using alice = await connectWith(await tab.page.evaluate(() => sessionStorage.getItem('fleetmq.token')));
+    assert.deepEqual(await alice.admin.groups.list({ topic: 'salaries' }), []);
+    assert.equal((await groups.list({ topic: 'salaries' })).length, 1);
+    await tab.go('topics/orders?from=oldest');
+    await tab.audit();
   });
 
   test('a revoked session returns to the login, and single sign-on continues on the same screen', async () => {
@@ -132,8 +198,18 @@ describe('the console of a secured cluster', needsChromium, () => {
     await tab.audit();
   });
 
-  test('a code from a login that this tab did not start is refused', async () => {
+  test('a logout reaches a tab that was not loaded, although its OIDC token cannot be revoked', async () => {
+    const second = await tab.openAnother();
+    await second.go('topics/orders');
+    await second.sees('one coffee');
+    await second.page.goto('about:blank');
     await tab.submit('Log out', 'User name');
+    await second.go('topics/orders');
+    await second.sees('User name');
+    await second.page.close();
+  });
+
+  test('a code from a login that this tab did not start is refused', async () => {
     await tab.page.goto(`${fleet.url}/?code=stray&state=stray`);
     await tab.sees('the login was not started in this tab');
   });

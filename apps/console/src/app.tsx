@@ -6,7 +6,7 @@ import { GroupList } from './groups/group-list.tsx';
 import { GroupScreen } from './groups/group-screen.tsx';
 import { OverviewScreen } from './overview/overview-screen.tsx';
 import { LoginScreen } from './session/login-screen.tsx';
-import { endSession, logOut, openSession, session } from './session/session.ts';
+import { endSession, logOut, session, startSession } from './session/session.ts';
 import { ClientContext } from './state/client.ts';
 import { isGatewayLost } from './state/connection.ts';
 import { hasCode, messageOf } from './state/errors.ts';
@@ -30,7 +30,7 @@ const sections = [
 
 export function App() {
   const state = session.use();
-  useEffect(() => void openSession(), []);
+  useEffect(startSession, []);
   if (state.step === 'login') return <LoginScreen {...state} />;
   if (state.step === 'ready') {
     return (

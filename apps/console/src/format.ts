@@ -1,7 +1,7 @@
 /** Formats numbers and times for display. Offsets, IDs and counts keep every digit. */
+import { formatBytes as formatSize } from '@fleetmq/client/formats';
 
 const grouped = new Intl.NumberFormat('en-US');
-const rounded = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 3 });
 const compact = new Intl.NumberFormat('en-US', { notation: 'compact', maximumSignificantDigits: 3 });
 
 /** Stands for a value that is not known. */
@@ -26,10 +26,7 @@ export function formatRate(perSecond: number | undefined): string {
 }
 
 export function formatBytes(bytes: number | undefined): string {
-  if (bytes === undefined) return unknown;
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
-  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return `${power === 0 ? Math.round(bytes) : rounded.format(bytes / 1024 ** power)} ${units[power]}`;
+  return bytes === undefined ? unknown : formatSize(bytes);
 }
 
 export function formatDuration(ms: number | undefined): string {

@@ -22,6 +22,7 @@ export class ConsoleTab {
       viewport: laptop,
       timezoneId: 'UTC',
       reducedMotion: 'reduce',
+      permissions: ['clipboard-read', 'clipboard-write'],
       ...options,
     });
     context.setDefaultTimeout(timeoutMs);
@@ -40,6 +41,11 @@ export class ConsoleTab {
       (request) => /StreamingService\/(OpenQuery|Subscribe)$/.test(request.url()) && this.streams.add(request),
     );
     for (const end of ['requestfinished', 'requestfailed']) page.on(end, (request) => this.streams.delete(request));
+  }
+
+  /** Opens another tab of the same browser. */
+  async openAnother(): Promise<ConsoleTab> {
+    return new ConsoleTab(await this.page.context().newPage(), this.#url);
   }
 
   async go(route: string): Promise<void> {
@@ -102,6 +108,23 @@ export class ConsoleTab {
   async download(button: string): Promise<string> {
     const [download] = await Promise.all([this.page.waitForEvent('download'), this.click(button)]);
     return readFile(await download.path(), 'utf8');
+  }
+
+  chooseFile(name: string, content: string | Buffer): Promise<void> {
+    return this.field('File').setInputFiles({ name, mimeType: 'text/plain', buffer: Buffer.from(content) });
+  }
+
+  /** Clicks a copy button, and returns what it has copied. */
+  async copy(label: string): Promise<string> {
+    const button = this.#scope.getByRole('button', { name: `Copy ${label}`, exact: true });
+    await button.click();
+    await button.locator('..').getByText('Copied').waitFor();
+    return this.page.evaluate(() => navigator.clipboard.readText());
+  }
+
+  /** Waits until a button is disabled, and returns the reason that its tooltip gives. */
+  whyDisabled(name: string): Promise<string | null> {
+    return this.#scope.getByRole('button', { name, exact: true, disabled: true }).getAttribute('title');
   }
 
   /** A headless browser shows every tab, so this tells the page what a real one would. */

@@ -24,7 +24,7 @@ export function AccessScreen({ tab = 'users', identity }: { tab: string | undefi
       {tab === 'users' && <UsersTab />}
       {tab === 'acls' && <AclsTab />}
       {tab === 'check' && <CheckTab />}
-      {tab === 'tokens' && <TokensTab />}
+      {tab === 'tokens' && <TokensTab identity={identity} />}
       {!Object.hasOwn(tabs, tab) && (
         <Card>
           <Empty title="This page does not exist" />

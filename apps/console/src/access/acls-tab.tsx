@@ -7,7 +7,7 @@ import { IconButton } from '../ui/icon.tsx';
 import { Badge, Card } from '../ui/layout.tsx';
 import { Empty, Loaded, Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { aclText, GrantFields, grantOf, resourceText } from './grants.tsx';
+import { aclText, GrantFields, grantsOf, resourceText } from './grants.tsx';
 
 export function AclsTab() {
   const acls = useResource('acls', ({ admin }, signal) => admin.acls.list({ signal }), 10_000);
@@ -33,7 +33,12 @@ export function AclsTab() {
       kind: 'actions',
       width: 3.5,
       cell: (acl) => (
-        <IconButton icon="trash" label={`Delete the rule to ${aclText(acl)}`} onClick={() => remove(acl)} />
+        <IconButton
+          icon="trash"
+          needs={['ALTER', 'cluster']}
+          label={`Delete the rule to ${aclText(acl)}`}
+          onClick={() => remove(acl)}
+        />
       ),
     },
   ];
@@ -41,7 +46,12 @@ export function AclsTab() {
     <>
       <div class="row spread">
         <SearchBox label="Search ACLs" />
-        <Button kind="primary" icon="plus" onClick={() => open((onClose) => <CreateAclDialog onClose={onClose} />)}>
+        <Button
+          kind="primary"
+          icon="plus"
+          needs={['ALTER', 'cluster']}
+          onClick={() => open((onClose) => <CreateAclDialog onClose={onClose} />)}
+        >
           Add ACL
         </Button>
       </div>
@@ -67,13 +77,10 @@ function CreateAclDialog({ onClose }: Closable) {
   const { acls } = useClient().admin;
   const create = async (values: FormValues) => {
     const allow = values.text('effect') === 'Allow';
-    await acls.create({
-      principal: values.text('principal'),
-      host: values.text('host') || '*',
-      allow,
-      ...grantOf(values),
-    });
-    return 'Added the ACL.';
+    const rule = { principal: values.text('principal'), host: values.text('host') || '*', allow };
+    const grants = grantsOf(values);
+    await acls.create(grants.map((grant) => ({ ...rule, ...grant })));
+    return grants.length === 1 ? 'Added the ACL.' : `Added ${grants.length} ACLs.`;
   };
   return (
     <FormDialog title="Add an ACL" action="Add" onSubmit={create} onClose={onClose}>

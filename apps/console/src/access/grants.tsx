@@ -1,42 +1,77 @@
 /** The fields and wording that ACLs, access checks and token scopes share. */
 import type { AclListing, Grant, Operation, ResourceType } from '@fleetmq/client/web';
+import { useState } from 'preact/hooks';
 import { Field, type FormValues, Select } from '../ui/form.tsx';
 
 const operations: readonly Operation[] = ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'ALL'];
 const resourceTypes: readonly ResourceType[] = ['topic', 'group', 'transactional_id', 'cluster', 'user', 'token'];
 
+const roleFields = {
+  topic: { label: 'Topic', required: true },
+  group: { label: 'Group', placeholder: 'None' },
+  transactional_id: { label: 'Transactional ID', placeholder: 'None' },
+} as const;
+
+/** The command line's `--producer` and `--consumer`. READ and WRITE imply DESCRIBE. */
+const roles: Partial<Record<string, { operation: Operation; types: (keyof typeof roleFields)[] }>> = {
+  Producer: { operation: 'WRITE', types: ['topic', 'transactional_id'] },
+  Consumer: { operation: 'READ', types: ['topic', 'group'] },
+};
+
+type Access = Omit<Grant, 'prefixed'> & { resourceName: string };
+
 /** `suffix` tells several grants in one form apart. An access check names one resource, so it has no `isPattern`. */
 export function GrantFields({ suffix = '', isPattern = true }: { suffix?: string; isPattern?: boolean }) {
+  const [operation, setOperation] = useState('READ');
+  const hint = isPattern && 'A name, prefix* or *';
   return (
     <div class="fields">
       <Select
         label="Operation"
         name={`operation${suffix}`}
-        options={isPattern ? operations : operations.slice(0, -1)}
+        options={[...Object.keys(roles), ...(isPattern ? operations : operations.slice(0, -1))]}
+        selected={operation}
+        onChange={setOperation}
+        hint={roles[operation] ? `${roles[operation].operation} on each of these` : 'Or Producer or Consumer'}
       />
-      <Select label="Resource type" name={`type${suffix}`} options={resourceTypes} />
-      <Field label="Resource name" name={`resource${suffix}`} hint={isPattern && 'A name, prefix* or *'} />
+      {roles[operation]?.types.map((type) => (
+        <Field key={type} name={type + suffix} hint={hint} {...roleFields[type]} />
+      )) ?? (
+        <>
+          <Select label="Resource type" name={`type${suffix}`} options={resourceTypes} />
+          <Field label="Resource name" name={`resource${suffix}`} hint={hint} />
+        </>
+      )}
     </div>
   );
 }
 
 /** Reads the fields as they are, for an access check. */
-export function accessOf(values: FormValues, suffix = ''): Omit<Grant, 'prefixed'> & { resourceName: string } {
-  return {
-    operation: values.text(`operation${suffix}`) as Operation,
-    resourceType: values.text(`type${suffix}`) as ResourceType,
-    resourceName: values.text(`resource${suffix}`),
-  };
+export function accessesOf(values: FormValues, suffix = ''): Access[] {
+  const operation = values.text(`operation${suffix}`) as Operation;
+  const role = roles[operation];
+  if (role === undefined) {
+    const resourceType = values.text(`type${suffix}`) as ResourceType;
+    return [{ operation, resourceType, resourceName: values.text(`resource${suffix}`) }];
+  }
+  return role.types
+    .map((resourceType) => ({
+      operation: role.operation,
+      resourceType,
+      resourceName: values.text(resourceType + suffix),
+    }))
+    .filter(({ resourceName }) => resourceName !== '');
 }
 
-/** Reads the fields as a rule, in which a trailing star makes the name a prefix. */
-export function grantOf(values: FormValues, suffix = ''): Grant {
-  const access = accessOf(values, suffix);
-  const prefixed = /.\*$/s.test(access.resourceName);
-  return { ...access, prefixed, resourceName: prefixed ? access.resourceName.slice(0, -1) : access.resourceName };
+/** Reads the fields as rules, in which a trailing star makes the name a prefix. */
+export function grantsOf(values: FormValues, suffix = ''): Grant[] {
+  return accessesOf(values, suffix).map((access) => {
+    const prefixed = /.\*$/s.test(access.resourceName);
+    return { ...access, prefixed, resourceName: prefixed ? access.resourceName.slice(0, -1) : access.resourceName };
+  });
 }
 
-export function resourceText({ resourceType, resourceName, prefixed }: AclListing): string {
+export function resourceText({ resourceType, resourceName, prefixed }: Grant): string {
   return resourceType === 'cluster' ? 'the cluster' : `${resourceType} ${resourceName}${prefixed ? '*' : ''}`;
 }
 

@@ -1,23 +1,29 @@
-import type { AccessToken } from '@fleetmq/client/web';
+import type { AccessToken, Identity } from '@fleetmq/client/web';
 import { useState } from 'preact/hooks';
 import { formatTime } from '../format.ts';
 import { useClient } from '../state/client.ts';
 import { Button, Field, Form, type FormValues } from '../ui/form.tsx';
 import { Notice, Snippet } from '../ui/states.tsx';
-import { GrantFields, grantOf } from './grants.tsx';
+import { GrantFields, grantsOf } from './grants.tsx';
 
-export function TokensTab() {
+export function TokensTab({ identity }: { identity: Identity }) {
   const client = useClient();
   const [grantCount, setGrantCount] = useState(1);
   const [issued, setIssued] = useState<AccessToken | undefined>(undefined);
   const suffixes = Array.from({ length: grantCount }, (_, index) => String(index));
   const create = async (values: FormValues) => {
     setIssued(undefined);
-    const scope = suffixes.map((suffix) => grantOf(values, suffix));
+    const scope = suffixes.flatMap((suffix) => grantsOf(values, suffix));
     setIssued(await client.createToken({ scope, lifetimeMs: Number(values.text('minutes')) * 60_000 }));
   };
   const actions = (isBusy: boolean) => (
-    <Button type="submit" kind="primary" isBusy={isBusy}>
+    <Button
+      type="submit"
+      kind="primary"
+      disabled={identity.method === 'none'}
+      needs={['CREATE', 'token', identity.principal.slice('User:'.length)]}
+      isBusy={isBusy}
+    >
       Create token
     </Button>
   );

@@ -17,11 +17,13 @@ export function UsersTab() {
     <>
       <IconButton
         icon="edit"
+        needs={['ALTER', 'user', name]}
         label={`Change the password of ${name}`}
         onClick={() => open((onClose) => <PasswordDialog user={name} onClose={onClose} />)}
       />
       <IconButton
         icon="trash"
+        needs={['DELETE', 'user', name]}
         label={`Delete ${name}`}
         onClick={() => open((onClose) => <DeleteUserDialog user={name} onClose={onClose} />)}
       />
@@ -36,7 +38,12 @@ export function UsersTab() {
     <>
       <div class="row spread">
         <SearchBox label="Search users" />
-        <Button kind="primary" icon="plus" onClick={() => open((onClose) => <PasswordDialog onClose={onClose} />)}>
+        <Button
+          kind="primary"
+          icon="plus"
+          needs={['ALTER', 'user']}
+          onClick={() => open((onClose) => <PasswordDialog onClose={onClose} />)}
+        >
           Add user
         </Button>
       </div>

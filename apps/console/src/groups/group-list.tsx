@@ -1,8 +1,9 @@
 import type { GroupSummary } from '@fleetmq/gen/client/consumer';
+import type { ComponentChildren } from 'preact';
 import { useRef } from 'preact/hooks';
 import { formatCount, formatDuration, plural, toMs, unknown } from '../format.ts';
-import { useIsSecured } from '../session/session.ts';
-import { useResource } from '../state/resource.ts';
+import { useIsAllowed } from '../state/permissions.ts';
+import { type Resource, useResource } from '../state/resource.ts';
 import { href } from '../state/route.ts';
 import { Sparkline } from '../ui/chart.tsx';
 import { SearchBox, useSearch } from '../ui/form.tsx';
@@ -67,10 +68,11 @@ const columns: Column<Row>[] = [
   },
 ];
 
-export function GroupList() {
+/** Polls all groups, or those of one topic with their lag in it. */
+export function useGroups(topic = ''): Resource<Row[]> {
   const history = useRef(new Map<string, readonly LagSample[]>());
-  const groups = useResource('groups', async ({ admin }, signal) => {
-    const list = await admin.groups.list({ lag: true, signal });
+  return useResource(`groups ${topic}`, async ({ admin }, signal) => {
+    const list = await admin.groups.list({ topic, lag: true, signal });
     const atMs = Date.now();
     const rows = list.map((group) => ({
       ...group,
@@ -79,9 +81,17 @@ export function GroupList() {
     history.current = new Map(rows.map(({ groupId, samples }) => [groupId, samples]));
     return rows;
   });
+}
+
+export function GroupTable({ rows, empty }: { rows: readonly Row[]; empty: ComponentChildren }) {
+  return <Table label="Groups" columns={columns} rows={rows} keyOf={({ groupId }) => groupId} empty={empty} />;
+}
+
+export function GroupList() {
+  const groups = useGroups();
   const matches = useSearch();
-  const isSecured = useIsSecured();
-  const noGroups = isSecured ? (
+  const mayBeHidden = !useIsAllowed(['DESCRIBE', 'group', '*']);
+  const noGroups = mayBeHidden ? (
     <NoneVisible things="consumer groups" resource="them" />
   ) : (
     <Empty icon="groups" title="No consumer groups yet">
@@ -92,17 +102,14 @@ export function GroupList() {
   return (
     <Page
       title="Groups"
-      summary={groups.value && plural(groups.value.length, isSecured ? 'visible group' : 'consumer group')}
+      summary={groups.value && plural(groups.value.length, mayBeHidden ? 'visible group' : 'consumer group')}
     >
       <SearchBox label="Search groups" />
       <Card>
         <Loaded resource={groups}>
           {(rows) => (
-            <Table
-              label="Groups"
-              columns={columns}
+            <GroupTable
               rows={rows.filter(({ groupId }) => matches(groupId))}
-              keyOf={({ groupId }) => groupId}
               empty={rows.length === 0 ? noGroups : <Empty title="No group matches the search" />}
             />
           )}

@@ -45,17 +45,22 @@ export function GroupScreen({ groupId }: { groupId: string }) {
   const summary = value && (
     <>
       <GroupState state={value.group.state} /> {plural(value.members.length, 'member')}
+      <Subscription members={value.members} />
     </>
   );
   const actions = value && (
     <>
       <Button
         icon="trash"
+        needs={['DELETE', 'group', groupId]}
         onClick={() => open((onClose) => <DeleteGroupDialog groupId={groupId} {...value} onClose={onClose} />)}
       >
         Delete
       </Button>
-      <Button onClick={() => open((onClose) => <ResetDialog groupId={groupId} {...value} onClose={onClose} />)}>
+      <Button
+        needs={['READ', 'group', groupId]}
+        onClick={() => open((onClose) => <ResetDialog groupId={groupId} {...value} onClose={onClose} />)}
+      >
         Reset offsets
       </Button>
     </>
@@ -68,6 +73,31 @@ export function GroupScreen({ groupId }: { groupId: string }) {
   );
 }
 
+/** The members of a group may subscribe to different topics, for example during a deployment. */
+function Subscription({ members }: { members: readonly GroupMember[] }) {
+  const topics = [...new Set(members.flatMap((member) => member.topics))].sort();
+  const patterns = [...new Set(members.flatMap(({ topicPattern }) => topicPattern || []))].sort();
+  const entries = [
+    ...topics.map((topic) => (
+      <a key={topic} href={href(['topics', topic])}>
+        {topic}
+      </a>
+    )),
+    ...patterns.map((pattern) => <code key={pattern}>{patternText(pattern)}</code>),
+  ];
+  return <>{entries.flatMap((entry, index) => [index === 0 ? ' · Subscribes to ' : ', ', entry])}</>;
+}
+
+/** Brokers match the whole name, so the client wraps a RegExp in wildcards. This shows the RegExp that the user wrote. */
+function patternText(pattern: string): string {
+  const [, ignoresCase, source = `^(?:${pattern})$`] = /^(\(\?i\))?\.\*\(\?:(.*)\)\.\*$/s.exec(pattern) ?? [];
+  return `/${source}/${ignoresCase ? 'i' : ''}`;
+}
+
+function subscriptionOf({ topics, topicPattern }: GroupMember): string {
+  return [...topics, ...(topicPattern === '' ? [] : [patternText(topicPattern)])].join(', ') || unknown;
+}
+
 const memberColumns: Column<GroupMember>[] = [
   { title: 'Client ID', cell: ({ clientId }) => clientId },
   { title: 'Member ID', kind: 'mono', isMinor: true, cell: ({ memberId }) => <span title={memberId}>{memberId}</span> },
@@ -77,6 +107,11 @@ const memberColumns: Column<GroupMember>[] = [
     cell: ({ assignment }) => (
       <span title={formatPartitions(assignment)}>{formatPartitions(assignment) || 'None'}</span>
     ),
+  },
+  {
+    title: 'Subscription',
+    isMinor: true,
+    cell: (member) => <span title={subscriptionOf(member)}>{subscriptionOf(member)}</span>,
   },
 ];
 

@@ -1,11 +1,13 @@
 /** Charts one computed column: over time if the query has windows, and otherwise as a bar for each group. */
+
+import { escapeText } from '@fleetmq/client/formats';
 import type { QueryColumn, QueryRow } from '@fleetmq/client/web';
 import { formatCount, formatRounded, sum } from '../format.ts';
 import { setParams, useParam } from '../state/route.ts';
 import { BarChart, seriesMax, TimeChart } from '../ui/chart.tsx';
 import { Segments } from '../ui/form.tsx';
 import { Card } from '../ui/layout.tsx';
-import { cellText, escapeControls } from './content.ts';
+import { cellText } from './content.ts';
 
 interface ChartProps {
   readonly columns: readonly QueryColumn[];
@@ -34,7 +36,7 @@ export function AggregateChart({ columns, rows, windowMs }: ChartProps) {
   const groups = [...Map.groupBy(rows, (row) => keysOf(row).join())].map(([id, members]) => ({
     id,
     label:
-      escapeControls(
+      escapeText(
         keysOf(members[0] as QueryRow)
           .map(cellText)
           .join(', '),

@@ -1,17 +1,21 @@
 /** Aggregates of a topic as a chart and a table, which can follow new records. The query is in the URL. */
+
+import { escapeText } from '@fleetmq/client/formats';
 import type { QueryColumn, QueryOptions, QueryProgress, QueryRow } from '@fleetmq/client/web';
 import { useState } from 'preact/hooks';
 import { formatCount, formatTime, plural } from '../format.ts';
 import { route, setParams, useParam } from '../state/route.ts';
 import { type StreamContext, useStream } from '../state/stream.ts';
+import { useDialog } from '../ui/dialog.tsx';
 import { Button, Field, linesOf, ParamCheckbox, Select, TextArea, useDraft } from '../ui/form.tsx';
 import { Card } from '../ui/layout.tsx';
 import { Empty, Failure, Loading } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { AggregateChart } from './aggregate-chart.tsx';
-import { cellText, escapeControls } from './content.ts';
-import { csvHeader, csvRowLine, download } from './export.ts';
+import { cellText } from './content.ts';
+import { ExportRowsDialog } from './export-dialog.tsx';
 import { useExpressionCheck } from './expression-check.tsx';
+import { expressionOf } from './filter.ts';
 import { HeldBackNotice, useHeldBack } from './held-back.tsx';
 import { ExpressionFailures } from './record-table.tsx';
 import { refreshRecords, searchRuns } from './search.ts';
@@ -47,7 +51,7 @@ function parseDuration(text: string): number | undefined {
 function expressionsOf({ select, by, where }: Pick<Spec, 'select' | 'by' | 'where'>) {
   const groupBy = linesOf(by);
   const options = {
-    where,
+    where: expressionOf(where),
     select: linesOf(select.trim() || defaults.select),
     groupBy: groupBy.length > 0 ? groupBy : undefined,
   };
@@ -87,7 +91,7 @@ function AggregateForm({ spec }: { spec: Spec }) {
   const [where, setWhere] = useDraft(spec.where);
   const [window, setWindow] = useDraft(spec.window);
   const [last, setLast] = useDraft(spec.last);
-  const check = useExpressionCheck(expressionsOf({ select, by, where }));
+  const check = useExpressionCheck({ ...expressionsOf({ select, by, where }), where });
   return (
     <form
       class="stack tight"
@@ -168,6 +172,7 @@ function Results({ topic, spec, isLive }: { topic: string; spec: Spec; isLive: b
   const [aggregate] = useState(() => new Aggregate());
   const error = useStream(!aggregate.isComplete, (context) => aggregate.read(topic, spec, isLive, context));
   const { columns, rows = [], progress, windowMs, isComplete } = aggregate;
+  const [dialog, open] = useDialog();
   if (error !== undefined) {
     return (
       <Card>
@@ -181,7 +186,7 @@ function Results({ topic, spec, isLive }: { topic: string; spec: Spec; isLive: b
       if (windowMs && index === 0) return formatTime(Date.parse(cellText(cell))).slice(0, -4);
       // Sums of fractions end in rounding noise. The tooltip and the export have all digits.
       const isNoisy = !isKey && /^-?\d{1,10}\.\d{7,}$/.test(cell);
-      return isNoisy ? String(Number(Number(cell).toPrecision(12))) : escapeControls(cellText(cell));
+      return isNoisy ? String(Number(Number(cell).toPrecision(12))) : escapeText(cellText(cell));
     };
     return {
       title: name,
@@ -191,10 +196,7 @@ function Results({ topic, spec, isLive }: { topic: string; spec: Spec; isLive: b
     };
   });
   const save = () =>
-    download(`${topic}-aggregate.csv`, [
-      csvHeader(columns.map(({ name }) => name)),
-      ...rows.map(({ cells }) => csvRowLine(cells)),
-    ]);
+    open((onClose) => <ExportRowsDialog topic={topic} columns={columns} rows={rows} onClose={onClose} />);
   return (
     <>
       <AggregateChart columns={columns} rows={rows} windowMs={windowMs} />
@@ -221,6 +223,7 @@ function Results({ topic, spec, isLive }: { topic: string; spec: Spec; isLive: b
           </div>
         </Card>
       </div>
+      {dialog}
     </>
   );
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hexDump, indentJson, preview } from './content.ts';
-import { csvRowLine, ndjsonLine } from './export.ts';
+import { plainTextOf } from './filter.ts';
 
 const bytes = (text) => new TextEncoder().encode(text);
 const indented = (json) =>
@@ -23,30 +23,26 @@ test('deep nesting does not make the indented text grow quadratically', () => {
 });
 
 test('a preview escapes control characters, shows other bytes in hexadecimal, and never splits a character', () => {
-  assert.equal(preview(bytes('a\u001b\u202eb')), 'a\\u001b\\u202eb');
+  assert.equal(preview(bytes('a\u001b\u202eb')), 'a\\x1b\\u202eb');
   assert.equal(preview(Uint8Array.of(0xff, 0x41)), '0xff41');
   assert.equal(preview(bytes(`a${'€'.repeat(200)}`)), `a${'€'.repeat(99)}…`);
   assert.equal(hexDump(Uint8Array.of(0x41, 0)), `000000  41 00${' '.repeat(44)}A.`);
 });
 
-test('CSV cells that begin like a formula stay text, and numbers stay numbers', () => {
-  const line = (...texts) => csvRowLine(texts.map((text) => JSON.stringify(text)));
-  assert.equal(line('=A1', '+1', '-1+2', '@x', '\tx', ' =A1'), `"'=A1","'+1","'-1+2","'@x","'\tx","' =A1"\r\n`);
-  assert.equal(line('a;=1', 'say "hi"', 'x\ny', null), '"a;=1","say ""hi""","x\ny",\r\n');
-  assert.equal(csvRowLine(['-1.5', '9007199254740993']), '-1.5,9007199254740993\r\n');
-});
-
-test('NDJSON tells absent, empty and binary fields apart', () => {
-  const record = {
-    topic: 't',
-    partition: 1,
-    offset: 2,
-    timestampMs: 3,
-    keyBytes: bytes(''),
-    headers: [{ key: 'h', value: Uint8Array.of(0xff) }],
-  };
-  assert.equal(
-    ndjsonLine(record),
-    '{"topic":"t","partition":1,"offset":2,"timestamp":3,"key":"","value":null,"headers":[["h",{"base64":"/w=="}]]}\n',
-  );
+test('a filter is plain text unless it has the marks of an expression', () => {
+  for (const text of [
+    'timeout',
+    'user-42',
+    'a@b.example',
+    '"id":5',
+    'stuck in queue',
+    'value',
+    'id=7',
+    'late (30 s)',
+  ]) {
+    assert.equal(plainTextOf(` ${text} `), text);
+  }
+  assert.deepEqual(['"a > b"', `'f("x")'`].map(plainTextOf), ['a > b', 'f("x")']);
+  const expressions = ['', 'vaule.n == 7', 'value.n = 7', 'key = "a"', '!value.paid', 'has(value.a)', '"a" in headers'];
+  for (const expression of expressions) assert.equal(plainTextOf(expression), undefined, expression);
 });

@@ -1,17 +1,5 @@
 /** Turns the bytes of a record into text. JSON is only ever tokenized, never converted, so numbers keep every digit. */
-
-const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-
-/** Returns undefined unless the bytes are valid UTF-8. If they are a prefix, an incomplete last character is left out. */
-export function toText(bytes: Uint8Array, { isPrefix = false } = {}): string | undefined {
-  try {
-    return isPrefix
-      ? new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: true })
-      : strict.decode(bytes);
-  } catch {
-    return undefined;
-  }
-}
+import { escapeText, toText } from '@fleetmq/client/formats';
 
 export function isJson(text: string): boolean {
   try {
@@ -22,12 +10,6 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** Escapes control characters, except tabs and line feeds, and the characters that reverse the direction of text. */
-export function escapeControls(text: string): string {
-  const escapeOne = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  return text.replace(/(?![\t\n])[\p{Cc}\u202a-\u202e\u2066-\u2069\ufeff]/gu, escapeOne);
-}
-
 const previewBytes = 300;
 
 /** The start of the bytes on one line, as text or else in hexadecimal. */
@@ -35,7 +17,7 @@ export function preview(bytes: Uint8Array): string {
   const start = bytes.subarray(0, previewBytes);
   const isPrefix = start.length < bytes.length;
   const text = toText(start, { isPrefix });
-  return (text === undefined ? `0x${hexOf(start).join('')}` : escapeControls(text)) + (isPrefix ? '…' : '');
+  return (text === undefined ? `0x${hexOf(start).join('')}` : escapeText(text)) + (isPrefix ? '…' : '');
 }
 
 function hexOf(bytes: Uint8Array): string[] {

@@ -1,10 +1,11 @@
-import type { QueryRecord } from '@fleetmq/client/web';
+import { recordCells, recordColumns, recordToJson } from '@fleetmq/client/formats';
+import type { QueryColumn, QueryRecord, QueryRow } from '@fleetmq/client/web';
 import { useState } from 'preact/hooks';
 import { formatBytes, plural } from '../format.ts';
 import { useClient } from '../state/client.ts';
 import { type Closable, FormDialog, useCloseSignal } from '../ui/dialog.tsx';
-import { type FormValues, Select } from '../ui/form.tsx';
-import { csvHeader, csvRecordLine, download, ndjsonLine, recordColumns } from './export.ts';
+import { Checkbox, type FormValues, Select } from '../ui/form.tsx';
+import { csvHeader, csvLine, download } from './export.ts';
 import { queryOptionsOf, type Search } from './search.ts';
 
 interface ExportProps extends Closable {
@@ -21,8 +22,9 @@ export function ExportDialog({ search, shown, hasMore, onClose }: ExportProps) {
   const client = useClient();
   const signal = useCloseSignal();
   const [fraction, setFraction] = useState<number | undefined>(undefined);
+  const [format, setFormat] = useState('ndjson');
   const save = async (values: FormValues) => {
-    const format = values.text('format');
+    const style = styleOf(values);
     const records =
       values.text('scope') === 'all'
         ? client.query({ ...queryOptionsOf(search), signal, onProgress: (progress) => setFraction(progress.fraction) })
@@ -30,7 +32,7 @@ export function ExportDialog({ search, shown, hasMore, onClose }: ExportProps) {
     const lines: string[] = [];
     let size = 0;
     for await (const record of records) {
-      const line = format === 'csv' ? csvRecordLine(record) : ndjsonLine(record);
+      const line = format === 'csv' ? csvLine(recordCells(record), style) : `${recordToJson(record)}\n`;
       lines.push(line);
       size += line.length;
       if (size > fileBytesMax)
@@ -38,7 +40,7 @@ export function ExportDialog({ search, shown, hasMore, onClose }: ExportProps) {
     }
     // A file is always in log order, or producing it would reverse the updates of each key.
     if (search.from === '' || search.from === 'live') lines.reverse();
-    download(`${search.topic}.${format}`, [format === 'csv' ? csvHeader(recordColumns) : '', lines.join('')]);
+    download(`${search.topic}.${format}`, [format === 'csv' ? csvHeader(recordColumns, style) : '', lines.join('')]);
     return `Exported ${plural(lines.length, 'record')}.`;
   };
   const scopes: [string, string][] = [['shown', `The ${plural(shown.length, 'record')} in the list`]];
@@ -48,13 +50,50 @@ export function ExportDialog({ search, shown, hasMore, onClose }: ExportProps) {
       <Select label="Records" name="scope" options={scopes} />
       <Select
         label="Format"
-        name="format"
+        onChange={setFormat}
         options={[
-          ['ndjson', 'NDJSON, an exact copy for fleetmq produce --ndjson'],
+          ['ndjson', 'NDJSON, an exact copy that can be imported'],
           ['csv', 'CSV, for spreadsheets'],
         ]}
       />
+      {format === 'csv' && <FormulaGuardField />}
       {fraction !== undefined && <progress aria-label="Export progress" value={fraction} />}
     </FormDialog>
   );
+}
+
+interface RowsProps extends Closable {
+  readonly topic: string;
+  readonly columns: readonly QueryColumn[];
+  readonly rows: readonly QueryRow[];
+}
+
+export function ExportRowsDialog({ topic, columns, rows, onClose }: RowsProps) {
+  const save = async (values: FormValues) => {
+    const style = styleOf(values);
+    const names = columns.map(({ name }) => name);
+    download(`${topic}-aggregate.csv`, [csvHeader(names, style), ...rows.map(({ cells }) => csvLine(cells, style))]);
+    return `Exported ${plural(rows.length, 'row')}.`;
+  };
+  return (
+    <FormDialog title="Export as CSV" action="Export" onSubmit={save} onClose={onClose}>
+      <FormulaGuardField />
+    </FormDialog>
+  );
+}
+
+function FormulaGuardField() {
+  return (
+    <div>
+      <Checkbox label="Omit the formula guard" name="unguarded" />
+      <p class="hint">
+        The guard puts an apostrophe before text that starts with =, +, - or @, so that a spreadsheet does not run it.
+        Omit it if a program will read the file.
+      </p>
+    </div>
+  );
+}
+
+function styleOf(values: FormValues) {
+  return { formulaGuard: !values.has('unguarded') };
 }

@@ -1,6 +1,7 @@
 import { InvalidExpressionError, type QueryOptions } from '@fleetmq/client/web';
 import { useEffect, useState } from 'preact/hooks';
 import { useClient } from '../state/client.ts';
+import { plainTextOf } from './filter.ts';
 
 type Expressions = Pick<QueryOptions, 'where' | 'select' | 'groupBy'>;
 
@@ -9,7 +10,9 @@ const typingPauseMs = 250;
 const contextLength = 40;
 
 /** Has the gateway check expressions when typing pauses, and returns the props that mark the field with the mistake. */
-export function useExpressionCheck(expressions: Expressions) {
+export function useExpressionCheck(given: Expressions) {
+  const isPlainText = plainTextOf(given.where ?? '') !== undefined;
+  const expressions = isPlainText ? { ...given, where: '' } : given;
   const client = useClient();
   const key = JSON.stringify(expressions);
   const [result, setResult] = useState<{ checked: Expressions; error: InvalidExpressionError } | undefined>(undefined);
@@ -22,7 +25,7 @@ export function useExpressionCheck(expressions: Expressions) {
       const error = validation?.isValid === false ? validation.error : undefined;
       setResult(error instanceof InvalidExpressionError ? { checked: expressions, error } : undefined);
     };
-    const isBlank = !Object.values(expressions).some((given) => given?.length);
+    const isBlank = !Object.values(expressions).some((each) => each?.length);
     const timer = setTimeout(isBlank ? () => setResult(undefined) : check, typingPauseMs);
     return () => {
       stopping.abort();
@@ -31,6 +34,8 @@ export function useExpressionCheck(expressions: Expressions) {
   }, [client, key]);
 
   return (option: keyof Expressions) => {
+    if (option === 'where' && isPlainText)
+      return { 'aria-invalid': false, hint: 'Finds this text in keys and values, in any case.' };
     if (result?.error.option !== option) return { 'aria-invalid': false };
     const { reason, index, start, end } = result.error;
     const text = (option === 'where' ? result.checked.where : result.checked[option]?.[index]) ?? '';
@@ -42,6 +47,7 @@ export function useExpressionCheck(expressions: Expressions) {
           <mark>{text.slice(start, end) || ' '}</mark>
           {text.slice(end, end + contextLength)}
         </code>
+        {option === 'where' && <span class="muted">To search for it as plain text, put it in quotes.</span>}
       </div>
     );
     return { 'aria-invalid': true, hint };

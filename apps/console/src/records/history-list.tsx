@@ -9,9 +9,11 @@ import { useDialog } from '../ui/dialog.tsx';
 import { Button, ParamCheckbox } from '../ui/form.tsx';
 import { Card } from '../ui/layout.tsx';
 import { Empty, Failure, Loading, Notice } from '../ui/states.tsx';
+import { sourceTopicOf } from './dead-letters.ts';
 import { ExportDialog } from './export-dialog.tsx';
 import { ExpressionFailures, RecordTable } from './record-table.tsx';
 import { bytesMax, queryOptionsOf, type Search, sizeOf } from './search.ts';
+import { SendBackDialog } from './send-back-dialog.tsx';
 
 const pageSize = 100;
 
@@ -87,6 +89,10 @@ export function HistoryList({ search, isHeldBack }: { search: Search; isHeldBack
     setIsReading(false);
     open((onClose) => <ExportDialog search={search} shown={[...records]} hasMore={!isComplete} onClose={onClose} />);
   };
+  const sendBack = (): void => {
+    setIsReading(false);
+    open((onClose) => <SendBackDialog search={search} onClose={onClose} />);
+  };
 
   if (error !== undefined && records.length === 0) {
     return (
@@ -102,6 +108,7 @@ export function HistoryList({ search, isHeldBack }: { search: Search; isHeldBack
       {isFull && <Notice>The list is full. Narrow the search or choose another start to see more.</Notice>}
       <RecordTable
         records={records}
+        onReachEnd={isComplete || isFull ? undefined : readMore}
         empty={isReading ? <Loading /> : <NoRecords search={search} history={history} />}
       />
       <div class="table-footer">
@@ -114,6 +121,11 @@ export function HistoryList({ search, isHeldBack }: { search: Search; isHeldBack
         <ParamCheckbox label="Uncommitted" name="uncommitted" />
         {!isComplete && !isFull && (
           <Button onClick={isReading ? () => setIsReading(false) : readMore}>{isReading ? 'Stop' : 'Load more'}</Button>
+        )}
+        {records.some((record) => sourceTopicOf(record) !== undefined) && (
+          <Button icon="back" needs={['WRITE', 'topic']} onClick={sendBack}>
+            Send back all matches
+          </Button>
         )}
         <Button icon="download" disabled={records.length === 0} onClick={exportRecords}>
           Export

@@ -5,14 +5,10 @@ import { formatBytes, plural } from '../format.ts';
 import { useClient } from '../state/client.ts';
 import { hasCode, isTransient, messageOf } from '../state/errors.ts';
 import { type Closable, FormDialog, useCloseSignal } from '../ui/dialog.tsx';
-import { Checkbox, Field, type FormValues, Select } from '../ui/form.tsx';
+import { Checkbox, Field, type FormValues } from '../ui/form.tsx';
+import { type Choices, ImportFields, readOptionsOf } from './import-options.tsx';
+import { ImportPreview, usePreview } from './import-preview.tsx';
 import { refreshRecords } from './search.ts';
-
-const formats = [
-  ['', 'By file name'],
-  ['csv', 'CSV'],
-  ['ndjson', 'NDJSON'],
-] as const;
 
 export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
   const client = useClient();
@@ -20,13 +16,17 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
   const [progress, setProgress] = useState<LoadProgress | undefined>(undefined);
   /** After a lost connection, the last chunk may have been stored without a response. */
   const [isUncertain, setIsUncertain] = useState(false);
+  const [file, setFile] = useState<File | undefined>(undefined);
+  const [choices, setChoices] = useState<Choices>({});
+  const change = (changes: Choices): void => setChoices({ ...choices, ...changes });
+  const reading = usePreview(file, choices);
   const load = async (values: FormValues) => {
+    if (file === undefined) return undefined;
     setProgress(undefined);
     setIsUncertain(false);
-    const file = values.file('file');
     const { records, earlierRecords } = await client
       .load(topic, file, {
-        format: formatOf(values.text('format'), file.name),
+        ...(await readOptionsOf(file, choices)),
         key: values.text('key') || undefined,
         loadId: values.has('again') ? undefined : `console:${[...file.name].slice(-60).join('')}`,
         signal,
@@ -36,6 +36,8 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
         // The rows before an invalid one are stored, and only the error reports them.
         if (error instanceof LoadError) setProgress(error.progress);
         setIsUncertain(isTransient(error));
+        // The preview offers the remedies in the dialog's own terms.
+        if (error instanceof LoadError && error.remedies.length > 0) throw new Error(error.problem);
         if (!hasCode(error, 'DUPLICATE_REQUEST')) throw error;
         throw new Error(`${messageOf(error)}\nTo import this file separately, select "Start a new import".`);
       })
@@ -45,18 +47,16 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
     return `Imported ${plural(records - earlierRecords, 'record')}.${earlier}`;
   };
   return (
-    <FormDialog title="Import a file" action="Import" onSubmit={load} onClose={onClose}>
+    <FormDialog title="Import a file" action="Import" kind="wide" onSubmit={load} onClose={onClose}>
       <Field
         label="File"
-        name="file"
+        onChange={(event) => setFile(event.currentTarget.files?.[0])}
         type="file"
         required
-        hint="Each CSV row or NDJSON line becomes one record. If the import is interrupted, import the file again to resume."
+        hint="CSV, NDJSON or an export. If the import is interrupted, import the file again to resume."
       />
-      <div class="fields">
-        <Select label="Format" name="format" options={formats} />
-        <Field label="Key expression" name="key" class="mono" placeholder="value.id" />
-      </div>
+      <ImportFields choices={choices} format={reading.format} onChange={change} />
+      {file && <ImportPreview {...reading} choices={choices} onChange={change} />}
       <Checkbox label="Start a new import instead of resuming" name="again" />
       {progress !== undefined && (
         <div role="status">
@@ -70,11 +70,4 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
       )}
     </FormDialog>
   );
-}
-
-function formatOf(chosen: string, fileName: string): 'csv' | 'ndjson' {
-  if (chosen === 'csv' || chosen === 'ndjson') return chosen;
-  if (/\.[ct]sv$/i.test(fileName)) return 'csv';
-  if (/\.(ndjson|jsonl)$/i.test(fileName)) return 'ndjson';
-  throw new Error(`Choose the format of ${fileName}. For compressed files and JSON arrays, use fleetmq load.`);
 }

@@ -1,23 +1,37 @@
 /** One record in full. Its contents are only ever rendered as text nodes. */
+import { escapeLines, escapeText, recordToJson, toBase64, toText } from '@fleetmq/client/formats';
 import type { QueryRecord } from '@fleetmq/client/web';
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { formatBytes, formatTime } from '../format.ts';
 import { href } from '../state/route.ts';
+import { CopyButton } from '../ui/copy-button.tsx';
 import { type Closable, Dialog, useDialog } from '../ui/dialog.tsx';
 import { Button, Segments } from '../ui/form.tsx';
 import { Facts } from '../ui/layout.tsx';
 import { Notice } from '../ui/states.tsx';
-import { escapeControls, hexDump, indentJson, isJson, preview, toText } from './content.ts';
+import { hexDump, indentJson, isJson, preview } from './content.ts';
+import { sourceTopicOf } from './dead-letters.ts';
 import { download } from './export.ts';
 import { ResendDialog } from './produce-dialogs.tsx';
+import { SendBackDialog } from './send-back-dialog.tsx';
 
 /** Larger contents are truncated, because laying them out would freeze the page. */
 const shownBytesMax = 128 * 1024;
 
-export function RecordDrawer({ record, onClose }: Closable & { record: QueryRecord }) {
+interface DrawerProps extends Closable {
+  readonly record: QueryRecord;
+  /** The records above and below it in the list. */
+  readonly previous: QueryRecord | undefined;
+  readonly next: QueryRecord | undefined;
+  readonly onSelect: (record: QueryRecord | undefined) => void;
+}
+
+export function RecordDrawer({ record, previous, next, onSelect, onClose }: DrawerProps) {
   const { topic, partition, offset, timestampMs, keyBytes, valueBytes, headers } = record;
   const [dialog, open] = useDialog();
+  const source = sourceTopicOf(record);
+  const id = `${partition} ${offset}`;
   const facts = {
     Partition: partition,
     Offset: <a href={href(['topics', topic], { partition, from: offset })}>{offset}</a>,
@@ -27,19 +41,52 @@ export function RecordDrawer({ record, onClose }: Closable & { record: QueryReco
   };
   return (
     <Dialog title="Record" kind="drawer" onClose={onClose}>
+      <div class="row spread">
+        <div class="row">
+          <Button icon="up" disabled={!previous} onClick={() => onSelect(previous)}>
+            Previous
+          </Button>
+          <Button icon="down" disabled={!next} onClick={() => onSelect(next)}>
+            Next
+          </Button>
+        </div>
+        <span class="row muted">
+          Whole record <CopyButton label="the record as JSON" text={() => recordToJson(record)} />
+        </span>
+      </div>
       <Facts kind="list" facts={facts} />
-      {keyBytes && <Content title="Key" bytes={keyBytes} />}
-      {valueBytes && <Content title="Value" bytes={valueBytes} />}
+      {keyBytes && <Content key={`key ${id}`} title="Key" bytes={keyBytes} />}
+      {valueBytes && <Content key={`value ${id}`} title="Value" bytes={valueBytes} />}
       {headers.length > 0 && (
         <section class="stack tight">
-          <h3>Headers</h3>
+          <div class="row spread">
+            <h3>Headers</h3>
+            <CopyButton
+              label="the headers"
+              text={() => headers.map(({ key, value }) => `${key}=${toText(value) ?? toBase64(value)}`).join('\n')}
+            />
+          </div>
           <pre class="content">
-            {headers.map(({ key, value }) => `${escapeControls(key)}: ${preview(value)}`).join('\n')}
+            {headers.map(({ key, value }) => `${escapeText(key)}: ${preview(value)}`).join('\n')}
           </pre>
         </section>
       )}
       <div class="row">
-        <Button onClick={() => open((close) => <ResendDialog record={record} onClose={close} />)}>Resend</Button>
+        {source !== undefined && (
+          <Button
+            icon="back"
+            needs={['WRITE', 'topic', source]}
+            onClick={() => open((close) => <SendBackDialog record={record} onClose={close} />)}
+          >
+            Send back
+          </Button>
+        )}
+        <Button
+          needs={['WRITE', 'topic']}
+          onClick={() => open((close) => <ResendDialog record={record} onClose={close} />)}
+        >
+          Resend
+        </Button>
         {valueBytes && (
           <Button icon="download" onClick={() => download(`${topic}-${partition}-${offset}.bin`, [valueBytes.slice()])}>
             Download value
@@ -63,10 +110,11 @@ function Content({ title, bytes }: { title: string; bytes: Uint8Array }) {
     const text = toText(shown, { isPrefix });
     return {
       ...(text !== undefined && !isPrefix && isJson(text) && { JSON: <Json text={text} /> }),
-      ...(text !== undefined && { Text: escapeControls(text) }),
+      ...(text !== undefined && { Text: escapeLines(text) }),
       Hex: hexDump(shown),
     };
   }, [bytes]);
+  const wholeText = useMemo(() => toText(bytes), [bytes]);
   const [view, setView] = useState(Object.keys(views)[0] as string);
   return (
     <section class="stack tight" aria-label={title}>
@@ -74,7 +122,13 @@ function Content({ title, bytes }: { title: string; bytes: Uint8Array }) {
         <h3>
           {title} <span class="muted">· {formatBytes(bytes.length)}</span>
         </h3>
-        <Segments names={Object.keys(views)} current={view} onChange={setView} />
+        <div class="row">
+          <Segments names={Object.keys(views)} current={view} onChange={setView} />
+          <CopyButton
+            label={`the ${title.toLowerCase()}${wholeText === undefined ? ' as base64' : ''}`}
+            text={() => wholeText ?? toBase64(bytes)}
+          />
+        </div>
       </div>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a hex dump scrolls, so it must be reachable by keyboard. */}
       <pre class={view === 'Hex' ? 'content hex' : 'content'} tabIndex={0}>
@@ -93,7 +147,7 @@ function Json({ text }: { text: string }) {
           token.text
         ) : (
           <span key={index} class={`json-${token.kind}`}>
-            {escapeControls(token.text)}
+            {escapeText(token.text)}
           </span>
         ),
       )}

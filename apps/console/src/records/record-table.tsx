@@ -1,19 +1,31 @@
 import type { QueryRecord } from '@fleetmq/client/web';
 import type { ComponentChildren } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 import { formatTime, plural } from '../format.ts';
-import { useDialog } from '../ui/dialog.tsx';
 import { Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { RecordDrawer, ShortContent } from './record-drawer.tsx';
 
-export function RecordTable({ records, empty }: { records: readonly QueryRecord[]; empty: ComponentChildren }) {
-  const [dialog, open] = useDialog();
+interface RecordTableProps {
+  readonly records: readonly QueryRecord[];
+  readonly empty: ComponentChildren;
+  /** Called when the last record is opened, so that there can be a next one. */
+  readonly onReachEnd?: (() => void) | undefined;
+}
+
+export function RecordTable({ records, empty, onReachEnd }: RecordTableProps) {
+  const [selected, select] = useState<QueryRecord | undefined>(undefined);
+  // A live tail drops its oldest records, which may include the one that is open.
+  const index = selected === undefined ? -1 : records.indexOf(selected);
+  useEffect(() => {
+    if (index >= 0 && index === records.length - 1) onReachEnd?.();
+  }, [selected]);
   const opener = (record: QueryRecord) => (
     <button
       type="button"
       class="link row-button"
       aria-label={`Offset ${record.offset} of partition ${record.partition}`}
-      onClick={() => open((onClose) => <RecordDrawer record={record} onClose={onClose} />)}
+      onClick={() => select(record)}
     >
       {record.offset}
     </button>
@@ -46,7 +58,15 @@ export function RecordTable({ records, empty }: { records: readonly QueryRecord[
         keyOf={({ partition, offset }) => `${partition} ${offset}`}
         empty={empty}
       />
-      {dialog}
+      {selected && (
+        <RecordDrawer
+          record={selected}
+          previous={index < 0 ? records.at(-1) : records[index - 1]}
+          next={index < 0 ? undefined : records[index + 1]}
+          onSelect={select}
+          onClose={() => select(undefined)}
+        />
+      )}
     </>
   );
 }

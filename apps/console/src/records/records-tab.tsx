@@ -83,7 +83,7 @@ function SearchForm({ search, partitionCount }: { search: Search; partitionCount
       <Field
         label="Filter"
         class="mono"
-        placeholder='value.total > 100 && key.startsWith("eu-")'
+        placeholder="Text, or an expression such as value.total > 100"
         value={where}
         onInput={(event) => setWhere(event.currentTarget.value)}
         {...check('where')}

@@ -1,9 +1,11 @@
 /** Which records the URL asks for, and how much of them a tab may hold. */
 import type { QueryOptions, QueryRecord } from '@fleetmq/client/web';
 import { Store } from '../state/store.ts';
+import { expressionOf } from './filter.ts';
 
 export interface Search {
   readonly topic: string;
+  /** An expression or plain text. */
   readonly where: string;
   /** Empty for newest first, or `live` for the tail. `oldest`, an offset or an ISO 8601 time reads forward from there. */
   readonly from: string;
@@ -40,7 +42,7 @@ export function queryOptionsOf({
   if (!/^\d*$/.test(partition)) throw new Error(`invalid partition "${partition}": expected a number`);
   return {
     topic,
-    where,
+    where: expressionOf(where),
     partitions: partition === '' ? undefined : [Number(partition)],
     isolation: isUncommitted ? 'uncommitted' : 'committed',
     newestFirst: kind === 'newest',

@@ -1,11 +1,20 @@
 /**
- * The login state of this tab. Only a token is kept, in `sessionStorage`, so it survives a reload and is gone when the tab
- * closes. There are no cookies, so another site cannot make a call in the user's name.
+ * The login state of this tab, which follows the logins and logouts of the other tabs. Only a token is kept. There are no
+ * cookies, so another site cannot make a call in the user's name.
  */
 import { type Client, connect, type Identity, type LoginMethods, type OidcProvider } from '@fleetmq/client/web';
 import { gatewayUrl } from '../state/client.ts';
 import { hasCode, messageOf } from '../state/errors.ts';
 import { Store } from '../state/store.ts';
+import {
+  announceLogout,
+  discardToken,
+  listenToOtherTabs,
+  offerToken,
+  requestToken,
+  storedToken,
+  storeToken,
+} from './shared-token.ts';
 
 type Session =
   | { readonly step: 'connecting'; readonly error?: unknown }
@@ -20,7 +29,6 @@ export function useIsSecured(): boolean {
   return current.step === 'ready' && current.identity.method !== 'none';
 }
 
-const tokenKey = 'fleetmq.token';
 const retryAfterMs = 2_000;
 
 function createClient(token?: string): Promise<Client> {
@@ -33,19 +41,48 @@ async function withAnonymousClient<Result>(use: (client: Client) => Promise<Resu
   return use(client).finally(() => client.close());
 }
 
+/** Called once, when the page has loaded. */
+export function startSession(): void {
+  listenToOtherTabs({
+    onToken() {
+      if (session.value.step === 'login') void reopenSession();
+    },
+    onLogout() {
+      if (!hasLogin()) return;
+      // This tab's token may be another one than the token that was revoked.
+      void revokeToken()
+        .catch(() => undefined)
+        .then(() => endSession('You logged out in another tab.'));
+    },
+  });
+  // The response normally arrives before the gateway's, so the login form is not shown in between.
+  requestToken();
+  void openSession();
+}
+
+function hasLogin(): boolean {
+  const current = session.value;
+  return current.step === 'ready' && ['password', 'oidc'].includes(current.identity.method);
+}
+
 /** Opens the session of the stored token, of a client certificate or of an open cluster, or else shows the login. */
-export async function openSession(notice?: string): Promise<void> {
+async function openSession(notice?: string): Promise<void> {
   try {
     const methods = await withAnonymousClient((client) => client.loginMethods());
     const failure = await finishOidcLogin(methods.oidc);
-    const client = await createClient(sessionStorage.getItem(tokenKey) ?? undefined);
+    const token = storedToken();
+    const client = await createClient(token);
     try {
       session.value = { step: 'ready', client, identity: await client.whoAmI() };
+      offerToken();
     } catch (error) {
       await client.close();
       if (!hasCode(error, 'UNAUTHENTICATED')) throw error;
-      const refusal = sessionStorage.getItem(tokenKey) === null ? undefined : `Log in again: ${messageOf(error)}`;
-      sessionStorage.removeItem(tokenKey);
+      // Another tab has supplied a token in the meantime.
+      if (storedToken() !== token) return await openSession(notice);
+      const refusal = token === undefined ? undefined : `Log in again: ${messageOf(error)}`;
+      discardToken();
+      requestToken();
       session.value = { step: 'login', methods, notice: notice ?? failure ?? refusal };
     }
   } catch (error) {
@@ -56,7 +93,7 @@ export async function openSession(notice?: string): Promise<void> {
 
 export async function logInWithPassword(username: string, password: string): Promise<void> {
   const { token } = await withAnonymousClient((client) => client.login({ username, password }));
-  sessionStorage.setItem(tokenKey, token);
+  storeToken(token);
   await openSession();
 }
 
@@ -65,23 +102,33 @@ async function finishOidcLogin(provider: OidcProvider | undefined): Promise<stri
   if (provider === undefined || !new URLSearchParams(location.search).has('state')) return undefined;
   try {
     const { redeemCode } = await import('./oidc.ts');
-    sessionStorage.setItem(tokenKey, await redeemCode(provider));
+    storeToken(await redeemCode(provider));
     return undefined;
   } catch (error) {
     return `Single sign-on failed: ${messageOf(error)}`;
   }
 }
 
-/** Revokes the token. The cluster cannot revoke one from an OIDC provider, so that is only forgotten. */
-export async function logOut(): Promise<void> {
+/** The cluster cannot revoke a token from an OIDC provider, so that is only forgotten. */
+async function revokeToken(): Promise<void> {
   const current = session.value;
   if (current.step === 'ready' && current.identity.method === 'password') await current.client.logout();
+}
+
+/** Logs out in every tab. */
+export async function logOut(): Promise<void> {
+  await revokeToken();
+  announceLogout();
   await endSession();
 }
 
-export async function endSession(notice?: string): Promise<void> {
+export function endSession(notice?: string): Promise<void> {
+  discardToken();
+  return reopenSession(notice);
+}
+
+async function reopenSession(notice?: string): Promise<void> {
   const current = session.value;
-  sessionStorage.removeItem(tokenKey);
   session.value = { step: 'connecting' };
   // Whatever is still in flight fails without the token, and has reported that to its own caller.
   if (current.step === 'ready') current.client.close().catch(() => undefined);

@@ -49,7 +49,11 @@ export function PartitionsTab({
     },
   ];
   const add = (
-    <Button icon="plus" onClick={() => open((onClose) => <AddPartitionsDialog topic={shape} onClose={onClose} />)}>
+    <Button
+      icon="plus"
+      needs={['ALTER', 'topic', topic.name]}
+      onClick={() => open((onClose) => <AddPartitionsDialog topic={shape} onClose={onClose} />)}
+    >
       Add partitions
     </Button>
   );

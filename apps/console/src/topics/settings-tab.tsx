@@ -39,12 +39,20 @@ export function SettingsTab({
       title: 'Edit',
       kind: 'actions',
       width: 3.5,
-      cell: (entry) => <IconButton icon="edit" label={`Edit ${entry.name}`} onClick={() => edit(entry)} />,
+      cell: (entry) => (
+        <IconButton
+          icon="edit"
+          needs={['ALTER', 'topic', topic.name]}
+          label={`Edit ${entry.name}`}
+          onClick={() => edit(entry)}
+        />
+      ),
     },
   ];
   const remove = (
     <Button
       icon="trash"
+      needs={['DELETE', 'topic', topic.name]}
       onClick={() => open((onClose) => <DeleteTopicDialog name={topic.name} stats={stats} onClose={onClose} />)}
     >
       Delete topic

@@ -1,8 +1,8 @@
 import type { TopicUsage } from '@fleetmq/client/web';
 import type { TopicSummary } from '@fleetmq/gen/client/metadata';
 import { formatBytes, formatCount, formatRate, plural } from '../format.ts';
-import { useIsSecured } from '../session/session.ts';
 import { messageOf } from '../state/errors.ts';
+import { useIsAllowed } from '../state/permissions.ts';
 import { useResource } from '../state/resource.ts';
 import { href, useParam } from '../state/route.ts';
 import { useDialog } from '../ui/dialog.tsx';
@@ -19,14 +19,14 @@ export function TopicList() {
     admin.listTopics({ includeInternal, signal }),
   );
   const [dialog, open] = useDialog();
-  const noun = useIsSecured() ? 'visible topic' : 'topic';
+  const noun = useIsAllowed(['DESCRIBE', 'topic', '*']) ? 'topic' : 'visible topic';
   const create = () => open((onClose) => <CreateTopicDialog onClose={onClose} />);
   return (
     <Page
       title="Topics"
       summary={topics.value && plural(topics.value.length, noun)}
       actions={
-        <Button kind="primary" icon="plus" onClick={create}>
+        <Button kind="primary" icon="plus" needs={['CREATE', 'topic']} onClick={create}>
           Create topic
         </Button>
       }

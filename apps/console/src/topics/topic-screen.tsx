@@ -11,11 +11,18 @@ import { useDialog } from '../ui/dialog.tsx';
 import { Button } from '../ui/form.tsx';
 import { Card, Page, Tabs } from '../ui/layout.tsx';
 import { Empty, Loaded } from '../ui/states.tsx';
+import { GroupsTab } from './groups-tab.tsx';
 import { PartitionsTab } from './partitions-tab.tsx';
 import { SettingsTab } from './settings-tab.tsx';
 import { readTopicStats, type TopicStats } from './topic-stats.ts';
 
-const tabs = { records: 'Records', aggregate: 'Aggregate', partitions: 'Partitions', settings: 'Settings' };
+const tabs = {
+  records: 'Records',
+  aggregate: 'Aggregate',
+  groups: 'Consumers',
+  partitions: 'Partitions',
+  settings: 'Settings',
+};
 
 export function TopicScreen({ topic }: { topic: string }) {
   const tab = route.use().path[2] ?? 'records';
@@ -26,12 +33,17 @@ export function TopicScreen({ topic }: { topic: string }) {
   const [dialog, open] = useDialog();
   const actions = description.value?.topic.internal === false && (
     <>
-      <Button icon="upload" onClick={() => open((onClose) => <ImportDialog topic={topic} onClose={onClose} />)}>
+      <Button
+        icon="upload"
+        needs={['WRITE', 'topic', topic]}
+        onClick={() => open((onClose) => <ImportDialog topic={topic} onClose={onClose} />)}
+      >
         Import
       </Button>
       <Button
         kind="primary"
         icon="plus"
+        needs={['WRITE', 'topic', topic]}
         onClick={() => open((onClose) => <ProduceDialog topic={shape} onClose={onClose} />)}
       >
         Produce
@@ -53,6 +65,7 @@ function Tab({ tab, description, stats }: { tab: string; description: TopicDescr
   const { name, partitions } = description.topic;
   if (tab === 'records') return <RecordsTab topic={{ name, partitionCount: partitions.length }} />;
   if (tab === 'aggregate') return <AggregateTab topic={name} />;
+  if (tab === 'groups') return <GroupsTab topic={name} />;
   if (tab === 'partitions') return <PartitionsTab description={description} stats={stats} />;
   if (tab === 'settings') return <SettingsTab description={description} stats={stats.value} />;
   return (

@@ -1,11 +1,12 @@
 import type { TransactionSummary } from '@fleetmq/gen/client/producer';
 import { formatDuration, formatPartitions, toMs } from '../format.ts';
-import { useIsSecured } from '../session/session.ts';
 import { useClient } from '../state/client.ts';
+import { useIsAllowed } from '../state/permissions.ts';
 import { useResource } from '../state/resource.ts';
 import { useParam } from '../state/route.ts';
 import { type Closable, FormDialog, useDialog } from '../ui/dialog.tsx';
 import { ParamCheckbox, SearchBox, useSearch } from '../ui/form.tsx';
+import { GuardedButton } from '../ui/guarded-button.tsx';
 import { Badge, Card, Facts, Page } from '../ui/layout.tsx';
 import { Empty, Loaded, NoneVisible } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
@@ -15,7 +16,7 @@ export function TransactionList() {
   const transactions = useResource(`transactions ${openOnly}`, ({ admin }, signal) =>
     admin.transactions.list({ openOnly, signal }),
   );
-  const none = useIsSecured() ? (
+  const none = !useIsAllowed(['DESCRIBE', 'transactional_id', '*']) ? (
     <NoneVisible things="transactions" resource="their IDs" />
   ) : (
     <Empty icon="transactions" title="No transaction is open" />
@@ -24,14 +25,14 @@ export function TransactionList() {
   const [dialog, open] = useDialog();
   const abortButton = ({ transactionalId: id, state }: TransactionSummary) =>
     state === 'open' && (
-      <button
-        type="button"
+      <GuardedButton
+        needs={['WRITE', 'transactional_id', id]}
         class="link"
         aria-label={`Abort ${id}`}
         onClick={() => open((onClose) => <AbortDialog id={id} onClose={onClose} />)}
       >
         Abort
-      </button>
+      </GuardedButton>
     );
   const columns: Column<TransactionSummary>[] = [
     { title: 'Transactional ID', cell: (row) => row.transactionalId, sortBy: (row) => row.transactionalId },

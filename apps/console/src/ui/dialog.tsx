@@ -19,7 +19,7 @@ export function useDialog(): [ComponentChildren, (render: (onClose: () => void) 
 interface DialogProps extends Closable {
   readonly title: string;
   /** A drawer fills the height of the window at its right edge. */
-  readonly kind?: 'centered' | 'drawer';
+  readonly kind?: 'centered' | 'wide' | 'drawer' | undefined;
   readonly children: ComponentChildren;
 }
 
@@ -47,6 +47,7 @@ interface FormDialogProps extends Closable {
   readonly title: string;
   /** The text of the button that submits the form. */
   readonly action: string;
+  readonly kind?: 'wide';
   readonly isDestructive?: boolean;
   /** The user must type this name before the form is submitted. */
   readonly confirmName?: string;
@@ -57,7 +58,7 @@ interface FormDialogProps extends Closable {
 }
 
 export function FormDialog(props: FormDialogProps) {
-  const { title, action, isDestructive, confirmName, onSubmit, onInput, onClose, children } = props;
+  const { title, action, kind, isDestructive, confirmName, onSubmit, onInput, onClose, children } = props;
   const submit = async (values: FormValues): Promise<void> => {
     if (confirmName !== undefined && values.text('confirmation') !== confirmName) {
       throw new Error(`Type ${confirmName} to confirm.`);
@@ -77,7 +78,7 @@ export function FormDialog(props: FormDialogProps) {
     </>
   );
   return (
-    <Dialog title={title} onClose={onClose}>
+    <Dialog title={title} kind={kind} onClose={onClose}>
       <Form onSubmit={submit} onInput={() => onInput?.()} actions={actions}>
         {children}
         {confirmName !== undefined && <Field label="Type the name to confirm" name="confirmation" required />}

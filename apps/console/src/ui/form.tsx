@@ -3,10 +3,11 @@ import type { ComponentChildren, ComponentProps } from 'preact';
 import { useId, useLayoutEffect, useState } from 'preact/hooks';
 import { messageOf } from '../state/errors.ts';
 import { setParams, useParam } from '../state/route.ts';
+import { type Guarded, GuardedButton } from './guarded-button.tsx';
 import { Icon, type IconName } from './icon.tsx';
 import { Notice } from './states.tsx';
 
-interface ButtonProps {
+interface ButtonProps extends Guarded {
   readonly type?: 'button' | 'submit';
   readonly kind?: 'plain' | 'primary' | 'danger';
   readonly icon?: IconName;
@@ -18,10 +19,10 @@ interface ButtonProps {
 
 export function Button({ type = 'button', kind = 'plain', icon, isBusy = false, children, ...rest }: ButtonProps) {
   return (
-    <button type={type} class={`button ${kind}`} aria-busy={isBusy} {...rest}>
+    <GuardedButton type={type} class={`button ${kind}`} aria-busy={isBusy} {...rest}>
       {icon && <Icon name={icon} />}
       {children}
-    </button>
+    </GuardedButton>
   );
 }
 
@@ -168,10 +169,6 @@ export class FormValues {
 
   has(name: string): boolean {
     return this.#data.has(name);
-  }
-
-  file(name: string): File {
-    return this.#data.get(name) as File;
   }
 
   /** Reads one `name=value` from each line that is not blank. */

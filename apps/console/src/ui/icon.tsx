@@ -1,3 +1,5 @@
+import { type Guarded, GuardedButton } from './guarded-button.tsx';
+
 /** The console's icons, each one stroked path on a 20 by 20 grid. */
 const paths = {
   overview: 'M2 10.5h3.5l2.5-6.5 4 12 2.5-5.5h3.5',
@@ -10,6 +12,9 @@ const paths = {
   moon: 'M16.8 11.7A7 7 0 018.3 3.2a7 7 0 108.5 8.5z',
   logout: 'M8 3.5H4.5a1 1 0 00-1 1v11a1 1 0 001 1H8M13 6.5l3.5 3.5-3.5 3.5M16.5 10H8',
   close: 'M5 5l10 10M15 5L5 15',
+  up: 'M5 12.5l5-5 5 5',
+  down: 'M5 7.5l5 5 5-5',
+  back: 'M7 4.5l-3.5 3.5 3.5 3.5M3.5 8H12a4 4 0 010 8H9',
   plus: 'M10 4v12M4 10h12',
   play: 'M6 4l10 6-10 6z',
   pause: 'M7 4.5v11M13 4.5v11',
@@ -34,10 +39,16 @@ export function Icon({ name }: { name: IconName }) {
   );
 }
 
-export function IconButton({ icon, label, onClick }: { icon: IconName; label: string; onClick: () => void }) {
+interface IconButtonProps extends Guarded {
+  readonly icon: IconName;
+  readonly label: string;
+  readonly onClick: () => void;
+}
+
+export function IconButton({ icon, label, ...rest }: IconButtonProps) {
   return (
-    <button type="button" class="icon-button" aria-label={label} title={label} onClick={onClick}>
+    <GuardedButton class="icon-button" aria-label={label} title={label} {...rest}>
       <Icon name={icon} />
-    </button>
+    </GuardedButton>
   );
 }

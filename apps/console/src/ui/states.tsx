@@ -3,7 +3,8 @@ import type { ComponentChildren } from 'preact';
 import { hasCode, isTransient, messageOf } from '../state/errors.ts';
 import type { Resource } from '../state/resource.ts';
 import { Store } from '../state/store.ts';
-import { Icon, IconButton, type IconName } from './icon.tsx';
+import { CopyButton } from './copy-button.tsx';
+import { Icon, type IconName } from './icon.tsx';
 import type { Tone } from './layout.tsx';
 
 /** Renders a resource's value, or else why there is none. After a transient failure, it keeps the last value on screen. */
@@ -52,7 +53,7 @@ export function Empty({
   );
 }
 
-/** An empty list on a secured cluster, where the console cannot tell whether ACLs have hidden anything. */
+/** An empty list from which ACLs may have hidden something. */
 export function NoneVisible({ things, resource }: { things: string; resource: string }) {
   return (
     <Empty icon="lock" title={`No ${things} are visible to you`}>
@@ -101,15 +102,10 @@ export function Toasts() {
 
 /** Text that is meant to be copied, such as a command or a token. */
 export function Snippet({ label, text }: { label: string; text: string }) {
-  const copy = (): void =>
-    void navigator.clipboard.writeText(text).then(
-      () => toast(`Copied ${label}.`),
-      (error: unknown) => toast(`Could not copy: ${messageOf(error)}`),
-    );
   return (
     <div class="snippet">
       <pre>{text}</pre>
-      {isSecureContext && <IconButton icon="copy" label={`Copy ${label}`} onClick={copy} />}
+      <CopyButton label={label} text={() => text} />
     </div>
   );
 }

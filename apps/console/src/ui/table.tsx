@@ -21,7 +21,7 @@ interface TableProps<Row> {
   readonly label: string;
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
-  readonly keyOf: (row: Row) => string | number;
+  readonly keyOf: (row: Row, index: number) => string | number;
   /** Shown instead of a table without rows. */
   readonly empty?: ComponentChildren;
 }
@@ -69,7 +69,7 @@ export function Table<Row>({ label, columns, rows, keyOf, empty }: TableProps<Ro
         </thead>
         <tbody>
           {inView.map((row, index) => (
-            <tr key={keyOf(row)} aria-rowindex={first + index + 2}>
+            <tr key={keyOf(row, first + index)} aria-rowindex={first + index + 2}>
               {columns.map((column) => (
                 <td key={column.title} class={classOf(column)}>
                   {column.cell(row)}
