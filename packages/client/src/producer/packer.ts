@@ -19,6 +19,7 @@ import {
   viewRecords,
 } from '@fleetmq/record';
 import { type Checksum, DomainError, isDomainError, Ring } from '@fleetmq/shared';
+import { describeThrown } from '../thrown.ts';
 import type { Halves, PackedHalf, ProducerBatch } from './batch.ts';
 
 export interface PackerOptions {
@@ -112,7 +113,7 @@ export class Packer {
   #asFailure(error: unknown, records: ClosedRecords): DomainError {
     if (isDomainError(error)) return error;
     const codec = this.#options.build.codec?.name ?? 'no codec';
-    const text = `${codec} could not compress a batch of ${records.byteLength} bytes: ${String(error)}`;
+    const text = `${codec} could not compress a batch of ${records.byteLength} bytes: ${describeThrown(error)}`;
     return new DomainError('UNKNOWN_ERROR', text, { cause: error });
   }
 }

@@ -12,6 +12,7 @@ import type { CallBounds, Metadata, TopicView } from '../metadata.ts';
 import type { ClientPorts } from '../ports.ts';
 import { toClientError } from '../rpc/errors.ts';
 import { withRetries } from '../rpc/retry.ts';
+import { describeThrown } from '../thrown.ts';
 import type { ProducerBatch } from './batch.ts';
 import type { Budget } from './budget.ts';
 import type { DeliveryReports } from './delivery-reports.ts';
@@ -304,7 +305,11 @@ function unsent(topic: string, cause: DomainError): DomainError {
 }
 
 function unplaced({ topic }: Accepted, cause: unknown): DomainError {
-  return new DomainError('INVALID_REQUEST', `the partitioner failed for a record of ${topic}: ${String(cause)}`, {
-    cause,
-  });
+  return new DomainError(
+    'INVALID_REQUEST',
+    `the partitioner failed for a record of ${topic}: ${describeThrown(cause)}`,
+    {
+      cause,
+    },
+  );
 }

@@ -7,6 +7,7 @@
 import { Code, ConnectError } from '@connectrpc/connect';
 import { DomainError, type DomainErrorOptions, type ErrorName, errorName, isDomainError } from '@fleetmq/shared';
 import { fromConnectError } from '@fleetmq/shared/connect-errors';
+import { describeThrown, propertyOf } from '../thrown.ts';
 
 interface WireDuration {
   readonly seconds: bigint;
@@ -29,19 +30,17 @@ export function toClientError(thrown: unknown): DomainError {
   if (isDomainError(thrown)) return thrown;
   if (thrown instanceof ConnectError) {
     // fetch reports every network error as a TypeError, even if the request was sent (https://fetch.spec.whatwg.org).
-    if (thrown.code === Code.Unknown && nameOf(thrown.cause) === 'TypeError') {
+    if (thrown.code === Code.Unknown && propertyOf(thrown.cause, 'name') === 'TypeError') {
       const text = `no response (${thrown.rawMessage}): the gateway is unreachable, its certificate is not trusted, or its cors.origins does not include this origin`;
       return new DomainError('NOT_AVAILABLE', text, { cause: thrown, outcomeUnknown: true });
     }
     return fromConnectError(thrown);
   }
-  if (nameOf(thrown) === 'AbortError') return cancelled(thrown);
-  return new DomainError('UNKNOWN_ERROR', `unexpected failure of the transport: ${String(thrown)}`, { cause: thrown });
-}
-
-/** Errors are recognized by name, because `instanceof` fails across realms. */
-function nameOf(error: unknown): unknown {
-  return (error as Partial<Error> | null | undefined)?.name;
+  // Errors are recognized by name, because `instanceof` fails across realms.
+  if (propertyOf(thrown, 'name') === 'AbortError') return cancelled(thrown);
+  return new DomainError('UNKNOWN_ERROR', `unexpected failure of the transport: ${describeThrown(thrown)}`, {
+    cause: thrown,
+  });
 }
 
 /** CANCELLED: the caller's own signal. */

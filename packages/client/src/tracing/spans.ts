@@ -11,6 +11,7 @@ import {
   type Tracer,
 } from '@opentelemetry/api';
 import type { Channel } from '../rpc/channel.ts';
+import { propertyOf } from '../thrown.ts';
 import type { CallTrace } from './hooks.ts';
 
 export function messagingAttributes(operation: 'send' | 'process'): Attributes {
@@ -26,9 +27,12 @@ export function positionAttributes(record: { readonly partition: number; readonl
 }
 
 export function markFailed(span: Span, error: unknown): void {
-  const { name = '_OTHER', message = '' } = error instanceof Error ? error : {};
-  span.setAttribute('error.type', isDomainError(error) ? error.code : name);
-  span.setStatus({ code: SpanStatusCode.ERROR, message });
+  const textOf = (property: string): string | undefined => {
+    const value = error instanceof Error ? propertyOf(error, property) : undefined;
+    return typeof value === 'string' ? value : undefined;
+  };
+  span.setAttribute('error.type', isDomainError(error) ? error.code : (textOf('name') ?? '_OTHER'));
+  span.setStatus({ code: SpanStatusCode.ERROR, message: textOf('message') ?? '' });
 }
 
 /** Starts the client span of one attempt of an RPC. */

@@ -2,6 +2,7 @@
 import { DomainError } from '@fleetmq/shared';
 import { is } from '../../check-options.ts';
 import type { PartitionRef } from '../../offsets.ts';
+import { describeThrown } from '../../thrown.ts';
 import { checkArgument } from '../arguments.ts';
 
 export interface PartitionLag extends PartitionRef {
@@ -52,7 +53,7 @@ export class GroupEmitter {
     try {
       await Promise.all(listeners.map(async (listener) => await listener(event)));
     } catch (cause) {
-      throw new DomainError('UNKNOWN_ERROR', `a "${name}" listener failed: ${String(cause)}`, { cause });
+      throw new DomainError('UNKNOWN_ERROR', `a "${name}" listener failed: ${describeThrown(cause)}`, { cause });
     }
   }
 }

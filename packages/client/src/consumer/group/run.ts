@@ -4,6 +4,7 @@ import { checkOptions, checkValue, is, type Rules } from '../../check-options.ts
 import type { ClientPorts } from '../../ports.ts';
 import { toClientError } from '../../rpc/errors.ts';
 import { retryDelayMs, sleep } from '../../rpc/retry.ts';
+import { describeThrown } from '../../thrown.ts';
 import { checkArgument, nonEmptyString } from '../arguments.ts';
 import type { PartitionProgress } from '../progress.ts';
 import { ConsumedRecord } from '../record.ts';
@@ -41,7 +42,7 @@ export class NonRetriableError extends Error {
   override name = 'NonRetriableError';
 }
 
-/** A failed attempt of `eachRecord`. */
+/** A failed attempt of `eachRecord`. `JSON.stringify` accepts it, whatever the record and the error are. */
 export interface RecordFailure<Key, Value> {
   /** Reading its `key` or `value` throws if decoding was what failed. */
   readonly record: ConsumedRecord<Key, Value>;
@@ -147,7 +148,7 @@ export async function workOn<Key, Value>(
       if (stopped.aborted) throw error;
       ConsumedRecord.discardChanges(record);
       const report = (outcome: RecordFailure<Key, Value>['outcome']): unknown =>
-        onFailure?.({ record, error, attempt, outcome });
+        onFailure?.(serializable({ record, error, attempt, outcome }));
       if (attempt < retry.attempts && !(error instanceof NonRetriableError)) {
         await report('retry');
         await sleep(retryDelayMs(attempt, toClientError(error), random, backoff), timers, stopped);
@@ -164,4 +165,18 @@ export async function workOn<Key, Value>(
       return;
     }
   }
+}
+
+/** Adds a hidden `toJSON`, so that logging a failure cannot fail in turn. A record that is not valid JSON shows its position. */
+function serializable<Key, Value>(failure: RecordFailure<Key, Value>): RecordFailure<Key, Value> {
+  const toJSON = (): object => {
+    const described = { ...failure, error: describeThrown(failure.error) };
+    try {
+      return { ...described, record: JSON.parse(JSON.stringify(failure.record)) };
+    } catch {
+      const { topic, partition, offset, timestampMs } = failure.record;
+      return { ...described, record: { topic, partition, offset, timestampMs } };
+    }
+  };
+  return Object.defineProperty(failure, 'toJSON', { value: toJSON });
 }
