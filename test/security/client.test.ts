@@ -116,8 +116,33 @@ test('the same password revokes nothing, and a password function outlasts a rota
   const { reads } = secret;
   const after = roundTrip('after');
   await waitFor('the old password has been refused', () => secret.reads > reads + 1);
+  secret.value = '';
+  const readsBeforeEmpty = secret.reads;
+  await waitFor('the empty password has been read', () => secret.reads > readsBeforeEmpty + 1);
   secret.value = 'the second password';
   assert.equal(await after, 'after');
+});
+
+test('a consumer outlasts a token function that replaces a refused token late', async () => {
+  const auth = await addUser('tardy', ['tardy']);
+  await using owner = await connect({ url: fleet.url, tls, auth });
+  const issue = async () => (await owner.createToken({ scope: [grant('READ', 'topic', 'tardy')] })).token;
+  const secret = { value: await issue(), reads: 0 };
+  const token = () => {
+    secret.reads++;
+    return secret.value;
+  };
+  await using client = await connect({ url: fleet.url, tls, auth: { token } });
+  await using consumer = client.consumer({ topic: 'tardy', from: 'earliest', value: codec.string });
+  await consumer.start();
+  const next = consumer[Symbol.asyncIterator]().next();
+  await using revoker = await connect({ url: fleet.url, tls, auth: { token: secret.value } });
+  await revoker.logout();
+  const { reads } = secret;
+  await waitFor('the old token has been refused repeatedly', () => secret.reads > reads + 3);
+  secret.value = await issue();
+  await owner.producer().send('tardy', 'after');
+  assert.equal((await next).value.value, 'after');
 });
 
 test('a wrong password is tried once for all calls, and renewals do not repeat PBKDF2', async (t) => {

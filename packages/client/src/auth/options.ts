@@ -13,9 +13,6 @@ export interface PasswordAuth {
 /**
  * Returns the current password. The client calls it for every login: the first, each renewal, and after a change of the
  * password has ended its session. Failures are handled as those of a `TokenProvider`.
- *
- * A new password rarely reaches the cluster and the application at the same moment. Once a login has succeeded, a refusal
- * is therefore retriable for two minutes, during which the client keeps calling the function.
  */
 export type PasswordProvider = TokenProvider;
 
@@ -25,6 +22,9 @@ export type PasswordProvider = TokenProvider;
  *
  * If it throws before it has ever returned a token, the client's call fails at once. Later failures are retried, so that
  * a client outlasts an outage of your backend. To stop the retries, throw `new DomainError('UNAUTHENTICATED', reason)`.
+ *
+ * A new secret rarely reaches the application on time. Once a login has succeeded, a result that is empty, malformed or
+ * refused is therefore retriable for two minutes, during which the client keeps calling the function.
  */
 export type TokenProvider = (context: { readonly signal: AbortSignal }) => string | Promise<string>;
 

@@ -2,16 +2,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
 import { TestTime } from '../testing/test-time.ts';
-import { PasswordSource } from './token-sources.ts';
+import { PasswordSource, ProviderSource } from './token-sources.ts';
 
-/** The server accepts a login while `state.password`, which the function returns, equals `state.accepted`. */
-function setUp() {
+/** The server accepts a login while `state.secret`, which the function returns or throws, equals `state.accepted`. */
+function setUp(kind) {
   const time = new TestTime();
-  const state = { password: 'old', accepted: 'old', logins: 0 };
-  const source = new PasswordSource({ username: 'shop', password: () => state.password });
+  const state = { secret: 'old', accepted: 'old', logins: 0 };
+  const read = () => (typeof state.secret === 'object' ? Promise.reject(state.secret) : state.secret);
+  const source = kind === 'token' ? new ProviderSource(read) : new PasswordSource({ username: 'shop', password: read });
   const call = async () => {
     state.logins++;
-    if (state.password !== state.accepted) throw new DomainError('UNAUTHENTICATED', 'invalid credentials');
+    if (state.secret !== state.accepted) throw new DomainError('UNAUTHENTICATED', 'invalid credentials');
     return { sessionToken: Uint8Array.of(1) };
   };
   const outcome = () =>
@@ -19,31 +20,44 @@ function setUp() {
       () => 'ok',
       ({ code, retriable }) => (retriable ? 'retry' : code),
     );
-  return { time, state, outcome };
+  const secondsRetried = async () => {
+    let seconds = 0;
+    for (; (await outcome()) === 'retry'; seconds++) await time.pass(1000);
+    return seconds;
+  };
+  return { state, outcome, secondsRetried };
 }
 
-test('a password function may lag behind the cluster, and a refused password is not sent again at once', async () => {
-  const { state, outcome } = setUp();
-  assert.equal(await outcome(), 'ok');
-  state.accepted = 'new';
-  assert.deepEqual([await outcome(), await outcome(), state.logins], ['retry', 'retry', 2]);
-  state.password = 'new';
-  assert.equal(await outcome(), 'ok');
-});
+for (const kind of ['password', 'token']) {
+  test(`a ${kind} function may lag behind the cluster, and a refused ${kind} is not sent again at once`, async () => {
+    const { state, outcome } = setUp(kind);
+    assert.equal(await outcome(), 'ok');
+    state.accepted = 'new';
+    assert.deepEqual([await outcome(), await outcome(), state.logins], ['retry', 'retry', 2]);
+    for (const secret of [new Error('ENOENT'), Object.create(null), '', undefined, '\0', 'ne']) {
+      state.secret = secret;
+      assert.equal(await outcome(), 'retry');
+    }
+    state.secret = 'new';
+    assert.equal(await outcome(), 'ok');
+  });
 
-test('a password that stays wrong fails permanently after two minutes and few logins', async () => {
-  const { time, state, outcome } = setUp();
-  await outcome();
-  state.accepted = 'new';
-  let seconds = 0;
-  for (; (await outcome()) === 'retry'; seconds++) await time.pass(1000);
-  assert.deepEqual([seconds, state.logins], [120, 8]);
-});
+  test(`a ${kind} that stays wrong or empty fails permanently after two minutes and few logins`, async () => {
+    const { state, outcome, secondsRetried } = setUp(kind);
+    await outcome();
+    state.accepted = 'new';
+    assert.deepEqual([await secondsRetried(), state.logins], [120, kind === 'token' ? 9 : 8]);
+    state.secret = 'new';
+    assert.equal(await outcome(), 'ok');
+    state.secret = '';
+    assert.deepEqual([await secondsRetried(), await outcome()], [120, 'INVALID_CONFIG']);
+  });
 
-test('a wrong or missing first password fails at once', async () => {
-  const { state, outcome } = setUp();
-  state.password = 'wrong';
-  assert.equal(await outcome(), 'UNAUTHENTICATED');
-  state.password = undefined;
-  assert.equal(await outcome(), 'INVALID_CONFIG');
-});
+  test(`a wrong or missing first ${kind} fails at once`, async () => {
+    const { state, outcome } = setUp(kind);
+    state.secret = 'wrong';
+    assert.equal(await outcome(), 'UNAUTHENTICATED');
+    state.secret = undefined;
+    assert.equal(await outcome(), 'INVALID_CONFIG');
+  });
+}

@@ -2,12 +2,10 @@
 import { AuthService } from '@fleetmq/gen/client/auth';
 import type { ScramClient } from '@fleetmq/security/scram';
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import { checkValue } from '../check-options.ts';
-import type { ClientPorts } from '../ports.ts';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
-import { asRetriable, checkBody, durationMs, toClientError } from '../rpc/errors.ts';
-import { withDeadline } from '../rpc/retry.ts';
-import { type PasswordAuth, passwordRule, type TokenProvider, tokenRule } from './options.ts';
+import { checkBody, durationMs, toClientError } from '../rpc/errors.ts';
+import type { PasswordAuth, TokenProvider } from './options.ts';
+import { type SecretContext, SecretFunction } from './secret-function.ts';
 
 export interface IssuedToken {
   readonly value: string;
@@ -15,10 +13,7 @@ export interface IssuedToken {
   readonly expiresAtMs: number;
 }
 
-export interface SourceContext {
-  readonly ports: ClientPorts;
-  readonly timeoutMs: number;
-  readonly signal: AbortSignal | undefined;
+export interface SourceContext extends SecretContext {
   /** Runs `attempt` against any server, with retries. */
   readonly call: <Result>(attempt: (channel: Channel, call: UnaryCall) => Promise<Result>) => Promise<Result>;
 }
@@ -29,18 +24,6 @@ export interface TokenSource {
   obtain(context: SourceContext): Promise<IssuedToken>;
 }
 
-/** How long a password function may lag behind the cluster. Kubernetes can take over a minute to update a mounted Secret. */
-const rotationGraceMs = 120_000;
-/** The first pause before a refused password is tried again. It doubles, because the cluster throttles wrong passwords. */
-const resendPauseMs = 5_000;
-
-interface Refusal {
-  readonly password: string;
-  readonly error: DomainError;
-  readonly firstAtMs: number;
-  readonly resendAtMs: number;
-}
-
 export class PasswordSource implements TokenSource {
   /** Long, because the cluster delays the logins of a user after repeated wrong passwords. */
   readonly refusalPauseMs = 10_000;
@@ -48,36 +31,15 @@ export class PasswordSource implements TokenSource {
   readonly #password: string | SecretFunction;
   /** Caches the derived keys, so that renewals do not run PBKDF2. */
   #scram: { readonly password: string; readonly client: ScramClient } | undefined;
-  #hasLoggedIn = false;
-  /** The latest refusal since the last successful login, if it may be due to a rotation. */
-  #refusal: Refusal | undefined;
 
   constructor({ username, password }: PasswordAuth) {
     this.#username = username;
     this.#password = typeof password === 'string' ? password : new SecretFunction('password', password);
   }
 
-  async obtain(context: SourceContext): Promise<IssuedToken> {
-    if (typeof this.#password === 'string') return await this.#logIn(this.#password, context);
-    const { clock } = context.ports;
-    const password = await this.#password.call(context);
-    const last = this.#refusal;
-    if (last?.password === password && clock.monotonicMs() < last.resendAtMs) throw asRetriable(last.error);
-    try {
-      const token = await this.#logIn(password, context);
-      this.#hasLoggedIn = true;
-      this.#refusal = undefined;
-      return token;
-    } catch (error) {
-      if (!this.#hasLoggedIn || !isDomainError(error) || error.code !== 'UNAUTHENTICATED') throw error;
-      const nowMs = clock.monotonicMs();
-      const firstAtMs = last?.firstAtMs ?? nowMs;
-      const graceEndMs = firstAtMs + rotationGraceMs;
-      if (nowMs >= graceEndMs) throw error;
-      const resendAtMs = Math.min(graceEndMs, nowMs + Math.max(resendPauseMs, nowMs - firstAtMs));
-      this.#refusal = { password, error, firstAtMs, resendAtMs };
-      throw asRetriable(error);
-    }
+  obtain(context: SourceContext): Promise<IssuedToken> {
+    const logIn = (password: string): Promise<IssuedToken> => this.#logIn(password, context);
+    return typeof this.#password === 'string' ? logIn(this.#password) : this.#password.use(context, logIn);
   }
 
   async #logIn(password: string, { ports, call: callAny }: SourceContext): Promise<IssuedToken> {
@@ -114,49 +76,21 @@ export class ProviderSource implements TokenSource {
   }
 
   async obtain(context: SourceContext): Promise<IssuedToken> {
-    // A provider that caches can return a token in its last moment, so it gets a second chance.
-    for (let attempt = 1; ; attempt++) {
-      const value = await this.#provider.call(context);
+    let isRefused = false;
+    const check = async (value: string): Promise<IssuedToken> => {
       try {
         return { value, expiresAtMs: await expiryOf(value, context) };
       } catch (cause) {
         if (!isDomainError(cause) || cause.code !== 'UNAUTHENTICATED') throw cause;
-        if (attempt === 1) continue;
-        const text = `the cluster refused the token: ${cause.message}`;
-        throw new DomainError('UNAUTHENTICATED', text, { cause });
+        isRefused = true;
+        throw new DomainError('UNAUTHENTICATED', `the cluster refused the token: ${cause.message}`, { cause });
       }
-    }
-  }
-}
-
-/** Calls the application's `auth.token` or `auth.password`, within a timeout, and checks the result. */
-class SecretFunction {
-  readonly #kind: 'token' | 'password';
-  readonly #provider: TokenProvider;
-  #hasProvided = false;
-
-  constructor(kind: 'token' | 'password', provider: TokenProvider) {
-    this.#kind = kind;
-    this.#provider = provider;
-  }
-
-  async call({ ports, timeoutMs, signal }: SourceContext): Promise<string> {
-    const name = `auth.${this.#kind}()`;
-    const abandon = new AbortController();
-    const provided = (async () => this.#provider({ signal: abandon.signal }))().catch((cause: unknown) => {
-      if (isDomainError(cause)) throw cause;
-      const text = `${name} failed: ${(cause as Partial<Error> | undefined)?.message ?? String(cause)}`;
-      throw new DomainError('UNAUTHENTICATED', text, { retriable: this.#hasProvided, cause });
-    });
-    try {
-      const secret = await withDeadline(provided, name, ports.timers, { timeoutMs, signal });
-      checkValue(`the result of ${name}`, secret, this.#kind === 'token' ? tokenRule : passwordRule);
-      this.#hasProvided = true;
-      return secret;
-    } catch (error) {
-      abandon.abort(error);
+    };
+    return await this.#provider.use(context, check).catch((error: unknown) => {
+      // A provider that caches can return a token in its last moment, so it gets a second chance.
+      if (isRefused) return this.#provider.use(context, check);
       throw error;
-    }
+    });
   }
 }
 

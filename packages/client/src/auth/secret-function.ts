@@ -1,0 +1,91 @@
+/**
+ * Calls the application's `auth.token` or `auth.password` function, and decides which failures are retriable. Before the first
+ * login, a bad secret fails at once. After it, a secret that is empty, malformed or refused may be due to a rotation in
+ * progress, and is retriable for a grace period.
+ */
+import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
+import { checkValue, show } from '../check-options.ts';
+import type { ClientPorts } from '../ports.ts';
+import { asRetriable } from '../rpc/errors.ts';
+import { withDeadline } from '../rpc/retry.ts';
+import { propertyOf } from '../thrown.ts';
+import { passwordRule, type TokenProvider, tokenRule } from './options.ts';
+
+export interface SecretContext {
+  readonly ports: ClientPorts;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** How long the function may lag behind the cluster. Kubernetes can take over a minute to update a mounted Secret. */
+const rotationGraceMs = 120_000;
+/** The first pause before a refused secret is tried again. It doubles, because the cluster throttles wrong passwords. */
+const resendPauseMs = 5_000;
+const badSecretCodes: readonly ErrorName[] = ['UNAUTHENTICATED', 'INVALID_CONFIG', 'INVALID_REQUEST'];
+
+interface Refusal {
+  readonly secret: string;
+  readonly error: DomainError;
+  readonly firstAtMs: number;
+  readonly resendAtMs: number;
+}
+
+export class SecretFunction {
+  readonly #kind: 'token' | 'password';
+  readonly #provider: TokenProvider;
+  #hasProvided = false;
+  #hasLoggedIn = false;
+  /** The latest refusal since the last successful login. */
+  #refusal: Refusal | undefined;
+
+  constructor(kind: 'token' | 'password', provider: TokenProvider) {
+    this.#kind = kind;
+    this.#provider = provider;
+  }
+
+  /** Gets the current secret, checks it, and passes it to `logIn`. */
+  async use<Result>(context: SecretContext, logIn: (secret: string) => Promise<Result>): Promise<Result> {
+    const { clock } = context.ports;
+    const secret = await this.#call(context);
+    const last = this.#refusal;
+    if (last !== undefined && last.secret === secret && clock.monotonicMs() < last.resendAtMs) {
+      throw asRetriable(last.error);
+    }
+    try {
+      checkValue(`the result of auth.${this.#kind}()`, secret, this.#kind === 'token' ? tokenRule : passwordRule);
+      this.#hasProvided = true;
+      const result = await logIn(secret);
+      this.#hasLoggedIn = true;
+      this.#refusal = undefined;
+      return result;
+    } catch (error) {
+      if (!this.#hasLoggedIn || !isDomainError(error) || !badSecretCodes.includes(error.code)) throw error;
+      const nowMs = clock.monotonicMs();
+      const firstAtMs = last?.firstAtMs ?? nowMs;
+      const graceEndMs = firstAtMs + rotationGraceMs;
+      if (nowMs >= graceEndMs) throw error;
+      const resendAtMs = Math.min(graceEndMs, nowMs + Math.max(resendPauseMs, nowMs - firstAtMs));
+      this.#refusal = { secret, error, firstAtMs, resendAtMs };
+      throw asRetriable(error);
+    }
+  }
+
+  /** A DomainError from the function passes unchanged, which lets the application end the retries. */
+  async #call({ ports, timeoutMs, signal }: SecretContext): Promise<string> {
+    const name = `auth.${this.#kind}()`;
+    const abandon = new AbortController();
+    const provided = (async () => this.#provider({ signal: abandon.signal }))().catch((cause: unknown) => {
+      if (isDomainError(cause)) throw cause;
+      // An object's contents are not shown, because they may include the secret.
+      const message = propertyOf(cause, 'message') ?? cause;
+      const text = `${name} failed: ${typeof message === 'string' ? message : show(cause)}`;
+      throw new DomainError('UNAUTHENTICATED', text, { retriable: this.#hasProvided, cause });
+    });
+    try {
+      return await withDeadline(provided, name, ports.timers, { timeoutMs, signal });
+    } catch (error) {
+      abandon.abort(error);
+      throw error;
+    }
+  }
+}
