@@ -6,13 +6,14 @@
  * compressed, then loses most of its error text, and is finally split into parts. Its value is always kept in full.
  */
 import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
-import { boundText, DomainError, isDomainError } from '@fleetmq/shared';
-import { show } from '../../check-options.ts';
+import { DomainError, isDomainError } from '@fleetmq/shared';
+import { headerText } from '../../headers.ts';
 import type { CompressionName } from '../../producer/options.ts';
 import { Producer, type ProducerDeps } from '../../producer/producer.ts';
 import { sizeOfHeaders } from '../../producer/record.ts';
 import { toHeaders } from '../../producer/record-fields.ts';
 import { toClientError } from '../../rpc/errors.ts';
+import { describeThrown } from '../../thrown.ts';
 import type { ConsumedRecord } from '../record.ts';
 
 type FailedRecord = ConsumedRecord<unknown, unknown>;
@@ -57,16 +58,18 @@ export class DeadLetters {
   /** Resolves once the topic has the record. `error` is what its handler threw. */
   async write(record: FailedRecord, error: unknown): Promise<void> {
     const headers = record.headers.filter(({ key }) => !key.startsWith(prefix));
-    const text = errorTextOf(error);
-    const full = originHeaders(record, text);
-    const short = originHeaders(record, text.slice(0, shortErrorLength).toWellFormed());
+    const origin = originOf(record);
+    const text = describeThrown(error);
+    const shortText = text.slice(0, shortErrorLength).toWellFormed();
+    const full = headersOf(origin, text);
+    const short = headersOf(origin, shortText);
     try {
       const isWritten =
         headers.length <= ownHeadersMax &&
         ((await this.#writeWhole(record, [...headers, ...full], 'none')) ||
           (await this.#writeWhole(record, [...headers, ...full], 'lz4')) ||
           (await this.#writeWhole(record, [...headers, ...short], 'lz4')));
-      if (!isWritten) await this.#writeParts(record, headers, short);
+      if (!isWritten) await this.#writeParts(record, headers, origin, shortText);
     } catch (thrown) {
       const { code, message } = toClientError(thrown);
       const text = `cannot write a failed record to the dead-letter topic ${this.#topic}: ${message}`;
@@ -91,11 +94,19 @@ export class DeadLetters {
   }
 
   /** Spreads the value over several records in one partition. Each has the key and the headers, if those leave room. */
-  async #writeParts(record: FailedRecord, ownHeaders: readonly RecordHeader[], origin: RecordHeader[]): Promise<void> {
+  async #writeParts(
+    record: FailedRecord,
+    ownHeaders: readonly RecordHeader[],
+    origin: Origin,
+    error: string,
+  ): Promise<void> {
     const topic = this.#topic;
     const { batchBytesMax, partitions } = await this.#deps.metadata.refresh(topic);
     const { keyBytes, valueBytes } = record;
-    const originBytes = origin.reduce((total, { key, value }) => total + key.length + value.length + 8, 0);
+    const originBytes = headersOf(origin, error).reduce(
+      (total, { key, value }) => total + key.length + value.length + 8,
+      0,
+    );
     let freeBytes = Math.max(64, Math.min(batchBytesMax, partBytesMax) - partOverheadBytes - originBytes);
     const reserve = (bytes: number): boolean => {
       if (bytes > freeBytes * 0.75) return false;
@@ -104,19 +115,18 @@ export class DeadLetters {
     };
     const key = reserve(keyBytes?.length ?? 0) ? keyBytes : undefined;
     const kept = ownHeaders.filter((header, index) => index < ownHeadersMax && reserve(sizeOfHeaders([header])));
-    const omitted = [...(key === keyBytes ? [] : ['key']), ...(kept.length === ownHeaders.length ? [] : ['headers'])];
+    const isDropped = { key: key !== keyBytes, headers: kept.length < ownHeaders.length };
+    const dropped = (['key', 'headers'] as const).filter((name) => isDropped[name] || origin.omitted?.includes(name));
+    const omitted = dropped.join(',') || undefined;
     const count = Math.max(1, Math.ceil((valueBytes?.length ?? 0) / freeBytes));
+    const outer = origin.part === undefined ? '' : `${origin.part},`;
+    const partAt = (index: number) => (count > 1 ? `${outer}${index + 1}/${count}` : origin.part);
     const parts = Array.from({ length: count }, (_, index) => ({
       topic,
       key,
       value: valueBytes?.subarray(index * freeBytes, (index + 1) * freeBytes) ?? null,
       partition: key === undefined ? record.partition % partitions.length : undefined,
-      headers: [
-        ...kept,
-        ...origin,
-        ...(count > 1 ? prefixed({ part: `${index + 1}/${count}` }) : []),
-        ...(omitted.length > 0 ? prefixed({ omitted: omitted.join(',') }) : []),
-      ],
+      headers: [...kept, ...headersOf({ ...origin, part: partAt(index), omitted }, error)],
     }));
     await this.#producer('none').send(parts);
   }
@@ -128,19 +138,33 @@ export class DeadLetters {
   }
 }
 
-function originHeaders({ topic, partition, offset, timestampMs }: FailedRecord, error: string): RecordHeader[] {
-  return prefixed({ topic, partition, offset, timestamp: timestampMs, error });
+/** The values of the `dead-letter.*` headers, without the error. */
+interface Origin {
+  readonly topic: string;
+  readonly partition: number | string;
+  readonly offset: number | string;
+  readonly timestamp: number | string;
+  readonly part: string | undefined;
+  readonly omitted: string | undefined;
 }
 
-function prefixed(values: Readonly<Record<string, string | number>>): RecordHeader[] {
-  return toHeaders(Object.entries(values).map(([name, value]) => [prefix + name, String(value)]));
+/**
+ * A dead letter that fails again, as in a retry topic, is still incomplete if it was before. A part also keeps the position of
+ * the whole record, which is all that ties it to the other parts. Only short, valid headers are inherited.
+ */
+function originOf(record: FailedRecord): Origin {
+  const read = (name: string, format: RegExp): string | undefined =>
+    headerText(record, prefix + name)?.match(format)?.[0];
+  const omitted = read('omitted', /^(key|headers|key,headers)$/);
+  const part = read('part', /^(?=.{3,60}$)\d+\/\d+(,\d+\/\d+)*$/);
+  const topic = read('topic', /^[\w.-]{1,249}$/);
+  const [partition, offset, timestamp] = ['partition', 'offset', 'timestamp'].map((name) => read(name, /^-?\d{1,16}$/));
+  if (part && topic && partition && offset && timestamp) return { topic, partition, offset, timestamp, part, omitted };
+  const position = { topic: record.topic, partition: record.partition, offset: record.offset };
+  return { ...position, timestamp: record.timestampMs, part: undefined, omitted };
 }
 
-/** The text may quote half of a surrogate pair, as `JSON.parse` does for an emoji, and some values have no text at all. */
-function errorTextOf(error: unknown): string {
-  try {
-    return boundText(String(error));
-  } catch {
-    return show(error);
-  }
+function headersOf({ part, omitted, ...position }: Origin, error: string): RecordHeader[] {
+  const entries = Object.entries({ ...position, error, part, omitted }).filter(([, value]) => value !== undefined);
+  return toHeaders(entries.map(([name, value]) => [prefix + name, String(value)]));
 }
