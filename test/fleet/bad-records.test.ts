@@ -1,7 +1,7 @@
 /** Unusual records against a real broker. One that is refused fails alone, and the others are written once and in order. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { codec, connect } from '@fleetmq/client/node';
+import { codec, connect, headerText } from '@fleetmq/client/node';
 import { seededRandom } from '@fleetmq/shared';
 import { startFleet } from '@fleetmq/testkit';
 
@@ -95,6 +95,77 @@ test('a forwarded record keeps its key, its headers and the changes to it', asyn
     ],
   );
   assert.ok(copies.every(({ timestampMs }) => timestampMs > timestamp));
+});
+
+test('forwarded JSON keeps its exact text unless it was changed', async () => {
+  for (const topic of ['exact-in', 'exact-out']) await client.admin.createTopic(topic, { partitions: 1 });
+  const read = (topic, codecs) =>
+    Array.fromAsync(client.consumer({ topic, from: 'earliest', until: 'end', ...codecs }));
+  const [key, text] = ['9007199254740993', '{"id":9007199254740993,"n":1.0}'];
+  await client.producer().send([text, '{"n":1e999}', '{bad'].map((value) => ({ topic: 'exact-in', key, value })));
+  const codecs = { key: codec.json(), value: codec.json() };
+  const [record, infinite, malformed] = await read('exact-in', codecs);
+  await using producer = client.producer(codecs);
+  const topic = 'exact-out';
+  await producer.send({ ...record, topic });
+  record.value.id = 7;
+  infinite.value.n = null;
+  await producer.send([
+    { ...record, topic },
+    { ...infinite, topic },
+    { ...malformed, topic, key: 1, value: 2 },
+  ]);
+  assert.deepEqual(
+    (await read(topic, { key: codec.string, value: codec.string })).map((copy) => [copy.key, copy.value]),
+    [
+      [key, text],
+      [key, '{"id":7,"n":1}'],
+      [key, '{"n":null}'],
+      ['1', '2'],
+    ],
+  );
+});
+
+test('a dead letter that is split keeps its parts and its origin when they fail again', async () => {
+  const limits = { whole: 65_536, 'retry-1': 8192, 'retry-2': 2048, 'retry-3': 65_536 };
+  for (const [topic, limit] of Object.entries(limits)) {
+    await client.admin.createTopic(topic, { partitions: 1, config: { 'max.message.bytes': limit } });
+  }
+  const value = seededRandom(1).bytes(12_000);
+  await client.producer().send('whole', value, { key: seededRandom(2).bytes(9000) });
+  const options = { from: 'earliest', until: 'end' };
+  const topics = Object.keys(limits);
+  for (const [index, deadLetterTopic] of topics.slice(1).entries()) {
+    const consumer = client.consumer({ ...options, group: 'chain', topic: topics[index] });
+    await consumer.run({ eachRecord: () => Promise.reject(index), deadLetterTopic });
+  }
+  const letters = await Array.fromAsync(client.consumer({ ...options, topic: 'retry-3' }));
+  const header = (name) => letters.map((letter) => headerText(letter, `dead-letter.${name}`));
+  assert.deepEqual(Buffer.concat(letters.map((letter) => letter.value)), Buffer.from(value));
+  assert.match(header('part').join(' '), /^1\/2,1\/(\d) (1\/2,\d\/\1 )+2\/2,1\/(\d) (2\/2,\d\/\3 )*2\/2,\3\/\3$/);
+  for (const [name, text] of Object.entries({ topic: 'whole', offset: '0', omitted: 'key', error: '2' })) {
+    assert.deepEqual([...new Set(header(name))], [text]);
+  }
+});
+
+test('any thrown value is retried and dead-lettered, and every failure can be logged as JSON', async () => {
+  const timestamp = Date.now();
+  for (const topic of ['odd', 'odd-dead']) await client.admin.createTopic(topic, { partitions: 1 });
+  await client.producer().send(['{"error":"declined"}', '{bad'].map((value) => ({ topic: 'odd', value, timestamp })));
+  const options = { from: 'earliest', until: 'end' };
+  const logged = [];
+  await client.consumer({ ...options, group: 'odd', topic: 'odd', value: codec.json() }).run({
+    eachRecord: ({ value }) => Promise.reject(Object.assign(Object.create(null), value)),
+    retry: { attempts: 2, baseMs: 1 },
+    deadLetterTopic: 'odd-dead',
+    onFailure: (failure) => logged.push(JSON.parse(JSON.stringify(failure))),
+  });
+  const letters = await Array.fromAsync(client.consumer({ ...options, topic: 'odd-dead' }));
+  const errors = letters.map((letter) => headerText(letter, 'dead-letter.error'));
+  assert.equal(errors[0], '{"error":"declined"}');
+  assert.deepEqual(logged[0].record.value, { error: 'declined' });
+  const record = { topic: 'odd', partition: 0, offset: 1, timestampMs: timestamp };
+  assert.deepEqual(logged[3], { record, error: errors[1], attempt: 2, outcome: 'dead-letter' });
 });
 
 test('records without a key cause one warning if their topic only compacts, also by default', async (t) => {

@@ -17,6 +17,7 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 /** Keeps a leading U+FEFF, which is part of the string that was sent. */
 const exactDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
+const strictDecoder = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 
 /** Also true for bytes from another realm, such as a Buffer under jsdom, for which `instanceof` fails. */
 export function isBytes(value: unknown): value is Uint8Array {
@@ -54,20 +55,36 @@ const string: Serde<string> = {
   decode: (value) => exactDecoder.decode(value),
 };
 
-function json<Value>(): Serde<Value> {
-  return {
-    encode(value) {
-      const fault = findJsonFault(value);
-      if (fault !== undefined && fault.path !== '') {
-        throw new DomainError('INVALID_REQUEST', `JSON cannot represent ${fault.path}, which is ${fault.found}`);
-      }
-      const text: string | undefined = fault === undefined ? JSON.stringify(value) : undefined;
-      if (text !== undefined) return encoder.encode(text);
-      const advice = value === undefined ? ': send null for a tombstone' : '';
-      throw new DomainError('INVALID_REQUEST', `JSON cannot represent ${fault?.found ?? show(value)}${advice}`);
-    },
-    decode: (value) => JSON.parse(decoder.decode(value)) as Value,
-  };
+const json: Serde<unknown> = {
+  encode(value) {
+    const fault = findJsonFault(value);
+    if (fault !== undefined && fault.path !== '') {
+      throw new DomainError('INVALID_REQUEST', `JSON cannot represent ${fault.path}, which is ${fault.found}`);
+    }
+    const text: string | undefined = fault === undefined ? JSON.stringify(value) : undefined;
+    if (text !== undefined) return encoder.encode(text);
+    const advice = value === undefined ? ': send null for a tombstone' : '';
+    throw new DomainError('INVALID_REQUEST', `JSON cannot represent ${fault?.found ?? show(value)}${advice}`);
+  },
+  decode: (value) => JSON.parse(decoder.decode(value)),
+};
+
+/**
+ * Returns `received` instead of `encoded` if the codec is `codec.json()` and both decode to the same value. Decoding rounds
+ * numbers such as 9007199254740993, so only the received text is exact.
+ */
+export function preferReceived(
+  serde: Serde<unknown>,
+  encoded: Uint8Array,
+  received: Uint8Array | undefined,
+): Uint8Array {
+  if (serde.encode !== json.encode || received === undefined) return encoded;
+  try {
+    const [before, now] = [strictDecoder.decode(received), decoder.decode(encoded)];
+    return before !== now && decoder.decode(json.encode(JSON.parse(before))) === now ? received : encoded;
+  } catch {
+    return encoded; // The record was not JSON, so its value has been replaced.
+  }
 }
 
 function protobuf<Schema extends DescMessage>(schema: Schema): Serde<MessageShape<Schema>> {
@@ -99,7 +116,7 @@ export const codec: {
   readonly json: <Value>() => Serde<Value>;
   /** One binary protobuf message, given its Protobuf-ES schema. */
   readonly protobuf: <Schema extends DescMessage>(schema: Schema) => Serde<MessageShape<Schema>>;
-} = { bytes, string, json, protobuf };
+} = { bytes, string, json: <Value>() => ({ ...json }) as Serde<Value>, protobuf };
 
 /** What a producer accepts without a codec: bytes, or a string that is encoded as UTF-8. */
 export type Plain = Uint8Array | string;

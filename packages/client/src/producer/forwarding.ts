@@ -12,6 +12,8 @@ interface Contents<Key, Value> {
   readonly key: Key | null;
   readonly value: Value | null;
   readonly headers: readonly RecordHeader[];
+  readonly keyBytes?: Uint8Array | undefined;
+  readonly valueBytes?: Uint8Array | undefined;
 }
 
 /** A consumed record, or a spread of one. */

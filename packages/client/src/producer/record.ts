@@ -4,10 +4,10 @@
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { show } from '../check-options.ts';
-import { isBytes, type Plain, type Serde } from '../serde.ts';
+import { isBytes, type Plain, preferReceived, type Serde } from '../serde.ts';
 import type { SendTrace } from '../tracing/hooks.ts';
 import type { OutgoingRecord } from './batch.ts';
-import type { Forwarded } from './forwarding.ts';
+import { type Forwarded, original } from './forwarding.ts';
 import { toHeaders, toPartition, toTimestampMs } from './record-fields.ts';
 
 /** An object, `[name, value]` pairs (a list, a Map or `Headers`), or the `headers` of a consumed record. */
@@ -70,8 +70,13 @@ export function acceptRecord<Key, Value>(
 ): Accepted {
   const { timestamp, context } = options;
   const partition = toPartition(options.partition);
-  const key = options.key === undefined || options.key === null ? undefined : encode(serdes.key, options.key, 'key');
-  const bytes = value === null ? undefined : encode(serdes.value, value, 'value');
+  let key = options.key === undefined || options.key === null ? undefined : encode(serdes.key, options.key, 'key');
+  let bytes = value === null ? undefined : encode(serdes.value, value, 'value');
+  const source = (options as Partial<Forwarded<unknown, unknown>>)[original];
+  if (source !== undefined) {
+    key &&= preferReceived(serdes.key, key, source.keyBytes);
+    bytes &&= preferReceived(serdes.value, bytes, source.valueBytes);
+  }
   const headers = options.headers === undefined || options.headers === null ? undefined : toHeaders(options.headers);
   const headerBytes = headers === undefined ? 0 : sizeOfHeaders(headers);
   const size = (key?.length ?? 0) + (bytes?.length ?? 0) + headerBytes;
