@@ -134,16 +134,23 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * Continues a partition at another position and discards its prefetched records. An end set by `until` still applies.
    *
    * @throws `INVALID_REQUEST` if the partition is not assigned to this consumer.
+   * @throws `TOPIC_NOT_FOUND` in a group, if the offset belongs to a topic that has since been deleted and recreated. Pass a
+   * record or its `topicId` to say which topic you mean.
    * @example
    * await consumer.seek({ topic: 'jobs', partition: 0 }, new Date('2026-03-01T08:00Z'));
    */
-  async seek(partition: PartitionRef, position: Position, bounds: CallBounds = {}): Promise<void> {
+  async seek(
+    partition: PartitionRef & { readonly topicId?: string },
+    position: Position,
+    bounds: CallBounds = {},
+  ): Promise<void> {
     checkPartition('partition', partition);
     checkPosition('position', position);
     const checked = checkReadBounds('seek()', bounds);
     await this.start();
     const progress = this.#reader.partition(partition.topic, partition.partition);
     if (progress === undefined) throw notAssigned(formatTopicPartition(partition.topic, partition.partition));
+    if (typeof position === 'number') this.#source.checkSeek?.(progress, position, partition.topicId);
     const place = { topic: progress.topic, partition: progress.partition, position };
     const [offset] = (await this.#reader.resolve([place], checked)) as [Offset];
     this.#reader.move(progress, offset, originOf(position));

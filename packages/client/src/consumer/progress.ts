@@ -44,6 +44,8 @@ export class PartitionProgress {
   retryAtMs = 0;
   /** Errors since the last answer. */
   failures = 0;
+  /** `run` sets it: the offset after the furthest record whose handler has started, or 0 if none has. */
+  started: number | undefined;
   /** Offset after the last committed record, as far as the leader has said. */
   highWatermark = 0;
   /** The end of the log that the caller began at, until a record has been handed over. */
@@ -69,6 +71,11 @@ export class PartitionProgress {
   /** The next offset that the caller gets. */
   get position(): Offset {
     return this.#delivered as Offset;
+  }
+
+  /** How far the application has seen the partition. Under `run`, the position also covers records that are only queued. */
+  get received(): number {
+    return this.started === undefined ? this.#delivered : Math.max(this.#settled, this.started);
   }
 
   /** All below it may be committed. */
@@ -111,6 +118,7 @@ export class PartitionProgress {
     this.#settled = this.#fetched;
     this.#handed = this.#fetched;
     this.#kept = this.#fetched;
+    this.started &&= 0;
     this.generation++;
     this.jumps++;
     this.subscription++;

@@ -356,6 +356,8 @@ export interface PartitionSource {
   readonly closeTimeoutMs?: number;
   /** Resolves when the reader has the partitions and their positions. Called once. */
   start(): Promise<void>;
+  /** Throws if the application must not move to this offset. */
+  checkSeek?(progress: PartitionProgress, offset: number, topicId: string | undefined): void;
   /** The application has moved to another position in this partition. */
   noteSeek?(progress: PartitionProgress): void;
   /** Asks running handlers to stop. */

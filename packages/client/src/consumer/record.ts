@@ -25,6 +25,7 @@ export interface Serdes<Key, Value> {
 /** What the records of a batch have in common. */
 interface Origin<Key, Value> {
   readonly topic: string;
+  readonly topicId: string;
   readonly partition: number;
   readonly batch: OpenBatch;
   readonly serdes: Serdes<Key, Value>;
@@ -68,6 +69,11 @@ export class ConsumedRecord<Key, Value> {
 
   get topic(): string {
     return this.#origin.topic;
+  }
+
+  /** Distinguishes the topic from a later one with the same name. Commits and `seek` accept it. */
+  get topicId(): string {
+    return this.#origin.topicId;
   }
 
   get partition(): number {
@@ -201,8 +207,8 @@ export function recordsOf<Key, Value>(
 ): ConsumedRecord<Key, Value>[] {
   const records: ConsumedRecord<Key, Value>[] = [];
   if ((batch.header.attributes & attribute.control) !== 0) return records;
-  const { topic, partition } = progress;
-  const origin = { topic, partition, batch, serdes };
+  const { topic, topicId, partition } = progress;
+  const origin = { topic, topicId, partition, batch, serdes };
   const cursor = new RecordCursor(batch);
   while (cursor.next()) {
     if (cursor.offset < range.from) continue;

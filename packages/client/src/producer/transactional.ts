@@ -10,6 +10,7 @@ import { DomainError, isDomainError, randomId } from '@fleetmq/shared';
 import { checkArgument, checkCloseBounds } from '../call-bounds.ts';
 import { is } from '../check-options.ts';
 import { checkNextOffsets, GroupCalls, type GroupMemberRef, type PartitionOffset } from '../consumer/group/calls.ts';
+import { historyOfMember } from '../consumer/group/topic-history.ts';
 import type { TransactedPosition, TransactionOutcome } from '../consumer/group/transacted.ts';
 import type { CallBounds } from '../metadata.ts';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
@@ -311,7 +312,9 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
     checkArgument('groupId', groupId, is.string);
     checkNextOffsets(offsets);
     const transaction = { transactionalId: this.#transactionalId, ...identity };
-    const results = await new GroupCalls(this.#deps, groupId).commit(member, offsets, this.#bounds, transaction);
+    const history = member && historyOfMember.get(member);
+    const named = offsets.map((entry) => history?.identify(entry) ?? entry);
+    const results = await new GroupCalls(this.#deps, groupId).commit(member, named, this.#bounds, transaction);
     for (const { error } of results) if (error !== undefined) throw error;
   }
 

@@ -2,7 +2,7 @@
  * Commits the offsets up to which the application has processed this member's partitions, or the offsets that it names. Each
  * offset is sent once. If the group rejects one because the partition has moved to another member, the caller gets the error.
  */
-import { DomainError, formatTopicPartition, isGone } from '@fleetmq/shared';
+import { DomainError, formatTopicPartition, isGone, isReplaced } from '@fleetmq/shared';
 import type { CallBounds } from '../../metadata.ts';
 import type { PartitionRef } from '../../offsets.ts';
 import { toClientError } from '../../rpc/errors.ts';
@@ -77,7 +77,7 @@ export class GroupCommits {
       // What has come back since is another hold, or another topic: others may be further by now.
       if (progress === undefined || held?.progress !== progress) return [];
       const offset = offsetOf(held, progress);
-      return offset < 0 ? [] : [{ ...ref, offset }];
+      return offset < 0 ? [] : [{ ...ref, topicId: progress.topicId, offset }];
     });
     await this.#commit(bounds, due, (error) => !this.#isTopicLost(error));
   }
@@ -91,7 +91,7 @@ export class GroupCommits {
   /** What is written up to such an offset would never be read. The leader is asked only about what is above the end that is known. */
   async #checkEnds(bounds: CallBounds, offsets: readonly PartitionOffset[]): Promise<void> {
     const doubtful = offsets.filter((entry) => {
-      const progress = this.#held.get(nameOf(entry))?.progress;
+      const progress = this.#heldFor(entry)?.progress;
       return progress !== undefined && entry.offset > progress.highWatermark;
     });
     if (doubtful.length === 0) return;
@@ -111,7 +111,7 @@ export class GroupCommits {
     matters: (error: DomainError) => boolean,
   ): Promise<void> {
     if (offsets.length === 0) return;
-    const held = offsets.map((entry) => this.#held.get(nameOf(entry)));
+    const held = offsets.map((entry) => this.#heldFor(entry));
     const { ref } = this.#member;
     if (ref === undefined) throw new DomainError('STALE_EPOCH', 'the consumer is not currently a member of its group');
     offsets.forEach(({ offset }, index) => {
@@ -119,11 +119,7 @@ export class GroupCommits {
       if (entry !== undefined) entry.named = Math.max(entry.named, offset);
     });
     try {
-      const read = offsets.map((entry, index) => ({
-        ...entry,
-        topicId: entry.topicId ?? held[index]?.progress?.topicId ?? '',
-      }));
-      const results = await this.#calls.commit(ref, read, bounds);
+      const results = await this.#calls.commit(ref, offsets, bounds);
       results.forEach(({ error }, index) => {
         const entry = held[index];
         const { offset } = offsets[index] as PartitionOffset;
@@ -142,6 +138,12 @@ export class GroupCommits {
       this.#member.beat();
       throw error;
     }
+  }
+
+  /** An offset of a deleted topic says nothing about the partition that has its name now. */
+  #heldFor(entry: PartitionOffset): HeldPartition | undefined {
+    const held = this.#held.get(nameOf(entry));
+    return isReplaced(entry.topicId ?? '', held?.progress?.topicId ?? '') ? undefined : held;
   }
 
   /** The group has taken these partitions without asking: the next commit of the caller says so, if there was something to commit. */

@@ -19,6 +19,7 @@ import { GroupPartitions } from './group-partitions.ts';
 import { checkGroupOptions, type GroupConsumerOptions, groupSettingsOf } from './options.ts';
 import { RecordRunner } from './record-runner.ts';
 import { checkRunOptions, laneOf, type RunOptions, workOn } from './run.ts';
+import { historyOfMember } from './topic-history.ts';
 import type { TransactedPosition } from './transacted.ts';
 
 /**
@@ -56,7 +57,9 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
 
   /** The member's ID and epoch, or undefined while it is not in the group. Kafka: `groupMetadata()`. */
   get member(): GroupMemberRef | undefined {
-    return this.#partitions.member;
+    const { member, history } = this.#partitions;
+    if (member !== undefined) historyOfMember.set(member, history);
+    return member;
   }
 
   /**
@@ -76,6 +79,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
    *
    * @throws `STALE_EPOCH` if a partition now belongs to another member, which receives its uncommitted records.
    * @throws `INVALID_REQUEST` if an offset is past the end of its partition.
+   * @throws `TOPIC_NOT_FOUND` if an offset belongs to a topic that was deleted, even if it has been recreated.
    * @example
    * await consumer.commit([{ topic: record.topic, partition: record.partition, offset: record.offset + 1 }]);
    */

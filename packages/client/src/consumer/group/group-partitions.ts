@@ -24,6 +24,7 @@ import type { GroupSettings } from './options.ts';
 import { type GroupPosition, GroupPositions } from './positions.ts';
 import { Revocations } from './revocations.ts';
 import { Rewinds } from './rewinds.ts';
+import { TopicHistory } from './topic-history.ts';
 import { TransactedPosition } from './transacted.ts';
 
 /** Between two looks for partitions that are not there. */
@@ -31,6 +32,7 @@ const goneRetryMs = 200;
 
 export class GroupPartitions<Key, Value> implements PartitionSource {
   readonly events = new GroupEmitter();
+  readonly history = new TopicHistory();
   readonly transacted: TransactedPosition;
   readonly #settings: GroupSettings;
   readonly #until: Until | undefined;
@@ -153,6 +155,10 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     this.interrupt(cancelled(this.#reader.signal.reason));
   }
 
+  checkSeek(progress: PartitionProgress, offset: number, topicId: string | undefined): void {
+    this.history.checkSeek(progress, offset, topicId);
+  }
+
   noteSeek(progress: PartitionProgress): void {
     this.#rewinds.note(progress);
   }
@@ -160,8 +166,9 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
   /** Commits all that the program has got, or what it names. STALE_EPOCH: some of it is not this member's any more, and comes again. */
   async commit(offsets?: readonly PartitionOffset[]): Promise<void> {
     this.#commits.checkLost();
+    const named = offsets?.map((entry) => this.history.identify(entry));
     await this.#rewinds.settled(this.#bounds);
-    if (offsets !== undefined) return await this.#commits.named(this.#bounds, offsets);
+    if (named !== undefined) return await this.#commits.named(this.#bounds, named);
     this.#settle(this.#held.values());
     await this.#commits.settled(this.#bounds);
   }
@@ -260,6 +267,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
       const progress = new PartitionProgress(topic, partition, starts[index] as number, originOf(position), topicId);
       progress.end = ends?.[index];
       entry.progress = progress;
+      this.history.note(progress);
       entry.begin = committed < 0 ? progress.position : -1;
       entry.committed = committed;
       if (entry.isLeaving) progress.stop();

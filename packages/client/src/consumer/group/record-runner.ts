@@ -70,6 +70,7 @@ export class RecordRunner<Item extends { readonly offset: number }> {
   /** Queues a batch whose next offset is `end`, and resolves when there is room for more. Rejects with the first error. */
   async push(progress: PartitionProgress, records: readonly Item[], end: number): Promise<void> {
     const backlog = this.#backlogOf(progress);
+    progress.started ??= 0;
     const waitingMax = this.#options.concurrency * aheadFactor;
     if (records.length === 0) {
       backlog.end = end;
@@ -183,6 +184,7 @@ export class RecordRunner<Item extends { readonly offset: number }> {
     const { progress } = task.backlog;
     this.#running++;
     progress.hold();
+    progress.started = Math.max(progress.started ?? 0, task.record.offset + 1);
     try {
       await work(task.record, progress);
       if (!progress.isAbandoned) unlink(task);
