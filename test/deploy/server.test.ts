@@ -1,11 +1,15 @@
 /** `fleetmq server` as a real process. The tests share one data directory, which goes from open to secured mode. */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { codec, connect } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { root } from '../../scripts/tools.ts';
 import { fleetmq } from './testing/command.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'fleetmq-server-'));
@@ -78,4 +82,24 @@ test('refuses settings that would expose or hide data, with exit code 2', async 
     assert.match(stderr, pattern);
     assert.equal(code, 2);
   }
+});
+
+test('prints text on a terminal', {
+  skip: process.platform !== 'linux' && 'needs the script command of Linux',
+}, async (t) => {
+  const command = `exec "$NODE" "$CLI" server --data.folder terminal --listen.client.port 0`;
+  const env = { PATH: process.env.PATH, NODE: process.execPath, CLI: join(root, 'apps/cli/bin/fleetmq.mjs') };
+  const terminal = spawn('script', ['--quiet', '--return', '--command', command, '/dev/null'], { cwd: directory, env });
+  t.after(() => terminal.kill());
+  const closed = once(terminal, 'close');
+  let screen = '';
+  terminal.stdout.on('data', (chunk) => {
+    screen += chunk;
+  });
+  await waitFor('the summary', () => screen.includes('Data') || terminal.exitCode !== null, { timeoutMs: 120_000 });
+  assert.match(await (await fetch(/Console +(\S+)/.exec(screen)[1])).text(), /<title>/);
+  terminal.stdin.write('\x03');
+  assert.deepEqual(await closed, [0, null]);
+  assert.match(screen, /WARN {2}gateway: security\.mode = open.*is ready at http.*INFO {2}stopped/s);
+  assert.doesNotMatch(screen, /"level"|"ready"|state changed/);
 });

@@ -10,7 +10,7 @@ import { brokerService } from '@fleetmq/broker/service';
 import { type Controller, controllerService } from '@fleetmq/controller/service';
 import { gatewayService } from '@fleetmq/gateway/service';
 import { assert, DomainError } from '@fleetmq/shared';
-import type { ConfigSchema, ServiceContext, ServiceDefinition } from '@fleetmq/shared/runtime';
+import { type ConfigSchema, type ServiceContext, type ServiceDefinition, valueAt } from '@fleetmq/shared/runtime';
 import {
   checkBrokerCount,
   checkDataFolder,
@@ -20,11 +20,13 @@ import {
   freePorts,
 } from '@fleetmq/shared/runtime/fleet';
 import { configFor, type ServerConfig, serverSchema } from './config.ts';
+import { formatLogLine, formatSummary, type Summary } from './display.ts';
 import { securityOf } from './security.ts';
 
 interface Server extends AsyncDisposable {
   /** The fields of the line that reports that the server has started. */
   readonly description: object;
+  readonly summary: Summary;
 }
 
 const size = { controllers: 1, brokers: 1 };
@@ -38,6 +40,7 @@ export const serverService: ServiceDefinition<typeof serverSchema, Server> = {
     [gatewayService, brokerService].reduce((sum, each) => sum + (each.stopDeadlineMs?.(config as never) ?? 0), 0),
   start: startServer,
   describe: ({ description }) => description,
+  display: { summary: ({ summary }) => formatSummary(summary), logLine: formatLogLine },
 };
 
 async function startServer(config: ServerConfig, context: ServiceContext): Promise<Server> {
@@ -69,13 +72,12 @@ async function startServer(config: ServerConfig, context: ServiceContext): Promi
   const hasTls = (security !== undefined || listen.client['tls-cert'] !== undefined) && !listen.client.plaintext;
   const url = `${hasTls ? 'https' : 'http'}://${urlHostOf(listen.client.host)}:${ports.gateway.client}`;
   context.logger.info({ url }, 'the server is ready');
-  // After the line of JSON, so that it is the last thing that a person sees.
-  if (process.stderr.isTTY)
-    setImmediate(() => process.stderr.write(`\nFleetMQ is ready at ${url}. Ctrl-C stops it.\n`));
   const login = security && { caFile: security.caFile, user: security.user, passwordFile: security.passwordFile };
+  const about = { url, data: path.resolve(data.folder), security: login };
   const services = opened.move();
   return {
-    description: { url, data: path.resolve(data.folder), security: login, ...described },
+    description: { ...about, ...described },
+    summary: { ...about, hasConsole: valueAt(config, ['console', 'enabled']) === true },
     [Symbol.asyncDispose]: () => services.disposeAsync(),
   };
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { silentLogger } from '@fleetmq/shared';
-import { checkOpenFiles } from './open-files.ts';
+import { checkOpenFiles, openFilesWatch } from './open-files.ts';
 
 test('a limit of open files below what may be needed is said once, with both numbers', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'fleetmq-open-files-'));
@@ -20,4 +20,21 @@ test('a limit of open files below what may be needed is said once, with both num
   }
   await checkOpenFiles(120, logger, join(folder, 'absent'));
   assert.deepEqual(said, [{ allowed: 119, needed: 120 }]);
+
+  // A limit that is ample for most services is no warning.
+  await writeFile(file, 'Max open files            20000                20000                files');
+  await checkOpenFiles(22_000, { ...logger, info: () => said.push('info') }, file);
+  assert.deepEqual(said.slice(1), ['info']);
+});
+
+test('each rise above 80% of the limit is one warning, also when no descriptor is left for counting', async () => {
+  const warned = [];
+  const counts = [80, 81, 95, 10, undefined];
+  const check = openFilesWatch(
+    { ...silentLogger, warn: ({ open }) => warned.push(open) },
+    async () => counts.shift() ?? Promise.reject(new Error('EMFILE')),
+    async () => (counts[0] === undefined ? undefined : 100),
+  );
+  while (counts.length > 0) await check();
+  assert.deepEqual(warned, [81, 100]);
 });

@@ -15,6 +15,7 @@ import { configJsonSchema, formatConfig, type LoadedConfig, loadConfig } from '.
 import type { ConfigSchema } from '../config/config-schema.ts';
 import { splitFlags } from '../config/config-sources.ts';
 import { errnoOf } from '../disk/disk-errors.ts';
+import { openFilesWatch } from '../disk/open-files.ts';
 import { createLogger, describeError, type LeveledLogger, type LogLevel } from './logger.ts';
 import { onStopSignals } from './stop-signals.ts';
 
@@ -34,6 +35,12 @@ export interface ServiceDefinition<Schema extends ConfigSchema, Service extends 
   readonly start: (config: z.output<Schema>, context: ServiceContext) => Promise<Service | undefined>;
   /** The fields of the line of JSON that reports on stdout that the service has started. Default: no line is printed. */
   describe?(service: Service, config: z.output<Schema>): object;
+  /** The text that a terminal gets instead of JSON. Default: JSON there too. */
+  readonly display?: {
+    summary(service: Service): string;
+    /** `isVerbose` says that `log.level` was set. An empty result hides the line. */
+    logLine(json: string, state: { readonly isVerbose: boolean; readonly isReady: boolean }): string;
+  };
   /** Default `info`. */
   readonly logLevel?: (config: z.output<Schema>) => LogLevel;
   /** How long the stop may take. Default 30 s. */
@@ -47,6 +54,7 @@ export interface ServiceDefinition<Schema extends ConfigSchema, Service extends 
 const heapGrowth = '--heap-growing-percent=50';
 const stopWithStdin = '--stop-with-stdin';
 const LINGER_MS = 2_000;
+const OPEN_FILES_CHECK_MS = 30_000;
 const EXIT = { failed: 1, config: 2, portInUse: 3 } as const;
 
 /** Runs the service until it is told to stop. Resolves when it has ended; the exit code is set then. */
@@ -59,7 +67,10 @@ export async function runService<Schema extends ConfigSchema, Service extends As
   // Whoever has read the line that says "ready" may be gone, and a disk behind it full.
   process.stdout.on('error', () => undefined);
   const { config } = loaded;
+  const { display } = definition;
+  const state = { isVerbose: loaded.origins.get('log.level')?.kind !== 'default', isReady: false };
   const logger = createLogger({
+    format: display && process.stderr.isTTY ? (line) => display.logLine(line, state) : undefined,
     level: definition.logLevel?.(config) ?? 'info',
     fields: { service: definition.name, pid: process.pid },
   });
@@ -71,7 +82,13 @@ export async function runService<Schema extends ConfigSchema, Service extends As
     if (service !== undefined) {
       const fields = definition.describe?.(service, config);
       const line = { ready: true, role: definition.name, pid: process.pid, ...fields };
-      if (fields !== undefined) process.stdout.write(`${JSON.stringify(line)}\n`);
+      const terminal = display && [process.stdout, process.stderr].find(({ isTTY }) => isTTY);
+      if (fields !== undefined && terminal !== process.stdout) process.stdout.write(`${JSON.stringify(line)}\n`);
+      if (display) terminal?.write(display.summary(service));
+      state.isReady = true;
+      const checkOpenFiles = openFilesWatch(logger);
+      setInterval(checkOpenFiles, OPEN_FILES_CHECK_MS).unref();
+      void checkOpenFiles();
       await ending.asked;
       await service[Symbol.asyncDispose]();
     }

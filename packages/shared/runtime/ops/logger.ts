@@ -17,6 +17,8 @@ export interface LoggerOptions {
   readonly fields?: Record<string, unknown>;
   /** Where lines go; default is stderr. */
   readonly destination?: { write(line: string): void };
+  /** Replaces each line of JSON, after redaction, with the text to write. */
+  readonly format?: ((line: string) => string) | undefined;
 }
 
 /** A logger whose level can change while it runs; its children follow. */
@@ -46,6 +48,7 @@ export function createLogger(options: LoggerOptions = {}): LeveledLogger {
       timestamp: pino.stdTimeFunctions.isoTime,
       formatters: { level: (label) => ({ level: label }) },
       mixin: () => ({ ...logContext.getStore()?.logFields }),
+      ...(options.format && { hooks: { streamWrite: options.format } }),
       messageKey: 'message',
       depthLimit: 2 * CAUSES_MAX,
       serializers: { error: describeError, reason: describeError },

@@ -1,6 +1,5 @@
 /** Metrics that every process has: build, start time, memory, CPU time, open files and event loop delay. */
-import { readdir } from 'node:fs/promises';
-import { openFilesLimit } from '../disk/open-files.ts';
+import { countOpenFiles, openFilesLimit } from '../disk/open-files.ts';
 import { observeEventLoop } from './event-loop-metrics.ts';
 import type { MetricsRegistry, Reading } from './metrics.ts';
 
@@ -28,10 +27,7 @@ export function addProcessMetrics(
     () => Object.entries(process.cpuUsage()).map(([mode, micros]) => ({ labels: [mode], value: micros / 1e6 })),
   );
   // These have no series where there is no /proc.
-  metrics.sampled(
-    { name: 'fleetmq_open_files', help: 'Open file descriptors, including sockets.' },
-    async () => (await readdir('/proc/self/fd')).length,
-  );
+  metrics.sampled({ name: 'fleetmq_open_files', help: 'Open file descriptors, including sockets.' }, countOpenFiles);
   metrics.sampled(
     { name: 'fleetmq_open_files_limit', help: 'The most file descriptors that the process may open.' },
     async () => (await openFilesLimit()) ?? [],
