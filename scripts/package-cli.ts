@@ -1,14 +1,34 @@
-/** `node scripts/package-cli.ts DIRECTORY` replaces DIRECTORY with an installation of the CLI's archives, for prepare.mjs. */
-import { globSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+/**
+ * `node scripts/package-cli.ts DIRECTORY` replaces DIRECTORY with what the root package ships, for prepare.mjs: an installation
+ * of the archives, and the files that its `exports` point at.
+ */
+import { execFileSync } from 'node:child_process';
+import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { npm, pack, withDependencies } from './packages.ts';
-import { refuse } from './tools.ts';
+import { refuse, root } from './tools.ts';
 
 const target = process.argv[2] ?? refuse('package-cli', 'usage: node scripts/package-cli.ts DIRECTORY');
 rmSync(target, { recursive: true, force: true });
-const archives = await pack(withDependencies('@fleetmq/cli'), target, { cliOnly: true });
-writeFileSync(join(target, 'package.json'), '{ "private": true }\n');
+// The workspace's own Node is not installed here, so the launchers in node_modules/.bin do not work.
+const tsc = ['node_modules/typescript/bin/tsc', '-b', '--noCheck', 'apps/cli', 'packages/testkit'];
+execFileSync(process.execPath, tsc, { cwd: root, stdio: 'inherit' });
+const archives = await pack(withDependencies('@fleetmq/cli', '@fleetmq/testkit'), target);
+writeFileSync(join(target, 'package.json'), '{ "private": true, "type": "module" }\n');
 npm(target, 'install', '--no-save', '--ignore-scripts', '--no-audit', '--prefer-offline', ...archives);
+
 // npm packs and unpacks every file that remains, which is the slowest step of the install.
 const unused = ['*.tgz', '**/*.{ts,cts,mts,map}', '**/{test,tests,docs,examples,benchmark,benchmarks}'];
-for (const path of globSync(unused, { cwd: target })) rmSync(join(target, path), { recursive: true, force: true });
+for (const path of globSync(unused, { cwd: target })) {
+  if (!/\.d\.[cm]?ts$/.test(path)) rmSync(join(target, path), { recursive: true, force: true });
+}
+
+// `exports` cannot point into a node_modules directory, so these files forward to it.
+for (const name of ['client', 'client/node', 'client/web', 'client/tracing', 'testkit']) {
+  const path = join(target, name);
+  mkdirSync(dirname(path), { recursive: true });
+  for (const extension of ['js', 'd.ts']) writeFileSync(`${path}.${extension}`, `export * from '@fleetmq/${name}';\n`);
+  if (name === 'testkit') continue;
+  writeFileSync(`${path}.cjs`, `module.exports = require('@fleetmq/${name}');\n`);
+  writeFileSync(`${path}.d.cts`, `export * from '@fleetmq/${name}';\n`);
+}

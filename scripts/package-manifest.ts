@@ -1,6 +1,6 @@
-/** Turns the package.json of a workspace package, which points at sources, into the one in its archive. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+/** Reads workspace packages, and turns a package.json that points at sources into the one in the package's archive. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join, sep } from 'node:path';
 import type { Contents } from './reachable.ts';
 import { version } from './version.ts';
 
@@ -29,12 +29,38 @@ export function readManifest(directory: string): Manifest {
   return JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as Manifest;
 }
 
-/** Fields that are undefined are omitted from the JSON. */
-export function publishedManifest({ directory, manifest }: WorkspacePackage, isDual: boolean): Published {
-  const { name, description, license, engines, exports, bin, dependencies, optionalDependencies } = manifest;
-  // An optional addon may compile for minutes when it is installed, so users opt in by installing it themselves.
-  const peers = { ...optionalDependencies, ...manifest.peerDependencies };
-  const peerDependencies = Object.keys(peers).length > 0 ? peers : undefined;
+/** Returns a TypeScript file and its declarations, which `tsc -b` writes to dist/types next to each tsconfig.json. */
+export function readModule({ directory }: WorkspacePackage, file: string): { source: string; declaration: string } {
+  const [top = '', ...rest] = join(file.replace(/ts$/, 'd.ts')).split(sep);
+  const candidates = [join(directory, 'dist/types', top, ...rest), join(directory, top, 'dist/types', ...rest)];
+  const path = candidates.findLast(existsSync);
+  if (path === undefined) throw new Error(`${join(directory, file)} ships, but no tsconfig.json includes it`);
+  return { source: readFileSync(join(directory, file), 'utf8'), declaration: readFileSync(path, 'utf8') };
+}
+
+/**
+ * `needs` has the packages that the archive loads, each with the workspace package that declares it.
+ * Fields that are undefined are omitted from the JSON.
+ */
+export function publishedManifest(
+  { manifest }: WorkspacePackage,
+  needs: ReadonlyMap<string, WorkspacePackage>,
+  isDual: boolean,
+): Published {
+  const { name, description, license, engines, bin } = manifest;
+  const exports =
+    name === '@fleetmq/client' ? { ...manifest.exports, './internal/*': './internal/*.ts' } : manifest.exports;
+  const dependencies: Record<string, string> = {};
+  const siblings: Record<string, string> = {};
+  const optional: Record<string, string> = { ...manifest.peerDependencies };
+  for (const [needed, { directory, manifest: declaring }] of needs) {
+    const addon = declaring.optionalDependencies?.[needed];
+    // An optional addon may compile for minutes when it is installed, so users opt in by installing it themselves.
+    if (addon !== undefined) optional[needed] = addon;
+    // As a peer, it is taken from the archives that are installed together. pnpm would look for a dependency in the registry.
+    else if (needed.startsWith('@fleetmq/')) siblings[needed] = version;
+    else dependencies[needed] = readManifest(join(directory, 'node_modules', needed)).version as string;
+  }
   const withoutExtension = (path: string): string => path.slice(0, -'.ts'.length);
   const declarations = Object.entries(exports ?? {}).map(([key, path]) => [
     key === '.' ? 'index' : key.slice('./'.length),
@@ -57,12 +83,9 @@ export function publishedManifest({ directory, manifest }: WorkspacePackage, isD
     },
     // For TypeScript's `moduleResolution: node10`, which ignores `exports`.
     typesVersions: exports && { '*': { ...Object.fromEntries(declarations), 'package.json': ['./package.json'] } },
-    dependencies: mapValues(
-      dependencies,
-      (_, needed) => readManifest(join(directory, 'node_modules', needed)).version ?? version,
-    ),
-    peerDependencies,
-    peerDependenciesMeta: mapValues(peerDependencies, () => ({ optional: true })),
+    dependencies,
+    peerDependencies: { ...siblings, ...optional },
+    peerDependenciesMeta: mapValues(optional, () => ({ optional: true })),
   };
 }
 

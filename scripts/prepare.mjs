@@ -1,7 +1,7 @@
 /**
  * The `prepare` script, which makes `npm install git+URL` work. npm clones the repository, runs this script, and installs
- * the `files` of the root package.json. Node does not run TypeScript under node_modules, so this script builds the CLI's
- * packages and installs them, with their dependencies, into dist/cli. It is plain JavaScript for Node 20.
+ * the `files` of the root package.json. Node does not run TypeScript under node_modules, so this script builds the CLI, the
+ * client and the test kit, and installs them with their dependencies into dist/cli. It is plain JavaScript for Node 20.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, unlinkSync } from 'node:fs';
@@ -48,7 +48,8 @@ function buildCli() {
   try {
     const filter = (path) => !['.git', '.fleetmq', 'node_modules', 'dist'].includes(basename(path));
     cpSync(root, copy, { recursive: true, filter });
-    const selection = ['--prod', ...['scripts', 'cli...', 'console...'].map((name) => `--filter=@fleetmq/${name}`)];
+    // Writing the declarations takes development dependencies too.
+    const selection = ['scripts', 'cli...', 'testkit...', 'console...'].map((name) => `--filter=@fleetmq/${name}`);
     run('npx', ['--yes', pnpm, 'install', '--frozen-lockfile', '--ignore-scripts', ...selection]);
     run(node, ['scripts/package-cli.ts', join(root, 'dist', 'cli')]);
   } finally {

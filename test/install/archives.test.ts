@@ -35,7 +35,23 @@ test('the test kit embeds a cluster', async () => {
   assert.equal(await project.run('"$NODE24" embedded.ts'), 'one coffee\n');
 });
 
-test('that program and the README example pass the type check', async () => {
+test('the client, the test kit and the internal packages share their classes', async () => {
+  project.write(
+    'shared.mjs',
+    `import { Client, DomainError } from '@fleetmq/client/node';
+     import * as shared from '@fleetmq/shared';
+     import { startFleet } from '@fleetmq/testkit';
+
+     await using fleet = await startFleet({ controllers: 1, brokers: 1 });
+     const error = await fleet.client.admin.describeTopic('missing').catch((error) => error);
+     console.log(fleet.client instanceof Client, error instanceof DomainError, DomainError === shared.DomainError);`,
+  );
+  assert.equal(await project.run('"$NODE24" shared.mjs'), 'true true true\n');
+  const compare = "require('@fleetmq/client').DomainError === require('@fleetmq/shared').DomainError";
+  assert.equal(await project.run(`"$NODE24" --no-experimental-require-module -p "${compare}"`), 'true\n');
+});
+
+test('the embedding program and the README example pass the type check', async () => {
   project.write('readme.ts', /```ts\n(.*?)```/s.exec(readFileSync(join(root, 'README.md'), 'utf8'))[1]);
   const options =
     '--noEmit --strict --skipLibCheck --module nodenext --target es2024 --lib es2024,esnext.disposable,dom';

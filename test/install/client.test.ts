@@ -1,6 +1,6 @@
 /** The client alone, installed as the README says, in each of the ways that applications load it. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
@@ -30,8 +30,12 @@ before(async () => {
   const types = await runTool('tsc', ['-b', 'packages/client/tsconfig.node.json']);
   assert.equal(types.code, 0, types.output);
   await pack(withDependencies('@fleetmq/client'), join(project.directory, 'dist/packages'));
-  const [install] = /^npm install .*fleetmq-\{client.*/m.exec(readFileSync(join(root, 'README.md'), 'utf8'));
-  await project.run(install.replace('/path/to/fleetmq', '.'));
+  const [install] = /^npm install .*fleetmq-client-.*/m.exec(readFileSync(join(root, 'README.md'), 'utf8'));
+  const { code, stderr } = await project.attempt(
+    `npm_config_loglevel=warn ${install.replace('/path/to/fleetmq', '.')}`,
+  );
+  assert.equal(code, 0, stderr);
+  assert.doesNotMatch(stderr, /npm warn (EBADENGINE|ERESOLVE|deprecated)/);
   fleet = await startFleet({ controllers: 1, brokers: 1, topics: { texts: { partitions: 1 }, copies: {} } });
   project.write('app.mjs', `import { codec, connect } from '@fleetmq/client/node';${program(fleet.url)}`);
   project.write('app.cjs', `const { codec, connect } = require('@fleetmq/client/node');${program(fleet.url)}`);
@@ -48,6 +52,28 @@ async function bundle(format, where) {
   const { warnings } = await build({ entryPoints, outfile, format, bundle: true, platform: 'node' });
   assert.deepEqual(warnings, []);
   return outfile;
+}
+
+test('the archive needs no other FleetMQ package and no server library', () => {
+  const modules = join(project.directory, 'node_modules');
+  assert.deepEqual(readdirSync(join(modules, '@fleetmq')), ['client']);
+  assert.deepEqual(
+    ['pino', 'zod', 'yaml', 'jose'].filter((name) => existsSync(join(modules, name))),
+    [],
+  );
+  // Without its addons, the client would still pass the other tests, but run slowly.
+  for (const addon of ['@node-rs/crc32', 'lz4-napi', 'snappy']) assert.ok(existsSync(join(modules, addon)), addon);
+});
+
+for (const [index, page] of ['README.md', 'packages/client/README.md'].entries()) {
+  test(`the example in ${page} runs on Node 20`, async () => {
+    const [, source, output] = /```[jt]s\n(.*?)```\n\n```text\n(.*?)```/s.exec(readFileSync(join(root, page), 'utf8'));
+    project.write(
+      'orders.mjs',
+      source.replace('http://127.0.0.1:7600', fleet.url).replace(/'(orders|baristas)'/g, `'$1-${index}'`),
+    );
+    assert.deepEqual(await project.attempt('node orders.mjs'), { code: 0, stdout: output, stderr: '' });
+  });
 }
 
 test('import', () => assertRoundTrips(project, 'app.mjs'));

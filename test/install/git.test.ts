@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
+import { root, runTool } from '../../scripts/tools.ts';
 import { assertCommandWorks, Project } from './testing/user.ts';
 
 const [repository, local, global] = [new Project(), new Project(), new Project()];
@@ -21,6 +22,37 @@ test('an install into a project runs server, dev, produce and consume', async ()
     ['fleetmq'],
     "the user's node is not shadowed",
   );
+});
+
+test('that install exports the client and the test kit, with types', async () => {
+  local.write(
+    'embedded.ts',
+    `import { Client, codec, connect } from 'fleetmq/client/node';
+     import * as web from 'fleetmq/client/web';
+     import { startFleet } from 'fleetmq/testkit';
+
+     await using fleet = await startFleet({ controllers: 1, brokers: 1, topics: { orders: { partitions: 1 } } });
+     await using writer: Client = await connect({ url: fleet.url });
+     await writer.producer().send('orders', 'one coffee');
+     await using reader = await web.connect({ url: fleet.url });
+     const consumer = reader.consumer({ topic: 'orders', from: 'earliest', until: 'end', value: codec.string });
+     for await (const { value } of consumer) console.log(value, fleet.client instanceof Client);
+     // @ts-expect-error: this would compile if the types were missing.
+     export const wrong: number = fleet.url;`,
+  );
+  assert.equal(await local.run('"$NODE24" embedded.ts'), 'one coffee true\n');
+  const load = `node --no-experimental-require-module -p "typeof require('fleetmq/client/node').connect"`;
+  assert.equal(await local.run(load), 'function\n');
+
+  local.write('required.cts', "import { connect } from 'fleetmq/client/node';\n// @ts-expect-error\nconnect(1);");
+  const options =
+    '--noEmit --strict --skipLibCheck --module nodenext --target es2024 --lib es2024,esnext.disposable,dom';
+  const types = ['--types', 'node', '--typeRoots', join(root, 'test/node_modules/@types')];
+  const files = ['embedded.ts', 'required.cts'];
+  const { code, output } = await runTool('tsc', [...options.split(' '), ...types, ...files], {
+    folder: local.directory,
+  });
+  assert.equal(code, 0, output);
 });
 
 test('a global install outlives its temporary clone, and does not make the build global', async () => {
