@@ -4,24 +4,16 @@
  */
 import { execFileSync } from 'node:child_process';
 import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { npm, pack, withDependencies } from './packages.ts';
 import { refuse, root } from './tools.ts';
 
-const target = process.argv[2] ?? refuse('package-cli', 'usage: node scripts/package-cli.ts DIRECTORY');
+const target = resolve(process.argv[2] ?? refuse('package-cli', 'usage: node scripts/package-cli.ts DIRECTORY'));
 rmSync(target, { recursive: true, force: true });
-// The workspace's own Node is not installed here, so the launchers in node_modules/.bin do not work.
-const tsc = ['node_modules/typescript/bin/tsc', '-b', '--noCheck', 'apps/cli', 'packages/testkit'];
-execFileSync(process.execPath, tsc, { cwd: root, stdio: 'inherit' });
+tsc('-b', '--noCheck', 'apps/cli', 'packages/testkit');
 const archives = await pack(withDependencies('@fleetmq/cli', '@fleetmq/testkit'), target);
 writeFileSync(join(target, 'package.json'), '{ "private": true, "type": "module" }\n');
 npm(target, 'install', '--no-save', '--ignore-scripts', '--no-audit', '--prefer-offline', ...archives);
-
-// npm packs and unpacks every file that remains, which is the slowest step of the install.
-const unused = ['*.tgz', '**/*.{ts,cts,mts,map}', '**/{test,tests,docs,examples,benchmark,benchmarks}'];
-for (const path of globSync(unused, { cwd: target })) {
-  if (!/\.d\.[cm]?ts$/.test(path)) rmSync(join(target, path), { recursive: true, force: true });
-}
 
 // `exports` cannot point into a node_modules directory, so these files forward to it.
 for (const name of ['client', 'client/node', 'client/web', 'client/tracing', 'testkit']) {
@@ -31,4 +23,19 @@ for (const name of ['client', 'client/node', 'client/web', 'client/tracing', 'te
   if (name === 'testkit') continue;
   writeFileSync(`${path}.cjs`, `module.exports = require('@fleetmq/${name}');\n`);
   writeFileSync(`${path}.d.cts`, `export * from '@fleetmq/${name}';\n`);
+}
+
+// npm packs and unpacks every file that remains, which is the slowest step of the install. Of the declarations, only those
+// that the exports reach are kept.
+const entries = globSync('{.,client}/*.d.{ts,cts}', { cwd: target }).map((path) => join(target, path));
+const reached = tsc('--ignoreConfig', '--listFilesOnly', '--module', 'nodenext', ...entries);
+const needed = new Set(reached.split(/\r?\n/).map((path) => resolve(root, path)));
+const unused = ['*.tgz', '**/*.{ts,cts,mts,map}', '**/{test,tests,docs,examples,benchmark,benchmarks}'];
+for (const path of globSync(unused, { cwd: target }).map((path) => join(target, path))) {
+  if (!needed.has(path)) rmSync(path, { recursive: true, force: true });
+}
+
+/** Returns the compiler's output. The launchers in node_modules/.bin need the workspace's Node, which is not installed here. */
+function tsc(...args: string[]): string {
+  return execFileSync(process.execPath, ['node_modules/typescript/bin/tsc', ...args], { cwd: root, encoding: 'utf8' });
 }
