@@ -284,7 +284,7 @@ describe('group consumer at work', () => {
 
   test('processes that come, stop and are killed: every record is worked on', async () => {
     await make('shared');
-    const seen = new Set<string>();
+    const seen = new Set<number>();
     const workers: ChildProcess[] = [];
     const startWorker = (): ChildProcess => {
       const worker = spawn(process.execPath, [workerFile, fleet.url, 'workers', 'shared'], {
@@ -292,13 +292,19 @@ describe('group consumer at work', () => {
       });
       workers.push(worker);
       createInterface({ input: worker.stdout as NodeJS.ReadableStream }).on('line', (line) => {
-        seen.add(line.split(' ')[2] as string);
+        seen.add(Number(line.split(' ')[2]));
       });
       return worker;
     };
+    const describeGroup = () => fleet.client.admin.groups.describe('workers');
     try {
       const first = startWorker();
       const second = startWorker();
+      // A worker that has joined has also installed its SIGTERM handler.
+      await waitFor('two have joined', async () => (await describeGroup()).members.length === 2, {
+        intervalMs: 50,
+        retryErrors: true,
+      });
       await fill('shared', 0, 2000);
       await waitFor('two work', () => seen.size > 1000);
       startWorker();
@@ -308,11 +314,35 @@ describe('group consumer at work', () => {
       second.kill('SIGTERM');
       await filling;
       await fill('shared', 6000, 7000);
-      await waitFor('everything is worked on', () => seen.size === 7000);
-      if (second.exitCode === null) await new Promise((resolve) => second.once('exit', resolve));
+      await waitFor('everything is worked on', () => seen.size === 7000).catch(async (cause) => {
+        const { members, lags } = await describeGroup();
+        const exits = workers.map(({ exitCode, signalCode }) => exitCode ?? signalCode ?? 'running');
+        const summary = `${seen.size} of 7000 records; ${members.length} members; workers: ${exits.join(', ')}`;
+        throw new Error([summary, ...describeGaps(seen, 7000, lags)].join('\n'), { cause });
+      });
+      await waitFor('the second worker exits', () => second.exitCode !== null || second.signalCode !== null);
       assert.equal(second.exitCode, 0);
     } finally {
       for (const worker of workers) worker.kill('SIGKILL');
     }
   });
 });
+
+/**
+ * Lists each partition's missing offsets next to its committed offset. A gap below the committed offset was skipped; any
+ * other gap has not been delivered yet. `fill` stores a value at offset `value / partitions` of partition `value % partitions`.
+ */
+function describeGaps(seen: ReadonlySet<number>, total: number, lags): string[] {
+  return Array.from({ length: partitions }, (_, partition) => {
+    const gaps: [number, number][] = [];
+    for (let offset = 0; offset * partitions + partition < total; offset++) {
+      if (seen.has(offset * partitions + partition)) continue;
+      const last = gaps.at(-1);
+      if (last?.[1] === offset - 1) last[1] = offset;
+      else gaps.push([offset, offset]);
+    }
+    const lag = lags.find(({ topicPartition }) => topicPartition.partition === partition);
+    const missing = gaps.map((gap) => gap.join('-')).join(', ') || 'nothing';
+    return `partition ${partition}: committed ${lag?.committedOffset ?? 'nothing'}, missing ${missing}`;
+  });
+}

@@ -1,12 +1,14 @@
 /**
- * A program with a group consumer, for tests that kill it: `node group-worker.ts URL GROUP TOPIC`. Writes a line for each record that it has
- * finished with; SIGTERM ends it as a program should end.
+ * A group consumer for tests that kill it: `node group-worker.ts URL GROUP TOPIC`. It prints `PARTITION OFFSET VALUE` for each
+ * record, and shuts down gracefully on SIGTERM.
  */
 import { setImmediate as turn } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { codec } from '@fleetmq/client';
 import { connect } from '@fleetmq/client/node';
 
 const [url, group, topic] = process.argv.slice(2) as [string, string, string];
+const print = promisify<string, void>(process.stdout.write.bind(process.stdout));
 const stop = new AbortController();
 process.once('SIGTERM', () => stop.abort());
 
@@ -22,7 +24,9 @@ const consumer = client.consumer({
 try {
   for await (const { partition, offset, value } of consumer) {
     if (offset % 10 === 0) await turn();
-    process.stdout.write(`${partition} ${offset} ${value}\n`);
+    // Node queues writes to a full pipe, and SIGKILL discards that queue. Requesting the next record allows this one to be
+    // committed, so its line must have left the process by then.
+    await print(`${partition} ${offset} ${value}\n`);
   }
 } catch (error) {
   if (!stop.signal.aborted) throw error;
