@@ -42,13 +42,13 @@ export interface FileResult {
   readonly tookMs: number;
 }
 
-/** `file` is relative to the workspace root. Never rejects because of what the file does. */
-export async function runTestFile(file: string, timeoutMs: number): Promise<FileResult> {
+/** `file` is relative to the workspace root, and `env` adds variables. Never rejects because of what the file does. */
+export async function runTestFile(file: string, timeoutMs: number, env: NodeJS.ProcessEnv = {}): Promise<FileResult> {
   const directory = mkdtempSync(join(tmpdir(), 'fleetmq-test-report-'));
   const reportPath = join(directory, 'report.ndjson');
   const started = performance.now();
   try {
-    const ending = await execute(file, reportPath, timeoutMs);
+    const ending = await execute(file, reportPath, timeoutMs, env);
     return {
       ...judge(file, readReport(reportPath), ending),
       output: ending.output,
@@ -71,7 +71,7 @@ interface Ending {
   readonly output: string;
 }
 
-function execute(file: string, reportPath: string, timeoutMs: number): Promise<Ending> {
+function execute(file: string, reportPath: string, timeoutMs: number, env: NodeJS.ProcessEnv): Promise<Ending> {
   const child = spawn(
     process.execPath,
     [`--import=${preload}`, `--test-reporter=${reporter}`, `--test-reporter-destination=${reportPath}`, file],
@@ -79,7 +79,7 @@ function execute(file: string, reportPath: string, timeoutMs: number): Promise<E
       cwd: root,
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, NODE_ENV: 'test', NODE_TEST_CONTEXT: undefined },
+      env: { ...process.env, ...env, NODE_ENV: 'test', NODE_TEST_CONTEXT: undefined },
     },
   );
   running.add(child);

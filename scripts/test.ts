@@ -1,13 +1,17 @@
 /**
- * `npm test -- [--unit] [--strict] [PATH ...]` runs the type check and then every test file, two files at a time.
+ * `npm test -- [--unit] [--strict] [PATH ...]` runs the type check and then every test file, in the order of test-schedule.ts.
  *
  * - PATH selects the files whose path contains it, and `--unit` selects the unit tests. Both leave out the type check.
  * - `--strict` fails on a skipped test unless test-skips.ts lists it. Without it, skipped tests are only reported.
  *
  * The last line is `N passed, N failed`. The exit code is 1 if anything failed, and 2 for invalid arguments.
  */
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type FileResult, formatFailure, formatSlowFiles, runTestFile, stopRunningTests } from './test-file.ts';
+import { isClusterTest, runScheduled } from './test-schedule.ts';
 import { applyFilters, findTestFiles, isUnitTest } from './test-selection.ts';
 import { formatSkip, isExpectedSkip } from './test-skips.ts';
 import { formatSeconds, print, refuse, runTool } from './tools.ts';
@@ -49,27 +53,23 @@ async function runTypeCheck(): Promise<void> {
   printGroup('type check', types.code === 0 ? '1 passed' : '1 FAILED', types.tookMs);
 }
 
-/**
- * The files in test/ start whole clusters, and one cluster keeps a small machine busy, so they share a single worker.
- * The second worker runs the other files, and the first joins it when it is done.
- */
 async function runAll(files: readonly string[]): Promise<void> {
+  using scratch = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-test-run-'));
+  const resolveCache = new URL('./test-resolve-cache.mjs', import.meta.url);
+  resolveCache.searchParams.set('file', join(scratch.path, 'resolutions.json'));
+  const cached = { NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${resolveCache}` };
   const groups = Map.groupBy(files, groupOf);
   const results = new Map<string, FileResult[]>();
-  const drain = async (queue: string[], timeoutMs: number): Promise<void> => {
-    for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
-      const group = groupOf(file);
-      const result = judgeSkips(await runTestFile(file, timeoutMs));
-      const soFar = [...(results.get(group) ?? []), result];
-      results.set(group, soFar);
-      record(result);
-      if (soFar.length === groups.get(group)?.length) showGroup(group, soFar);
-    }
-  };
-  const clusterFiles = files.filter((file) => file.startsWith('test/'));
-  const otherFiles = files.filter((file) => !file.startsWith('test/'));
-  const drainOthers = (): Promise<void> => drain(otherFiles, 120_000);
-  await Promise.all([drain(clusterFiles, 300_000).then(drainOthers), drainOthers()]);
+  await runScheduled(files, async (file) => {
+    const group = groupOf(file);
+    // Installed packages must work with an unmodified Node.
+    const env = group === 'test/install' ? {} : cached;
+    const result = judgeSkips(await runTestFile(file, isClusterTest(file) ? 300_000 : 120_000, env));
+    const soFar = [...(results.get(group) ?? []), result];
+    results.set(group, soFar);
+    record(result);
+    if (soFar.length === groups.get(group)?.length) showGroup(group, soFar);
+  });
 }
 
 /** The first two directories of a path, such as `packages/log` or `test/fleet`. */

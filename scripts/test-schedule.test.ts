@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { runScheduled } from './test-schedule.ts';
+
+const filesIn = (directory) => Array.from({ length: 6 }, (_, index) => `${directory}/${index}.test.ts`);
+const files = ['packages/log', 'test/chaos', 'test/fleet', 'test/install', 'test/releases'].flatMap(filesIn);
+
+for (const [isIdle, limit] of [
+  [false, 2],
+  [true, 4],
+]) {
+  test(`${limit} files run at a time on ${isIdle ? 'an idle' : 'a busy'} machine, and each runs once`, async () => {
+    const running = new Set();
+    const snapshots = [];
+    const run = async (file) => {
+      snapshots.push([...running.add(file)]);
+      for (let turns = 0; turns < 5; turns++) await turn();
+      running.delete(file);
+    };
+    await runScheduled(files, run, () => turn(isIdle));
+    const started = snapshots.map((snapshot) => snapshot.at(-1));
+    assert.deepEqual(started.toSorted(), files);
+    assert.equal(running.size, 0);
+    assert.equal(Math.max(...snapshots.map(({ length }) => length)), limit);
+    for (const snapshot of snapshots) assert.ok(snapshot.filter((file) => /chaos|install/.test(file)).length <= 1);
+    assert.ok(started.indexOf('test/releases/5.test.ts') < started.indexOf('test/fleet/0.test.ts'));
+  });
+}

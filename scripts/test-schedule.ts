@@ -1,0 +1,66 @@
+/**
+ * Decides when each test file starts. Two files always run. Up to two more start while CPUs are idle, because many files
+ * spend their time waiting for timeouts. More files on a busy machine would not finish sooner: a cluster uses CPU time for as
+ * long as it runs.
+ */
+import { availableParallelism, cpus, getPriority } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** These run one at a time. The chaos tests limit recovery times, and the others share build outputs or toolchain caches. */
+const exclusive = /^test\/(chaos|examples|foreign|install)\//;
+/** These start early, so that the run does not end with one long file and an idle CPU. */
+const long = /^test\/(console|deploy|docs|releases)\/|^test\/fleet\/(hostile|kill|rolling-restart)\./;
+
+const SAMPLE_MS = 1_000;
+const IDLE_CPUS_MIN = 0.5;
+
+/** The files in test/ start whole clusters. */
+export function isClusterTest(file: string): boolean {
+  return file.startsWith('test/');
+}
+
+/** Calls `run` once for each file. `hasIdleCpu` takes one sample, and the samples never overlap. */
+export async function runScheduled(
+  files: readonly string[],
+  run: (file: string) => Promise<void>,
+  hasIdleCpu: () => Promise<boolean> = sampleIdleCpu,
+): Promise<void> {
+  const serial = files.filter((file) => exclusive.test(file));
+  const clusters = files
+    .filter((file) => isClusterTest(file) && !exclusive.test(file))
+    .sort((left, right) => Number(long.test(right)) - Number(long.test(left)));
+  const others = files.filter((file) => !isClusterTest(file));
+
+  const drain = async (...queues: string[][]): Promise<void> => {
+    for (const queue of queues)
+      for (let file = queue.shift(); file !== undefined; file = queue.shift()) await run(file);
+  };
+  // The extra workers take turns, so that one idle period starts one file.
+  let sample = Promise.resolve(false);
+  const drainWhenIdle = async (queue: string[]): Promise<void> => {
+    while (queue.length > 0) {
+      sample = sample.then(hasIdleCpu);
+      const file = (await sample) ? queue.shift() : undefined;
+      if (file !== undefined) await run(file);
+    }
+  };
+  await Promise.all([
+    drain(serial, clusters, others),
+    drain(others, clusters),
+    drainWhenIdle(clusters),
+    drainWhenIdle(others),
+  ]);
+}
+
+async function sampleIdleCpu(): Promise<boolean> {
+  const [startedMs, busyBeforeMs] = [performance.now(), busyMs()];
+  await sleep(SAMPLE_MS);
+  const busyCpus = (busyMs() - busyBeforeMs) / (performance.now() - startedMs);
+  return availableParallelism() - busyCpus >= IDLE_CPUS_MIN;
+}
+
+/** Niced processes, such as the simulator in CI, yield to the tests and do not count, unless the tests are niced too. */
+function busyMs(): number {
+  const isNiced = getPriority() > 0;
+  return cpus().reduce((sum, { times }) => sum + times.user + times.sys + times.irq + (isNiced ? times.nice : 0), 0);
+}
