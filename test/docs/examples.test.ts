@@ -33,7 +33,7 @@ function examplesOf(page) {
 async function run(source) {
   const file = join(directory, 'example.mts');
   writeFileSync(file, source.replaceAll('http://127.0.0.1:7600', fleet.url));
-  const env = { PATH: process.env.PATH, NODE_COMPILE_CACHE: join(directory, 'cache') };
+  const env = { PATH: process.env.PATH, NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE };
   const { stdout } = await promisify(execFile)(process.execPath, [file], { env, timeout: 60_000 });
   return stdout;
 }

@@ -33,7 +33,10 @@ export interface LoadOptions {
   readonly partitions: number;
   /** Distinguishes the records of several producers. */
   readonly name: string;
-  /** Records per second over all partitions. */
+  /**
+   * Records per second over all partitions. Each record is its own replicated batch, so 400 per second take most of a core
+   * and slow down the restarts that a test waits for.
+   */
   readonly rate: number;
 }
 

@@ -72,7 +72,7 @@ describe('controllers come and go under load', () => {
   test('one to three, without the first, and back with a new disk', { timeout: 180_000 }, async () => {
     const { admin } = fleet.client;
     const history = new History();
-    await using load = new Load(fleet.client, { history, topic, partitions, name: 'load', rate: 200 });
+    await using load = new Load(fleet.client, { history, topic, partitions, name: 'load', rate: 50 });
     await waitFor('the first acknowledgments', () => load.isWritableSince(0));
     for (const id of [2, 3]) {
       const { internal } = await startJoiner(id, `controller-${id}`);

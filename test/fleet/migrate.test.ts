@@ -36,7 +36,7 @@ test('a partition moves to another broker, and whoever asks again sees it where 
   const before = await replicas();
   const [sourceId = 0] = before;
   const targetId = [1, 2, 3].find((id) => !before.includes(id)) ?? 0;
-  await using load = new Load(fleet.client, { history, topic, partitions: 1, name: 'load', rate: 200 });
+  await using load = new Load(fleet.client, { history, topic, partitions: 1, name: 'load', rate: 50 });
   await waitFor('the first acknowledgments', () => load.isWritableSince(0));
 
   const wish = { topicPartition, sourceId, targetId, bytesPerSecondMax: BigInt(3 * mebibyte) };

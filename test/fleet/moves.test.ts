@@ -30,7 +30,7 @@ before(async () => {
   await using producer = direct.producer();
   const value = Buffer.alloc(256 * 1024, 'x');
   await Promise.all(Array.from({ length: 48 }, () => producer.send('stock', value)));
-  load = new Load(direct, { history, topic, partitions, name: 'load', rate: 200 });
+  load = new Load(direct, { history, topic, partitions, name: 'load', rate: 50 });
   await waitFor('the first acknowledgments', () => load.isWritableSince(0));
 });
 

@@ -27,8 +27,8 @@ describe('the controllers have no majority', () => {
   }, async () => {
     await using direct = await connect({ brokers: fleet.brokers });
     const history = new History();
-    await using throughGateway = new Load(fleet.client, { history, topic, partitions, name: 'gateway', rate: 100 });
-    await using straight = new Load(direct, { history, topic, partitions, name: 'direct', rate: 100 });
+    await using throughGateway = new Load(fleet.client, { history, topic, partitions, name: 'gateway', rate: 25 });
+    await using straight = new Load(direct, { history, topic, partitions, name: 'direct', rate: 25 });
     const loads = [throughGateway, straight];
     const areWritableSince = (sinceMs: number): boolean => loads.every((load) => load.isWritableSince(sinceMs));
     await waitFor('the first acknowledgments', () => areWritableSince(0));
@@ -41,7 +41,7 @@ describe('the controllers have no majority', () => {
     await waitFor(
       'both to say that they have not heard of the controllers for 6 s',
       async () => (await ageOf(fleet.client)) >= 6 && (await ageOf(direct)) >= 6,
-      { timeoutMs: 60_000, retryErrors: true },
+      { timeoutMs: 60_000, intervalMs: 100, retryErrors: true },
     );
     for (const [role, port] of [
       ['gateway', fleet.processes.ports.gateway.ops],

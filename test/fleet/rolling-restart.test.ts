@@ -21,7 +21,7 @@ import { audit, History, Load } from './load.ts';
 const topic = 'rolling';
 const bareTopic = 'rolling-bare';
 const partitions = 6;
-const rate = 200;
+const rate = 50;
 const cli = fileURLToPath(new URL('../../apps/cli/src/main.ts', import.meta.url));
 const order = [
   ...[1, 2, 3].map((id) => ['controller', id] as const),

@@ -16,7 +16,7 @@ const partitions = 3;
 const controllers = [1, 2, 3].map((id) => ['controller', id] as const);
 const brokers = [1, 2, 3].map((id) => ['broker', id] as const);
 const gateway = ['gateway', 1] as const;
-const patiently = { timeoutMs: 60_000, retryErrors: true };
+const patiently = { timeoutMs: 60_000, intervalMs: 50, retryErrors: true };
 const acl = { principal: 'User:app', operation: 'READ', resourceType: 'topic', resourceName: topic } as const;
 
 /** Each release has its own test file, because two would exceed the time limit of one on a busy machine. */

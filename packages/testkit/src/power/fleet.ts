@@ -67,7 +67,6 @@ export class PowerFleet implements TrialFleet {
     await shareMounts(slot.folder);
     const disks: ImageDisk[] = [];
     for (const id of brokerIds) disks.push(await ImageDisk.create(path.join(slot.folder, `broker-${id}`), diskMiB));
-    const compileCache = path.join(slot.folder, 'compile-cache');
     const processes = stack.use(
       await startFleetProcesses({
         controllers,
@@ -76,7 +75,7 @@ export class PowerFleet implements TrialFleet {
         ports: basePort,
         entryPoint: mainOf,
         hostOf: (role, id) => network.addressOf(nodeOf(role, id)),
-        throughOf: (role, id) => [...network.through(nodeOf(role, id)), 'env', `NODE_COMPILE_CACHE=${compileCache}`],
+        throughOf: (role, id) => network.through(nodeOf(role, id)),
         onUnexpectedEnd: ({ name }, end) =>
           onUnexpectedEnd(`${name} exited unexpectedly: ${end.signal ?? `code ${end.code}`}`),
       }),

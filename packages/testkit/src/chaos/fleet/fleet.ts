@@ -66,7 +66,6 @@ export class ChaosFleet implements TrialFleet {
     for (const { role, id } of members) {
       if (role === 'broker') await mountSmallDisk(slot, path.join(slot.folder, `broker-${id}`), diskMiB);
     }
-    const compileCache = path.join(slot.folder, 'compile-cache');
     const processes = await startFleetProcesses({
       controllers: size.controller,
       brokers: size.broker,
@@ -76,7 +75,7 @@ export class ChaosFleet implements TrialFleet {
       hostOf: (role, id) => network.addressOf(memberOf(role, id).node),
       throughOf: (role, id) => {
         const { node, tracing, clock } = memberOf(role, id);
-        return [...network.through(node), ...tracing, ...clock.through, `NODE_COMPILE_CACHE=${compileCache}`];
+        return [...network.through(node), ...tracing, ...clock.through];
       },
       onUnexpectedEnd: ({ role, id, name }, end) => {
         if (!memberOf(role, id).mayEnd)

@@ -68,9 +68,7 @@ export class GroupMembers implements AsyncDisposable {
       transactionTimeoutMs,
     };
     const parameters = ['--disable-warning=ExperimentalWarning', program, JSON.stringify(plan)];
-    // Half of the processor time of a start is compiling, and many start at once.
-    const env = { ...process.env, NODE_COMPILE_CACHE: path.join(folder, 'compiled') };
-    const child = spawn(process.execPath, parameters, { stdio: ['pipe', 'ignore', 'pipe'], env });
+    const child = spawn(process.execPath, parameters, { stdio: ['pipe', 'ignore', 'pipe'] });
     // As if it had a machine of its own: a program that starts takes a processor for a second or two, and the brokers have only these.
     if (child.pid !== undefined) os.setPriority(child.pid, os.constants.priority.PRIORITY_BELOW_NORMAL);
     const member = new RunningMember(name, diary, child);
