@@ -13,10 +13,14 @@ for (const [isIdle, limit] of [
   test(`${limit} files run at a time on ${isIdle ? 'an idle' : 'a busy'} machine, and each runs once`, async () => {
     const running = new Set();
     const snapshots = [];
-    const run = async (file) => {
+    const workers = new Set();
+    const run = async (file, worker) => {
+      assert.ok(worker >= 0 && worker < 4 && !workers.has(worker));
+      workers.add(worker);
       snapshots.push([...running.add(file)]);
       for (let turns = 0; turns < 5; turns++) await turn();
       running.delete(file);
+      workers.delete(worker);
     };
     await runScheduled(files, run, () => turn(isIdle));
     const started = snapshots.map((snapshot) => snapshot.at(-1));

@@ -19,10 +19,10 @@ export function isClusterTest(file: string): boolean {
   return file.startsWith('test/');
 }
 
-/** Calls `run` once for each file. `hasIdleCpu` takes one sample, and the samples never overlap. */
+/** Calls `run` once for each file, with a worker number from 0 to 3 that no other running file has. */
 export async function runScheduled(
   files: readonly string[],
-  run: (file: string) => Promise<void>,
+  run: (file: string, worker: number) => Promise<void>,
   hasIdleCpu: () => Promise<boolean> = sampleIdleCpu,
 ): Promise<void> {
   const serial = files.filter((file) => exclusive.test(file));
@@ -31,24 +31,24 @@ export async function runScheduled(
     .sort((left, right) => Number(long.test(right)) - Number(long.test(left)));
   const others = files.filter((file) => !isClusterTest(file));
 
-  const drain = async (...queues: string[][]): Promise<void> => {
+  const drain = async (worker: number, ...queues: string[][]): Promise<void> => {
     for (const queue of queues)
-      for (let file = queue.shift(); file !== undefined; file = queue.shift()) await run(file);
+      for (let file = queue.shift(); file !== undefined; file = queue.shift()) await run(file, worker);
   };
   // The extra workers take turns, so that one idle period starts one file.
   let sample = Promise.resolve(false);
-  const drainWhenIdle = async (queue: string[]): Promise<void> => {
+  const drainWhenIdle = async (worker: number, queue: string[]): Promise<void> => {
     while (queue.length > 0) {
       sample = sample.then(hasIdleCpu);
       const file = (await sample) ? queue.shift() : undefined;
-      if (file !== undefined) await run(file);
+      if (file !== undefined) await run(file, worker);
     }
   };
   await Promise.all([
-    drain(serial, clusters, others),
-    drain(others, clusters),
-    drainWhenIdle(clusters),
-    drainWhenIdle(others),
+    drain(0, serial, clusters, others),
+    drain(1, others, clusters),
+    drainWhenIdle(2, clusters),
+    drainWhenIdle(3, others),
   ]);
 }
 

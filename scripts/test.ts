@@ -60,10 +60,10 @@ async function runAll(files: readonly string[]): Promise<void> {
   const cached = { NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${resolveCache}` };
   const groups = Map.groupBy(files, groupOf);
   const results = new Map<string, FileResult[]>();
-  await runScheduled(files, async (file) => {
+  await runScheduled(files, async (file, worker) => {
     const group = groupOf(file);
     // Installed packages must work with an unmodified Node.
-    const env = group === 'test/install' ? {} : cached;
+    const env = { ...(group !== 'test/install' && cached), FLEET_TEST_WORKER: String(worker) };
     const result = judgeSkips(await runTestFile(file, isClusterTest(file) ? 300_000 : 120_000, env));
     const soFar = [...(results.get(group) ?? []), result];
     results.set(group, soFar);

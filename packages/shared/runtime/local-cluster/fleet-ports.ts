@@ -76,8 +76,13 @@ export async function freePorts(size: FleetSize): Promise<FleetPorts> {
   };
 }
 
-/** Below the ephemeral port ranges, so that an outgoing connection never takes the port of a process that is restarting. */
-const range = { first: 15_000, count: 17_000 };
+/**
+ * The range is below the ephemeral ports, so that an outgoing connection never takes the port of a process that is restarting.
+ * For the same reason, each of the four workers of FleetMQ's test runner gets its own quarter. Its variable has no `FLEETMQ_`
+ * prefix, because the services would take it for a setting.
+ */
+const testWorker = ['0', '1', '2', '3'].indexOf(process.env['FLEET_TEST_WORKER'] ?? '');
+const range = testWorker < 0 ? { first: 15_000, count: 17_000 } : { first: 15_000 + 4_250 * testWorker, count: 4_250 };
 let turn = Math.floor(nodeRandom.next() * range.count);
 
 async function listenAnywhere(count: number): Promise<readonly net.Server[]> {
