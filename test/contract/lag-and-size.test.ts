@@ -5,6 +5,7 @@ import { type Client, createClient } from '@connectrpc/connect';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { MonitoringService } from '@fleetmq/gen/client/monitoring';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 
 let fleet: Fleet;
@@ -70,6 +71,37 @@ test('every page of the group list has its lag', async () => {
     ['both 6 true', 'only-0 3 true'],
     ['only-1 0 true', 'uncommitted undefined false'],
   ]);
+});
+
+test('a stopped group lags in the partitions that it will read from the beginning', async (t) => {
+  const { admin } = fleet.client;
+  const topics = ['grown', 'recreated', 'awaited'];
+  t.after(() => Promise.all(topics.map((topic) => admin.deleteTopic(topic))));
+  t.mock.method(console, 'warn', () => undefined);
+  await using producer = fleet.client.producer();
+  const create = (topic) => admin.createTopic(topic, { assignments: [[1]] });
+  const send = (topic, partition, length) =>
+    producer.send(Array.from({ length }, () => ({ topic, partition, value: 'x' })));
+  await Promise.all([create('grown'), create('recreated')]);
+  await Promise.all([send('grown', 0, 100), send('recreated', 0, 100)]);
+  await using member = fleet.client.consumer({ group: 'stopped', topics });
+  await member.start();
+  await member.close();
+  assert.deepEqual(await lags({ prefix: 'stopped', lag: true }), { stopped: 0n });
+
+  await Promise.all([admin.addPartitions('grown', 2), admin.deleteTopic('recreated')]);
+  await Promise.all([create('recreated'), create('awaited')]);
+  await Promise.all([send('grown', 1, 20), send('recreated', 0, 3), send('awaited', 0, 1)]);
+  await waitFor('the lag is listed', async () => (await lags({ prefix: 'stopped', lag: true })).stopped === 24n);
+  const described = (await admin.groups.describe('stopped')).lags;
+  assert.deepEqual(
+    described.map(({ topicPartition: { topic, partition }, lag }) => `${topic}-${partition} ${lag}`).sort(),
+    ['awaited-0 1', 'grown-0 0', 'grown-1 20', 'recreated-0 3'],
+  );
+  assert.equal((await Array.fromAsync(fleet.client.consumer({ group: 'stopped', topics, until: 'end' }))).length, 24);
+  assert.equal((await admin.groups.describe('stopped')).lags.length, 4);
+  assert.deepEqual(await lags({ prefix: 'stopped', lag: true }), { stopped: 0n });
+  await admin.groups.delete('stopped');
 });
 
 test('topic usage is added up across brokers, page by page', async () => {

@@ -1488,8 +1488,8 @@ export type GroupSummary = Message<"rustmq.client.GroupSummary"> & {
   memberCount: number;
 
   /**
-   * For DescribeGroup, or with ListGroupsRequest.include_lag: the sum of GroupLag.lag over the partitions in which the
-   * group has committed. Absent if it has committed in none, or if the lag of one is unknown.
+   * For DescribeGroup, or with ListGroupsRequest.include_lag: the sum of GroupLag.lag over the partitions in
+   * DescribeGroupResponse.lags. Absent if there are none, or if the lag of one is unknown.
    *
    * @generated from field: optional uint64 lag = 4;
    */
@@ -1580,7 +1580,8 @@ export type DescribeGroupResponse = Message<"rustmq.client.DescribeGroupResponse
   members: GroupMember[];
 
   /**
-   * The group's progress in each partition that has a committed offset.
+   * The group's progress in each partition that has a committed offset, and in each new one that it will read from the
+   * beginning, whose committed_offset is 0.
    *
    * @generated from field: repeated rustmq.client.GroupLag lags = 5;
    */
@@ -1898,7 +1899,7 @@ export type ResetOffsetsRequest = Message<"rustmq.client.ResetOffsetsRequest"> &
   groupId: string;
 
   /**
-   * The partitions to reset. Empty resets all that have a committed offset.
+   * The partitions to reset. Empty resets all that DescribeGroupResponse.lags lists.
    *
    * @generated from field: repeated rustmq.common.TopicPartition partitions = 4;
    */

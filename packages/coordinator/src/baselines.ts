@@ -7,7 +7,8 @@
  * Baselines are stored with the group, so the decision never depends on which member or coordinator saw a change.
  */
 import { formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
-import type { CallMoment } from './requests.ts';
+import type { CallMoment, OffsetAnswer } from './requests.ts';
+import { hasLeftTopic } from './subscriptions.ts';
 import type { Baseline, Group, GroupRecord, Member, TopicsView } from './values.ts';
 
 const absent: Baseline = { topicId: '', partitionCount: 0, unsubscribedAtMs: 0 };
@@ -17,6 +18,22 @@ export function isNewPartition(group: Group, { topic, partition }: TopicPartitio
   const baseline = group.baselines.get(topic);
   if (baseline !== undefined && (baseline.topicId !== topicId || partition >= baseline.partitionCount)) return true;
   return [0, partition].some((each) => hasOffsetOfPredecessor(group, { topic, partition: each }, topicId));
+}
+
+/** Returns the new partitions of the group's topics in which it has not committed yet. */
+export function unstartedPartitions(group: Group, topics: TopicsView): OffsetAnswer[] {
+  const found: OffsetAnswer[] = [];
+  for (const [topic, baseline] of group.baselines) {
+    const view = topics(topic);
+    if (view === undefined || baseline.unsubscribedAtMs > 0 || hasLeftTopic(group, topic)) continue;
+    const { topicId, partitionCount } = view;
+    const first = baseline.topicId === topicId ? baseline.partitionCount : 0;
+    for (let partition = first; partition < partitionCount; partition++) {
+      if (group.offsets.get(formatTopicPartition(topic, partition))?.topicId === topicId) continue;
+      found.push({ target: { topic, partition }, topicId, isNew: true });
+    }
+  }
+  return found;
 }
 
 /** Detects a recreated topic in groups that were stored without baselines. */

@@ -7,7 +7,7 @@
  * not stored is the members' deadlines (`sessions.ts`).
  */
 import { DomainError, formatTopicPartition, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
-import { outdatedBaselines } from './baselines.ts';
+import { outdatedBaselines, unstartedPartitions } from './baselines.ts';
 import { GroupChange } from './group-change.ts';
 import type { GroupLimits } from './limits.ts';
 import { OffsetRoom } from './offset-room.ts';
@@ -213,7 +213,13 @@ export class GroupCoordinator {
   /** Throws GROUP_NOT_FOUND. */
   describe(groupId: string, topics: TopicsView): GroupDescription {
     const group = this.#existing(groupId);
-    return { ...summaryOf(group), members: membersOf(group), offsets: committedOffsets(group, [], topics) };
+    return { ...summaryOf(group), members: membersOf(group), offsets: this.progress(groupId, topics) };
+  }
+
+  /** Returns all committed offsets, followed by the partitions that the group has yet to read from the beginning. */
+  progress(groupId: string, topics: TopicsView): OffsetAnswer[] {
+    const group = this.groups.get(groupId);
+    return group === undefined ? [] : [...committedOffsets(group, [], topics), ...unstartedPartitions(group, topics)];
   }
 
   /** Throws GROUP_NOT_FOUND or GROUP_NOT_EMPTY. */

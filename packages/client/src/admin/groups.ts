@@ -13,7 +13,10 @@ export interface GroupDescription {
   /** The group's state, and its total `lag` and `lagTime`. */
   readonly group: GroupSummary;
   readonly members: readonly GroupMember[];
-  /** The committed offset, high watermark, `lag` and `lagTime` of each partition in which the group has committed. */
+  /**
+   * The committed offset, high watermark, `lag` and `lagTime` of each partition in which the group has committed. A new
+   * partition that it will read from the beginning is listed with offset 0.
+   */
   readonly lags: readonly GroupLag[];
 }
 
@@ -34,7 +37,7 @@ export interface ListGroupsOptions extends CallBounds {
 }
 
 export interface ResetOptions extends CallBounds {
-  /** The partitions to reset. Default: all in which the group has committed. */
+  /** The partitions to reset. Default: all that `describe` lists in `lags`. */
   readonly partitions?: readonly PartitionRef[];
   /** Returns the new offsets without storing them. Default: false. */
   readonly dryRun?: boolean;

@@ -155,7 +155,7 @@ function overviewCalls({
         const host = await groups.hostAt(partition, listener);
         const listed = await host.call((coordinator, moment) => {
           const answer = visibleGroups(rights, coordinator, page, moment.topics).map((summary) => {
-            const offsets = includeLag ? coordinator.offsets(summary.groupId, [], moment) : [];
+            const offsets = includeLag ? coordinator.progress(summary.groupId, moment.topics) : [];
             const measured = page.topic ? offsets.filter(({ target }) => target.topic === page.topic) : offsets;
             return { ...summary, offsets: visibleOffsets(rights, measured) };
           });

@@ -1,9 +1,9 @@
 /**
  * The one definition of consumer lag, which listings, descriptions and metrics all report. It covers the partitions in
- * which a group has committed. In records it is the distance from the committed offset, or from the log start if that
- * is later, to the high watermark. In time it is the age of the oldest of those records. A topic that the group's
- * members have left has no lag. A figure that would be missing a partition is undefined instead, so it is never too
- * low.
+ * which a group has committed, and new ones that it will read from the beginning, which count from offset 0. In records
+ * it is the distance from that offset, or from the log start if that is later, to the high watermark. In time it is the
+ * age of the oldest of those records. A topic that the group's members have left has no lag. A figure that would be
+ * missing a partition is undefined instead, so it is never too low.
  */
 import type { OffsetAnswer } from '@fleetmq/coordinator';
 import { type DomainError, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
@@ -19,9 +19,9 @@ export interface PartitionLag extends Lag {
 }
 
 export interface GroupLag {
-  /** Unknown if any topic's lag is unknown, or if the group has no committed offsets. */
+  /** Unknown if any topic's lag is unknown, or if the group has no partitions to measure. */
   readonly total: Lag;
-  /** One entry per topic that has a committed offset and that the group has not left. */
+  /** One entry per topic that has a measured partition and that the group has not left. */
   readonly byTopic: ReadonlyMap<string, Lag>;
   /** One entry per offset, in order. */
   readonly partitions: readonly PartitionLag[];

@@ -62,7 +62,7 @@ async function measure(parts: GroupMetricsParts, seriesMax: number): Promise<Mea
   const topics = (name: string) => parts.watch.image.topicByName(name);
   const groups = (await loadHosts(parts)).flatMap(({ coordinator }) =>
     [...coordinator.groups].map(([groupId, { members }]) => {
-      return { groupId, memberCount: members.size, offsets: coordinator.offsets(groupId, [], { topics }) };
+      return { groupId, memberCount: members.size, offsets: coordinator.progress(groupId, topics) };
     }),
   );
   const found = await measureLag(groups, parts.peers.lagLookups(new AbortController().signal));
