@@ -125,6 +125,7 @@ describe('the runbooks', { skip: process.platform !== 'linux', timeout: 400_000 
     await Promise.all(machines.flatMap((id) => roles.map((role) => start(role, id))));
     await login(gateway, 'admin.password');
     await bash(addControllers);
+    assert.equal((await bash('fleetmq controller status')).match(/^ *\d .*\b(leader|follower)\b/gm).length, 3);
     await bash(addReplicas);
     const peers = on(1, `quorum: { peers: [${machines.map((id) => `${id}@10.0.0.${id}:7621`)}]`);
     for (const id of machines) edit('controller', id, (config) => config.replace(/^quorum: .*\]/m, peers));
