@@ -45,6 +45,9 @@ catalogs:
     fastify:
       specifier: 5.12.8
       version: 5.12.8
+    lru-cache:
+      specifier: 11.6.6
+      version: 11.6.6
     pino:
       specifier: 10.4.0
       version: 10.4.0
@@ -280,6 +283,9 @@ importers:
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../shared
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.6
       re2js:
         specifier: 2.10.0
         version: 2.10.0
@@ -340,6 +346,9 @@ importers:
       '@marcbachmann/cel-js':
         specifier: 8.0.0
         version: 8.0.0
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.6
       re2js:
         specifier: 2.10.0
         version: 2.10.0
@@ -428,6 +437,9 @@ importers:
       jose:
         specifier: 6.3.1
         version: 6.3.1
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.6
     devDependencies:
       '@types/node':
         specifier: 'catalog:'
@@ -680,6 +692,9 @@ importers:
       '@fleetmq/telemetry':
         specifier: workspace:*
         version: link:../../packages/telemetry
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.6
       zod:
         specifier: 'catalog:'
         version: 4.6.7

@@ -34,6 +34,7 @@ catalog:
   "@types/node": 24.19.2
   fast-check: 4.10.2
   fastify: 5.12.8
+  lru-cache: 11.6.6
   pino: 10.4.0
   yaml: 2.9.1
   zod: 4.6.7

@@ -4,6 +4,7 @@
  * pattern are limited, and each topic is matched only once: a new topic costs one match per pattern.
  */
 import { DomainError } from '@fleetmq/shared';
+import { LRUCache } from 'lru-cache';
 import { RE2JS } from 're2js';
 
 const lengthMax = 249;
@@ -21,7 +22,7 @@ interface Pattern {
 }
 
 export class TopicPatterns {
-  readonly #patterns = new Map<string, Pattern>();
+  readonly #patterns = new LRUCache<string, Pattern>({ max: patternsMax });
 
   /**
    * Returns the names that match the pattern in full, in their original order. `names` must be sorted in ascending
@@ -62,10 +63,7 @@ export class TopicPatterns {
   /** Returns the cached pattern, or compiles it and evicts the least recently used one if the cache is full. */
   #patternOf(text: string): Pattern {
     const pattern = this.#patterns.get(text) ?? { program: compile(text), seen: [], found: [] };
-    this.#patterns.delete(text);
     this.#patterns.set(text, pattern);
-    const [oldest] = this.#patterns.keys();
-    if (this.#patterns.size > patternsMax && oldest !== undefined) this.#patterns.delete(oldest);
     return pattern;
   }
 }

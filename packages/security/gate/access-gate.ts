@@ -21,6 +21,7 @@ import {
 } from '@fleetmq/security';
 import { type Clock, DomainError, isDomainError, type Logger, type Timers } from '@fleetmq/shared';
 import type { GateCall, MetricsRegistry, PeerConnection } from '@fleetmq/shared/runtime';
+import { LRUCache } from 'lru-cache';
 import { type Admission, aclVersionHeader, admissionKey, callerHeader, userOf } from './admission.ts';
 import type { Rule } from './rule.ts';
 import { ruleOf } from './rule-table.ts';
@@ -51,7 +52,7 @@ export class AccessGate implements Disposable {
   readonly quotas: Quotas;
   readonly audit: AuditLog;
   readonly counts = { authenticationFailures: 0, denials: 0, throttledMs: 0 };
-  readonly #forwardedSubjects = new Map<string, Subject>();
+  readonly #forwardedSubjects = new LRUCache<string, Subject>({ max: forwardedSubjectsMax });
   readonly #listeners = new Set<() => void>();
   #revision = 0;
 
@@ -192,7 +193,6 @@ export class AccessGate implements Disposable {
   #forwardedSubject(text: string): Subject {
     const known = this.#forwardedSubjects.get(text);
     if (known !== undefined) return known;
-    if (this.#forwardedSubjects.size === forwardedSubjectsMax) this.#forwardedSubjects.clear();
     const subject = decodeSubject(text);
     this.#forwardedSubjects.set(text, subject);
     return subject;

@@ -6,3 +6,4 @@ export { protectClientRoutes, protectInternalRoutes } from './protect.ts';
 export type { Permission, Rule } from './rule.ts';
 export { rules } from './rule-table.ts';
 export { StreamGuard } from './stream-guard.ts';
+export { isThrottled } from './throttle.ts';

@@ -6,7 +6,7 @@
 
 import { type Caller, checkPrincipal } from '@fleetmq/security';
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import { BoundedMap } from './bounded-map.ts';
+import { LRUCache } from 'lru-cache';
 import type { Connection, LoginDeps } from './deps.ts';
 import { OidcVerifier } from './oidc.ts';
 import { hostOf, refuse, unauthenticated } from './refusals.ts';
@@ -27,7 +27,7 @@ export class Authenticator {
   readonly #keys: TokenKeys;
   readonly #oidc: OidcVerifier | undefined;
   /** By the value of the authorization header. */
-  readonly #verified = new BoundedMap<{ readonly caller: Caller; readonly untilMs: number }>(5_000);
+  readonly #verified = new LRUCache<string, { readonly caller: Caller; readonly untilMs: number }>({ max: 5_000 });
   readonly #byCertificate = new WeakMap<Connection, Caller>();
 
   constructor(deps: LoginDeps, keys: TokenKeys) {

@@ -1,6 +1,6 @@
 /** Limits how fast passwords can be guessed, and how much CPU time PLAIN logins can use. All limits are per node. */
 import { type Clock, DomainError } from '@fleetmq/shared';
-import { BoundedMap } from './bounded-map.ts';
+import { LRUCache } from 'lru-cache';
 import type { Attempt } from './refusals.ts';
 
 const failuresWithoutDelay = 2;
@@ -14,7 +14,7 @@ const forgetAfterMs = 900_000;
  */
 export class LoginThrottle {
   readonly #clock: Clock;
-  readonly #failures = new BoundedMap<{ readonly count: number; readonly atMs: number }>(50_000);
+  readonly #failures = new LRUCache<string, { readonly count: number; readonly atMs: number }>({ max: 50_000 });
 
   constructor(clock: Clock) {
     this.#clock = clock;

@@ -1,21 +1,21 @@
 /**
  * Meters one node's clients against the quotas in the metadata. Each limit is a token bucket that holds one second of
- * its rate and can go into debt. A bucket is stored as the time at which its debt is paid off.
+ * its rate and can go into debt.
  */
 import type { QuotaEntry, SecurityView } from '@fleetmq/metadata';
-import type { Clock } from '@fleetmq/shared';
+import { type Clock, TokenBucket } from '@fleetmq/shared';
+import { LRUCache } from 'lru-cache';
 
 export type QuotaLimit = 'produceBytesPerSecond' | 'consumeBytesPerSecond' | 'requestMsPerSecond';
 export type QuotaClient = Pick<QuotaEntry, 'user' | 'clientId'>;
 
-const burstMs = 1_000;
 /** Past this, the bucket that was used longest ago is forgotten. */
 const bucketsMax = 10_000;
 
 export class Quotas {
   readonly #security: () => SecurityView;
   readonly #clock: Clock;
-  readonly #paidAtMs = new Map<string, number>();
+  readonly #buckets = new LRUCache<string, TokenBucket>({ max: bucketsMax });
   #entries: readonly QuotaEntry[] = [];
 
   constructor(security: () => SecurityView, clock: Clock) {
@@ -28,7 +28,7 @@ export class Quotas {
   }
 
   get bucketCount(): number {
-    return this.#paidAtMs.size;
+    return this.#buckets.size;
   }
 
   /** Adds usage, which may be 0, and returns how many milliseconds the client must wait to be within its quota again. */
@@ -38,19 +38,17 @@ export class Quotas {
     // A client ID without a quota of its own shares the user's bucket, so inventing IDs gains nothing.
     const key = `${limit}\n${client.user}\n${quota.clientId}`;
     const nowMs = this.#clock.monotonicMs();
-    const fromMs = Math.max(this.#paidAtMs.get(key) ?? Number.NEGATIVE_INFINITY, nowMs - burstMs);
-    const paidAtMs = fromMs + (1_000 * amount) / quota[limit];
-    this.#paidAtMs.delete(key);
-    this.#paidAtMs.set(key, paidAtMs);
-    if (this.#paidAtMs.size > bucketsMax) this.#paidAtMs.delete(this.#paidAtMs.keys().next().value as string);
-    return Math.max(0, paidAtMs - nowMs);
+    const bucket = this.#buckets.get(key) ?? new TokenBucket({ burst: quota[limit], perSecond: quota[limit] }, nowMs);
+    this.#buckets.set(key, bucket);
+    bucket.take(nowMs, amount);
+    return bucket.debtMs(nowMs);
   }
 
   /** As in Kafka, each limit comes from the most specific quota that sets it. */
   #find(client: QuotaClient, limit: QuotaLimit): QuotaEntry | undefined {
     const security = this.#security();
     // A debt that arose under an old rate must not outlast a correction.
-    if (this.#entries !== security.list('quota')) this.#paidAtMs.clear();
+    if (this.#entries !== security.list('quota')) this.#buckets.clear();
     this.#entries = security.list('quota');
     for (const user of [client.user, '']) {
       for (const clientId of [client.clientId, '']) {

@@ -20,6 +20,7 @@ export { randomId } from './random-id.ts';
 export { releaseVersion } from './release.ts';
 export { Ring } from './ring.ts';
 export * from './statuses.ts';
+export { TokenBucket, type TokenRate } from './token-bucket.ts';
 export * from './trace-context.ts';
 export { parseByteRate, parseByteSize, parseCount, parseDuration } from './units.ts';
 export { apiVersion, assertMajor, readVersion } from './version.ts';

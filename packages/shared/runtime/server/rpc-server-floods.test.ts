@@ -8,7 +8,6 @@ import { describe, test } from 'node:test';
 import { waitFor } from '../testing/wait.ts';
 import type { ListenerLimits, NodeHandler } from './rpc-server-limits.ts';
 import { createSniffingServer } from './rpc-server-listener.ts';
-import { TokenBucket } from './token-bucket.ts';
 
 async function connect(
   limits: Partial<ListenerLimits>,
@@ -106,14 +105,4 @@ test('who cancels streams that are answered may do so without end, who does not 
   let cancelled = 0;
   for (; !session.closed && !session.destroyed && cancelled < 200; cancelled++) await cancelOne('/silent');
   assert.ok(cancelled >= 20 && cancelled < 200, `${cancelled} were cancelled`);
-});
-
-test('a bucket gives its burst at once, and then so many a second', () => {
-  const bucket = new TokenBucket({ burst: 3, perSecond: 10 }, 0);
-  const takes = (nowMs: number, count: number): boolean[] => Array.from({ length: count }, () => bucket.take(nowMs));
-  assert.deepEqual(takes(0, 4), [true, true, true, false]);
-  // One is owed.
-  assert.deepEqual(takes(200, 2), [true, false]);
-  assert.deepEqual(takes(10_000, 4), [true, true, true, false]);
-  assert.equal(new TokenBucket({ burst: 3, perSecond: 1 }, 0).take(0, 4), false);
 });

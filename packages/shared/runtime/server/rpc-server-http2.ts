@@ -9,13 +9,12 @@
  */
 import * as http2 from 'node:http2';
 import type { Socket } from 'node:net';
-import type { Logger } from '@fleetmq/shared';
+import { type Logger, TokenBucket } from '@fleetmq/shared';
 import { headerBytes } from '../lane/client-headers.ts';
 import { letGoOfStream } from '../lane/closed-stream.ts';
 import { describeConnection, rememberSession } from '../lane/connection.ts';
 import type { Lane } from '../lane/server.ts';
 import type { ListenerLimits, NodeHandler } from './rpc-server-limits.ts';
-import { TokenBucket } from './token-bucket.ts';
 
 export interface Http2HalfOptions {
   readonly limits: ListenerLimits;

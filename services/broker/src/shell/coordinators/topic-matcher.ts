@@ -10,6 +10,7 @@ import { type Group, TopicPatterns } from '@fleetmq/coordinator';
 import type { MetadataImage, TopicImage } from '@fleetmq/metadata';
 import { type Authorizer, decodeSubject, encodeSubject, type Rights } from '@fleetmq/security';
 import type { Timers } from '@fleetmq/shared';
+import { LRUCache } from 'lru-cache';
 
 export interface TopicMatcherOptions {
   readonly image: Pick<MetadataImage, 'topics'>;
@@ -46,7 +47,7 @@ export class TopicMatcher {
   readonly #patterns = new TopicPatterns();
   /** The list of topic names for which each group's patterns were last prepared. */
   readonly #preparedFor = new WeakMap<Group, readonly string[]>();
-  readonly #readable = new Map<string, Readable>();
+  readonly #readable = new LRUCache<string, Readable>({ max: readableListsMax });
   #topics: readonly TopicImage[] = [];
   #names: readonly string[] = [];
 
@@ -71,7 +72,6 @@ export class TopicMatcher {
     const topics = matches.filter((resourceName) => {
       return authorizer.allows(subject, { operation: 'READ', resourceType: 'topic', resourceName });
     });
-    if (this.#readable.size === readableListsMax) this.#readable.clear();
     this.#readable.set(stored, { matches, aclVersion, topics });
     return topics;
   }

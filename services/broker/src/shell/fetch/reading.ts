@@ -5,8 +5,7 @@
 
 import { type CursorEntry, decodeCursor, encodeCursor, type ListenerName, type MetadataImage } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
-import { rightsOf } from '@fleetmq/security/gate';
-import { isThrottled } from '@fleetmq/security/throttle';
+import { isThrottled, rightsOf } from '@fleetmq/security/gate';
 import {
   assertSameTopic,
   type Checksum,

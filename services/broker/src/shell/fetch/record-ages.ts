@@ -6,6 +6,7 @@
  */
 import { FrameCursor } from '@fleetmq/record';
 import { type Checksum, type Clock, isDomainError, type Offset } from '@fleetmq/shared';
+import { LRUCache } from 'lru-cache';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { hideAborted } from '../../domain/committed.ts';
 import type { Replica } from '../partitions/replica.ts';
@@ -25,7 +26,7 @@ export class RecordAges {
   /**
    * A group that has stopped is looked up at the same offsets again and again, and its records are rarely in memory.
    */
-  readonly #appendTimes = new Map<string, number>();
+  readonly #appendTimes = new LRUCache<string, number>({ max: cachedMax });
 
   constructor(clock: Clock, checksum: Checksum) {
     this.#wall = new BoundedWall(clock);
@@ -40,7 +41,6 @@ export class RecordAges {
     const key = keyOf(replica, offset);
     const appendTimeMs = this.#appendTimes.get(key) ?? (await this.#lookUp(replica, offset, signal));
     if (appendTimeMs === undefined) return 0;
-    if (this.#appendTimes.size === cachedMax) this.#appendTimes.clear();
     this.#appendTimes.set(key, appendTimeMs);
     return this.#since(appendTimeMs);
   }

@@ -1,9 +1,13 @@
 /**
  * Throttles replication to out-of-sync followers. One throttle covers all of them, and a reassignment can have its own
  * as well, in which case a message must satisfy both. In-sync followers are never throttled.
+ *
+ * A message is sent whenever there is credit and may overdraw it, and the next one waits until the debt is repaid. No
+ * message is therefore too large to send, and any `t` seconds carry at most `(t + 1/10) * bytesPerSecond` bytes plus one
+ * message.
  */
-import type { Clock } from '@fleetmq/shared';
-import { Throttle } from '../../domain/throttle.ts';
+import { type Clock, TokenBucket, type TokenRate } from '@fleetmq/shared';
+import { LRUCache } from 'lru-cache';
 import type { Replica } from '../partitions/replica.ts';
 
 /** A rate limit that several partitions share. */
@@ -25,32 +29,36 @@ export interface CatchUpThrottlesOptions {
 /** The maximum number of reassignment throttles. The least recently used one is evicted, along with its debt. */
 const movesMax = 1_000;
 
+function rateOf(bytesPerSecond: number): TokenRate {
+  return { perSecond: bytesPerSecond, burst: bytesPerSecond * 0.1 };
+}
+
 export class CatchUpThrottles {
   readonly #options: CatchUpThrottlesOptions;
-  readonly #shared: Throttle | undefined;
-  readonly #moves = new Map<string, Throttle>();
+  readonly #shared: TokenBucket | undefined;
+  readonly #moves = new LRUCache<string, TokenBucket>({ max: movesMax });
 
   constructor(options: CatchUpThrottlesOptions) {
     const { catchUpBytesPerSecond: bytesPerSecond, clock } = options;
     this.#options = options;
-    if (bytesPerSecond > 0) this.#shared = new Throttle(bytesPerSecond, clock.monotonicMs());
+    if (bytesPerSecond > 0) this.#shared = new TokenBucket(rateOf(bytesPerSecond), clock.monotonicMs());
   }
 
   /** Whether the broker-wide throttle allows sending now. */
   isOpen(nowMs: number): boolean {
-    return this.#shared === undefined || this.#shared.readyAtMs(nowMs) <= nowMs;
+    return this.#shared === undefined || this.#shared.balance(nowMs) > 0;
   }
 
   /** Whether the throttle of the reassignment that is adding this follower, if any, allows sending now. */
   isOpenFor(replica: Replica, followerId: number, nowMs: number): boolean {
     const move = this.#moveOf(replica, followerId, nowMs);
-    return move === undefined || move.readyAtMs(nowMs) <= nowMs;
+    return move === undefined || move.balance(nowMs) > 0;
   }
 
   spend(replica: Replica, followerId: number, bytes: number): void {
     const nowMs = this.#options.clock.monotonicMs();
-    this.#shared?.spend(bytes, nowMs);
-    this.#moveOf(replica, followerId, nowMs)?.spend(bytes, nowMs);
+    this.#shared?.take(nowMs, bytes);
+    this.#moveOf(replica, followerId, nowMs)?.take(nowMs, bytes);
   }
 
   /**
@@ -58,21 +66,17 @@ export class CatchUpThrottles {
    */
   messageBytes(replica: Replica, followerId: number, bytesMax: number): number {
     const move = this.#options.moveLimitOf(replica, followerId)?.bytesPerSecond ?? Number.POSITIVE_INFINITY;
-    const rate = Math.min(move, this.#shared?.bytesPerSecond ?? Number.POSITIVE_INFINITY);
+    const rate = Math.min(move, this.#shared?.rate.perSecond ?? Number.POSITIVE_INFINITY);
     return Math.min(bytesMax, Math.max(16 * 1024, Math.floor(rate / 10)));
   }
 
-  #moveOf(replica: Replica, followerId: number, nowMs: number): Throttle | undefined {
+  #moveOf(replica: Replica, followerId: number, nowMs: number): TokenBucket | undefined {
     const limit = this.#options.moveLimitOf(replica, followerId);
     if (limit === undefined) return undefined;
     const { key, bytesPerSecond } = limit;
-    const known = this.#moves.get(key);
-    const throttle = known ?? new Throttle(bytesPerSecond, nowMs);
-    if (throttle.bytesPerSecond !== bytesPerSecond) throttle.limit(bytesPerSecond, nowMs);
-    this.#moves.delete(key);
-    this.#moves.set(key, throttle);
-    const oldest = this.#moves.keys().next();
-    if (this.#moves.size > movesMax && oldest.done !== true) this.#moves.delete(oldest.value);
-    return throttle;
+    const bucket = this.#moves.get(key) ?? new TokenBucket(rateOf(bytesPerSecond), nowMs);
+    if (bucket.rate.perSecond !== bytesPerSecond) bucket.setRate(rateOf(bytesPerSecond), nowMs);
+    this.#moves.set(key, bucket);
+    return bucket;
   }
 }

@@ -1,7 +1,7 @@
 /** Runs LoadChunk and BulkLoad. A fault in the input goes into the response, together with the load's progress. */
 
 import { type BulkLoadRequest, BulkLoadRequestSchema, type LoadChunkRequest } from '@fleetmq/gen/streaming/stream';
-import { isThrottled } from '@fleetmq/security/throttle';
+import { isThrottled } from '@fleetmq/security/gate';
 import { type Checksum, concatBytes, DomainError, gather, pause, type Timer, type Timers } from '@fleetmq/shared';
 import type { RawContext } from '@fleetmq/shared/runtime';
 import type { Chunk } from '../../domain/load/input.ts';

@@ -5,7 +5,7 @@
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type { SubscriptionRequest } from '@fleetmq/gen/streaming/stream';
 import { rightsOf } from '@fleetmq/security/gate';
-import { type Clock, concatBytes, DomainError } from '@fleetmq/shared';
+import { type Clock, concatBytes, DomainError, TokenBucket } from '@fleetmq/shared';
 import type { RawContext } from '@fleetmq/shared/runtime';
 import { type ClusterChange, eventCategories } from '../../domain/query/cluster-changes.ts';
 import { encodeEvent, encodeRecordEvent } from '../../wire/query.ts';
@@ -87,23 +87,16 @@ class RecordFeed {
 
   async *events(): AsyncGenerator<Uint8Array> {
     const scanner = this.#scanner;
-    // A token bucket that holds one second of the rate.
-    let allowance = this.#rate;
-    let filledAtMs = this.#clock.monotonicMs();
-    const refill = (): number => {
-      const nowMs = this.#clock.monotonicMs();
-      allowance = Math.min(this.#rate, allowance + (this.#rate * (nowMs - filledAtMs)) / 1_000);
-      filledAtMs = nowMs;
-      return Math.floor(allowance);
-    };
+    const bucket = new TokenBucket({ burst: this.#rate, perSecond: this.#rate }, this.#clock.monotonicMs());
+    const matchesMax = (): number => Math.floor(bucket.balance(this.#clock.monotonicMs()));
     while (!this.#call.context.draining.aborted) {
       if (this.#heartbeatInMs() <= 0) yield this.heartbeat();
       const waitMs = Math.max(0, Math.min(intervalMs.poll, this.#heartbeatInMs()));
-      await scanner.read({ matchesMax: refill, skipsExcess: true, waitMs });
+      await scanner.read({ matchesMax, skipsExcess: true, waitMs });
       this.#call.hold(scanner.bufferedBytes);
       for (let next = scanner.take(); next !== undefined; ) {
         const event = encodeRecordEvent(next.source, next.match.offset, next.match.content as Uint8Array);
-        allowance--;
+        bucket.take(this.#clock.monotonicMs());
         next = this.#call.context.draining.aborted ? undefined : scanner.take();
         yield next === undefined ? concatBytes([event, encodeEvent(this.#checkpoint())]) : event;
       }

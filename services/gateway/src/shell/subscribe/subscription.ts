@@ -15,7 +15,7 @@ import {
   SubscribeRequestSchema,
 } from '@fleetmq/gen/client/consumer';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
-import { isThrottled } from '@fleetmq/security/throttle';
+import { isThrottled } from '@fleetmq/security/gate';
 import {
   backoffMs,
   type Checksum,
