@@ -77,12 +77,33 @@ describe('a search', () => {
     const { rows, progress } = await gateway.query({ ...hour, select: ['count()', 'max(value.n)', 'median(offset)'] });
     assert.deepEqual([rows[0].cells, progress.failedRecords], [['6', '55', '4'], 1n]);
     assert.match(progress.firstFailure, /^offset 3 of late-0: min\(\) and max\(\) cannot compare a string/);
+    assert.deepEqual(
+      progress.aggregateFailures.map(({ column, records }) => [column, records]),
+      [['max(value.n)', 1n]],
+    );
     for (const newestFirst of [false, true]) {
       const first = await gateway.query({ ...hour, newestFirst, limit: 1 });
       const rest = await other.query({ topics: ['late'], newestFirst, pageToken: first.done.pageToken });
       const expected = [15, 20, 'NA', 50, 10, 55];
       assert.deepEqual([first, rest].flatMap(numbersIn), newestFirst ? expected.reverse() : expected);
     }
+  });
+
+  test('the search for late records after an end time does not use up the scan budget', async () => {
+    const seconds = [1, ...range(100, 140), 2];
+    const value = 'x'.repeat(100_000);
+    await fill(
+      'long',
+      1,
+      seconds.map((n) => ({ value, timestamp: 1_000 * n })),
+    );
+    const query = { topics: ['long'], until: atSecond(10), select: ['count()'], scanBytesMax: 3_000_000n };
+    const { rows, done } = await gateway.query(query);
+    assert.deepEqual([rows[0].cells, done.reason], [['2'], 'end']);
+    assert.equal(
+      (await gateway.query({ ...query, until: atSecond(200), scanBytesMax: 1n })).done.reason,
+      'scan_bytes_max',
+    );
   });
 
   for (const newestFirst of [false, true]) {

@@ -21,7 +21,7 @@ import type { JsonObject, Message } from "@bufbuild/protobuf";
  * Describes the file streaming/stream.proto.
  */
 export const file_streaming_stream: GenFile = /*@__PURE__*/
-  fileDesc("ChZzdHJlYW1pbmcvc3RyZWFtLnByb3RvEhBydXN0bXEuc3RyZWFtaW5nItwDCglRdWVyeVNwZWMSDgoGdG9waWNzGAEgAygJEg4KBmZpbHRlchgCIAEoCRIrCgVzdGFydBgDIAEoCzIcLnJ1c3RtcS5jbGllbnQuU3RhcnRQb3NpdGlvbhIrCgV1bnRpbBgEIAEoCzIcLnJ1c3RtcS5jbGllbnQuU3RhcnRQb3NpdGlvbhINCgVsaW1pdBgFIAEoDRIWCg5zY2FuX2J5dGVzX21heBgGIAEoBBIrCgh0aW1lX21heBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhISCgpwYWdlX3Rva2VuGAggASgMEg4KBnNlbGVjdBgJIAMoCRIQCghncm91cF9ieRgKIAMoCRIpCgZ3aW5kb3cYCyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDgoGZm9sbG93GAwgASgIEjsKD2lzb2xhdGlvbl9sZXZlbBgNIAEoDjIdLnJ1c3RtcS5jbGllbnQuSXNvbGF0aW9uTGV2ZWxIAIgBARISCgpwYXJ0aXRpb25zGA4gAygNEhQKDG5ld2VzdF9maXJzdBgPIAEoCBIVCg12YWxpZGF0ZV9vbmx5GBAgASgIQhIKEF9pc29sYXRpb25fbGV2ZWwipgEKDFF1ZXJ5UmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIsCgVzdGFydBgDIAEoCzIbLnJ1c3RtcS5zdHJlYW1pbmcuUXVlcnlTcGVjSAASDgoEbW9yZRgEIAEoDUgAEg8KBXBhdXNlGAUgASgISABCCAoGYWN0aW9uIv8CCg1RdWVyeVJlc3BvbnNlEigKBW1hdGNoGAEgASgLMhcucnVzdG1xLnN0cmVhbWluZy5FdmVudEgAEjMKCHByb2dyZXNzGAIgASgLMh8ucnVzdG1xLnN0cmVhbWluZy5RdWVyeVByb2dyZXNzSAASLQoFZXJyb3IYAyABKAsyHC5ydXN0bXEuY29tbW9uLkVycm9yUmVzcG9uc2VIABIrCgRkb25lGAQgASgLMhsucnVzdG1xLnN0cmVhbWluZy5RdWVyeURvbmVIABIxCgdzdGFydGVkGAYgASgLMh4ucnVzdG1xLnN0cmVhbWluZy5RdWVyeVN0YXJ0ZWRIABIpCgNyb3cYByABKAsyGi5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5Um93SAASEAoIcXVlcnlfaWQYBSABKAkSOwoQZXhwcmVzc2lvbl9lcnJvchgIIAEoCzIhLnJ1c3RtcS5zdHJlYW1pbmcuRXhwcmVzc2lvbkVycm9yQgYKBHBhcnQiUQoMUXVlcnlTdGFydGVkEi4KB2NvbHVtbnMYASADKAsyHS5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5Q29sdW1uEhEKCWFnZ3JlZ2F0ZRgCIAEoCCIrCgtRdWVyeUNvbHVtbhIMCgRuYW1lGAEgASgJEg4KBmlzX2tleRgCIAEoCCJ+CghRdWVyeVJvdxINCgVjZWxscxgBIAMoCRILCgNrZXkYAiABKAkSDgoGY2xvc2VkGAMgASgIEjYKD3RvcGljX3BhcnRpdGlvbhgEIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SDgoGb2Zmc2V0GAUgASgEIlsKD0V4cHJlc3Npb25FcnJvchINCgVmaWVsZBgBIAEoCRINCgVpbmRleBgCIAEoDRINCgVzdGFydBgDIAEoDRILCgNlbmQYBCABKA0SDgoGcmVhc29uGAUgASgJIuoBCg1RdWVyeVByb2dyZXNzEhcKD3NjYW5uZWRfcmVjb3JkcxgBIAEoBBIVCg1zY2FubmVkX2J5dGVzGAIgASgEEhcKD21hdGNoZWRfcmVjb3JkcxgDIAEoBBIQCghmcmFjdGlvbhgEIAEoARIWCg5mYWlsZWRfcmVjb3JkcxgFIAEoBBIVCg1maXJzdF9mYWlsdXJlGAYgASgJEhQKDGxhdGVfcmVjb3JkcxgHIAEoBBIXCg9kZWxldGVkX29mZnNldHMYCCABKAQSDAoEbGl2ZRgJIAEoCBISCgpwYWdlX3Rva2VuGAogASgMImIKCVF1ZXJ5RG9uZRIOCgZyZWFzb24YASABKAkSMQoIcHJvZ3Jlc3MYAiABKAsyHy5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5UHJvZ3Jlc3MSEgoKcGFnZV90b2tlbhgDIAEoDCKQAQoQT3BlblF1ZXJ5UmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIqCgVxdWVyeRgDIAEoCzIbLnJ1c3RtcS5zdHJlYW1pbmcuUXVlcnlTcGVjEhEKCWtlZXBfb3BlbhgEIAEoCCJCChFPcGVuUXVlcnlSZXNwb25zZRItCgRwYXJ0GAEgASgLMh8ucnVzdG1xLnN0cmVhbWluZy5RdWVyeVJlc3BvbnNlIoIBChJVcGRhdGVRdWVyeVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIcXVlcnlfaWQYAyABKAkSDAoEbW9yZRgEIAEoDRINCgVwYXVzZRgFIAEoCCJaChNVcGRhdGVRdWVyeVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJImQKEUNsb3NlUXVlcnlSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhAKCHF1ZXJ5X2lkGAMgASgJIlkKEkNsb3NlUXVlcnlSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSK6AgoTU3Vic2NyaXB0aW9uUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIOCgZ0b3BpY3MYAyADKAkSDgoGZmlsdGVyGAQgASgJEisKBXN0YXJ0GAUgASgLMhwucnVzdG1xLmNsaWVudC5TdGFydFBvc2l0aW9uEhYKDmNsdXN0ZXJfZXZlbnRzGAYgAygJEh4KFnJlY29yZHNfcGVyX3NlY29uZF9tYXgYByABKA0SDgoGY3Vyc29yGAggASgMEjsKD2lzb2xhdGlvbl9sZXZlbBgJIAEoDjIdLnJ1c3RtcS5jbGllbnQuSXNvbGF0aW9uTGV2ZWxIAIgBAUISChBfaXNvbGF0aW9uX2xldmVsIvQBCgVFdmVudBIvCgZyZWNvcmQYASABKAsyHS5ydXN0bXEuc3RyZWFtaW5nLlJlY29yZEV2ZW50SAASMQoHY2x1c3RlchgCIAEoCzIeLnJ1c3RtcS5zdHJlYW1pbmcuQ2x1c3RlckV2ZW50SAASLwoJaGVhcnRiZWF0GAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcEgAEg4KBmN1cnNvchgEIAEoDBIPCgdza2lwcGVkGAUgASgEEhYKDmZhaWxlZF9yZWNvcmRzGAYgASgEEhUKDWZpcnN0X2ZhaWx1cmUYByABKAlCBgoEa2luZCJ8CgtSZWNvcmRFdmVudBI2Cg90b3BpY19wYXJ0aXRpb24YASABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEg4KBm9mZnNldBgCIAEoBBIlCgZyZWNvcmQYAyABKAsyFS5ydXN0bXEuY29tbW9uLlJlY29yZCJvCgxDbHVzdGVyRXZlbnQSDAoEa2luZBgBIAEoCRInCgZkZXRhaWwYAiABKAsyFy5nb29nbGUucHJvdG9idWYuU3RydWN0EigKBHRpbWUYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIr4BCg9CdWxrTG9hZFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSMgoGaGVhZGVyGAMgASgLMiAucnVzdG1xLnN0cmVhbWluZy5CdWxrTG9hZEhlYWRlckgAEjAKBWNodW5rGAQgASgLMh8ucnVzdG1xLnN0cmVhbWluZy5CdWxrTG9hZENodW5rSABCBgoEcGFydCLEAQoOQnVsa0xvYWRIZWFkZXISDQoFdG9waWMYASABKAkSDgoGZm9ybWF0GAIgASgJEg8KB2xvYWRfaWQYAyABKAkSMAoEYWNrcxgEIAEoDjIiLnJ1c3RtcS5jb21tb24uQWNrbm93bGVkZ21lbnRMZXZlbBILCgNrZXkYBSABKAkSKQoDY3N2GAYgASgLMhwucnVzdG1xLnN0cmVhbWluZy5Dc3ZPcHRpb25zEhgKEGFsbG93X2R1cGxpY2F0ZXMYByABKAgicgoKQ3N2T3B0aW9ucxIRCglkZWxpbWl0ZXIYASABKAkSEwoLaGVhZGVyX2xpbmUYAiABKA0SFAoMZGVjaW1hbF9tYXJrGAMgASgJEhAKCHBhZF9yb3dzGAQgASgIEhQKDHRleHRfY29sdW1ucxgFIAMoCSJqCg1CdWxrTG9hZENodW5rEhAKCHBvc2l0aW9uGAEgASgEEgwKBGRhdGEYAiABKAwSDQoFY3JjMzIYAyABKAcSGQoMcHJlZml4X2NyYzMyGAQgASgHSACIAQFCDwoNX3ByZWZpeF9jcmMzMiLOAQoQQnVsa0xvYWRSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIQCghwb3NpdGlvbhgDIAEoBBIPCgdyZWNvcmRzGAQgASgEEhQKDHByZWZpeF9jcmMzMhgFIAEoBxISCgplcnJvcl9saW5lGAYgASgEEigKA2NzdhgHIAEoCzIbLnJ1c3RtcS5zdHJlYW1pbmcuQ3N2TGF5b3V0IlgKCUNzdkxheW91dBIRCglkZWxpbWl0ZXIYASABKAkSEwoLaGVhZGVyX2xpbmUYAiABKA0SEgoKdGl0bGVfcm93cxgDIAEoDRIPCgdjb2x1bW5zGAQgAygJIsEBChBMb2FkQ2h1bmtSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEjAKBmhlYWRlchgDIAEoCzIgLnJ1c3RtcS5zdHJlYW1pbmcuQnVsa0xvYWRIZWFkZXISLgoFY2h1bmsYBCABKAsyHy5ydXN0bXEuc3RyZWFtaW5nLkJ1bGtMb2FkQ2h1bmsSDAoEbGFzdBgFIAEoCCLPAQoRTG9hZENodW5rUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSEAoIcG9zaXRpb24YAyABKAQSDwoHcmVjb3JkcxgEIAEoBBIUCgxwcmVmaXhfY3JjMzIYBSABKAcSEgoKZXJyb3JfbGluZRgGIAEoBBIoCgNjc3YYByABKAsyGy5ydXN0bXEuc3RyZWFtaW5nLkNzdkxheW91dDLyBAoQU3RyZWFtaW5nU2VydmljZRJXChBJbnRlcmFjdGl2ZVF1ZXJ5Eh4ucnVzdG1xLnN0cmVhbWluZy5RdWVyeVJlcXVlc3QaHy5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5UmVzcG9uc2UoATABEk0KCVN1YnNjcmliZRIlLnJ1c3RtcS5zdHJlYW1pbmcuU3Vic2NyaXB0aW9uUmVxdWVzdBoXLnJ1c3RtcS5zdHJlYW1pbmcuRXZlbnQwARJTCghCdWxrTG9hZBIhLnJ1c3RtcS5zdHJlYW1pbmcuQnVsa0xvYWRSZXF1ZXN0GiIucnVzdG1xLnN0cmVhbWluZy5CdWxrTG9hZFJlc3BvbnNlKAESVgoJT3BlblF1ZXJ5EiIucnVzdG1xLnN0cmVhbWluZy5PcGVuUXVlcnlSZXF1ZXN0GiMucnVzdG1xLnN0cmVhbWluZy5PcGVuUXVlcnlSZXNwb25zZTABEloKC1VwZGF0ZVF1ZXJ5EiQucnVzdG1xLnN0cmVhbWluZy5VcGRhdGVRdWVyeVJlcXVlc3QaJS5ydXN0bXEuc3RyZWFtaW5nLlVwZGF0ZVF1ZXJ5UmVzcG9uc2USVwoKQ2xvc2VRdWVyeRIjLnJ1c3RtcS5zdHJlYW1pbmcuQ2xvc2VRdWVyeVJlcXVlc3QaJC5ydXN0bXEuc3RyZWFtaW5nLkNsb3NlUXVlcnlSZXNwb25zZRJUCglMb2FkQ2h1bmsSIi5ydXN0bXEuc3RyZWFtaW5nLkxvYWRDaHVua1JlcXVlc3QaIy5ydXN0bXEuc3RyZWFtaW5nLkxvYWRDaHVua1Jlc3BvbnNlYgZwcm90bzM", [file_client_consumer, file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_struct, file_google_protobuf_timestamp]);
+  fileDesc("ChZzdHJlYW1pbmcvc3RyZWFtLnByb3RvEhBydXN0bXEuc3RyZWFtaW5nItwDCglRdWVyeVNwZWMSDgoGdG9waWNzGAEgAygJEg4KBmZpbHRlchgCIAEoCRIrCgVzdGFydBgDIAEoCzIcLnJ1c3RtcS5jbGllbnQuU3RhcnRQb3NpdGlvbhIrCgV1bnRpbBgEIAEoCzIcLnJ1c3RtcS5jbGllbnQuU3RhcnRQb3NpdGlvbhINCgVsaW1pdBgFIAEoDRIWCg5zY2FuX2J5dGVzX21heBgGIAEoBBIrCgh0aW1lX21heBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhISCgpwYWdlX3Rva2VuGAggASgMEg4KBnNlbGVjdBgJIAMoCRIQCghncm91cF9ieRgKIAMoCRIpCgZ3aW5kb3cYCyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDgoGZm9sbG93GAwgASgIEjsKD2lzb2xhdGlvbl9sZXZlbBgNIAEoDjIdLnJ1c3RtcS5jbGllbnQuSXNvbGF0aW9uTGV2ZWxIAIgBARISCgpwYXJ0aXRpb25zGA4gAygNEhQKDG5ld2VzdF9maXJzdBgPIAEoCBIVCg12YWxpZGF0ZV9vbmx5GBAgASgIQhIKEF9pc29sYXRpb25fbGV2ZWwipgEKDFF1ZXJ5UmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIsCgVzdGFydBgDIAEoCzIbLnJ1c3RtcS5zdHJlYW1pbmcuUXVlcnlTcGVjSAASDgoEbW9yZRgEIAEoDUgAEg8KBXBhdXNlGAUgASgISABCCAoGYWN0aW9uIv8CCg1RdWVyeVJlc3BvbnNlEigKBW1hdGNoGAEgASgLMhcucnVzdG1xLnN0cmVhbWluZy5FdmVudEgAEjMKCHByb2dyZXNzGAIgASgLMh8ucnVzdG1xLnN0cmVhbWluZy5RdWVyeVByb2dyZXNzSAASLQoFZXJyb3IYAyABKAsyHC5ydXN0bXEuY29tbW9uLkVycm9yUmVzcG9uc2VIABIrCgRkb25lGAQgASgLMhsucnVzdG1xLnN0cmVhbWluZy5RdWVyeURvbmVIABIxCgdzdGFydGVkGAYgASgLMh4ucnVzdG1xLnN0cmVhbWluZy5RdWVyeVN0YXJ0ZWRIABIpCgNyb3cYByABKAsyGi5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5Um93SAASEAoIcXVlcnlfaWQYBSABKAkSOwoQZXhwcmVzc2lvbl9lcnJvchgIIAEoCzIhLnJ1c3RtcS5zdHJlYW1pbmcuRXhwcmVzc2lvbkVycm9yQgYKBHBhcnQiUQoMUXVlcnlTdGFydGVkEi4KB2NvbHVtbnMYASADKAsyHS5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5Q29sdW1uEhEKCWFnZ3JlZ2F0ZRgCIAEoCCIrCgtRdWVyeUNvbHVtbhIMCgRuYW1lGAEgASgJEg4KBmlzX2tleRgCIAEoCCJ+CghRdWVyeVJvdxINCgVjZWxscxgBIAMoCRILCgNrZXkYAiABKAkSDgoGY2xvc2VkGAMgASgIEjYKD3RvcGljX3BhcnRpdGlvbhgEIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SDgoGb2Zmc2V0GAUgASgEIlsKD0V4cHJlc3Npb25FcnJvchINCgVmaWVsZBgBIAEoCRINCgVpbmRleBgCIAEoDRINCgVzdGFydBgDIAEoDRILCgNlbmQYBCABKA0SDgoGcmVhc29uGAUgASgJIqoCCg1RdWVyeVByb2dyZXNzEhcKD3NjYW5uZWRfcmVjb3JkcxgBIAEoBBIVCg1zY2FubmVkX2J5dGVzGAIgASgEEhcKD21hdGNoZWRfcmVjb3JkcxgDIAEoBBIQCghmcmFjdGlvbhgEIAEoARIWCg5mYWlsZWRfcmVjb3JkcxgFIAEoBBIVCg1maXJzdF9mYWlsdXJlGAYgASgJEhQKDGxhdGVfcmVjb3JkcxgHIAEoBBIXCg9kZWxldGVkX29mZnNldHMYCCABKAQSDAoEbGl2ZRgJIAEoCBISCgpwYWdlX3Rva2VuGAogASgMEj4KEmFnZ3JlZ2F0ZV9mYWlsdXJlcxgLIAMoCzIiLnJ1c3RtcS5zdHJlYW1pbmcuQWdncmVnYXRlRmFpbHVyZSJCChBBZ2dyZWdhdGVGYWlsdXJlEg4KBmNvbHVtbhgBIAEoCRIPCgdyZWNvcmRzGAIgASgEEg0KBWZpcnN0GAMgASgJImIKCVF1ZXJ5RG9uZRIOCgZyZWFzb24YASABKAkSMQoIcHJvZ3Jlc3MYAiABKAsyHy5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5UHJvZ3Jlc3MSEgoKcGFnZV90b2tlbhgDIAEoDCKQAQoQT3BlblF1ZXJ5UmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIqCgVxdWVyeRgDIAEoCzIbLnJ1c3RtcS5zdHJlYW1pbmcuUXVlcnlTcGVjEhEKCWtlZXBfb3BlbhgEIAEoCCJCChFPcGVuUXVlcnlSZXNwb25zZRItCgRwYXJ0GAEgASgLMh8ucnVzdG1xLnN0cmVhbWluZy5RdWVyeVJlc3BvbnNlIoIBChJVcGRhdGVRdWVyeVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIcXVlcnlfaWQYAyABKAkSDAoEbW9yZRgEIAEoDRINCgVwYXVzZRgFIAEoCCJaChNVcGRhdGVRdWVyeVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJImQKEUNsb3NlUXVlcnlSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhAKCHF1ZXJ5X2lkGAMgASgJIlkKEkNsb3NlUXVlcnlSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSK6AgoTU3Vic2NyaXB0aW9uUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIOCgZ0b3BpY3MYAyADKAkSDgoGZmlsdGVyGAQgASgJEisKBXN0YXJ0GAUgASgLMhwucnVzdG1xLmNsaWVudC5TdGFydFBvc2l0aW9uEhYKDmNsdXN0ZXJfZXZlbnRzGAYgAygJEh4KFnJlY29yZHNfcGVyX3NlY29uZF9tYXgYByABKA0SDgoGY3Vyc29yGAggASgMEjsKD2lzb2xhdGlvbl9sZXZlbBgJIAEoDjIdLnJ1c3RtcS5jbGllbnQuSXNvbGF0aW9uTGV2ZWxIAIgBAUISChBfaXNvbGF0aW9uX2xldmVsIvQBCgVFdmVudBIvCgZyZWNvcmQYASABKAsyHS5ydXN0bXEuc3RyZWFtaW5nLlJlY29yZEV2ZW50SAASMQoHY2x1c3RlchgCIAEoCzIeLnJ1c3RtcS5zdHJlYW1pbmcuQ2x1c3RlckV2ZW50SAASLwoJaGVhcnRiZWF0GAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcEgAEg4KBmN1cnNvchgEIAEoDBIPCgdza2lwcGVkGAUgASgEEhYKDmZhaWxlZF9yZWNvcmRzGAYgASgEEhUKDWZpcnN0X2ZhaWx1cmUYByABKAlCBgoEa2luZCJ8CgtSZWNvcmRFdmVudBI2Cg90b3BpY19wYXJ0aXRpb24YASABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEg4KBm9mZnNldBgCIAEoBBIlCgZyZWNvcmQYAyABKAsyFS5ydXN0bXEuY29tbW9uLlJlY29yZCJvCgxDbHVzdGVyRXZlbnQSDAoEa2luZBgBIAEoCRInCgZkZXRhaWwYAiABKAsyFy5nb29nbGUucHJvdG9idWYuU3RydWN0EigKBHRpbWUYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIr4BCg9CdWxrTG9hZFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSMgoGaGVhZGVyGAMgASgLMiAucnVzdG1xLnN0cmVhbWluZy5CdWxrTG9hZEhlYWRlckgAEjAKBWNodW5rGAQgASgLMh8ucnVzdG1xLnN0cmVhbWluZy5CdWxrTG9hZENodW5rSABCBgoEcGFydCLEAQoOQnVsa0xvYWRIZWFkZXISDQoFdG9waWMYASABKAkSDgoGZm9ybWF0GAIgASgJEg8KB2xvYWRfaWQYAyABKAkSMAoEYWNrcxgEIAEoDjIiLnJ1c3RtcS5jb21tb24uQWNrbm93bGVkZ21lbnRMZXZlbBILCgNrZXkYBSABKAkSKQoDY3N2GAYgASgLMhwucnVzdG1xLnN0cmVhbWluZy5Dc3ZPcHRpb25zEhgKEGFsbG93X2R1cGxpY2F0ZXMYByABKAgicgoKQ3N2T3B0aW9ucxIRCglkZWxpbWl0ZXIYASABKAkSEwoLaGVhZGVyX2xpbmUYAiABKA0SFAoMZGVjaW1hbF9tYXJrGAMgASgJEhAKCHBhZF9yb3dzGAQgASgIEhQKDHRleHRfY29sdW1ucxgFIAMoCSJqCg1CdWxrTG9hZENodW5rEhAKCHBvc2l0aW9uGAEgASgEEgwKBGRhdGEYAiABKAwSDQoFY3JjMzIYAyABKAcSGQoMcHJlZml4X2NyYzMyGAQgASgHSACIAQFCDwoNX3ByZWZpeF9jcmMzMiLOAQoQQnVsa0xvYWRSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIQCghwb3NpdGlvbhgDIAEoBBIPCgdyZWNvcmRzGAQgASgEEhQKDHByZWZpeF9jcmMzMhgFIAEoBxISCgplcnJvcl9saW5lGAYgASgEEigKA2NzdhgHIAEoCzIbLnJ1c3RtcS5zdHJlYW1pbmcuQ3N2TGF5b3V0IlgKCUNzdkxheW91dBIRCglkZWxpbWl0ZXIYASABKAkSEwoLaGVhZGVyX2xpbmUYAiABKA0SEgoKdGl0bGVfcm93cxgDIAEoDRIPCgdjb2x1bW5zGAQgAygJIsEBChBMb2FkQ2h1bmtSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEjAKBmhlYWRlchgDIAEoCzIgLnJ1c3RtcS5zdHJlYW1pbmcuQnVsa0xvYWRIZWFkZXISLgoFY2h1bmsYBCABKAsyHy5ydXN0bXEuc3RyZWFtaW5nLkJ1bGtMb2FkQ2h1bmsSDAoEbGFzdBgFIAEoCCLPAQoRTG9hZENodW5rUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSEAoIcG9zaXRpb24YAyABKAQSDwoHcmVjb3JkcxgEIAEoBBIUCgxwcmVmaXhfY3JjMzIYBSABKAcSEgoKZXJyb3JfbGluZRgGIAEoBBIoCgNjc3YYByABKAsyGy5ydXN0bXEuc3RyZWFtaW5nLkNzdkxheW91dDLyBAoQU3RyZWFtaW5nU2VydmljZRJXChBJbnRlcmFjdGl2ZVF1ZXJ5Eh4ucnVzdG1xLnN0cmVhbWluZy5RdWVyeVJlcXVlc3QaHy5ydXN0bXEuc3RyZWFtaW5nLlF1ZXJ5UmVzcG9uc2UoATABEk0KCVN1YnNjcmliZRIlLnJ1c3RtcS5zdHJlYW1pbmcuU3Vic2NyaXB0aW9uUmVxdWVzdBoXLnJ1c3RtcS5zdHJlYW1pbmcuRXZlbnQwARJTCghCdWxrTG9hZBIhLnJ1c3RtcS5zdHJlYW1pbmcuQnVsa0xvYWRSZXF1ZXN0GiIucnVzdG1xLnN0cmVhbWluZy5CdWxrTG9hZFJlc3BvbnNlKAESVgoJT3BlblF1ZXJ5EiIucnVzdG1xLnN0cmVhbWluZy5PcGVuUXVlcnlSZXF1ZXN0GiMucnVzdG1xLnN0cmVhbWluZy5PcGVuUXVlcnlSZXNwb25zZTABEloKC1VwZGF0ZVF1ZXJ5EiQucnVzdG1xLnN0cmVhbWluZy5VcGRhdGVRdWVyeVJlcXVlc3QaJS5ydXN0bXEuc3RyZWFtaW5nLlVwZGF0ZVF1ZXJ5UmVzcG9uc2USVwoKQ2xvc2VRdWVyeRIjLnJ1c3RtcS5zdHJlYW1pbmcuQ2xvc2VRdWVyeVJlcXVlc3QaJC5ydXN0bXEuc3RyZWFtaW5nLkNsb3NlUXVlcnlSZXNwb25zZRJUCglMb2FkQ2h1bmsSIi5ydXN0bXEuc3RyZWFtaW5nLkxvYWRDaHVua1JlcXVlc3QaIy5ydXN0bXEuc3RyZWFtaW5nLkxvYWRDaHVua1Jlc3BvbnNlYgZwcm90bzM", [file_client_consumer, file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_struct, file_google_protobuf_timestamp]);
 
 /**
  * A query over the records of one or more topics. It returns whole records, or one row per record if it has select. It
@@ -77,7 +77,8 @@ export type QuerySpec = Message<"rustmq.streaming.QuerySpec"> & {
   /**
    * Stops after reading about this many bytes, as stored, but not before each partition has been read once. Default and
    * maximum: the gateway's query.scan-bytes. With follow, it applies only to the history. If this field is not set, an
-   * aggregate query that reaches the maximum fails with LIMIT_EXCEEDED instead of returning partial rows.
+   * aggregate query that reaches the maximum fails with LIMIT_EXCEEDED instead of returning partial rows. With an
+   * until time, reads that find no record in the time range do not count.
    *
    * @generated from field: uint64 scan_bytes_max = 6;
    */
@@ -548,6 +549,13 @@ export type QueryProgress = Message<"rustmq.streaming.QueryProgress"> & {
    * @generated from field: bytes page_token = 10;
    */
   pageToken: Uint8Array;
+
+  /**
+   * The aggregates that left out records, in the order of their columns.
+   *
+   * @generated from field: repeated rustmq.streaming.AggregateFailure aggregate_failures = 11;
+   */
+  aggregateFailures: AggregateFailure[];
 };
 
 /**
@@ -556,6 +564,41 @@ export type QueryProgress = Message<"rustmq.streaming.QueryProgress"> & {
  */
 export const QueryProgressSchema: GenMessage<QueryProgress> = /*@__PURE__*/
   messageDesc(file_streaming_stream, 7);
+
+/**
+ * The records that one aggregate left out, because its argument failed or had the wrong type.
+ *
+ * @generated from message rustmq.streaming.AggregateFailure
+ */
+export type AggregateFailure = Message<"rustmq.streaming.AggregateFailure"> & {
+  /**
+   * The name of the aggregate's column.
+   *
+   * @generated from field: string column = 1;
+   */
+  column: string;
+
+  /**
+   * The number of records.
+   *
+   * @generated from field: uint64 records = 2;
+   */
+  records: bigint;
+
+  /**
+   * The first of these failures, with its record's partition and offset.
+   *
+   * @generated from field: string first = 3;
+   */
+  first: string;
+};
+
+/**
+ * Describes the message rustmq.streaming.AggregateFailure.
+ * Use `create(AggregateFailureSchema)` to create a new message.
+ */
+export const AggregateFailureSchema: GenMessage<AggregateFailure> = /*@__PURE__*/
+  messageDesc(file_streaming_stream, 8);
 
 /**
  * The last message of a query, unless more continues it.
@@ -591,7 +634,7 @@ export type QueryDone = Message<"rustmq.streaming.QueryDone"> & {
  * Use `create(QueryDoneSchema)` to create a new message.
  */
 export const QueryDoneSchema: GenMessage<QueryDone> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 8);
+  messageDesc(file_streaming_stream, 9);
 
 /**
  * The request of OpenQuery.
@@ -634,7 +677,7 @@ export type OpenQueryRequest = Message<"rustmq.streaming.OpenQueryRequest"> & {
  * Use `create(OpenQueryRequestSchema)` to create a new message.
  */
 export const OpenQueryRequestSchema: GenMessage<OpenQueryRequest> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 9);
+  messageDesc(file_streaming_stream, 10);
 
 /**
  * One message of an OpenQuery stream.
@@ -655,7 +698,7 @@ export type OpenQueryResponse = Message<"rustmq.streaming.OpenQueryResponse"> & 
  * Use `create(OpenQueryResponseSchema)` to create a new message.
  */
 export const OpenQueryResponseSchema: GenMessage<OpenQueryResponse> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 10);
+  messageDesc(file_streaming_stream, 11);
 
 /**
  * The request of UpdateQuery. It fails with INVALID_REQUEST if the caller has no such query open at this gateway.
@@ -704,7 +747,7 @@ export type UpdateQueryRequest = Message<"rustmq.streaming.UpdateQueryRequest"> 
  * Use `create(UpdateQueryRequestSchema)` to create a new message.
  */
 export const UpdateQueryRequestSchema: GenMessage<UpdateQueryRequest> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 11);
+  messageDesc(file_streaming_stream, 12);
 
 /**
  * The response of UpdateQuery.
@@ -732,7 +775,7 @@ export type UpdateQueryResponse = Message<"rustmq.streaming.UpdateQueryResponse"
  * Use `create(UpdateQueryResponseSchema)` to create a new message.
  */
 export const UpdateQueryResponseSchema: GenMessage<UpdateQueryResponse> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 12);
+  messageDesc(file_streaming_stream, 13);
 
 /**
  * The request of CloseQuery. It fails with INVALID_REQUEST if the caller has no such query open at this gateway.
@@ -767,7 +810,7 @@ export type CloseQueryRequest = Message<"rustmq.streaming.CloseQueryRequest"> & 
  * Use `create(CloseQueryRequestSchema)` to create a new message.
  */
 export const CloseQueryRequestSchema: GenMessage<CloseQueryRequest> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 13);
+  messageDesc(file_streaming_stream, 14);
 
 /**
  * The response of CloseQuery.
@@ -795,7 +838,7 @@ export type CloseQueryResponse = Message<"rustmq.streaming.CloseQueryResponse"> 
  * Use `create(CloseQueryResponseSchema)` to create a new message.
  */
 export const CloseQueryResponseSchema: GenMessage<CloseQueryResponse> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 14);
+  messageDesc(file_streaming_stream, 15);
 
 /**
  * The request of Subscribe. It needs topics, cluster_events or both.
@@ -875,7 +918,7 @@ export type SubscriptionRequest = Message<"rustmq.streaming.SubscriptionRequest"
  * Use `create(SubscriptionRequestSchema)` to create a new message.
  */
 export const SubscriptionRequestSchema: GenMessage<SubscriptionRequest> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 15);
+  messageDesc(file_streaming_stream, 16);
 
 /**
  * One message of a Subscribe stream.
@@ -950,7 +993,7 @@ export type Event = Message<"rustmq.streaming.Event"> & {
  * Use `create(EventSchema)` to create a new message.
  */
 export const EventSchema: GenMessage<Event> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 16);
+  messageDesc(file_streaming_stream, 17);
 
 /**
  * A record and its position.
@@ -985,7 +1028,7 @@ export type RecordEvent = Message<"rustmq.streaming.RecordEvent"> & {
  * Use `create(RecordEventSchema)` to create a new message.
  */
 export const RecordEventSchema: GenMessage<RecordEvent> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 17);
+  messageDesc(file_streaming_stream, 18);
 
 /**
  * A change in the cluster.
@@ -1025,7 +1068,7 @@ export type ClusterEvent = Message<"rustmq.streaming.ClusterEvent"> & {
  * Use `create(ClusterEventSchema)` to create a new message.
  */
 export const ClusterEventSchema: GenMessage<ClusterEvent> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 18);
+  messageDesc(file_streaming_stream, 19);
 
 /**
  * One request on a BulkLoad stream. Closing the stream marks the end of the input, as LoadChunkRequest.last does, so a
@@ -1076,7 +1119,7 @@ export type BulkLoadRequest = Message<"rustmq.streaming.BulkLoadRequest"> & {
  * Use `create(BulkLoadRequestSchema)` to create a new message.
  */
 export const BulkLoadRequestSchema: GenMessage<BulkLoadRequest> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 19);
+  messageDesc(file_streaming_stream, 20);
 
 /**
  * Identifies a load and describes its input. The cluster remembers how much of the input is stored, so any gateway can
@@ -1145,7 +1188,7 @@ export type BulkLoadHeader = Message<"rustmq.streaming.BulkLoadHeader"> & {
  * Use `create(BulkLoadHeaderSchema)` to create a new message.
  */
 export const BulkLoadHeaderSchema: GenMessage<BulkLoadHeader> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 20);
+  messageDesc(file_streaming_stream, 21);
 
 /**
  * How to read CSV. The defaults suit files that spreadsheets save.
@@ -1196,7 +1239,7 @@ export type CsvOptions = Message<"rustmq.streaming.CsvOptions"> & {
  * Use `create(CsvOptionsSchema)` to create a new message.
  */
 export const CsvOptionsSchema: GenMessage<CsvOptions> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 21);
+  messageDesc(file_streaming_stream, 22);
 
 /**
  * A piece of the input. It may end anywhere, even inside a character.
@@ -1239,7 +1282,7 @@ export type BulkLoadChunk = Message<"rustmq.streaming.BulkLoadChunk"> & {
  * Use `create(BulkLoadChunkSchema)` to create a new message.
  */
 export const BulkLoadChunkSchema: GenMessage<BulkLoadChunk> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 22);
+  messageDesc(file_streaming_stream, 23);
 
 /**
  * The progress of a load when its stream ends. The fields are those of LoadChunkResponse.
@@ -1302,7 +1345,7 @@ export type BulkLoadResponse = Message<"rustmq.streaming.BulkLoadResponse"> & {
  * Use `create(BulkLoadResponseSchema)` to create a new message.
  */
 export const BulkLoadResponseSchema: GenMessage<BulkLoadResponse> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 23);
+  messageDesc(file_streaming_stream, 24);
 
 /**
  * What the gateway found at the start of a CSV file.
@@ -1344,7 +1387,7 @@ export type CsvLayout = Message<"rustmq.streaming.CsvLayout"> & {
  * Use `create(CsvLayoutSchema)` to create a new message.
  */
 export const CsvLayoutSchema: GenMessage<CsvLayout> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 24);
+  messageDesc(file_streaming_stream, 25);
 
 /**
  * One chunk of a load. Send one at a time. A request without data or last returns the load's progress.
@@ -1394,7 +1437,7 @@ export type LoadChunkRequest = Message<"rustmq.streaming.LoadChunkRequest"> & {
  * Use `create(LoadChunkRequestSchema)` to create a new message.
  */
 export const LoadChunkRequestSchema: GenMessage<LoadChunkRequest> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 25);
+  messageDesc(file_streaming_stream, 26);
 
 /**
  * The progress of a load after a chunk, all of whose complete rows are stored. Other failures than those in error_code
@@ -1465,7 +1508,7 @@ export type LoadChunkResponse = Message<"rustmq.streaming.LoadChunkResponse"> & 
  * Use `create(LoadChunkResponseSchema)` to create a new message.
  */
 export const LoadChunkResponseSchema: GenMessage<LoadChunkResponse> = /*@__PURE__*/
-  messageDesc(file_streaming_stream, 26);
+  messageDesc(file_streaming_stream, 27);
 
 /**
  * Only gateways serve these calls, because brokers never decode records. A broker fails them with UNIMPLEMENTED and a

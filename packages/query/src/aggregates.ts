@@ -42,7 +42,7 @@ export interface Accumulator {
   values: Frequencies | undefined;
 }
 
-/** Records without another failure that gave the same types to the `min` and `max` of a group. */
+/** Records that gave the same types to the `min` and `max` of a group. */
 export interface Candidates {
   records: number;
   /** The position of the first. */

@@ -14,7 +14,7 @@ import {
   resultOf,
   scalarToJson,
 } from './aggregates.ts';
-import type { QueryPlan } from './jobs.ts';
+import type { AggregateFailure, QueryPlan } from './jobs.ts';
 import { queryLimits } from './limits.ts';
 import { addCandidates, takeOverruled } from './mixed-types.ts';
 
@@ -40,6 +40,7 @@ export class GroupTable {
   #valueBytes = 0;
   readonly #plan: QueryPlan;
   readonly #groups = new Map<string, Group>();
+  readonly #failures = new Map<number, AggregateFailure>();
   readonly #changed = new Set<Group>();
   #lastClosedStartMs = Number.NEGATIVE_INFINITY;
 
@@ -55,8 +56,17 @@ export class GroupTable {
     return this.#changed.size > 0;
   }
 
+  /** The records that each aggregate left out, in the order of the columns. */
+  get failures(): { column: string; records: number; first: string }[] {
+    return this.#plan.columns.flatMap(({ name, isKey, index }) => {
+      const failure = isKey ? undefined : this.#failures.get(index);
+      return failure === undefined ? [] : [{ column: name, records: failure.records, first: failure.first }];
+    });
+  }
+
   /** Takes ownership of the groups. Call `makeRoom` afterward. */
-  merge(groups: readonly Group[]): void {
+  merge(groups: readonly Group[], failures: readonly AggregateFailure[] = []): void {
+    for (const failure of failures) this.#addFailure(failure);
     for (const group of groups) {
       this.records += group.records;
       if (group.windowStartMs <= this.#lastClosedStartMs) {
@@ -71,9 +81,10 @@ export class GroupTable {
       }
       if (known === undefined) this.#groups.set(group.key, target);
       else for (const [types, candidates] of group.candidates ?? []) addCandidates(known, types, candidates);
-      for (const { records, failure } of takeOverruled(target)) {
-        this.failedRecords += records;
-        this.firstFailure ||= failure;
+      for (const failure of takeOverruled(target)) {
+        this.failedRecords += failure.newlyFailed;
+        this.firstFailure ||= failure.first;
+        this.#addFailure(failure);
       }
       this.#account(target, 1);
       this.#changed.add(target);
@@ -117,6 +128,11 @@ export class GroupTable {
   /** The used share of the nearer limit. */
   get #fill(): number {
     return Math.max(this.#groups.size / queryLimits.groups, this.#valueBytes / queryLimits.valueBytes);
+  }
+
+  #addFailure({ index, records, first }: AggregateFailure): void {
+    const known = this.#failures.get(index);
+    this.#failures.set(index, { index, records: records + (known?.records ?? 0), first: known?.first ?? first });
   }
 
   #account(group: Group, sign: 1 | -1): void {

@@ -101,6 +101,15 @@ export interface ScanResult {
   readonly failedRecords: number;
   /** Empty if no record failed. */
   readonly firstFailure: string;
+  readonly aggregateFailures: readonly AggregateFailure[];
+}
+
+/** The records that one aggregate function left out, because its argument failed or had the wrong type. */
+export interface AggregateFailure {
+  /** The index in the plan's `functions`. */
+  readonly index: number;
+  readonly records: number;
+  readonly first: string;
 }
 
 export interface KeysJob {

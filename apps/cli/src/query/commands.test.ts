@@ -6,6 +6,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { run } from '../program.ts';
 import { execute, testTerminal } from '../testing/terminal.ts';
+import { describeGaps } from './report.ts';
 
 let fleet: Fleet;
 const query = (...args) => execute(['query', ...args], { url: fleet.url });
@@ -175,4 +176,18 @@ test('events prints cluster changes, and records from a cursor', async () => {
   const cursor = /(--cursor) (\S+)/.exec(first.err).slice(1);
   const second = await execute(['events', 'sales', ...cursor, '-n', '1', '-o', 'ndjson'], { url: fleet.url });
   assert.partialDeepStrictEqual(JSON.parse(second.out), { type: 'record', record: { offset: 1, key: 'k1' } });
+});
+
+test('warnings name each aggregate that left out records, and say when every record failed', () => {
+  const aggregateFailures = [
+    { column: 'sum(value.n)', records: 2, first: 'no n' },
+    { column: 'max(value.t)', records: 3, first: 'a string' },
+  ];
+  const progress = { scannedRecords: 9, failedRecords: 4, firstFailure: 'no n', aggregateFailures };
+  assert.deepEqual(describeGaps(progress), [
+    'warning: an expression failed for 4 records; the first: no n',
+    'warning: sum(value.n) left out 2 records; the first: no n',
+    'warning: max(value.t) left out 3 records; the first: a string',
+  ]);
+  assert.match(describeGaps({ ...progress, scannedRecords: 4 }).at(-1), /EVERY RECORD FAILED/);
 });

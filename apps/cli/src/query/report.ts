@@ -26,9 +26,17 @@ export function describeTotals({ matchedRecords, scannedRecords, scannedBytes }:
 }
 
 /** The records that the result leaves out, apart from those that the filter rejected. */
-export function describeGaps({ failedRecords, firstFailure, lateRecords, deletedOffsets }: QueryProgress): string[] {
+export function describeGaps(progress: QueryProgress): string[] {
+  const { scannedRecords, failedRecords, firstFailure, aggregateFailures = [], lateRecords, deletedOffsets } = progress;
+  const isExplained = aggregateFailures.some(({ records }) => records === failedRecords);
   return [
-    failedRecords > 0 && describeFailures(failedRecords, firstFailure),
+    failedRecords > 0 && !isExplained && describeFailures(failedRecords, firstFailure),
+    ...aggregateFailures.map(
+      ({ column, records, first }) => `warning: ${column} left out ${quantity(records, 'record')}; the first: ${first}`,
+    ),
+    failedRecords > 0 &&
+      failedRecords === scannedRecords &&
+      'warning: EVERY RECORD FAILED, so do not rely on this result; check the field names and types',
     lateRecords > 0 && `warning: left out ${quantity(lateRecords, 'late record')} whose window was already closed`,
     deletedOffsets > 0 && `warning: the query missed ${quantity(deletedOffsets, 'offset')} deleted while it ran`,
   ].filter((line) => line !== false);

@@ -9,7 +9,7 @@ import { type StreamContext, useStream } from '../state/stream.ts';
 import { useDialog } from '../ui/dialog.tsx';
 import { Button, Field, linesOf, ParamCheckbox, Select, TextArea, useDraft } from '../ui/form.tsx';
 import { Card } from '../ui/layout.tsx';
-import { Empty, Failure, Loading } from '../ui/states.tsx';
+import { Empty, Failure, Loading, Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { AggregateChart } from './aggregate-chart.tsx';
 import { cellText } from './content.ts';
@@ -203,6 +203,11 @@ function Results({ topic, spec, isLive }: { topic: string; spec: Spec; isLive: b
       <div class="columns">
         <Card>
           <ExpressionFailures count={progress?.failedRecords ?? 0} first={progress?.firstFailure} />
+          {progress?.aggregateFailures?.map(({ column, records, first }) => (
+            <Notice key={column} tone="warning">
+              {column} left out {plural(records, 'record')}. First failure: {first}
+            </Notice>
+          ))}
           <Table
             label="Aggregates"
             columns={tableColumns}

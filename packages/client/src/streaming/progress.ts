@@ -18,6 +18,8 @@ export interface QueryProgress {
   readonly failedRecords: number;
   /** The first such failure, with its record's partition and offset. */
   readonly firstFailure: string | undefined;
+  /** For each aggregate that left out records: how many, and the first failure. Absent if there are none. */
+  readonly aggregateFailures?: readonly { readonly column: string; readonly records: number; readonly first: string }[];
   /** The number of records that were left out because their window was already closed. */
   readonly lateRecords: number;
   /** The number of offsets that were deleted before the query could read them. */
@@ -40,6 +42,12 @@ export const noProgress: QueryProgress = {
 
 /** Adds the totals of the current stream to those `before` it. */
 export function addProgress(before: QueryProgress, stream: WireProgress): QueryProgress {
+  // An aggregate query starts again on each stream, so these have nothing before them.
+  const aggregateFailures = stream.aggregateFailures.map(({ column, records, first }) => ({
+    column,
+    records: Number(records),
+    first,
+  }));
   return {
     fraction: stream.fraction === 1 ? 1 : before.fraction + (1 - before.fraction) * stream.fraction,
     scannedRecords: before.scannedRecords + Number(stream.scannedRecords),
@@ -47,6 +55,7 @@ export function addProgress(before: QueryProgress, stream: WireProgress): QueryP
     matchedRecords: before.matchedRecords + Number(stream.matchedRecords),
     failedRecords: before.failedRecords + Number(stream.failedRecords),
     firstFailure: before.firstFailure ?? (stream.firstFailure || undefined),
+    ...(aggregateFailures.length > 0 && { aggregateFailures }),
     lateRecords: before.lateRecords + Number(stream.lateRecords),
     deletedOffsets: before.deletedOffsets + Number(stream.deletedOffsets),
     isLive: stream.live,

@@ -96,6 +96,13 @@ const results = [
     '2025-03-04T10:00:00.5',
     '! "2025-03-04T10:00:00.5" has no time zone: if it is UTC, write timestamp(x + "Z")',
   ],
+  [
+    'timestamp(text)',
+    '2012-01-01',
+    '! "2012-01-01" has no time of day: for midnight UTC, write timestamp(x + "T00:00:00Z")',
+  ],
+  ['timestamp(text + "T00:00:00Z")', '2012-01-01', '"2012-01-01T00:00:00.000Z"'],
+  ['has(value.missing) && has(value.missing.a)', order, 'false'],
   ['value', '9007199254740993', '9007199254740993'],
   ['[value.constructor, value.a.b]', '{"constructor":"x","a":{"\\u0063onstructor":1,"b":2}}', '["x",2]'],
   ['value["__proto__"].a', '{"__proto__":{"a":1}}', '1'],
@@ -135,7 +142,6 @@ test('timestamp() reads a text only if it names one instant', () => {
     '2025-03-04T10:00:60Z',
     '2025-03-04T10:00:00+24:00',
     '0000-01-01T00:00:00Z',
-    '2025-03-04',
   ]) {
     assert.match(evaluate('timestamp(text)', text), /is not a valid RFC 3339 time/, text);
   }
@@ -172,7 +178,7 @@ const mistakes = [
   ['filter', 'text.matches(«"(a"»)', /missing closing \)/],
   ['filter', `text.matches(«"${'[a-z]{1000}'.repeat(11)}"»)`, /too complex/],
   ['filter', '«topic.matches("a", 1)»', /'string\.matches\(string, int\)'/],
-  ['filter', 'timestamp > «timestamp("2030-01-01")»', /such as "2030/],
+  ['filter', 'timestamp > «timestamp("2030-01-01")»', /T00:00:00Z/],
   ['filter', '«sum»(value.n) > 1', /whole entry of select/],
   ['select', 'sum((1 + «vlaue».n) * 2) as total', /unknown variable "vlaue"/],
   ['select', '«sum(1, 2)»', /takes one argument/],

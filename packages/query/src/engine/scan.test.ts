@@ -208,3 +208,27 @@ test('evaluateKeys continues after a time slice, and stops at the first failure'
   });
   await assert.rejects(evaluateKeys(evaluator, 'offset', []), /invalid key expression: unknown variable "offset"/);
 });
+
+test('each aggregate reports the records that it left out, also those that failed for another one', () => {
+  const select = ['sum(value.n)', 'max(value.a) as a', 'min(value.b) as b', 'count()'];
+  const table = aggregate({ select }, []);
+  for (const records of [
+    ['{"a":"x","b":"x"}', '{"n":1,"a":"y","b":"y"}'],
+    ['{"n":1,"a":7,"b":"z"}'],
+    ['{"n":1,"a":1,"b":2}'],
+  ]) {
+    const { groups, aggregateFailures } = scan({ select }, [chunkOf(records)]);
+    table.merge(groups, aggregateFailures);
+  }
+  assert.deepEqual(
+    table.failures.map(({ column, records }) => [column, records]),
+    [
+      ['sum(value.n)', 1],
+      ['a', 2],
+      ['b', 3],
+    ],
+  );
+  assert.match(table.failures[0].first, /^offset 0 of orders-2: no such key: n/);
+  // The scan has counted the first record.
+  assert.equal(table.failedRecords, 2);
+});

@@ -27,7 +27,7 @@ import {
 } from '../aggregates.ts';
 import type { Chunk, ChunkResult, Match, ScanJob, ScanResult } from '../jobs.ts';
 import { queryLimits } from '../limits.ts';
-import { addCandidates } from '../mixed-types.ts';
+import { addCandidates, countedMark } from '../mixed-types.ts';
 import { accumulate } from './accumulate.ts';
 import { type Expression, reasonOf } from './expression.ts';
 import { toJson, toScalar } from './json.ts';
@@ -47,6 +47,7 @@ class Scan {
   readonly #isOver: () => boolean;
   readonly #groups = new Map<string, Group>();
   readonly #totals = { scannedRecords: 0, skippedRecords: 0, failedRecords: 0, firstFailure: '' };
+  readonly #aggregateFailures = new Map<number, { index: number; records: number; first: string }>();
   #matchCount = 0;
   #matchBytes = 0;
   #hasStopped = false;
@@ -64,7 +65,7 @@ class Scan {
     for (const chunk of this.#job.chunks) if (!this.#hasStopped) chunks.push(this.#scanChunk(chunk));
     const groups = [...this.#groups.values()];
     for (const group of groups) checkedLength(group);
-    return { ...this.#totals, chunks, groups };
+    return { ...this.#totals, chunks, groups, aggregateFailures: [...this.#aggregateFailures.values()] };
   }
 
   #scanChunk(chunk: Chunk): ChunkResult {
@@ -117,10 +118,7 @@ class Scan {
       this.#error ??= { message: 'the filter is neither true nor false' };
     }
     if (this.#error === undefined) return;
-    if (totals.failedRecords++ === 0) {
-      const note = record.lacksJson ? ' (the value is not JSON)' : '';
-      totals.firstFailure = `${nameOf(record)}: ${reasonOf(this.#error)}${note}`;
-    }
+    if (totals.failedRecords++ === 0) totals.firstFailure = describeFailure(record, this.#error);
     this.#error = undefined;
   }
 
@@ -172,10 +170,10 @@ class Scan {
     group.records++;
     let types = '';
     for (let index = 0; index < operands.length; index++) {
-      const value = this.#evaluate(operands[index] as Expression, record);
-      if (value === null) continue;
       const { name } = plan.functions[index] as Aggregate;
       try {
+        const value = (operands[index] as Expression)(record);
+        if (value === null) continue;
         accumulate(group.accumulators[index] as Accumulator, name, value);
         const scalar = name === 'min' || name === 'max' ? toScalar(value) : undefined;
         if (typeof scalar === 'string' || typeof scalar === 'boolean') {
@@ -183,9 +181,16 @@ class Scan {
         }
       } catch (error) {
         this.#error ??= error;
+        const known = this.#aggregateFailures.get(index);
+        if (known !== undefined) known.records++;
+        else this.#aggregateFailures.set(index, { index, records: 1, first: describeFailure(record, error) });
       }
     }
-    if (types !== '' && this.#error === undefined) addCandidates(group, types, { records: 1, first: nameOf(record) });
+    if (types === '') return;
+    addCandidates(group, this.#error === undefined ? types : types + countedMark, {
+      records: 1,
+      first: nameOf(record),
+    });
   }
 
   #groupOf(record: RecordVariables): Group {
@@ -237,6 +242,10 @@ function positionsOf(batch: OpenBatch, { low, high }: Chunk, isBackward: boolean
     if (offset >= low) positions.push({ start, end, offset });
   }
   return isBackward ? positions.reverse() : positions;
+}
+
+function describeFailure(record: RecordVariables, error: unknown): string {
+  return `${nameOf(record)}: ${reasonOf(error)}${record.lacksJson ? ' (the value is not JSON)' : ''}`;
 }
 
 function nameOf(record: { topic: string; partition: number | bigint; offset: number | bigint }): string {

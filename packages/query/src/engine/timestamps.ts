@@ -12,6 +12,7 @@ const zone = / ?(?:z|utc|gmt|(?<sign>[+-])(?<zoneHour>[01]\d|2[0-3])(?::?(?<zone
 /** Version 0.2.0 read HTTP dates and the other spellings of a zone correctly, so they stay valid beside RFC 3339. */
 const formats = [isoDate, mailDate].map((date) => new RegExp(`^${date}${time}${zone}$`, 'i'));
 const withoutZone = new RegExp(`^${isoDate}${time}$`, 'i');
+const withoutTime = /^\d{4}-\d\d-\d\d$/;
 
 /** CEL's range: the years 1 to 9999. */
 const rangeMs = { min: -62_135_596_800_000, max: 253_402_300_799_999 };
@@ -26,7 +27,9 @@ export function textToTimestamp(text: string): Date {
   }
   const problem = withoutZone.test(text)
     ? 'has no time zone: if it is UTC, write timestamp(x + "Z")'
-    : 'is not a valid RFC 3339 time, such as "2030-01-31T12:00:00Z"';
+    : withoutTime.test(text)
+      ? 'has no time of day: for midnight UTC, write timestamp(x + "T00:00:00Z")'
+      : 'is not a valid RFC 3339 time, such as "2030-01-31T12:00:00Z"';
   throw new EvaluationError(`${JSON.stringify(text.slice(0, 40))} ${problem}`);
 }
 

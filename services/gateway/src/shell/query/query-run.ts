@@ -98,7 +98,7 @@ export class QueryRun {
     if (this.#sent >= this.#resultsMax) return 'limit';
     if (this.#nowMs() >= this.#deadlineMs) return 'time_max';
     // If a page could end before every partition had been read, the next page might end at the same position.
-    const isOver = !scanner.isLive && scanner.totals.scannedBytes >= this.#scannedBytesMax && scanner.hasReadAll;
+    const isOver = !scanner.isLive && scanner.budgetedBytes >= this.#scannedBytesMax && scanner.hasReadAll;
     return isOver ? 'scan_bytes_max' : undefined;
   }
 
@@ -116,7 +116,7 @@ export class QueryRun {
     const { control, scanner, budgets } = this.#options;
     this.#resultsMax += control.more;
     control.more = 0;
-    this.#scannedBytesMax = scanner.totals.scannedBytes + budgets.scanBytes;
+    this.#scannedBytesMax = scanner.budgetedBytes + budgets.scanBytes;
     this.#deadlineMs = this.#nowMs() + budgets.timeMs;
   }
 
@@ -147,8 +147,8 @@ export class QueryRun {
     call.hold(heldBytes());
     try {
       const matchesMax = (): number => this.#resultsMax - this.#sent;
-      const partial = await scanner.read({ matchesMax, waitMs, parallelism: queries.parallelism });
-      groups?.merge(partial);
+      const results = await scanner.read({ matchesMax, waitMs, parallelism: queries.parallelism });
+      for (const result of results) groups?.merge(result.groups, result.aggregateFailures);
     } catch (error) {
       if (error !== control.closing.reason) throw error;
     }
@@ -180,6 +180,8 @@ export class QueryRun {
       fraction,
       failedRecords: BigInt(totals.failedRecords + (this.#groups?.failedRecords ?? 0)),
       firstFailure: totals.firstFailure || (this.#groups?.firstFailure ?? ''),
+      aggregateFailures:
+        this.#groups?.failures.map((failure) => ({ ...failure, records: BigInt(failure.records) })) ?? [],
       lateRecords: BigInt(this.#groups?.lateRecords ?? 0),
       deletedOffsets: BigInt(totals.deletedOffsets),
       live: isLive,

@@ -52,6 +52,11 @@ export class Scanner {
     deletedOffsets: 0,
     firstFailure: '',
   };
+  /**
+   * The bytes that count against the scan budget. An end time makes a scan search the rest of the log for late records,
+   * and a read that finds none is free, or a short range at the start of a long log could never be queried.
+   */
+  budgetedBytes = 0;
   isLive: boolean;
   readonly #deps: ScannerDeps;
   readonly #call: ScannerCall;
@@ -128,8 +133,8 @@ export class Scanner {
     return source && match && { source, match };
   }
 
-  /** Call when `take` has returned undefined. It may read nothing. Returns the groups of an aggregate query. */
-  async read(options: ReadOptions): Promise<ScanResult['groups']> {
+  /** Call when `take` has returned undefined. It may read nothing. Returns the results of the scans that ran. */
+  async read(options: ReadOptions): Promise<ScanResult[]> {
     const quotaMs = this.#call.charge(0);
     if (this.isLive) this.#addPartitions();
     // A long wait is split up, so that the caller can send progress and check its limits.
@@ -149,7 +154,7 @@ export class Scanner {
     return (await Promise.all(next.map((scan) => this.#readFrom([scan], options)))).flat();
   }
 
-  async #readFrom(scans: readonly PartitionScan[], options: ReadOptions): Promise<ScanResult['groups']> {
+  async #readFrom(scans: readonly PartitionScan[], options: ReadOptions): Promise<ScanResult[]> {
     const { context, clientId, charge } = this.#call;
     const { isolationLevel } = this.#selection.params;
     const ranges = scans.map((scan) => scan.nextFetch());
@@ -167,12 +172,13 @@ export class Scanner {
     }
     this.totals.scannedBytes += bytes;
     if (this.isLive && bytes < liveFetchBytes / 16) this.#delayMs ||= lingerMs;
-    const groups = chunks.size === 0 ? [] : await this.#evaluate(chunks, options);
+    const result = chunks.size === 0 ? undefined : await this.#evaluate(chunks, options);
+    if (this.#selection.times.untilMs === undefined || (result?.scannedRecords ?? 0) > 0) this.budgetedBytes += bytes;
     charge(Math.max(0, bytes - scans.reduce((sum, scan) => sum + scan.bufferedBytes, 0)));
-    return groups;
+    return result === undefined ? [] : [result];
   }
 
-  async #evaluate(chunks: ReadonlyMap<PartitionScan, Chunk>, options: ReadOptions): Promise<ScanResult['groups']> {
+  async #evaluate(chunks: ReadonlyMap<PartitionScan, Chunk>, options: ReadOptions): Promise<ScanResult> {
     const sharers = this.isLive ? 1 : this.#scans.length;
     const result = await this.#deps.evaluator.run('scan', {
       query: this.#query,
@@ -192,7 +198,7 @@ export class Scanner {
     totals.skippedRecords += result.skippedRecords;
     totals.failedRecords += result.failedRecords;
     totals.firstFailure ||= result.firstFailure;
-    return result.groups;
+    return result;
   }
 
   /** Returns the batches if there are any. Throws an error that is permanent, or that has lasted too long. */
