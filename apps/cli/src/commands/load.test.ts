@@ -59,6 +59,7 @@ test('the advised options work as they are printed', async () => {
     'bare.csv': '2024-01-05,4\n2024-01-06,5\n',
     'say.tsv': 'id\tsay\n1\t"Go\n2\t3"\n',
     'sql.csv': 'id,n\n1,2\n(1 row)\n',
+    'r.tsv': 'mpg\tcyl\nFiat\t21\t4\n',
   };
   for (const [name, text] of Object.entries(files)) {
     const flags = /try: pass (.*?) if /.exec((await load(name, text)).err)[1].split(' ');
@@ -70,7 +71,17 @@ test('the advised options work as they are printed', async () => {
     '{"id":1,"say":"\\"Go"}',
     '{"id":2,"say":"3\\""}',
     '{"id":1,"n":2}',
+    '{"row_name":"Fiat","mpg":21,"cyl":4}',
   ]);
+});
+
+test('a note names --null, which is part of what a load ID stands for', async () => {
+  const { load, stored } = await newTopic();
+  const text = 'k,n\na,9.5\nb,..\n';
+  assert.match((await load('n.csv', text, '--dry-run')).err, /because of "\.\." on line 3; pass --null \.\. if/);
+  assert.equal((await load('n.csv', text, '--null', '..')).code, 0);
+  assert.match((await load('n.csv', text)).err, /DUPLICATE_REQUEST.*\n.*in addition to the earlier records/);
+  assert.equal(await stored(), '{"k":"a","n":9.5}\n{"k":"b","n":null}\n');
 });
 
 test('a dry run checks the whole file and shows its first records', async () => {

@@ -15,7 +15,7 @@ import {
 import { describeReading } from '@fleetmq/client/formats';
 import { Cancelled, UsageError } from '../failure.ts';
 import { openSource, type Source } from '../input/source.ts';
-import { explain } from '../load/explain.ts';
+import { describeRemedy, explain } from '../load/explain.ts';
 import { type Format, type InputOptions, prepare } from '../load/prepare.ts';
 import { say, sayWhenIdle } from '../output/notices.ts';
 import { printOne } from '../output/print.ts';
@@ -35,6 +35,8 @@ interface LoadCommandOptions extends CommonOptions, InputOptions {
   readonly quoting?: boolean;
   readonly skipFooter?: number;
   readonly decimalMark?: '.' | ',';
+  readonly pointColumn?: string[];
+  readonly null?: string[];
   readonly padRows?: boolean;
   readonly textColumn?: string[];
 }
@@ -125,7 +127,7 @@ async function preview(job: Job, topic: string): Promise<void> {
     if (format === 'batches') throw new UsageError('--dry-run checks CSV and JSON, but not --format batches');
     const result = await previewLoad(input.chunks, { format, csv, signal: terminal.interrupted });
     bar.stop();
-    for (const line of describeReading(result)) await say(terminal, options, line);
+    for (const line of describeReading(result, describeRemedy)) await say(terminal, options, line);
     await printOne(terminal, options.output, { topic, ...result }, () => result.first);
     const unchecked = options.key === undefined ? '' : '; --key was not checked';
     await say(
@@ -173,6 +175,8 @@ function csvOptionsOf(options: LoadCommandOptions): CsvOptions {
     quoting,
     skipFooter,
     decimalMark,
+    pointColumns: options.pointColumn,
+    nullValues: options.null,
     padRows,
     textColumns,
   };
@@ -190,7 +194,7 @@ async function summarize(
   elapsedMs: number,
 ): Promise<void> {
   const { records, earlierRecords } = progress;
-  for (const line of describeReading(progress)) await say(terminal, options, line);
+  for (const line of describeReading(progress, describeRemedy)) await say(terminal, options, line);
   const earlier = earlierRecords === 0 ? '' : `, after ${earlierRecords} from earlier runs`;
   const added = countOf(records - earlierRecords, 'record');
   await say(terminal, options, `${added} to ${topic} in ${(elapsedMs / 1000).toFixed(1)} s${earlier}`);

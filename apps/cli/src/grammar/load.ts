@@ -7,6 +7,7 @@ import { checked, clusterCommand, durationOption, examples, lazyActions, repeata
 
 export function addLoad(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/load.ts'));
+  const list = repeatable((name: string, before: string[] = []) => [...before, name]);
   clusterCommand(
     program,
     'load <topic> <file>',
@@ -39,12 +40,10 @@ export function addLoad(program: Command, terminal: Terminal): void {
     .option('--quoting', 'read quotes as RFC 4180 does, even where that is in doubt')
     .option('--no-quoting', 'read quotes as ordinary characters, as many TSV files need')
     .addOption(new Option('--decimal-mark <character>', 'the decimal mark of numbers').choices(['.', ',']))
+    .option('--point-column <name>', 'read this column with a decimal point, unlike the others (repeatable)', list)
+    .option('--null <text>', 'store cells with this text as null (repeatable)', list)
     .option('--pad-rows', 'fill rows that have too few cells with nulls')
-    .option(
-      '--text-column <name>',
-      'keep the values of this column as text (repeatable)',
-      repeatable((name: string, before: string[] = []) => [...before, name]),
-    )
+    .option('--text-column <name>', 'keep the values of this column as text (repeatable)', list)
     .addHelpText(
       'after',
       examples(

@@ -37,11 +37,13 @@ export function explain(
   if (isInvalid || line !== undefined || error instanceof InputError) {
     const fix =
       remedies.map(describeRemedy).join(', or ') || (error instanceof InputError && error.advice) || 'fix that';
-    const advice = hasStored ? `${fix}, then ${again} to resume` : `${fix}; nothing was stored`;
+    const advice = hasStored
+      ? `${fix}, then ${again} to resume; the records before it are stored`
+      : `${fix}; nothing was stored`;
     return new CommandError({ ...failure, exitCode: exitCode.usage, message, advice });
   }
   if (failure.code === 'DUPLICATE_REQUEST') {
-    const advice = `restore what "${loadId}" was loaded with, or pass a new --id to load the whole file separately`;
+    const advice = `restore what "${loadId}" was loaded with, or pass a new --id, which stores the whole file in addition to the earlier records; to replace those, load into a new topic`;
     return new CommandError({ ...failure, message, advice });
   }
   if (failure.code === 'UNKNOWN_PRODUCER') return new CommandError({ ...failure, message, advice: undefined });
@@ -49,12 +51,19 @@ export function explain(
   return new CommandError({ ...failure, message, advice: isTransient ? `${again} to resume` : failure.advice });
 }
 
-function describeRemedy(remedy: LoadRemedy): string {
-  return `pass ${flagsOf(remedy)} ${remedy.when}`;
+export function describeRemedy(remedy: LoadRemedy): string {
+  return `pass ${remedy.and ? `${flagsOf(remedy.and)} ` : ''}${flagsOf(remedy)} ${remedy.when}`;
 }
 
-function flagsOf({ option, value }: LoadRemedy): string {
-  if (option === 'textColumns') return (value as string[]).map((name) => `--text-column ${shellWord(name)}`).join(' ');
+const repeatedFlags: Partial<Record<LoadRemedy['option'], string>> = {
+  textColumns: '--text-column',
+  pointColumns: '--point-column',
+  nullValues: '--null',
+};
+
+function flagsOf({ option, value }: Pick<LoadRemedy, 'option' | 'value'>): string {
+  const flag = repeatedFlags[option];
+  if (flag !== undefined) return (value as string[]).map((each) => `${flag} ${shellWord(each)}`).join(' ');
   const name = option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
   if (typeof value === 'boolean') return `--${value ? '' : 'no-'}${name}`;
   return `--${name} ${shellWord(value === '\t' ? '\\t' : String(value))}`;

@@ -39,7 +39,9 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
         // The preview offers the remedies in the dialog's own terms.
         if (error instanceof LoadError && error.remedies.length > 0) throw new Error(error.problem);
         if (!hasCode(error, 'DUPLICATE_REQUEST')) throw error;
-        throw new Error(`${messageOf(error)}\nTo import this file separately, select "Start a new import".`);
+        throw new Error(
+          `${messageOf(error)}\nTo import this file separately, select "Start a new import". The earlier records stay in the topic.`,
+        );
       })
       .finally(refreshRecords);
     const earlier =
@@ -56,7 +58,7 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
         hint="CSV, NDJSON or an export. If the import is interrupted, import the file again to resume."
       />
       <ImportFields choices={choices} format={reading.format} onChange={change} />
-      {file && <ImportPreview {...reading} choices={choices} onChange={change} />}
+      {file && <ImportPreview {...reading} onChange={change} />}
       <Checkbox label="Start a new import instead of resuming" name="again" />
       {progress !== undefined && (
         <div role="status">

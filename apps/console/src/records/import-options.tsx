@@ -15,6 +15,8 @@ const labels: Record<LoadRemedy['option'], string> = {
   skipFooter: 'Footer rows to skip',
   padRows: 'Fill short rows with nulls',
   decimalMark: 'Decimal mark',
+  pointColumns: 'Decimal point columns',
+  nullValues: 'Null values',
   textColumns: 'Text columns',
 };
 
@@ -49,6 +51,8 @@ export async function readOptionsOf(file: File, choices: Choices): Promise<Previ
     skipFooter: skipFooter ? Number(skipFooter) : undefined,
     decimalMark: (decimalMark || undefined) as '.' | ',' | undefined,
     padRows: padRows === 'true',
+    pointColumns: namesOf(choices.pointColumns),
+    nullValues: namesOf(choices.nullValues),
     textColumns: namesOf(textColumns),
   };
   return { format, encoding, csv };
@@ -78,15 +82,13 @@ function namesOf(text = ''): string[] | undefined {
 }
 
 /** Returns the changes that apply a remedy, and the text of the button that does so. */
-export function applying({ option, value }: LoadRemedy, choices: Choices): { title: string; changes: Choices } {
+export function applying({ option, value, and }: Omit<LoadRemedy, 'when'>): { title: string; changes: Choices } {
   const quote = (name: string): string => (/[",]|^\s|\s$/.test(name) ? `"${name.replaceAll('"', '""')}"` : name);
   const text = typeof value === 'object' ? value.map(quote).join(', ') : String(value).replace('\t', '\\t');
   const shown = option === 'quoting' ? quotings.find(([name]) => name === text)?.[1] : text;
-  const kept = option === 'textColumns' && choices.textColumns ? `${choices.textColumns}, ` : '';
-  return {
-    title: option === 'padRows' ? labels.padRows : `${labels[option]}: ${shown}`,
-    changes: { [option]: kept + text },
-  };
+  const title = option === 'padRows' ? labels.padRows : `${labels[option]}: ${shown === ' ' ? 'a space' : shown}`;
+  const other = and && applying(and);
+  return { title: other ? `${other.title}, ${title}` : title, changes: { ...other?.changes, [option]: text } };
 }
 
 interface FieldsProps {
@@ -124,6 +126,10 @@ export function ImportFields({ choices, format, onChange }: FieldsProps) {
           <div class="fields">
             <Field {...field('columns')} placeholder="For a file without a header: date, amount" />
             <Field {...field('textColumns')} placeholder="Never read as numbers: zip, phone" />
+          </div>
+          <div class="fields">
+            <Field {...field('nullValues')} placeholder="Stored as null: .., -999" />
+            <Field {...field('pointColumns')} placeholder="In a file with decimal commas: lat, lon" />
           </div>
           <Checkbox
             label={labels.padRows}

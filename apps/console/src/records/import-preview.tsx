@@ -76,11 +76,10 @@ const explanations = {
 };
 
 interface PreviewProps extends Reading {
-  readonly choices: Choices;
   readonly onChange: (changes: Choices) => void;
 }
 
-export function ImportPreview({ format, result, error, choices, onChange }: PreviewProps) {
+export function ImportPreview({ format, result, error, onChange }: PreviewProps) {
   if (error !== undefined) {
     const { problem, remedies } = error instanceof LoadError ? error : { problem: messageOf(error), remedies: [] };
     const isPartial = format !== 'csv' && error instanceof LoadError && (error.line ?? 0) > 1;
@@ -91,7 +90,7 @@ export function ImportPreview({ format, result, error, choices, onChange }: Prev
           {isPartial && '\nImporting the file would store only the records before that line.'}
         </Notice>
         {remedies.map((remedy) => {
-          const { title, changes } = applying(remedy, choices);
+          const { title, changes } = applying(remedy);
           return (
             <div key={title} class="row remedy">
               <Button onClick={() => onChange(changes)}>{title}</Button>
@@ -109,9 +108,9 @@ export function ImportPreview({ format, result, error, choices, onChange }: Prev
       <p role="status">
         <strong>The file has {plural(result.records, 'record')}.</strong> {explanations[format]}
       </p>
-      {describeReading(result).map((line) => (
+      {describeReading(result, (remedy) => `set ${applying(remedy).title} ${remedy.when}`).map((line) => (
         <p key={line} class="hint">
-          {escapeText(line).replace(/^c/, 'C')}
+          {escapeText(line).replace(/^./, (letter) => letter.toUpperCase())}
         </p>
       ))}
       {result.records > 0 && (

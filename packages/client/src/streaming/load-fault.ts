@@ -14,8 +14,12 @@ export interface LoadRemedy {
     | 'skipFooter'
     | 'padRows'
     | 'decimalMark'
+    | 'pointColumns'
+    | 'nullValues'
     | 'textColumns';
   readonly value: string | number | boolean | readonly string[];
+  /** A second member of `csv` that must be set with the first. */
+  readonly and?: Pick<LoadRemedy, 'option' | 'value'>;
   /** Completes the sentence "Set the option ...". */
   readonly when: string;
 }
@@ -25,18 +29,25 @@ export class ReadFault extends DomainError {
   /** The message without its remedies. */
   readonly problem: string;
   readonly remedies: readonly LoadRemedy[];
+  readonly #text: string;
 
   constructor(line: number | undefined, text: string, remedies: readonly LoadRemedy[] = []) {
     const problem = line === undefined ? text : `line ${line}: ${text}`;
-    const advice = remedies.map(
-      ({ option, value, when }) =>
-        `${option === 'encoding' ? '' : 'csv.'}${option} to ${JSON.stringify(value)} ${when}`,
-    );
+    const advice = remedies.map((remedy) => `${settingOf(remedy)} ${remedy.when}`);
     super('INVALID_REQUEST', advice.length === 0 ? problem : `${problem}; set ${advice.join(', or ')}`);
     this.line = line;
     this.problem = problem;
     this.remedies = remedies;
+    this.#text = text;
   }
+
+  withRemedies(remedies: readonly LoadRemedy[]): ReadFault {
+    return new ReadFault(this.line, this.#text, remedies);
+  }
+}
+
+function settingOf({ option, value, and }: Omit<LoadRemedy, 'when'>): string {
+  return `${option === 'encoding' ? '' : 'csv.'}${option} to ${JSON.stringify(value)}${and ? ` and ${settingOf(and)}` : ''}`;
 }
 
 export const noQuoting: LoadRemedy = { option: 'quoting', value: false, when: 'if quotes are ordinary characters' };

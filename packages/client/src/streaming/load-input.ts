@@ -4,6 +4,7 @@
  * a sample. Nothing is yielded before the first pass has succeeded.
  */
 import { type Checksum, concatBytes, pause, type Timers } from '@fleetmq/shared';
+import { withTriedRemedies } from './csv/advice.ts';
 import { Converter, type CsvPlan } from './csv/converter.ts';
 import { findLayout } from './csv/layout.ts';
 import { Survey } from './csv/survey.ts';
@@ -34,7 +35,7 @@ const noBytes = new Uint8Array(0);
 export class LoadInput {
   /** The bytes taken from the source so far, not counting the first pass. */
   sourceBytes = 0;
-  layout: CsvLayout | undefined;
+  #layout: CsvLayout | undefined;
   readonly #source: LoadSource;
   readonly #options: ReadOptions;
   readonly #timers: Timers;
@@ -52,6 +53,11 @@ export class LoadInput {
     this.#reader = this.#read(true);
     // Reading starts at once, so that a stream that fails to open has a listener for its error.
     void this.#peek();
+  }
+
+  get layout(): CsvLayout | undefined {
+    const emptyRows = this.#converter?.table.emptyRows.report();
+    return this.#layout && { ...this.#layout, ...(emptyRows && { emptyRows }) };
   }
 
   get columns(): CsvColumn[] | undefined {
@@ -74,15 +80,11 @@ export class LoadInput {
     const all = concatBytes([...head.pieces]);
     // The sample must not depend on how the source is cut into pieces.
     const sample = head.isAll ? all : all.subarray(0, sampleBytes);
-    const layout = findLayout(sample, head.isAll, csv);
-    if (layout === undefined) return;
-    const { delimiter, headerLine, titleRows, columns } = layout;
-    this.layout = { delimiter, headerLine, titleRows, columns };
     const again = () => (isWhole && !head.isAll ? this.#read(false) : [sample]);
-
-    const survey = new Survey(layout, csv);
-    for await (const piece of again()) survey.table.push(piece, false);
-    if (isWhole) survey.table.push(noBytes, true);
+    const survey = await this.#survey(sample, head.isAll, again(), isWhole).catch((error: unknown) => {
+      throw withTriedRemedies(error, sample, head.isAll, csv);
+    });
+    if (survey === undefined) return;
     let plan = survey.plan();
     // Rows that were appended since, or that a sample missed, must not change how stored rows were read.
     const earlier = stored === undefined || stored.bytes === 0 ? [] : survey.earlierPlans();
@@ -99,6 +101,19 @@ export class LoadInput {
   /** Releases the source. A generator cannot return before its pending read ends, which may be never. */
   close(): void {
     this.#reader.return(undefined).catch(() => undefined);
+  }
+
+  /** The first pass. Returns undefined for a file without rows. */
+  async #survey(sample: Uint8Array, isAll: boolean, pieces: Pieces, isWhole: boolean): Promise<Survey | undefined> {
+    const { csv = {} } = this.#options;
+    const layout = findLayout(sample, isAll, csv);
+    if (layout === undefined) return undefined;
+    const { cells: _, data: __, ...reported } = layout;
+    this.#layout = reported;
+    const survey = new Survey(layout, csv);
+    for await (const piece of pieces) survey.table.push(piece, false);
+    if (isWhole) survey.table.push(noBytes, true);
+    return survey;
   }
 
   #peek(): Promise<IteratorResult<Uint8Array>> {

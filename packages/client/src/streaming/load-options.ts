@@ -54,6 +54,10 @@ export interface CsvOptions {
   readonly skipFooter?: number | undefined;
   /** The other of the two characters may separate thousands. Default: what each column's numbers show. */
   readonly decimalMark?: '.' | ',' | undefined;
+  /** Columns whose decimal mark is a point, whatever the other columns or `decimalMark` say. */
+  readonly pointColumns?: readonly string[] | undefined;
+  /** Cells with one of these texts, such as `..` or `-999`, are null in every column. */
+  readonly nullValues?: readonly string[] | undefined;
   /** Fills rows that have too few cells with nulls, instead of failing. */
   readonly padRows?: boolean | undefined;
   /** Columns that stay text even where they look like numbers, such as postal codes. */
@@ -92,8 +96,12 @@ export interface CsvColumn {
   readonly missing: CsvCells | undefined;
   /** Cells that do not fit a type that was chosen without them, which are stored as text. */
   readonly misfits: CsvCells | undefined;
-  /** The cells because of which a column that mostly looks numeric or boolean is text. */
+  /** The cells because of which a column that has numbers or booleans is text. */
   readonly textBecause: CsvCells | undefined;
+  /** A cell such as `1.250`, whose mark is taken as decimal although no cell of the column shows that. */
+  readonly assumed?: CsvCell | undefined;
+  /** The option that changes what `textBecause` or `assumed` reports. */
+  readonly remedy?: LoadRemedy | undefined;
 }
 
 export interface CsvCells {
@@ -115,6 +123,10 @@ export interface CsvLayout {
   readonly titleRows: number;
   /** An empty name has become `column_N`, and a duplicate `NAME_2`. */
   readonly columns: readonly string[];
+  /** The rows whose cells are all empty, which are not loaded. */
+  readonly emptyRows?: CsvCells | undefined;
+  /** For a file that is read as one column: a delimiter that is not detected, but would split every row alike. */
+  readonly otherDelimiter?: string | undefined;
 }
 
 /** A load has stopped. To resume it, call `load()` again with `progress.loadId` and the input from its start. */
@@ -146,14 +158,16 @@ const readRules = {
 
 const csvRules = {
   delimiter: is.rule(
-    'one ASCII character other than a space or a quote',
-    (value) => typeof value === 'string' && /^[\t!#-~]?$/.test(value),
+    'one ASCII character other than a quote',
+    (value) => typeof value === 'string' && /^[\t !#-~]?$/.test(value),
   ),
   headerLine: is.integer(1, 2 ** 32 - 1),
   columns: is.rule('a list of names', (value) => is.listOf(is.string).accepts(value) && (value as string[]).length > 0),
   quoting: is.boolean,
   skipFooter: is.integer(0, 1_000),
   decimalMark: is.oneOf('.', ','),
+  pointColumns: is.listOf(is.string),
+  nullValues: is.listOf(is.string),
   padRows: is.boolean,
   textColumns: is.listOf(is.string),
 };

@@ -19,6 +19,8 @@ test('unusual headers that are not in doubt are accepted', async () => {
   const firstRecords = {
     'land,2023,2024\nPeru,5,7\n': '{"land":"Peru","2023":5,"2024":7}',
     'who,grade\n\nAda,n/a\nBo,4\nCy,5\n': '{"who":"Ada","grade":null}',
+    'who,n\nAda,4\nBo,absent\nCy,5\nDi,6\n': '{"who":"Ada","n":"4"}',
+    'who,EU,NA\nAda,4,5\n': '{"who":"Ada","EU":4,"NA":5}',
     ',value\n0,x\n1,y': '{"column_1":0,"value":"x"}',
     'a,,a,__proto__\n1,2,3,4': '{"a":1,"column_2":2,"a_2":3,"__proto__":4}',
     'city\nOslo\nA; B\nRome\nBern': '{"city":"Oslo"}',
@@ -53,6 +55,22 @@ const doubts = [
   ['id,n\n1,2\n\n(1 row)\nDone\n', { skipFooter: '{"id":1,"n":2}' }],
   ['id,n\n1\n2,3\n', { padRows: '{"id":1,"n":null}' }],
   ['k;n\na;1.250\nb;7\n', { decimalMark: '{"k":"a","n":1.250}', textColumns: '{"k":"a","n":"1.250"}' }],
+  ['k\tn\na\t1.250\nb\t980\n', { decimalMark: '{"k":"a","n":1.250}' }],
+  ['n;day\n1.250;24.12\n980;31.01\n', { textColumns: '{"n":"1.250","day":24.12}' }],
+  [
+    'lat;price\n48.137;3,50\n',
+    { pointColumns: '{"lat":48.137,"price":3.50}', decimalMark: '{"lat":48137,"price":3.50}' },
+  ],
+  ['Ann,,x\nBo,12,y\n', { columns: '{"column_1":"Ann","column_2":null,"column_3":"x"}' }],
+  ['Ann,NA\nBo,12\n', { columns: '{"column_1":"Ann","column_2":null}' }],
+  ['Account,Main\nCurrency,EUR\nwho,n\nAda,5\nBo,6\n', { headerLine: '{"who":"Ada","n":5}' }],
+  ['Account,Main\nYear,2024\nid,n\n1,5\n2,6\n', { headerLine: '{"id":1,"n":5}' }],
+  [
+    '# CO2\n# by: A, B, C\n#\nyear,mean,unc\n1959,3.5,1\n1960,3.6,1\n',
+    { headerLine: '{"year":1959,"mean":3.5,"unc":1}' },
+  ],
+  ['Sales, 2024\nname,city\nAnn,Rome\nBo,Oslo\n', { headerLine: '{"name":"Ann","city":"Rome"}' }],
+  ['"mpg"\t"cyl"\n"Mazda"\t21\t6\n', { columns: '{"row_name":"Mazda","mpg":21,"cyl":6}' }],
   ['k,n\na,"1,250"\nb,7\n', { decimalMark: '{"k":"a","n":1250}' }],
 ];
 
@@ -63,7 +81,7 @@ test('a file that is in doubt is refused, and the remedies work', async () => {
     for (const [option, record] of Object.entries(results)) {
       const remedy = error.remedies.find((each) => each.option === option);
       assert.ok(remedy, `${text}: ${error.message}`);
-      const setting = { [option]: remedy.value };
+      const setting = { [option]: remedy.value, ...(remedy.and && { [remedy.and.option]: remedy.and.value }) };
       assert.equal((await (option === 'encoding' ? read(text, {}, setting) : read(text, setting)))[0], record);
     }
   }
@@ -74,6 +92,8 @@ test('faults without a remedy name their line and cause', async () => {
     ['a,b\r\n1,"x\r\ny"\r\n\r\n2,x,y\n', /^line 5: the row has 3 cells, but the header on line 1 has 2/],
     ['a,b\n1,2\na,b\n3,4\n', /^line 3: the header row appears again/],
     ['"Sales" report\na,b\n1,2\n', /^line 1: text follows the closing quote/],
+    ['id,t\n1,"say \\"hi\\", ok"\n', /^line 2: a backslash does not escape a quote in CSV: replace each \\" with ""$/],
+    [',0,1\n0,0.5,0.25\n', /\["", "0", "1"\] looks like data/],
     ['{"a":1,"b":2}\n', /looks like JSON/],
     ['["a",1]\n["b",2]\n', /looks like JSON/],
     [Buffer.from('\ufeffa,b\n1,2\n', 'utf16le'), /^line 1: the input is UTF-16/],
@@ -98,7 +118,13 @@ test('a column has one reading', async () => {
   assert.equal(await column(['1 250,5', '2 000']), '1250.5 2000');
   assert.equal(await column(['1.250', '1,5'], ';', { decimalMark: ',' }), '1250 1.5');
   assert.equal(await column(['True', 'FALSE', '', 'NA']), 'true false null null');
+  assert.equal(await column(['1,950,000', '1,250'], ','), '1950000 1250');
+  assert.equal(await column(['1.234.567', '12.000'], '\t'), '1234567 12000');
+  assert.equal(await column(['1e-05', '2e5'], ','), '1e-05 2e5');
+  assert.equal(await column(['0.5', '2e5'], ','), '0.5 2e5');
+  assert.equal(await column(['x', '-999'], ',', { nullValues: ['-999'] }), '"x" null');
   const texts = [
+    ['100,200,300', '101,102,103'],
     ['10115', '01067'],
     ['1.5', '1,5'],
     ['1', 'true'],
@@ -110,6 +136,35 @@ test('a column has one reading', async () => {
   for (const cells of texts) assert.equal(await column(cells), cells.map((cell) => `"${cell}"`).join(' '));
   assert.equal(await column(['1,2', '3,4'], ','), '"1,2" "3,4"');
   assert.deepEqual(await read('a;b\n1,250;2,5\n'), ['{"a":1.250,"b":2.5}']);
+});
+
+test('a reading that may surprise is reported, with an option that changes it', async () => {
+  const results = [
+    ['v\tk\n1.250\ta\n12.500\tb\n', 'assumed', 1250],
+    ['v\tk\n1.254\ta\n5\tb\n', 'assumed', 1254],
+    ['v;k\n1,250;2,5\n', 'assumed', 1250],
+    ['v,k\n"950,000",a\n"1,250",b\n', 'textBecause', 950_000],
+    ['v,k\n9.5,a\n..,b\n..,c\n..,d\n', 'textBecause', 9.5],
+    ['v;k\n1.5;2,5\n', 'textBecause', 1.5, { decimalMark: ',' }],
+  ];
+  for (const [text, note, value, csv] of results) {
+    const [{ remedy, [note]: cells }] = (await preview(text, csv)).columns;
+    assert.ok(cells, text);
+    const { first, columns } = await preview(text, { ...csv, [remedy.option]: remedy.value });
+    assert.deepEqual([JSON.parse(first[0]).v, columns[0][note]], [value, undefined]);
+  }
+});
+
+test('rows without values, and delimiters that are not detected, are reported', async () => {
+  for (const text of ['a,b\n1,2\n,\n\n3,4\n', 'x\n1\n""\n3\n']) {
+    const { count, examples } = (await preview(text)).csv.emptyRows;
+    assert.deepEqual([count, examples[0].line], [1, 3]);
+  }
+  for (const text of ['a b\n1 2\n', 'a}b\n1}2\n']) {
+    const delimiter = (await preview(text)).csv.otherDelimiter;
+    assert.deepEqual(await read(text, { delimiter }), ['{"a":1,"b":2}']);
+  }
+  assert.deepEqual(await read('a b c\n1  "x y"\n', { delimiter: ' ' }), ['{"a":1,"b":null,"c":"x y"}']);
 });
 
 test('a file is typed from all of its rows and a stream from a sample, and both report the odd cells', async () => {

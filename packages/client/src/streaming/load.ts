@@ -111,10 +111,10 @@ export class Load {
     const isCsv = this.#options.format === 'csv';
     if (isCsv && errorName(response.errorCode) === 'DUPLICATE_REQUEST' && response.csv !== undefined) {
       this.#sentFormat = 'csv';
-      const { columns, quoting, skipFooter } = this.#options.csv ?? {};
-      if (columns !== undefined || quoting === false || skipFooter) {
+      const { columns, quoting, skipFooter, nullValues, pointColumns } = this.#options.csv ?? {};
+      if (columns !== undefined || quoting === false || skipFooter || nullValues?.length || pointColumns?.length) {
         const errorMessage =
-          'this load ID was started by a loader that cannot name columns, turn off quoting or skip a footer';
+          'this load ID was started by a loader that cannot name columns, turn off quoting or skip a footer, and has no null values or point columns';
         response = { ...response, errorMessage };
       } else response = await this.#call(undefined);
     }

@@ -54,7 +54,7 @@ export function cellsOf(row: Uint8Array, delimiter: string, quoting = true): str
   const cells: string[] = [];
   for (let start = 0; start <= text.length; ) {
     let opening = start;
-    while (text[opening] === ' ') opening++;
+    while (text[opening] === ' ' && delimiter !== ' ') opening++;
     const closing = text[opening] === '"' ? closingQuote(text, opening) : undefined;
     const found = text.indexOf(delimiter, closing ?? start);
     const end = found < 0 ? text.length : found;

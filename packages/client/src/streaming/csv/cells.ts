@@ -4,6 +4,7 @@ export type DecimalMark = '.' | ',';
 
 /** Leading zeros make a cell text. So does an exponent without a mark or a sign, as in the part number 12E3. */
 const integer = /^-?(?:0|[1-9]\d*)(?:[eE][-+]\d{1,3})?$/;
+const bareExponent = /^-?[1-9]\d*[eE]\d{1,3}$/;
 const ungrouped = {
   '.': /^-?(?:0|[1-9]\d*)?\.\d+(?:[eE][-+]?\d{1,3})?$/,
   ',': /^-?(?:0|[1-9]\d*)?,\d+(?:[eE][-+]?\d{1,3})?$/,
@@ -19,6 +20,11 @@ const missingMarkers = new Set(['NA', 'N/A', 'n/a', '#N/A', '<NA>', 'NaN', 'nan'
 
 export function isInteger(text: string): boolean {
   return integer.test(text);
+}
+
+/** `2e5`, which is a number only in a column whose other cells have decimals or exponents. */
+export function hasBareExponent(text: string): boolean {
+  return bareExponent.test(text);
 }
 
 /** The JSON for a number that is written with this decimal mark, or undefined if the text is not one. */

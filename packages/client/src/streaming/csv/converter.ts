@@ -6,23 +6,23 @@
  * keep giving the same bytes.
  */
 import { isBlank } from '@fleetmq/record/rows';
-import type { CsvCells, CsvColumn } from '../load-options.ts';
-import { booleanOf, isInteger, isMissing, numberOf } from './cells.ts';
-import { CellTally, ColumnSurvey, type NumberContext, type Reading } from './column-survey.ts';
+import type { CsvColumn } from '../load-options.ts';
+import { booleanOf, hasBareExponent, isInteger, isMissing, numberOf } from './cells.ts';
+import { CellTally, type ColumnNotes, ColumnSurvey, type NumberContext, type Reading } from './column-survey.ts';
 import type { Layout } from './layout.ts';
 import { Table } from './table.ts';
 
 export interface CsvPlan {
   readonly layout: Layout;
   readonly context: NumberContext;
-  readonly columns: readonly { readonly reading: Reading; readonly obstacles: CsvCells | undefined }[];
+  readonly columns: readonly { readonly reading: Reading; readonly notes: ColumnNotes }[];
 }
 
 interface Column {
   readonly name: string;
   readonly prefix: string;
   readonly isUnnamed: boolean;
-  readonly obstacles: CsvCells | undefined;
+  readonly notes: ColumnNotes;
   readonly missing: CellTally;
   readonly misfits: CellTally;
   reading: Reading;
@@ -59,13 +59,13 @@ export class Converter {
   }
 
   report(): CsvColumn[] {
-    return this.#columns.map(({ name, reading, obstacles, missing, misfits }) => ({
+    return this.#columns.map(({ name, reading, notes, missing, misfits }) => ({
       name,
       type: reading === 'integer' || reading === '.' || reading === ',' ? 'number' : reading,
       decimalMark: reading === '.' || reading === ',' ? reading : undefined,
       missing: missing.report(),
       misfits: misfits.report(),
-      textBecause: obstacles,
+      ...notes,
     }));
   }
 
@@ -94,7 +94,7 @@ export class Converter {
       reading === 'boolean'
         ? booleanOf(text)
         : reading === '.' || reading === ','
-          ? numberOf(text, reading)
+          ? (numberOf(text, reading) ?? (hasBareExponent(text) ? text : undefined))
           : isInteger(text)
             ? text
             : undefined;

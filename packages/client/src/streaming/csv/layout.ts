@@ -67,7 +67,25 @@ export function findLayout(bytes: Uint8Array, isLast: boolean, options: CsvOptio
   if (header.fault !== undefined) throw header.fault;
   const cells = options.columns ?? header.cells;
   const titleRows = index + skipped - (declared === undefined ? 0 : 1);
-  return { delimiter, headerLine: header.line, titleRows, columns: columnNames(cells), cells, data: header.next };
+  const layout = {
+    delimiter,
+    headerLine: header.line,
+    titleRows,
+    columns: columnNames(cells),
+    cells,
+    data: header.next,
+  };
+  const otherDelimiter = fixed === undefined && cells.length === 1 ? findOtherDelimiter(rows) : undefined;
+  return otherDelimiter === undefined ? layout : { ...layout, otherDelimiter };
+}
+
+/** For a file that is read as one column: a character that splits each of its rows into equally many cells. */
+function findOtherDelimiter(rows: readonly Row[]): string | undefined {
+  const texts = rows.map(({ cells }) => cells.join());
+  return [...new Set(texts[0]?.match(/[ !#-/:-@[-^`{-~]/g))].find((candidate) => {
+    const split = texts.map((text) => text.split(candidate));
+    return split.length > 1 && split.every((cells) => cells.length === split[0]?.length);
+  });
 }
 
 /** Skips lines without parsing them, and counts those that are not blank. */
@@ -88,7 +106,7 @@ function sampleRows(
   delimiter: string,
   options: CsvOptions,
 ): Row[] {
-  const { quoting, skipFooter = 0 } = options;
+  const { quoting, skipFooter = 0, nullValues = [] } = options;
   const rows: Row[] = [];
   for (let at = start, followsBlank = false; rows.length < sampleRowsMax + skipFooter && at.position < bytes.length; ) {
     const row = scanRow(bytes, at.position, isLast, delimiter, quoting);
@@ -103,7 +121,8 @@ function sampleRows(
     }
     const filled = cells.filter((cell) => !isBlank(cell)).length;
     const next = { position: row.next, line: at.line + row.lines };
-    if (filled > 0) rows.push({ cells, shapes: cells.map(shapeOf), filled, line: at.line, followsBlank, next, fault });
+    const shapes = cells.map((cell) => (nullValues.includes(cell.trim()) ? 'missing' : shapeOf(cell)));
+    if (filled > 0) rows.push({ cells, shapes, filled, line: at.line, followsBlank, next, fault });
     [at, followsBlank] = [next, filled === 0];
   }
   return rows.slice(0, Math.max(1, rows.length - skipFooter));
@@ -163,11 +182,11 @@ function findHeader(rows: readonly Row[]): number {
     const names = header.cells.map((_, column) => `column_${column + 1}`);
     const noHeader: LoadRemedy = { option: 'columns', value: names, when: 'if the file has no header' };
     const problem = `expected column names, but ${show(header)} looks like data`;
-    throw new ReadFault(
-      header.line,
-      problem,
-      index === 0 ? [noHeader, headerAt(header)] : [headerAt(header), topRemedy],
-    );
+    const next = rows[index + 1];
+    const below =
+      next !== undefined && next.filled > 1 && next.shapes.every((shape) => shape === 'name') ? [headerAt(next)] : [];
+    const others = index === 0 ? [noHeader, headerAt(header)] : [headerAt(header), topRemedy];
+    throw new ReadFault(header.line, problem, [...below, ...others]);
   }
   const isSetOff = header.followsBlank || top.cells.length > 1;
   const isProse = header.cells.slice(1).every((cell) => cell.startsWith(' '));
@@ -212,14 +231,28 @@ function isRival(rows: readonly Row[], index: number, at: number): boolean {
     const isPadded = header.shapes.at(-1) === 'blank' && row.filled > header.filled + 1;
     return isNames || isPadded || (row.followsBlank && !isValue(row.shapes[0] ?? 'blank'));
   }
-  return at === index + 1 && isNames && rows.length > at + 2;
+  if (!isNames || rows.length <= at + 2 || at > index + metadataRowsMax) return false;
+  if (at === index + 1) return true;
+  // Further down, a word in a column of numbers is common, so the row must be the last that has one there.
+  const named = row.cells.filter(
+    (_, column) => row.shapes[column] === 'name' && holdsOnlyValues(shapesBelow(rows, at, column)),
+  );
+  return new Set(named).size > (namesData(rows, index) ? 1 : 0);
 }
 
 /** Years, dates and ranges can name columns, if there are several and the cells below them are something else. */
 function looksLikeData(rows: readonly Row[], index: number): boolean {
   const { shapes } = rows[index] as Row;
   const values = shapes.filter(isValue).length;
-  if (values === 0 || namesData(rows, index)) return false;
+  if (namesData(rows, index)) return false;
+  if (values === 0) {
+    // A record's number may be missing. Only the first column is left unnamed in headers, by pandas and R.
+    const lacksName = (shape: Shape, column: number): boolean =>
+      shape === 'missing' || (shape === 'blank' && column > 0);
+    return shapes.some(
+      (shape, column) => lacksName(shape, column) && holdsOnlyValues(shapesBelow(rows, index, column)),
+    );
+  }
   const namesPeriod = (shape: Shape, column: number): boolean => {
     const below = shapesBelow(rows, index, column);
     return (shape === 'year' || shape === 'digits') && 2 * below.filter((each) => each === shape).length < below.length;
@@ -240,6 +273,10 @@ function shapesBelow(rows: readonly Row[], index: number, column: number): Shape
   return shapes.filter((shape) => shape !== 'blank' && shape !== 'missing');
 }
 
+function holdsOnlyValues(shapes: readonly Shape[]): boolean {
+  return shapes.length > 0 && shapes.every(isValue);
+}
+
 function isValue(shape: Shape): boolean {
   return shape !== 'name' && shape !== 'blank' && shape !== 'missing';
 }
@@ -257,10 +294,6 @@ function headerAt(row: Row): LoadRemedy {
 }
 
 function show({ cells }: Row): string {
-  return `[${excerpt(
-    cells
-      .filter((cell) => !isBlank(cell))
-      .map((cell) => JSON.stringify(cell))
-      .join(', '),
-  )}]`;
+  const shown = cells.slice(0, cells.findLastIndex((cell) => !isBlank(cell)) + 1);
+  return `[${excerpt(shown.map((cell) => JSON.stringify(cell)).join(', '))}]`;
 }

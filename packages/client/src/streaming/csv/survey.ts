@@ -18,10 +18,11 @@ export class Survey {
   readonly #columns: readonly (ColumnSurvey | undefined)[];
 
   constructor(layout: Layout, options: CsvOptions) {
-    const { textColumns = [] } = options;
-    const unknown = textColumns.find((name) => !layout.columns.includes(name));
-    if (unknown !== undefined) {
-      const problem = `the text column "${excerpt(unknown)}" is not in the header: ${excerpt(layout.columns.join(', '))}`;
+    const { textColumns = [], pointColumns = [] } = options;
+    for (const [kind, names] of Object.entries({ text: textColumns, point: pointColumns })) {
+      const unknown = names.find((name) => !layout.columns.includes(name));
+      if (unknown === undefined) continue;
+      const problem = `the ${kind} column "${excerpt(unknown)}" is not in the header: ${excerpt(layout.columns.join(', '))}`;
       throw new ReadFault(layout.headerLine || undefined, problem);
     }
     this.#layout = layout;
@@ -40,7 +41,7 @@ export class Survey {
     const context = { delimiter: layout.delimiter, options: this.#options, marks };
     const columns = this.#columns.map((column) => {
       const reading = column?.decide(context, endLine) ?? 'text';
-      return { reading, obstacles: reading === 'text' ? column?.obstacles() : undefined };
+      return { reading, notes: column?.notes(reading, context) ?? { textBecause: undefined } };
     });
     return { layout, context, columns };
   }

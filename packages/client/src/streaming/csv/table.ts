@@ -3,6 +3,8 @@ import { cellsOf, isBlank, scanRow } from '@fleetmq/record/rows';
 import { type LoadRemedy, noQuoting, ReadFault, syntaxFault } from '../load-fault.ts';
 import type { CsvOptions } from '../load-options.ts';
 import { RowBuffer } from '../load-rows.ts';
+import { shapeOf } from './cells.ts';
+import { CellTally } from './column-survey.ts';
 import type { Layout } from './layout.ts';
 
 export type RowHandler = (cells: readonly string[], line: number) => void;
@@ -17,6 +19,8 @@ interface Row {
 const footerRowsMax = 50;
 
 export class Table {
+  /** Rows that have cells but no value. In a file of one column, a blank line is such a row. */
+  readonly emptyRows: CellTally = new CellTally();
   readonly #layout: Layout;
   readonly #options: CsvOptions;
   readonly #onRow: RowHandler;
@@ -46,6 +50,8 @@ export class Table {
       // DOS programs end a file with Ctrl-Z.
       if (cells instanceof ReadFault || !(cells.every(isBlank) || (cells.length === 1 && cells[0] === '\x1a'))) {
         if (this.#heldBack.push({ line, cells }) > skipFooter) this.#take(this.#heldBack.shift() as Row);
+      } else if (cells[0] !== '\x1a' && (cells.length > 1 || this.#layout.cells.length === 1)) {
+        this.emptyRows.add(cells.join(delimiter), line);
       }
       return row;
     });
@@ -64,7 +70,11 @@ export class Table {
       const quoted: LoadRemedy = { option: 'quoting', value: true, when: 'if the lines are one row' };
       return new ReadFault(line, `a quote joins ${lines.length} lines that each look like a row`, [noQuoting, quoted]);
     } catch (error) {
-      return syntaxFault(error, line);
+      const fault = syntaxFault(error, line);
+      const mayBeEscaped = fault.remedies.includes(noQuoting) && new TextDecoder().decode(bytes).includes('\\"');
+      return mayBeEscaped
+        ? new ReadFault(line, 'a backslash does not escape a quote in CSV: replace each \\" with ""', [noQuoting])
+        : fault;
     }
   }
 
@@ -84,7 +94,14 @@ export class Table {
       const problem = `${this.#describeWidth(cells.length)}; quote values that contain ${JSON.stringify(delimiter)}`;
       const remedies: LoadRemedy[] = [];
       if (headerLine > 0 && line === this.#layout.data.line) {
-        remedies.push({ option: 'headerLine', value: line, when: 'if this row is the header' });
+        if (cells.length === names.length + 1 && names.length > 1) {
+          const and = { option: 'headerLine', value: headerLine } as const;
+          const value = ['row_name', ...this.#layout.columns];
+          remedies.push({ option: 'columns', value, and, when: 'if each row starts with its name, as R writes it' });
+        }
+        if (!cells.some((cell) => shapeOf(cell) === 'number')) {
+          remedies.push({ option: 'headerLine', value: line, when: 'if this row is the header' });
+        }
       }
       if (names.length === 1 && delimiter !== '\t') {
         remedies.push({ option: 'delimiter', value: '\t', when: 'if the file has one column' });
@@ -98,7 +115,11 @@ export class Table {
         { option: 'headerLine', value: line, when: 'if this row is the header' },
       ]);
     }
-    this.#onRow(cells, line);
+    const { nullValues = [] } = this.#options;
+    this.#onRow(
+      nullValues.length === 0 ? cells : cells.map((cell) => (nullValues.includes(cell.trim()) ? '' : cell)),
+      line,
+    );
   }
 
   #shortFault(isAtEnd: boolean): ReadFault {
