@@ -43,8 +43,14 @@ const clockSkewMs = 3_600_000;
 const lastDateMs = Date.UTC(9999, 11, 31);
 const ecdsa = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 
+interface AuthorityOptions extends Validity {
+  readonly name?: string;
+  /** Default: an hour ago. */
+  readonly validFrom?: Date;
+}
+
 /** @throws DomainError INVALID_REQUEST for an invalid name. */
-export async function createAuthority(options: Validity & { readonly name?: string } = {}): Promise<Authority> {
+export async function createAuthority(options: AuthorityOptions = {}): Promise<Authority> {
   const { name = 'FleetMQ CA', validForMs = 10 * yearMs } = options;
   const nowMs = Date.now();
   const x509 = await loadX509();
@@ -53,7 +59,7 @@ export async function createAuthority(options: Validity & { readonly name?: stri
   const certificate = await x509.X509CertificateGenerator.create({
     subject,
     issuer: subject,
-    notBefore: new Date(nowMs - clockSkewMs),
+    notBefore: options.validFrom ?? new Date(nowMs - clockSkewMs),
     notAfter: new Date(Math.min(nowMs + validForMs, lastDateMs)),
     publicKey,
     signingKey: await signingKeyOf(key),

@@ -16,3 +16,18 @@ test('a restart keeps the CA and the password, and covers added nodes', async (t
   const added = new X509Certificate(readFileSync(second.filesOf({ role: 'broker', id: 2 }).certFile));
   assert.ok(added.verify(new X509Certificate(first.ca).publicKey));
 });
+
+test('the CA survives a clock that is set back, and an expired one names a remedy that works', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'fleetmq-local-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const prepareIn = (year) => {
+    t.mock.timers.setTime(Date.UTC(year, 0));
+    return prepareLocalSecurity(folder, { controllers: 1, brokers: 1 });
+  };
+  t.mock.timers.enable({ apis: ['Date'] });
+  const first = await prepareIn(2030);
+  assert.equal((await prepareIn(2026)).ca, first.ca);
+  await assert.rejects(prepareIn(2045), { code: 'INVALID_CONFIG', message: /delete ca\.crt and ca\.key/ });
+  for (const name of ['ca.crt', 'ca.key']) rmSync(join(folder, 'security', name));
+  assert.equal((await prepareIn(2045)).password, first.password);
+});

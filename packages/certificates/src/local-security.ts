@@ -3,10 +3,11 @@
  * password. The CA and the password are kept across restarts, because clients remember them. Node certificates are issued
  * on every start, so that they never expire and always cover the current nodes.
  */
-import { randomBytes } from 'node:crypto';
+import { randomBytes, X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import * as path from 'node:path';
+import { DomainError } from '@fleetmq/shared';
 import type { FleetSecurityFiles } from '@fleetmq/shared/runtime/fleet';
 import type { NodeIdentity } from '@fleetmq/shared/runtime/identity';
 import { directoryFiles, loadAuthority, replaceFile, saveAuthority, saveCertificate } from './directory.ts';
@@ -48,8 +49,11 @@ export async function prepareLocalCertificates(
 ): Promise<LocalCertificates> {
   const directory = localSecurityDirectory(dataFolder);
   const caFile = directoryFiles(directory, 'ca').certFile;
-  if (!existsSync(caFile)) await saveAuthority(directory, await createAuthority({ name: 'FleetMQ local CA' }));
+  // The CA must stay valid if the clock is ahead now and is corrected later.
+  const options = { name: 'FleetMQ local CA', validFrom: new Date(0) };
+  if (!existsSync(caFile)) await saveAuthority(directory, await createAuthority(options));
   const authority = await loadAuthority(directory);
+  requireValidNow(authority, directory);
 
   const filesOf = (node: NodeIdentity) => directoryFiles(directory, nodeNameOf(node));
   const numbered = (role: NodeIdentity['role'], length: number) =>
@@ -62,6 +66,17 @@ export async function prepareLocalCertificates(
     }),
   );
   return { authority, ca: await readFile(caFile, 'utf8'), caFile, filesOf };
+}
+
+function requireValidNow({ cert }: Authority, directory: string): void {
+  const { validFromDate: from, validToDate: to } = new X509Certificate(cert);
+  const now = new Date(Date.now());
+  if (from <= now && now < to) return;
+  throw new DomainError(
+    'INVALID_CONFIG',
+    `the CA in ${directory} is valid from ${from.toISOString()} to ${to.toISOString()}, but the clock says ${now.toISOString()}: ` +
+      'correct the clock, or if it is right, delete ca.crt and ca.key there, start again, and give clients the new ca.crt',
+  );
 }
 
 /** Returns the path of the first administrator's password. */

@@ -15,6 +15,11 @@ import type { ServerConfig } from './config.ts';
 
 /** Certificates are valid for a year, and the services reload them without a restart. */
 const renewalMs = 7 * 86_400_000;
+/** Validity follows the wall clock, which timers do not: it can jump either way, and runs while the machine sleeps. */
+const checkMs = 5_000;
+/** Certificates are backdated by an hour, so a smaller step backward does no harm. */
+const stepBackMs = 600_000;
+const retryMs = 60_000;
 
 /** Returns undefined in open mode. In secured mode, certificates are renewed until `opened` is disposed of. */
 export async function securityOf(
@@ -30,10 +35,23 @@ export async function securityOf(
     if (!isDomainError(error) || error.code !== 'INVALID_REQUEST') throw error;
     throw new DomainError('INVALID_CONFIG', `security.tls.hosts: ${error.message}`, { cause: error });
   });
-  const renew = () => issue().catch((error: unknown) => logger.error({ error }, 'cannot renew the certificates'));
-  opened.adopt(setInterval(renew, renewalMs), clearInterval);
+  opened.adopt(keepRenewing(issue, logger), clearInterval);
   const passwordFile = security.bootstrap['password-file'] ?? (await prepareLocalPassword(data.folder));
   return { caFile, filesOf, user: security.bootstrap.user, passwordFile };
+}
+
+function keepRenewing(issue: () => Promise<unknown>, logger: Logger): NodeJS.Timeout {
+  let triedAtMs = Date.now();
+  let waitMs = renewalMs;
+  return setInterval(() => {
+    const ageMs = Date.now() - triedAtMs;
+    if (ageMs > -stepBackMs && ageMs < waitMs) return;
+    [triedAtMs, waitMs] = [Date.now(), renewalMs];
+    issue().catch((error: unknown) => {
+      waitMs = retryMs;
+      logger.error({ error }, 'cannot renew the certificates');
+    });
+  }, checkMs);
 }
 
 /** Open mode is the default only where forgetting the setting cannot expose data to the network or turn logins off. */
