@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { homedir, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
@@ -8,6 +8,7 @@ import { execute, testTerminal } from '../testing/terminal.ts';
 import { ContextStore } from './context-store.ts';
 import { issuerOf, loadCredentials } from './credentials.ts';
 import { promptHidden, readSecret } from './secrets.ts';
+import { storable } from './settings.ts';
 import { resolveTarget } from './target.ts';
 
 const prod = 'https://a.test:1,https://b.test:1';
@@ -205,4 +206,11 @@ test('a prompt echoes nothing, handles editing and pasted lines, and ends at Ctr
   assert.equal(terminal.err() + terminal.out(), 'First: \nSecond: \n');
   await assert.rejects(ask('half\x03').answers, /no password was entered/);
   await assert.rejects(ask('\r').answers, /the password is empty/);
+});
+
+test('a path that starts with ~/ is in the home directory', async (t) => {
+  const env = { XDG_CONFIG_HOME: workstation(t).home, FLEETMQ_TLS_CA: '~/ca.crt' };
+  const { settings } = await resolveTarget(env, { tokenFile: '~/token' });
+  assert.deepEqual([settings.tlsCa, settings.tokenFile], [join(homedir(), 'ca.crt'), join(homedir(), 'token')]);
+  assert.deepEqual(storable({ tlsCa: '~/ca.crt', user: '~/a' }), { tlsCa: join(homedir(), 'ca.crt'), user: '~/a' });
 });

@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { stat } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
+import { expandHome } from '@fleetmq/shared/runtime/home-path';
 import { Cancelled, UsageError } from '../failure.ts';
 import { openSource } from '../input/source.ts';
 import { escapeText } from '../output/escape.ts';
@@ -19,7 +20,7 @@ export async function readSecret(terminal: Terminal, kind: 'password' | 'token',
     );
   const chunks: Buffer[] = [];
   try {
-    using source = await openSource(path, terminal.stdin);
+    using source = await openSource(expandHome(path), terminal.stdin);
     for await (const chunk of source.read(terminal.interrupted)) {
       chunks.push(chunk);
       if (source.bytesRead() > secretBytesMax) throw new Error('it is larger than 64 KiB');

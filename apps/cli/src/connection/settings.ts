@@ -1,5 +1,6 @@
 /** The settings that say where a cluster is and how to log in. Each can come from a flag, an environment variable or a context. */
 import { resolve } from 'node:path';
+import { expandHome } from '@fleetmq/shared/runtime/home-path';
 import { UsageError } from '../failure.ts';
 
 export const connectionSettings = {
@@ -82,6 +83,14 @@ export function checkSettings(settings: Settings): void {
   }
 }
 
+/** Expands `~/` in paths, which a shell leaves alone in a quoted variable or after `--flag=`. */
+export function withHomeExpanded(settings: Settings): Settings {
+  return settingsFrom((name) => {
+    const value = settings[name];
+    return value !== undefined && fileSettings.includes(name) ? expandHome(value) : value;
+  });
+}
+
 /** Makes paths absolute, so that a context works from any directory. */
 export function storable(settings: Settings): Settings {
   return settingsFrom((name) => {
@@ -93,6 +102,6 @@ export function storable(settings: Settings): Settings {
     if (name === 'url' && /(?:^|,|\/\/)[^/]*@/.test(value ?? '')) {
       throw new UsageError('an address cannot contain credentials', 'give --user and --password-file');
     }
-    return isFile && value !== undefined ? resolve(value) : value;
+    return isFile && value !== undefined ? resolve(expandHome(value)) : value;
   });
 }

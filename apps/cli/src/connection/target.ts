@@ -6,7 +6,14 @@
 import { listItems } from '../arguments/parse.ts';
 import { UsageError } from '../failure.ts';
 import { type Context, ContextStore, unknownContext } from './context-store.ts';
-import { checkSettings, type Environment, type Settings, settingsFrom, settingsInEnvironment } from './settings.ts';
+import {
+  checkSettings,
+  type Environment,
+  type Settings,
+  settingsFrom,
+  settingsInEnvironment,
+  withHomeExpanded,
+} from './settings.ts';
 
 export interface TargetOptions extends Settings {
   readonly context?: string | undefined;
@@ -68,7 +75,7 @@ export async function resolveTarget(
   const isOtherIdentity =
     [flags, variables].some(namesIdentity) && (merged.user === undefined || merged.user !== context.user);
   return {
-    settings: settingsFrom((each) => merged[each]),
+    settings: withHomeExpanded(merged),
     password,
     token,
     context: applies ? { name, stored } : undefined,
