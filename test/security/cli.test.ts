@@ -156,6 +156,8 @@ test('a denial names the grant that lifts it', async () => {
   await lift('topic alter payroll -c retention.ms=30d');
   await lift('user set-password carol-2 --generate-password');
   await lift('cluster describe');
+  await admin.ok('acl deny carol --operation describe --cluster --yes');
+  await fails('cluster describe', 4, /a deny rule applies\n {2}try: .*fleetmq acl check/);
 });
 
 test('the shortcuts allow producing and consuming, and nothing else', async () => {
@@ -187,6 +189,8 @@ test('check names the deciding rule, and revoke deletes only what matches', asyn
   const rules = async () =>
     (await json('acl list dave')).map((acl) => `${acl.allow} ${acl.operation} ${acl.resourceName}`);
   assert.match((await run('acl grant dave --consumer -t pay* -g g --dry-run')).err, /there is no user dave/);
+  for (const principal of ['oidc:https://a.test#ns:*', 'Group:team-*', 'CN=*'])
+    assert.match((await run(`acl grant ${principal} --producer -t a --dry-run`)).err, /is not a wildcard/);
   assert.deepEqual(await rules(), []);
   await ok('acl grant dave --consumer -t pay* -g g');
   await ok('acl grant Group:staff --producer -t payroll');

@@ -37,6 +37,10 @@ test('advice names commands, not client options', () => {
   assert.match(describeFailure(new DomainError('TIMEOUT', 'x', { cause })).advice, /fleetmq server/);
   // This is a gateway's report about a broker, so the CLI's own connection is not at fault.
   assert.doesNotMatch(adviceOf('NOT_AVAILABLE', 'cannot reach broker:7601: not signed by a trusted CA'), /server|tls/);
+  assert.doesNotMatch(
+    adviceOf('NOT_AVAILABLE', "cannot fetch the OIDC provider's signing keys"),
+    /election|retry_after/,
+  );
   assert.match(adviceOf('TIMEOUT', 'no response'), /--timeout/);
   assert.match(adviceOf('UNKNOWN_PRODUCER', 'there is no transactional id "x"'), /fleetmq txn list/);
 });
@@ -47,6 +51,7 @@ test('the grant that a denial suggests is safe to paste into a shell', () => {
     adviceOf(`join: User:CN=a b may not READ group "x,'$(y)"`),
     / acl grant 'User:CN=a b' --resource 'group:x,'\\''\$\(y\)' --operation read$/,
   );
+  assert.match(adviceOf('User:a may not READ group "x": a deny rule applies; (overage)'), /^have the OIDC provider/);
   // A grant for this name would be a prefix.
   assert.match(adviceOf('User:a may not READ group "x*"'), /^fleetmq whoami/);
 });

@@ -102,6 +102,7 @@ function adviceOf(error: DomainError): string | undefined {
   if (code === 'UNAUTHORIZED') return denialAdvice(message);
   if (code === 'USER_NOT_FOUND') return 'fleetmq user list';
   if (code === 'TIMEOUT') return 'check whether the request took effect, then retry with a longer --timeout';
+  if (code === 'NOT_AVAILABLE') return 'retry shortly; if it keeps failing, correct the cause that the message names';
   if (code === 'CANCELLED') return undefined;
   // Waiting would not help, and the message says what does.
   if (code === 'LIMIT_EXCEEDED' && !retriable) return undefined;
@@ -115,6 +116,11 @@ function adviceOf(error: DomainError): string | undefined {
 function denialAdvice(message: string): string {
   if (message.includes("outside the token's scope"))
     return 'create a token that includes it, with fleetmq token create';
+  if (message.includes(': a deny rule applies')) {
+    return message.includes('(overage)')
+      ? 'have the OIDC provider put your groups or roles into the token; no grant overrides a deny rule'
+      : 'ask an administrator to find the rule with fleetmq acl check; no grant overrides a deny rule';
+  }
   const [, principal, operation = '', type, name] =
     /(User:.+?) may not ([A-Z]+) (?:the cluster|(\w+) "([^"\\*]+)")/.exec(message) ?? [];
   if (principal === undefined) return 'fleetmq whoami, then ask an administrator for the missing permission';

@@ -139,7 +139,10 @@ export class AccessGate implements Disposable {
       const { operation, resourceType } = access;
       const resourceName = access.resourceName.slice(0, shownNameLengthMax);
       const resource = resourceType === 'cluster' ? 'the cluster' : `${resourceType} ${JSON.stringify(resourceName)}`;
-      const hint = authorizer.isInScope(subject, access) ? groupsHint(subject) : ": it is outside the token's scope";
+      const ruleHint = authorizer.isDeniedByRule(subject, access) ? ': a deny rule applies' : '';
+      const hint = authorizer.isInScope(subject, access)
+        ? ruleHint + groupsHint(subject)
+        : ": it is outside the token's scope";
       return this.#refuse(source, `may not ${operation} ${resource}${hint}`, { operation, resourceType, resourceName });
     };
     return new Rights({ subject, authorizer, deny });

@@ -271,7 +271,7 @@ test('each request of a typed stream is checked, and its handler is aborted when
 
   const open = query('orders');
   await open.next();
-  const ended = assert.rejects(open.next(), { message: 'User:alice may not READ topic "orders"' });
+  const ended = assert.rejects(open.next(), { message: 'User:alice may not READ topic "orders": a deny rule applies' });
   await nextTurn();
   put({ ...acl('READ', 'topic', '*'), allow: false });
   await ended;

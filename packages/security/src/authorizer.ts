@@ -60,6 +60,12 @@ export class Authorizer {
     return [{ resourceName: '*', prefixed: false }, ...rules.filter(({ allow }) => !allow)].every(isAllowed);
   }
 
+  /** Whether a deny rule decides the access, in which case no grant would allow it. */
+  isDeniedByRule(subject: Subject, access: Access): boolean {
+    this.#refresh();
+    return this.#index.decide(subject, access).decidedBy?.allow === false;
+  }
+
   isInScope({ scope }: Subject, access: Access): boolean {
     return scope === undefined || scope.some((grant) => covers(grant, access));
   }

@@ -177,6 +177,15 @@ async function warnIfUnknown(
   admin: Admin,
   principal: string,
 ): Promise<void> {
+  if (principal.includes('*') && principal !== 'User:*' && principal !== 'Group:*') {
+    const advice = 'name each principal or a group, or write * alone for every user';
+    await say(
+      terminal,
+      options,
+      `warning: the * in ${principal} is not a wildcard, and matches only itself; ${advice}`,
+    );
+    return;
+  }
   const name = /^User:(?!CN=|oidc:|\*$)(.*)/.exec(principal)?.[1];
   const users = name === undefined ? undefined : await ifAvailable(options, (bounds) => admin.users.list(bounds));
   if (users?.every((user) => user.name !== name)) {

@@ -25,7 +25,12 @@ function diagnose(target: Target, { auth, tls, session }: Credentials): [cause: 
     return [`the session of context ${target.context?.name} ${ended}`, loginCommand(target)];
   }
   if (auth !== undefined && 'username' in auth) return [undefined, 'check the user name and the password'];
-  if (auth !== undefined) return ['the token has expired, was revoked, or is for another cluster', 'get a new token'];
+  if (auth !== undefined) {
+    return [
+      'the token has expired, was revoked, or is for another cluster, OIDC issuer or audience',
+      'get a new token only if it has expired or was revoked; "login failed" in the server log gives the reason',
+    ];
+  }
   if (tls?.cert === undefined) return ['the cluster is secured, and you are not logged in', loginCommand(target)];
   return ['the cluster did not accept the client certificate', 'check its issuer and expiry with fleetmq certs show'];
 }
