@@ -121,7 +121,12 @@ describe('a full disk', { skip: disk === undefined ? 'a tmpfs cannot be mounted 
     // Another program takes what is left while the server is down.
     assert.throws(() => writeFileSync(join(shared.folder, 'other'), new Uint8Array(sizeMb * 2 ** 20)), /ENOSPC/);
     await using server = start();
-    await using client = await connect({ url: (await server.ready()).url });
+    const { url } = await server.ready();
+    await using client = await connect({ url });
+    const consumed = await fleetmq(['consume', 'debug', '-g', 'g', '--from=earliest', '-n1', '-f%o', `--url=${url}`])
+      .ended;
+    assert.equal(consumed.code, 0, consumed.stderr);
+    assert.match((await fleetmq(['group', 'list', `--url=${url}`]).ended).stdout, /^g +empty/m);
     await client.admin.alterTopicConfig('debug', { set: { 'retention.ms': '1000' } });
     await using producer = client.producer();
     await producer.send('orders', value);

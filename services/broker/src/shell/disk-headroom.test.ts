@@ -15,7 +15,8 @@ test('producers are rejected first, then followers, then internal topics, until 
   for (const [free, rejected] of [
     [999, 1],
     [499, 2],
-    [249, 3],
+    [63, 2],
+    [62, 3],
     [1_000, 0],
   ] as const) {
     disk.free = free;

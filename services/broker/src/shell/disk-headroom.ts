@@ -15,8 +15,11 @@ export interface DiskHeadroomOptions {
   readonly logger: Logger;
 }
 
-/** The share of the headroom that each kind of write must leave free. */
-const shares = { producer: 1, follower: 1 / 2, internal: 1 / 4 };
+/**
+ * The share of the headroom that each kind of write must leave free. By default, internal topics stop at 512 KiB: below
+ * the 1 MiB that a controller releases when another program fills their disk, and above the 256 KiB that it needs itself.
+ */
+const shares = { producer: 1, follower: 1 / 2, internal: 1 / 16 };
 
 export class DiskHeadroom {
   readonly #options: DiskHeadroomOptions;

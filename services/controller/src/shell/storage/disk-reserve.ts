@@ -59,7 +59,11 @@ export class DiskReserve implements Disposable {
     const { reserveBytes } = this.#options;
     if (!this.#isLow) return undefined;
     if (command !== undefined && mayUseReserve(command) && this.#freeBytes >= raftReserveBytes) return undefined;
-    const text = `the controller's disk has ${this.#freeBytes} bytes free, and ${reserveBytes} are reserved (see limits.disk-reserve-bytes)`;
+    const reason =
+      this.#freeBytes < raftReserveBytes
+        ? `even deleting a topic needs ${raftReserveBytes}: stop whatever else is filling the disk, and delete some of its files`
+        : `${reserveBytes} are reserved (see limits.disk-reserve-bytes)`;
+    const text = `the controller's disk has ${this.#freeBytes} bytes free, and ${reason}`;
     return new DomainError('DISK_FULL', text, { retryAfterMs: 2_000 });
   }
 
