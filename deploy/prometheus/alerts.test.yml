@@ -129,6 +129,8 @@ tests:
       - { series: 'fleetmq_broker_offline_partitions{job="fleetmq",instance="good"}', values: '0x20' }
       - { series: 'fleetmq_broker_scrubbed_damage_total{job="fleetmq",instance="bad"}', values: '0x10 1x9' }
       - { series: 'fleetmq_broker_scrubbed_damage_total{job="fleetmq",instance="good"}', values: '3x20' }
+      - { series: 'fleetmq_broker_deletion_paused{job="fleetmq",instance="bad"}', values: '1x20' }
+      - { series: 'fleetmq_broker_deletion_paused{job="fleetmq",instance="good"}', values: '0x20' }
       - { series: 'fleetmq_disk_free_bytes{job="fleetmq",instance="bad"}', values: '9x20' }
       - { series: 'fleetmq_disk_free_bytes{job="fleetmq",instance="good"}', values: '11x20' }
       - { series: 'fleetmq_disk_size_bytes{job="fleetmq",instance="bad"}', values: '100x20' }
@@ -139,6 +141,7 @@ tests:
         exp_samples:
           - { labels: '{alertname="FleetMQLogFailed",job="fleetmq",instance="bad"}', value: 1 }
           - { labels: '{alertname="FleetMQCorruptionFound",job="fleetmq",instance="bad"}', value: 1 }
+          - { labels: '{alertname="FleetMQDeletionPaused",job="fleetmq",instance="bad"}', value: 1 }
           - { labels: '{alertname="FleetMQDiskAlmostFull",job="fleetmq",instance="bad"}', value: 1 }
 
   - name: open files and the event loop

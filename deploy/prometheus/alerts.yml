@@ -101,6 +101,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} found corrupt data on its disk.'
 
+      - alert: FleetMQDeletionPaused
+        expr: fleetmq_broker_deletion_paused == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Retention and compaction are paused on {{ $labels.instance }}, so its disk will fill.'
+
       - alert: FleetMQDiskAlmostFull
         expr: fleetmq_disk_free_bytes / fleetmq_disk_size_bytes < 0.1
         for: 5m

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { codec } from '@fleetmq/client';
+import { connect } from '@fleetmq/client/node';
 import { FleetPlan } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { mainOf, startTestFleet } from '@fleetmq/testkit';
@@ -14,7 +15,7 @@ const patiently = { timeoutMs: 60_000, retryErrors: true };
 
 /** One controller and one broker, with the topic `older` in a backup of the controller and `newer` only in the original. */
 async function startWithBackup() {
-  const broker = ['--broker.retention-check-ms=100', '--broker.watermark-checkpoint-ms=100'];
+  const broker = ['--broker.retention-check-ms=100', '--broker.watermark-checkpoint-ms=100', '--broker.drain-ms=1s'];
   const fleet = await startTestFleet({ controllers: 1, brokers: 1, flags: { broker } });
   const { processes, client } = fleet;
   const path = (...names) => join(processes.dataFolder, ...names);
@@ -34,9 +35,10 @@ async function startWithBackup() {
     logs: () => readdirSync(path('broker-1', 'partitions')).length,
     logged: (pattern) =>
       waitFor(`${pattern}`, () => pattern.test(readFileSync(path('logs', 'broker-1.log'), 'utf8')), patiently),
-    async read(topic) {
+    url: fleet.url,
+    async read(topic, reader = client) {
       const values = [];
-      const consumer = client.consumer({ topic, from: 'earliest', until: 'end', value: codec.string });
+      const consumer = reader.consumer({ topic, from: 'earliest', until: 'end', value: codec.string });
       for await (const { value } of consumer) values.push(value);
       return values;
     },
@@ -100,6 +102,7 @@ test('a broker that starts under older metadata deletes nothing', { timeout: 240
   await restartWith('latest', 'backup');
   await cluster.logged(/retention and compaction are paused/);
   await cluster.logged(/keeping a log that the controllers neither assign/);
+  assert.deepEqual((await client.admin.describeCluster()).deletionPausedBrokers, [1]);
   await client.admin.alterTopicConfig('older', { set: { 'retention.ms': '1' } });
   await client.producer().send('older', 'e');
   assert.deepEqual([await cluster.read('older'), cluster.logs()], [['a', 'c', 'd', 'e'], 2]);
@@ -108,6 +111,8 @@ test('a broker that starts under older metadata deletes nothing', { timeout: 240
   await waitFor('the topic to be back', async () => (await cluster.read('newer')).join() === 'b', patiently);
   rmSync(path('broker-1', 'deletion-paused'));
   await cluster.logged(/retention and compaction resumed/);
+  const isResumed = async () => (await client.admin.describeCluster()).deletionPausedBrokers.length === 0;
+  await waitFor('the report to end', isResumed, patiently);
 
   // A topic that is really deleted while the broker is down still goes.
   await processes.kill('broker', 1, 'SIGTERM');
@@ -116,3 +121,48 @@ test('a broker that starts under older metadata deletes nothing', { timeout: 240
   await waitFor('its log to be set aside', () => cluster.logs() === 1, patiently);
   assert.equal(existsSync(path('broker-1', 'deletion-paused')), false);
 });
+
+for (const [length, changes, message] of [
+  ['longer', { latest: 8, backup: 0 }, /the controllers have a different history than/],
+  ['shorter', { latest: 0, backup: 8 }, /the controllers have older metadata/],
+] as const) {
+  test(`running nodes meet the latest history again, which is ${length} than theirs`, {
+    timeout: 240_000,
+  }, async () => {
+    await using cluster = await startWithBackup();
+    const { processes, client } = cluster;
+    const change = async (count) => {
+      for (let index = 0; index < count; index++) await client.admin.createTopic(`topic-${index}`, { partitions: 1 });
+    };
+    const restartNodes = async (between = async () => undefined) => {
+      await Promise.all([processes.kill('broker', 1, 'SIGTERM'), processes.kill('gateway', 1, 'SIGTERM')]);
+      await between();
+      await Promise.all([processes.restart('broker', 1), processes.restart('gateway', 1)]);
+    };
+    await change(changes.latest);
+    await restartNodes(async () => {
+      await cluster.swap('latest', 'backup');
+      await processes.restart('controller', 1);
+    });
+    await change(changes.backup);
+
+    await cluster.swap('backup', 'latest');
+    await processes.restart('controller', 1);
+    await cluster.logged(message);
+    await cluster.producer.send('older', 'c');
+    const refusal = () => client.admin.describeCluster({ timeoutMs: 2_000 }).then(() => '', String);
+    await waitFor('the gateway to say why', async () => message.test(await refusal()), patiently);
+    assert.ok(processes.members.every(({ isRunning }) => isRunning));
+    await processes.kill('gateway', 1, 'SIGTERM');
+    await processes.restart('gateway', 1);
+    assert.match((await client.admin.describeCluster()).lostMetadata, /stop all brokers and gateways and then start/);
+
+    await restartNodes();
+    // The old client waits for the highest version that it has seen.
+    await using restarted = await connect({ url: cluster.url });
+    assert.equal((await restarted.admin.describeCluster()).lostMetadata, '');
+    await restarted.producer().send('older', 'd');
+    assert.deepEqual(await cluster.read('older', restarted), ['a', 'c', 'd']);
+    assert.deepEqual(await cluster.read('newer', restarted), ['b']);
+  });
+}

@@ -212,6 +212,25 @@ describe('metadata watch', () => {
     assert.equal(watch.image.cluster.clusterId, 'old');
   });
 
+  test('does not take its own controllers for another cluster when they return', async () => {
+    const [ours, foreign] = [new FakeController(), new FakeController()];
+    ours.append(3, cluster('ours'), broker(1));
+    foreign.append(3, cluster('foreign'));
+    let current = ours;
+    const told: DomainError[] = [];
+    const transportOf = () => {
+      // Ours return between the refusal and the question about brokers.
+      if (foreign.requests.length > 0) [current, ours.isDown] = [ours, false];
+      return current.transport;
+    };
+    await using watch = watching([ours], { transportOf, onOtherCluster: (error) => told.push(error) });
+    await watch.waitForVersion(3, soon());
+    current = foreign;
+    ours.goDown();
+    await waitFor('the watch to resume', () => ours.requests.length > 2);
+    assert.deepEqual(told, []);
+  });
+
   const limits = { produceBytesPerSecond: 1, consumeBytesPerSecond: 0, requestMsPerSecond: 0 };
   const counts = { totalPartitions: 1, donePartitions: 0, cancelledPartitions: 0 };
   const extraItems = {

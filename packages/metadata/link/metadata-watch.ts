@@ -5,6 +5,7 @@
  * Invariants:
  * - The version never decreases, whichever controller responds.
  * - Listeners see each change once and in order. A snapshot reaches them as a diff against what they have.
+ * - Events are applied only to the history that they belong to. Controllers check `stamp`, and refuse another's.
  * - A leader from an older term never replaces one from a newer term.
  *
  * A message without events advances the version, because a controller sends it only after every event up to that
@@ -104,6 +105,7 @@ export class MetadataWatch implements AsyncDisposable {
   #askedAt = new Map<string, number>();
   #asked = 0;
   #heardAtMs: number | undefined;
+  #stamp = 0;
   #term = 0;
   #leaderId = 0;
   #parts: MetadataSnapshotImage[] = [];
@@ -130,6 +132,11 @@ export class MetadataWatch implements AsyncDisposable {
   /** 0 until the first snapshot has arrived. */
   get version(): MetadataVersion {
     return this.#image.version;
+  }
+
+  /** Identifies the change that produced `version`, or is 0 if no controller has reported it. */
+  get stamp(): number {
+    return this.#stamp;
   }
 
   /** The ID of the last known controller leader, or 0 if there is none. */
@@ -225,7 +232,8 @@ export class MetadataWatch implements AsyncDisposable {
     const signal = AbortSignal.any([this.#stopping.signal, silence.signal]);
     const features = Object.fromEntries(supportedFeatures);
     const { clusterId } = this.#image.cluster;
-    const request = { version: apiVersion, fromVersion: BigInt(this.version), watcher, features, clusterId };
+    const from = { fromVersion: BigInt(this.version), fromStamp: BigInt(this.#stamp) };
+    const request = { version: apiVersion, ...from, watcher, features, clusterId };
     const client = createClient(ControllerBrokerService, transportOf(address));
     const messages = client.watchMetadata(request, { signal })[Symbol.asyncIterator]();
     this.#parts = [];
@@ -287,11 +295,14 @@ export class MetadataWatch implements AsyncDisposable {
     const error = this.foreignError(address);
     if (onOtherCluster === undefined || error === undefined) return;
     const areAllForeign = controllers.every((each) => this.foreignError(each) !== undefined);
-    if (areAllForeign && (await this.#hasBrokers(address))) onOtherCluster(error);
+    if (areAllForeign && (await this.#isOtherClusterWithBrokers(address))) onOtherCluster(error);
   }
 
-  /** Reads the first part of a snapshot, which holds the brokers. False if the controller does not respond. */
-  async #hasBrokers(address: ControllerAddress): Promise<boolean> {
+  /**
+   * Reads the first part of a snapshot, which holds the cluster ID and the brokers. The ID matters because our own
+   * controllers may have returned since the error. False if the controller does not respond.
+   */
+  async #isOtherClusterWithBrokers(address: ControllerAddress): Promise<boolean> {
     const { timers, transportOf, watcher, silenceMaxMs = 6_000 } = this.#options;
     const done = new AbortController();
     const timer = timers.after(silenceMaxMs, () => done.abort());
@@ -300,7 +311,9 @@ export class MetadataWatch implements AsyncDisposable {
     try {
       const messages = createClient(ControllerBrokerService, transportOf(address)).watchMetadata(request, { signal });
       const first = await messages[Symbol.asyncIterator]().next();
-      return first.done !== true && (first.value.snapshot?.brokers.length ?? 0) > 0;
+      if (first.done === true || first.value.snapshot === undefined) return false;
+      const { cluster, brokers } = snapshotFromProto(first.value.snapshot);
+      return cluster.clusterId !== this.#image.cluster.clusterId && brokers.length > 0;
     } catch (thrown) {
       this.#logger.debug(
         { controller: authorityOf(address), code: errorOf(thrown).code },
@@ -316,12 +329,15 @@ export class MetadataWatch implements AsyncDisposable {
   #receive(message: WatchMetadataResponse): void {
     const version = toSafeInteger<MetadataVersion>(message.version, 'metadata version');
     const term = toSafeInteger<number>(message.term, 'term');
+    const stamp = toSafeInteger<number>(message.versionStamp, 'version stamp');
     if (message.snapshot !== undefined) {
-      this.#receiveSnapshot(snapshotFromProto(message.snapshot), message.snapshotPart);
+      this.#receiveSnapshot(snapshotFromProto(message.snapshot), stamp, message.snapshotPart);
     } else if (this.#parts.length > 0) {
       throw new DomainError('INVALID_REQUEST', 'the controller sent an incomplete snapshot');
     } else if (version > this.version) {
-      this.#apply(version, message.events.map(eventFromProto), 'log');
+      this.#apply(version, stamp, message.events.map(eventFromProto), 'log');
+    } else if (version === this.version && stamp !== 0) {
+      this.#stamp = stamp;
     }
     this.#heardAtMs = this.#options.clock.monotonicMs();
     this.#strangers.clear();
@@ -340,7 +356,7 @@ export class MetadataWatch implements AsyncDisposable {
     this.#controllers = joinAddresses(addresses, this.#options.controllers);
   }
 
-  #receiveSnapshot(part: MetadataSnapshotImage, hasMore: boolean): void {
+  #receiveSnapshot(part: MetadataSnapshotImage, stamp: number, hasMore: boolean): void {
     const { snapshotItemsMax = 5_000_000 } = this.#options;
     this.#parts.push(part);
     let items = 0;
@@ -360,12 +376,14 @@ export class MetadataWatch implements AsyncDisposable {
         `the controller belongs to cluster ${snapshot.cluster.clusterId}, expected ${clusterId}`,
       );
     }
-    if (snapshot.version <= this.version) return;
-    this.#apply(snapshot.version, differenceOf(this.#image.snapshot(), snapshot), 'snapshot');
+    // At our own version, it differs only if it is from another history.
+    if (snapshot.version < this.version) return;
+    this.#apply(snapshot.version, stamp, differenceOf(this.#image.snapshot(), snapshot), 'snapshot');
   }
 
-  #apply(version: MetadataVersion, events: readonly MetadataEvent[], source: 'log' | 'snapshot'): void {
+  #apply(version: MetadataVersion, stamp: number, events: readonly MetadataEvent[], source: 'log' | 'snapshot'): void {
     this.#image.apply(version, events);
+    this.#stamp = stamp;
     if (events.length > 0) for (const listener of this.#listeners) listener(events, version, source);
     this.#waiters.reach(version);
   }

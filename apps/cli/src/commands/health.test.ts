@@ -18,6 +18,13 @@ test('a cluster is judged by what its controllers report', () => {
       ['controller 2 is catching up: 2 entries behind'],
     ],
     [{ controllers: [leader, { ...follower, voter: false }] }, []],
+    [{ controllers: [leader], lostMetadata: 'it is lost' }, ['no change is accepted, because it is lost']],
+    [
+      { controllers: [leader], deletionPausedBrokers: [2] },
+      [
+        "retention and compaction are paused on broker 2: check the topics' settings, then delete the file deletion-paused in its data directory",
+      ],
+    ],
     [{ controllers: [leader], brokers: [broker(7, BrokerState.FENCED)] }, ['broker 7 is fenced']],
     [
       { controllers: [leader], offlinePartitionCount: 3, underReplicatedPartitionCount: 4 },

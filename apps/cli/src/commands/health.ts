@@ -66,6 +66,7 @@ function withoutResponse(error: unknown, last: HealthReport | undefined, isInter
 export function reportOf(cluster: ClusterDescription): HealthReport {
   const { controllers, brokers, offlinePartitionCount, underReplicatedPartitionCount, failedReplicas } = cluster;
   const problems: string[] = [];
+  if (cluster.lostMetadata !== '') problems.push(`no change is accepted, because ${cluster.lostMetadata}`);
   for (const controller of controllers) {
     const { controllerId, active, voter, promoting } = controller;
     const behind = lagOf(controller, controllers);
@@ -76,6 +77,7 @@ export function reportOf(cluster: ClusterDescription): HealthReport {
     if (state !== BrokerState.ACTIVE) problems.push(`broker ${broker?.id} is ${brokerStates[state]}`);
   }
   problems.push(...cluster.fullDisks.map(describeFull));
+  problems.push(...cluster.deletionPausedBrokers.map(describePaused));
   if (offlinePartitionCount > 0) problems.push(`${countOf(offlinePartitionCount, 'partition')} without a leader`);
   if (underReplicatedPartitionCount > 0)
     problems.push(countOf(underReplicatedPartitionCount, 'under-replicated partition'));
@@ -106,6 +108,11 @@ function describeFull({ role, nodeId, freeBytes }: FullDisk): string {
   return role === 'broker'
     ? `the disk of broker ${nodeId} is full (${free}): it rejects writes`
     : `the disk of ${role} ${nodeId} is nearly full (${free}): it rejects new topics and partitions`;
+}
+
+function describePaused(brokerId: number): string {
+  const remedy = "check the topics' settings, then delete the file deletion-paused in its data directory";
+  return `retention and compaction are paused on broker ${brokerId}: ${remedy}`;
 }
 
 export function describeFailed({ topicPartition, brokerId, reason }: FailedReplica): string {

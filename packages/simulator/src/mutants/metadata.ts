@@ -51,8 +51,8 @@ export const metadataMutants: readonly Mutant[] = [
     caughtBy: 'a watcher has the metadata of its version',
     apply: () => {
       let count = 0;
-      return method(MetadataFeed.prototype, 'add').withArguments(([events, version]) => {
-        return [++count % 7 === 0 ? events.slice(1) : events, version];
+      return method(MetadataFeed.prototype, 'add').withArguments(([events, version, stamp]) => {
+        return [++count % 7 === 0 ? events.slice(1) : events, version, stamp];
       });
     },
   },

@@ -10,6 +10,7 @@ import { AnswerMemory, type BrokerId, DomainError } from '@fleetmq/shared';
 import { Alarm } from './alarm.ts';
 import { ByteBudget } from './byte-budget.ts';
 import { ControllerLink, type ControllerLinkOptions } from './cluster/controller-link.ts';
+import type { DeletionGuard } from './cluster/deletion-guard.ts';
 import { Migrations } from './cluster/migrations.ts';
 import { linkLimits, partitionLimits } from './configured-limits.ts';
 import type { Budgets, Core, CoreOptions, Maintenance, ServingChecks } from './core-types.ts';
@@ -24,7 +25,7 @@ import { IsrProposer } from './replication/isr-proposer.ts';
 import { type MoveProgress, moveLimit, moveProgress } from './replication/move-progress.ts';
 import { Replicator } from './replication/replicator.ts';
 
-export function createCore(options: CoreOptions): Core {
+export function createCore(options: CoreOptions & { readonly deletionGuard: DeletionGuard }): Core {
   const { config, clock, timers, logger, watch } = options;
   const { image } = watch;
   const localId = config.node.id;
@@ -37,6 +38,7 @@ export function createCore(options: CoreOptions): Core {
     moves,
     unassigned: () => partitions.unassigned,
     freeBytesIfFull: () => budgets.disk.freeBytesIfFull,
+    isDeletionPaused: () => options.deletionGuard.problem !== undefined,
   });
   const brokerEpoch = (): number => link.brokerEpoch;
   const clusterId = (): string => image.cluster.clusterId;
@@ -124,7 +126,10 @@ function followMetadata(
 
 function createLink(
   { config, clock, timers, random, logger, watch, calls, link }: CoreOptions,
-  reports: Pick<ControllerLinkOptions, 'failures' | 'logEnds' | 'moves' | 'unassigned' | 'freeBytesIfFull'>,
+  reports: Pick<
+    ControllerLinkOptions,
+    'failures' | 'logEnds' | 'moves' | 'unassigned' | 'freeBytesIfFull' | 'isDeletionPaused'
+  >,
 ): ControllerLink {
   return new ControllerLink({
     ...link,

@@ -14,6 +14,7 @@ import {
 } from '@fleetmq/shared/runtime';
 import type { ByteBudget } from './byte-budget.ts';
 import type { ControllerLink } from './cluster/controller-link.ts';
+import type { DeletionGuard } from './cluster/deletion-guard.ts';
 import type { Transactions } from './coordinators/transactions.ts';
 import type { BatchInflater } from './fetch/inflater.ts';
 import { type GroupMetricsParts, observeGroups } from './monitoring/group-metrics.ts';
@@ -100,6 +101,7 @@ export interface ObservedParts extends GroupMetricsParts {
   readonly answers: AnswerMemory;
   readonly inflater: Pick<BatchInflater, 'size'>;
   readonly subscriptions: () => number;
+  readonly deletionGuard: DeletionGuard;
 }
 
 export function observeBroker(metrics: MetricsRegistry, parts: ObservedParts): void {
@@ -121,6 +123,9 @@ export function observeBroker(metrics: MetricsRegistry, parts: ObservedParts): v
   gauge('subscriptions', 'Open subscriptions.', parts.subscriptions);
   gauge('epoch', 'Broker epoch of the current registration.', () => link.brokerEpoch);
   gauge('fenced', '1 while this broker is fenced, otherwise 0.', () => (link.state === 'active' ? 0 : 1));
+  gauge('deletion_paused', '1 while retention and compaction are paused, otherwise 0.', () =>
+    Number(parts.deletionGuard.problem !== undefined),
+  );
   metrics.observedCounter(
     { name: 'fleetmq_broker_replication_bytes_out', help: 'Batch bytes sent to followers.' },
     () => replicator.totals().bytes,

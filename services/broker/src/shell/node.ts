@@ -122,6 +122,7 @@ export async function createBrokerNode(
   const watermarks = await loadWatermarks(disk, checksum);
   const links = linkControllers(config, ports, opened);
   const buffers = createBuffers(config, ports, opened);
+  const deletionGuard = new DeletionGuard(disk, logger);
   const core = createCore({
     config,
     ...ports,
@@ -130,6 +131,7 @@ export async function createBrokerNode(
     watermarks,
     buffers,
     metrics,
+    deletionGuard,
     link: {
       diskId: folder.diskId,
       previousBrokerEpoch,
@@ -138,12 +140,7 @@ export async function createBrokerNode(
     },
   });
   const file = new WatermarkFile({ disk, checksum, logger, watermarks: () => core.partitions.watermarks() });
-  const deletionGuard = new DeletionGuard(disk, logger);
-  const checkpoint = async (): Promise<void> => {
-    await file.save();
-    await deletionGuard.checkpoint(links.watch.version);
-    await core.partitions.unassigned.refresh();
-  };
+  const checkpoint = (): Promise<void> => saveCheckpoint(file, deletionGuard, links.watch, core);
   const ending = closeInOrder(core, disk, checkpoint, opened, previousBrokerEpoch);
   if (ports.freeBytes !== undefined) await watchDisk(core, timers, opened);
   const subscriptions = { count: 0 };
@@ -156,6 +153,7 @@ export async function createBrokerNode(
     answers: core.budgets.answers,
     inflater,
     subscriptions: () => subscriptions.count,
+    deletionGuard,
     watch: links.watch,
   });
   const history = opened.use(new MetricsHistory({ clock, timers, registry: ports.metrics }));
@@ -191,6 +189,17 @@ export async function createBrokerNode(
     },
     [Symbol.asyncDispose]: () => parts.disposeAsync(),
   };
+}
+
+async function saveCheckpoint(
+  file: WatermarkFile,
+  guard: DeletionGuard,
+  watch: MetadataWatch,
+  core: Core,
+): Promise<void> {
+  await file.save();
+  await guard.checkpoint(watch.version);
+  await core.partitions.unassigned.refresh();
 }
 
 type Links = Pick<BrokerNode, 'watch' | 'calls' | 'latest' | keyof ClientAccess>;

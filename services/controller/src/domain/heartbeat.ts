@@ -27,6 +27,10 @@ export interface Heartbeat extends BrokerLife {
   readonly moving: readonly MovingPartition[];
   /** Set only while the broker's disk is too full for producers. */
   readonly fullDiskFreeBytes?: number;
+  /** Identifies the change that produced `metadataVersion`, if the broker knows it. */
+  readonly metadataStamp?: number;
+  /** Set only while the broker's retention and compaction are paused. */
+  readonly deletionPaused?: true;
 }
 
 export interface HeartbeatAnswer {

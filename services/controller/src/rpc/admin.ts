@@ -37,6 +37,7 @@ import type { TopicAdmin } from '../shell/metadata/topic-admin.ts';
 import type { MemberChanges } from '../shell/quorum/member-changes.ts';
 import type { Quorum } from '../shell/quorum/quorum.ts';
 import type { LinearReads } from '../shell/raft/linear-reads.ts';
+import type { Proposals } from '../shell/raft/propose.ts';
 import type { DiskReserve } from '../shell/storage/disk-reserve.ts';
 import {
   clusterChangeFromProto,
@@ -69,6 +70,7 @@ export interface AdminRoutesOptions extends SecurityCallsOptions {
   readonly reassignments: ReassignmentAdmin;
   readonly features: FeatureAdmin;
   readonly leaders: LeaderAdmin;
+  readonly proposals: Pick<Proposals, 'propose' | 'suspension'>;
   readonly reserve: Pick<DiskReserve, 'freeBytesIfFull'>;
 }
 
@@ -136,7 +138,11 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
     },
     async describeCluster(_request, { signal }) {
       await reads.read(signal);
-      return describeCluster(image(), quorum.report(), sessions.failedReplicas(), disksOf(options));
+      return {
+        ...describeCluster(image(), quorum.report(), sessions.failedReplicas(), disksOf(options)),
+        lostMetadata: options.proposals.suspension?.message ?? '',
+        deletionPausedBrokers: sessions.deletionPaused(),
+      };
     },
     ...clusterConfigCalls(options),
     ...brokerCalls(options),

@@ -29,11 +29,12 @@ export async function* watchMetadata(
   checkVersion(request.version);
   clusterName.refuseOther(request.clusterId);
   const fromVersion = toSafeInteger<number>(request.fromVersion, 'from_version');
+  const fromStamp = toSafeInteger<number>(request.fromStamp, 'from_stamp');
   const signal = AbortSignal.any([callSignal, stopping]);
   const known = toMap(request.features);
   const watcher = request.watcher.slice(0, 64);
   using _counted = gateways.add({ watcher, features: known });
-  for await (const message of feed.watch({ fromVersion, watcher }, signal)) {
+  for await (const message of feed.watch({ fromVersion, fromStamp, watcher }, signal)) {
     // Check before every message, because a feature level can be raised during the watch.
     const why = unsupportedFeature(image().cluster.features, known);
     if (why !== undefined) throw new DomainError('UNSUPPORTED_VERSION', `the watcher is too old: ${why}`);

@@ -68,7 +68,7 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
       handOver: () => quorum.handOver(),
     }),
   );
-  const lostMetadata = new LostMetadata({ leader, proposals, clock, logger, sessionTimeoutMs });
+  const lostMetadata = new LostMetadata({ leader, feed, proposals, clock, logger, sessionTimeoutMs });
   const removal = new BrokerRemoval({ leader, proposals, logger });
   const leaders = opened.use(
     new LeaderAdmin({
@@ -98,12 +98,13 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
 }
 
 function createFeed({ config, ports }: Start, stateMachine: StateMachine, raft: RaftParts): MetadataFeed {
-  const { leadership, addresses, memberStatus } = raft;
+  const { leadership, reads, addresses, memberStatus } = raft;
   const { timers, logger } = ports;
   return new MetadataFeed({
     view: () => stateMachine.image,
     pages: () => stateMachine.pages,
     leadership,
+    confirm: (signal) => reads.read(signal),
     controllers: () => addresses.addresses(),
     isMember: () => memberStatus.state === 'member',
     timers,

@@ -44,8 +44,8 @@ export async function createNode(
   const services = createServices(start, stateMachine, raft);
   const { leadership, clusterName } = raft;
   stateMachine.addListener({
-    onEvents: (events, version) => {
-      services.feed.add(events, version);
+    onEvents: (events, version, timestampMs) => {
+      services.feed.add(events, version, timestampMs);
       services.reassignments.onEvents(events);
       clusterName.check();
     },

@@ -55,7 +55,7 @@ export function registrationFromProto(request: RegisterBrokerRequest): RegisterB
 }
 
 export function heartbeatFromProto(request: BrokerHeartbeatRequest): Heartbeat {
-  const { failedPartitions, logEnds, moving, fullDiskFreeBytes } = request;
+  const { failedPartitions, logEnds, moving, fullDiskFreeBytes, metadataStamp, deletionPaused } = request;
   const most = Math.max(failedPartitions.length, logEnds.length, moving.length);
   if (most > partitionsMax)
     throw new DomainError('INVALID_REQUEST', `too many partitions in one heartbeat: ${most} (limit ${partitionsMax})`);
@@ -74,6 +74,8 @@ export function heartbeatFromProto(request: BrokerHeartbeatRequest): Heartbeat {
     ...(fullDiskFreeBytes === undefined
       ? {}
       : { fullDiskFreeBytes: toSafeInteger<number>(fullDiskFreeBytes, 'free bytes') }),
+    ...(metadataStamp > 0n && { metadataStamp: toSafeInteger<number>(metadataStamp, 'metadata stamp') }),
+    ...(deletionPaused && { deletionPaused }),
   };
 }
 

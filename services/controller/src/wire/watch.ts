@@ -11,6 +11,8 @@ export const eventsField = 4;
 
 export interface WatchMessage {
   readonly version: MetadataVersion;
+  /** Identifies the change that produced `version`, or is 0. */
+  readonly stamp: number;
   readonly term: Term;
   readonly leaderId: number;
   /** Already encoded as fields with the number `eventsField`. */
@@ -25,7 +27,7 @@ export interface WatchMessage {
 
 /** Returns the pieces that, concatenated, form a WatchMetadataResponse. */
 export function encodeWatchMessage(message: WatchMessage): Uint8Array[] {
-  const { version, term, leaderId, events, controllers, snapshot, hasMoreParts } = message;
+  const { version, stamp, term, leaderId, events, controllers, snapshot, hasMoreParts } = message;
   const head = new WireWriter(32).varintField(1, version).varintField(2, term);
   if (snapshot !== undefined) {
     let length = 0;
@@ -34,5 +36,6 @@ export function encodeWatchMessage(message: WatchMessage): Uint8Array[] {
   }
   const tail = new WireWriter(64).varintField(5, hasMoreParts === true ? 1 : 0).varintField(6, leaderId);
   for (const each of controllers) tail.bytesField(7, toBinary(RaftPeerSchema, each));
+  tail.varintField(8, stamp);
   return [head.finish(), ...(snapshot ?? []), ...events, tail.finish()];
 }

@@ -17,7 +17,7 @@ test('the controllers hear of every partition that moves, however many there are
         return answers;
       },
     },
-    watch: { version: 1 },
+    watch: { version: 1, stamp: 0 },
     clock: nodeClock,
     timers: { after: (_: number, run: () => void) => ({ cancel: () => undefined, at: due.push(run) }) },
     logger: silentLogger,
@@ -53,7 +53,7 @@ test('P14: a broker whose place another process has taken does not go on leading
         return { brokerEpoch: 1n, metadataVersion: 1n, errorCode: 0 };
       },
     },
-    watch: { version: 1 },
+    watch: { version: 1, stamp: 0 },
     clock: nodeClock,
     timers: nodeTimers,
     logger: silentLogger,
@@ -85,7 +85,7 @@ test('P25: behind a heartbeat that was lost the next one follows at once, so tha
         throw new DomainError('NOT_AVAILABLE', 'planted');
       },
     },
-    watch: { version: 1 },
+    watch: { version: 1, stamp: 0 },
     clock: { monotonicMs: () => nowMs },
     timers: {
       after: (delayMs: number, run: () => void) => ({ cancel: () => undefined, at: due.push({ delayMs, run }) }),

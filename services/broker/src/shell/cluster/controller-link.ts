@@ -6,7 +6,7 @@
  * until its metadata reaches the version of its registration. It does not fence itself when the controllers are
  * unreachable, because what it serves is safe without them (P12) and they tell it when it is fenced. If its
  * registration is superseded, another process is running with the same ID, and this one exits. Controllers of another
- * cluster, or with older metadata, say nothing about this registration: the broker reports them and keeps serving.
+ * cluster or another history say nothing about this registration: the broker reports them and keeps serving.
  */
 
 import {
@@ -56,6 +56,7 @@ export interface ControllerLinkOptions {
   readonly moves: () => readonly MoveProgress[];
   /** Returns a number only while the disk is too full for producers. */
   readonly freeBytesIfFull?: () => number | undefined;
+  readonly isDeletionPaused?: () => boolean;
   readonly unassigned?: () => UnassignedLogs;
   /** Called when the broker must stop because its registration has been superseded. */
   readonly onEnded: (error: DomainError) => void;
@@ -106,7 +107,7 @@ export class ControllerLink implements AsyncDisposable {
     return this.#state;
   }
 
-  /** Describes the problem while the controllers belong to another cluster or have older metadata. */
+  /** Describes the problem while the controllers belong to another cluster or lack this broker's metadata. */
   get mismatch(): string | undefined {
     return this.#mismatch;
   }
@@ -259,6 +260,8 @@ export class ControllerLink implements AsyncDisposable {
           brokerId: localId,
           brokerEpoch: BigInt(this.#brokerEpoch),
           metadataVersion: BigInt(watch.version),
+          metadataStamp: BigInt(watch.stamp),
+          deletionPaused: this.#options.isDeletionPaused?.() ?? false,
           clusterId: this.#clusterId,
           unassignedLogs,
           wantShutDown: this.#wantsShutDown,
@@ -294,7 +297,7 @@ export class ControllerLink implements AsyncDisposable {
   }
 
   #onMismatch({ code, message: reason }: DomainError): void {
-    if (this.#mismatch === undefined) {
+    if (this.#mismatch !== reason) {
       const text = "the controllers do not have this broker's metadata; it keeps its data and serves what it knows";
       this.#options.logger.error({ code, reason }, text);
     }

@@ -183,10 +183,9 @@ export function applyUnregisterBroker(
 export function requireLife(view: MetadataView, life: BrokerLife): BrokerImage {
   const broker = requireBroker(view, life.brokerId);
   if (broker.brokerEpoch !== life.brokerEpoch) {
-    throw new DomainError(
-      'STALE_BROKER_EPOCH',
-      `broker ${life.brokerId} has epoch ${broker.brokerEpoch}, not ${life.brokerEpoch}`,
-    );
+    const text = `broker ${life.brokerId} has epoch ${broker.brokerEpoch}, not ${life.brokerEpoch}`;
+    const lost = ': the controllers have lost this registration; restart the broker with its data directory';
+    throw new DomainError('STALE_BROKER_EPOCH', life.brokerEpoch > broker.brokerEpoch ? text + lost : text);
   }
   return broker;
 }

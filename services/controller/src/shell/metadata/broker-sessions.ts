@@ -64,6 +64,8 @@ export class BrokerSessions implements Disposable {
     { readonly brokerEpoch: BrokerEpoch; readonly replicas: readonly FailedReplica[] }
   >();
   readonly #fullDisks = new Map<BrokerId, { readonly brokerEpoch: BrokerEpoch; readonly freeBytes: number }>();
+  /** The incarnations whose last heartbeat said that retention and compaction are paused. */
+  readonly #deletionPaused = new Map<BrokerId, BrokerEpoch>();
   #isElecting = false;
   /** Brokers whose fence command is in flight. */
   readonly #fencing = new Set<BrokerId>();
@@ -164,6 +166,16 @@ export class BrokerSessions implements Disposable {
     return reported?.brokerEpoch === brokerEpoch ? reported.freeBytes : undefined;
   }
 
+  /** The brokers that last reported that retention and compaction are paused, sorted by ID. */
+  deletionPaused(): BrokerId[] {
+    const isPaused = ({ brokerId, brokerEpoch }: BrokerLife) => this.#deletionPaused.get(brokerId) === brokerEpoch;
+    return this.#options
+      .view()
+      .brokers()
+      .filter(isPaused)
+      .map(({ brokerId }) => brokerId);
+  }
+
   /** Whether the broker's current incarnation has a failed log that prevents it from leading this partition. */
   hasFailed(brokerId: BrokerId, { topicId, partition }: Pick<FailedReplica, 'topicId' | 'partition'>): boolean {
     const told = this.#failures.get(brokerId);
@@ -198,6 +210,7 @@ export class BrokerSessions implements Disposable {
     this.#provenLogs.restart();
     this.#failures.clear();
     this.#fullDisks.clear();
+    this.#deletionPaused.clear();
     const last = this.#handingOver;
     if (last === undefined) return;
     if (nowMs - last.atMs < roundSessions * this.#options.sessionTimeoutMs) last.wasInVain = true;
@@ -209,7 +222,9 @@ export class BrokerSessions implements Disposable {
     this.#handingOver = undefined;
   }
 
-  #noteFailures({ brokerId, brokerEpoch, failedPartitions, fullDiskFreeBytes }: Heartbeat): void {
+  #noteFailures({ brokerId, brokerEpoch, failedPartitions, fullDiskFreeBytes, deletionPaused }: Heartbeat): void {
+    if (deletionPaused === true) this.#deletionPaused.set(brokerId, brokerEpoch);
+    else this.#deletionPaused.delete(brokerId);
     if (fullDiskFreeBytes === undefined) this.#fullDisks.delete(brokerId);
     else this.#fullDisks.set(brokerId, { brokerEpoch, freeBytes: fullDiskFreeBytes });
     if (failedPartitions.length === 0) this.#failures.delete(brokerId);

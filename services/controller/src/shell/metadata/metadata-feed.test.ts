@@ -31,6 +31,7 @@ class Fixture {
       view: () => this.image,
       pages: () => this.pages,
       leadership: this.leadership,
+      confirm: async () => undefined,
       timers: nodeTimers,
       logger: silentLogger,
       historyEventsMax: 5,
@@ -52,11 +53,11 @@ class Fixture {
   apply(version: number, events: readonly MetadataEvent[]): void {
     this.image.apply(version as MetadataVersion, events);
     this.pages.changed(events);
-    this.feed.add(events, version as MetadataVersion);
+    this.feed.add(events, version as MetadataVersion, 1_000 + version);
   }
 
-  watch(fromVersion: number): AsyncGenerator<WatchMessage> {
-    return this.feed.watch({ fromVersion, watcher: 'test' }, this.stopping.signal);
+  watch(fromVersion: number, fromStamp = 0): AsyncGenerator<WatchMessage> {
+    return this.feed.watch({ fromVersion, fromStamp, watcher: 'test' }, this.stopping.signal);
   }
 }
 
@@ -211,4 +212,21 @@ describe('the metadata feed', { timeout: 20_000 }, () => {
     fixture.stopping.abort();
     assert.equal((await waiting)?.done, true);
   });
+});
+
+test('a watcher from another history gets no events', async () => {
+  const fixture = new Fixture({ historyEventsMax: 2 });
+  for (const version of [2, 4, 6]) fixture.change(version);
+  const first = async (version: number, stamp: number) => {
+    const watch = fixture.watch(version, stamp);
+    const { value } = await watch.next();
+    await watch.return(undefined);
+    return [value.stamp, value.snapshot !== undefined];
+  };
+  for (const version of [2, 4, 6]) assert.deepEqual(await first(version, 1_000 + version), [1_000 + version, false]);
+  for (const version of [2, 3, 4, 5, 6]) await assert.rejects(first(version, 7), { code: 'WRONG_CLUSTER' });
+  assert.deepEqual(await first(1, 7), [1_006, true]);
+  // An installed Raft snapshot leaves nothing to compare with.
+  fixture.feed.reset();
+  assert.deepEqual(await first(6, 7), [0, true]);
 });

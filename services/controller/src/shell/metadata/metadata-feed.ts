@@ -8,10 +8,15 @@
  * Invariants: a watcher sees every change exactly once and in order. Its version never decreases: a node that lags the
  * watcher waits to catch up, and fails the watch if it does not. A node that knows no leader may be partitioned, so it
  * sends nothing and eventually ends the watch.
+ *
+ * Controllers that were restored from a backup reuse versions, and even terms, for other changes. Each version therefore
+ * has a stamp, the timestamp of its log entry, and a watcher with another stamp gets no events. A Raft snapshot stores no
+ * stamp, so a watcher that cannot be checked gets a snapshot, which is correct whatever it had before.
  */
 import type { MetadataEvent } from '@fleetmq/metadata';
 import { encodeEvents, type SnapshotPages } from '@fleetmq/metadata/wire';
 import { assert, DomainError, type Logger, type MetadataVersion, type Timers } from '@fleetmq/shared';
+import { differentHistory, olderMetadata } from '../../domain/history-mismatch.ts';
 import type { PeerAddress } from '../../domain/peers.ts';
 import type { MetadataView } from '../../domain/view.ts';
 import { memberToProto } from '../../wire/membership.ts';
@@ -24,6 +29,8 @@ export interface MetadataFeedOptions {
   /** The encoded pages of the same image as `view`. */
   readonly pages: () => SnapshotPages;
   readonly leadership: LeadershipState;
+  /** Resolves once a quorum has confirmed that the leader's `view` is current. */
+  readonly confirm: (signal: AbortSignal) => Promise<unknown>;
   /** The controller addresses that this node knows. */
   readonly controllers: () => readonly PeerAddress[];
   /**
@@ -47,8 +54,16 @@ export interface MetadataFeedOptions {
   readonly watchersMax: number;
 }
 
+interface WatchRequest {
+  readonly fromVersion: number;
+  /** 0 if the watcher does not know it. */
+  readonly fromStamp: number;
+  readonly watcher: string;
+}
+
 interface Change {
   readonly version: MetadataVersion;
+  readonly stamp: number;
   readonly eventCount: number;
   /** Encoded when the first watcher needs them. */
   events: readonly MetadataEvent[] | Uint8Array;
@@ -66,6 +81,7 @@ export class MetadataFeed {
   #eventCount = 0;
   /** The history holds every change after this version. */
   #floor: MetadataVersion;
+  #floorStamp = 0;
   readonly #waiters = new ConditionWaiters();
   #watchers = 0;
   /** Incremented on each change to the controller membership. */
@@ -82,13 +98,14 @@ export class MetadataFeed {
   }
 
   /** Records events that the state machine has applied. */
-  add(events: readonly MetadataEvent[], version: MetadataVersion): void {
-    this.#history.push({ version, eventCount: events.length, events });
+  add(events: readonly MetadataEvent[], version: MetadataVersion, stamp: number): void {
+    this.#history.push({ version, stamp, eventCount: events.length, events });
     this.#eventCount += events.length;
     while (this.#eventCount > this.#options.historyEventsMax && this.#dropped < this.#history.length) {
       const oldest = this.#history[this.#dropped++] as Change;
       this.#eventCount -= oldest.eventCount;
       this.#floor = oldest.version;
+      this.#floorStamp = oldest.stamp;
     }
     if (this.#dropped > 1_000 && this.#dropped > this.#history.length / 2) {
       this.#history = this.#history.slice(this.#dropped);
@@ -109,28 +126,35 @@ export class MetadataFeed {
     this.#dropped = 0;
     this.#eventCount = 0;
     this.#floor = this.#options.view().version;
+    this.#floorStamp = 0;
     this.#waiters.look();
   }
 
+  /** Whether a version that this node has reached is certainly from another history. */
+  isDivergent(version: number, stamp: number): boolean {
+    return stamp !== 0 && this.#canCheck(version) && this.#stampOf(version) !== stamp;
+  }
+
   /**
-   * If `fromVersion` is 0, the watch starts with a snapshot. It ends with NOT_AVAILABLE or LIMIT_EXCEEDED, or when the
-   * signal aborts.
+   * If `fromVersion` is 0, the watch starts with a snapshot. It ends with NOT_AVAILABLE, LIMIT_EXCEEDED or
+   * WRONG_CLUSTER, or when the signal aborts.
    */
-  async *watch(request: { fromVersion: number; watcher: string }, signal: AbortSignal): AsyncGenerator<WatchMessage> {
+  async *watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<WatchMessage> {
     const { watchersMax, logger } = this.#options;
     if (this.#watchers >= watchersMax)
       throw new DomainError('LIMIT_EXCEEDED', `too many open watches (limit ${watchersMax})`);
     this.#watchers++;
-    logger.debug(request, 'metadata watch started');
+    logger.debug({ ...request }, 'metadata watch started');
     try {
       let cursor = request.fromVersion;
       if (cursor > 0) {
-        await this.#catchUp(cursor, signal);
+        await this.#catchUp(request, signal);
         // A response from an isolated node would make stale metadata look fresh. A watcher that has no metadata skips
         // this check and takes whatever is available.
         await this.#requireLeader(signal);
       }
-      if (cursor === 0 || cursor < this.#floor) {
+      if (this.isDivergent(cursor, request.fromStamp)) throw differentHistory(request.watcher, cursor);
+      if (cursor === 0 || cursor < this.#floor || (request.fromStamp !== 0 && !this.#canCheck(cursor))) {
         await this.#prepareSnapshot(signal);
         const { snapshot, messages } = this.#snapshot();
         yield* messages;
@@ -200,6 +224,17 @@ export class MetadataFeed {
     return version === undefined ? undefined : this.#message(version, events);
   }
 
+  #canCheck(version: number): boolean {
+    return version > this.#floor || (version === this.#floor && this.#floorStamp !== 0);
+  }
+
+  /** Returns 0 if the history has no change with this version. */
+  #stampOf(version: number): number {
+    if (version === this.#floor) return this.#floorStamp;
+    const change = this.#history[this.#firstAfter(version - 1)];
+    return change?.version === version ? change.stamp : 0;
+  }
+
   /** Returns the position of the first change with a version above `cursor`. */
   #firstAfter(cursor: number): number {
     let low = this.#dropped;
@@ -244,6 +279,7 @@ export class MetadataFeed {
     const controllers = events.length > 0 ? [] : this.#options.controllers();
     return {
       version,
+      stamp: this.#stampOf(version),
       term,
       leaderId,
       events,
@@ -251,8 +287,13 @@ export class MetadataFeed {
     };
   }
 
-  async #catchUp(version: number, signal: AbortSignal): Promise<void> {
-    const { view } = this.#options;
+  async #catchUp({ fromVersion: version, fromStamp, watcher }: WatchRequest, signal: AbortSignal): Promise<void> {
+    const { view, leadership, confirm } = this.#options;
+    // Watchers of release 0.2.0 send no stamp, and would take WRONG_CLUSTER for a reason to exit.
+    if (fromStamp !== 0 && leadership.isReady && view().version < version) {
+      await confirm(signal);
+      if (view().version < version) throw olderMetadata(view().version, watcher, version);
+    }
     if (await this.#hasPatience(() => view().version >= version, signal)) return;
     throw new DomainError(
       'NOT_AVAILABLE',

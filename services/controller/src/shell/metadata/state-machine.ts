@@ -20,8 +20,11 @@ import { decodeMembership, membershipToProto } from '../../wire/membership.ts';
 import { decodeState } from '../../wire/snapshot.ts';
 
 export interface StateListener {
-  /** Called after the events have brought the image to `version`. Not called for commands that changed nothing. */
-  onEvents?(events: readonly MetadataEvent[], version: MetadataVersion): void;
+  /**
+   * Called after the events have brought the image to `version`, with the time at which the leader proposed the command.
+   * Not called for commands that changed nothing.
+   */
+  onEvents?(events: readonly MetadataEvent[], version: MetadataVersion, timestampMs: number): void;
   /** Called after an installed snapshot has replaced the image. */
   onRestore?(): void;
   /** Called after each log entry is applied. `outcome` is undefined if the entry carries no command. */
@@ -128,7 +131,7 @@ export class StateMachine {
       this.#image.apply(version, outcome.events);
       this.#pages.changed(outcome.events);
       if (outcome.events.some(({ kind }) => kind === 'cluster-changed')) this.#refuseUnknownFeatures();
-      for (const listener of this.#listeners) listener.onEvents?.(outcome.events, version);
+      for (const listener of this.#listeners) listener.onEvents?.(outcome.events, version, timestampMs);
     }
     return outcome;
   }

@@ -117,7 +117,8 @@ export class Proposals {
     const { driver, leadership, clock, pendingMax, refusal, commandBytesMax } = this.#options;
     leadership.requireReady();
     signal?.throwIfAborted();
-    if (this.#suspension !== undefined && clock.monotonicMs() < this.#suspension.untilMs) throw this.#suspension.error;
+    const { suspension } = this;
+    if (suspension !== undefined) throw suspension;
     requireCommandLevel(this.#options.featuresInUse(), command);
     const waiting = brokerKinds.has(command.kind) ? this.#ofBrokers : this.#pending.size - this.#ofBrokers;
     if (waiting >= pendingMax) {
@@ -138,6 +139,12 @@ export class Proposals {
     const place = driver.propose(data);
     if (place instanceof DomainError) throw place;
     return (await this.#wait({ kind: command.kind, place, signal, onDone })) as Outcome<ResultOf<Command>>;
+  }
+
+  /** The error with which every command is rejected now, if there is one. */
+  get suspension(): DomainError | undefined {
+    const { error, untilMs = Number.NEGATIVE_INFINITY } = this.#suspension ?? {};
+    return this.#options.clock.monotonicMs() < untilMs ? error : undefined;
   }
 
   /** Rejects every command with `error` for the next `durationMs`. */
