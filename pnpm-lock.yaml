@@ -297,6 +297,25 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
+  packages/kafka:
+    dependencies:
+      '@fleetmq/record':
+        specifier: workspace:*
+        version: link:../record
+      '@fleetmq/shared':
+        specifier: workspace:*
+        version: link:../shared
+      '@node-rs/crc32':
+        specifier: 1.10.8
+        version: 1.10.8
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
   packages/log:
     dependencies:
       '@fleetmq/record':
@@ -760,6 +779,9 @@ importers:
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
+      '@fleetmq/kafka':
+        specifier: workspace:*
+        version: link:../../packages/kafka
       '@fleetmq/metadata':
         specifier: workspace:*
         version: link:../../packages/metadata
@@ -818,6 +840,9 @@ importers:
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../gen
+      '@fleetmq/kafka':
+        specifier: workspace:*
+        version: link:../packages/kafka
       '@fleetmq/security':
         specifier: workspace:*
         version: link:../packages/security
@@ -867,6 +892,9 @@ importers:
       jsdom:
         specifier: 31.3.0
         version: 31.3.0
+      kafkajs:
+        specifier: 2.2.4
+        version: 2.2.4
       oidc-provider:
         specifier: 9.16.1
         version: 9.16.1(supports-color@7.2.0)
@@ -2570,6 +2598,10 @@ packages:
 
   json-schema-traverse@1.0.0:
     resolution: {integrity: sha512-NM8/P9n3XjXhIZn1lLhkFaACTOURQXjWhV4BA/RnOv8xvgqtqpAX9IO4mRQxSx1Rlo4tqzeqb0sOlruaOy3dug==}
+
+  kafkajs@2.2.4:
+    resolution: {integrity: sha512-j/YeapB1vfPT2iOIUn/vxdyKEuhuY2PxMBvf5JWux6iSaukAccrMtXEY/Lb7OvavDhOWME589bpLrEdnVHjfjA==}
+    engines: {node: '>=14.0.0'}
 
   keygrip@1.1.0:
     resolution: {integrity: sha512-iYSchDJ+liQ8iwbSI2QqsQOvqv58eJCEanyJPJi+Khyu8smkcKSFUCbPwzFcL7YVtZ6eONjqRX/38caJ7QjRAQ==}
@@ -4479,6 +4511,8 @@ snapshots:
       dequal: 2.0.3
 
   json-schema-traverse@1.0.0: {}
+
+  kafkajs@2.2.4: {}
 
   keygrip@1.1.0:
     dependencies:

@@ -8,6 +8,8 @@
  */
 import { DomainError, formatTopicPartition, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
 import { outdatedBaselines, unstartedPartitions } from './baselines.ts';
+import { type ClassicDescription, describeClassic } from './classic/describe.ts';
+import { ClassicGroups } from './classic/groups.ts';
 import { GroupChange } from './group-change.ts';
 import type { GroupLimits } from './limits.ts';
 import { OffsetRoom } from './offset-room.ts';
@@ -40,12 +42,22 @@ import { Sessions } from './sessions.ts';
 import { decideEnd, type TransactionEnd } from './staged.ts';
 import { GroupState, newGroup } from './state.ts';
 import { hasLostTopic, haveTopicsChanged, subscribedBy } from './subscriptions.ts';
-import { type Group, type GroupRecord, type Member, owesPartitions, readableBy, type TopicsView } from './values.ts';
+import {
+  type Group,
+  type GroupRecord,
+  isClassic,
+  type Member,
+  owesPartitions,
+  readableBy,
+  type TopicsView,
+} from './values.ts';
 
 /** The interval between scans for expired offsets. */
 const sweepMs = 60_000;
 
 export class GroupCoordinator {
+  /** The calls of members that use Kafka's classic protocol. */
+  readonly classic: ClassicGroups;
   readonly #limits: GroupLimits;
   readonly #state = new GroupState();
   readonly #sessions: Sessions;
@@ -54,6 +66,13 @@ export class GroupCoordinator {
   constructor(limits: GroupLimits) {
     this.#limits = limits;
     this.#sessions = new Sessions(limits.sessionTimeoutMs);
+    this.classic = new ClassicGroups({
+      limits,
+      state: this.#state,
+      sessions: this.#sessions,
+      groupToJoin: (groupId) => this.#groupToJoin(groupId),
+      assertRoom: (group) => this.#assertRoom(group),
+    });
   }
 
   get groups(): ReadonlyMap<string, Group> {
@@ -69,7 +88,7 @@ export class GroupCoordinator {
 
   /**
    * Adds a new member, or restarts the one with the same member ID or instance ID. A restarted member is assumed to
-   * have stopped reading all its partitions. Throws INVALID_REQUEST or LIMIT_EXCEEDED.
+   * have stopped reading all its partitions. Throws INVALID_REQUEST, INCONSISTENT_PROTOCOL or LIMIT_EXCEEDED.
    */
   join(request: JoinRequest, moment: CallMoment): Decision<Membership> {
     const { groupId, instanceId, clientId, rackId, topicPattern } = request;
@@ -81,6 +100,10 @@ export class GroupCoordinator {
     const memberId = request.memberId === '' ? request.newMemberId : request.memberId;
     assertId(memberId, 'member_id');
     const group = this.#groupToJoin(groupId);
+    if (isClassic(group)) {
+      const text = `group ${groupId} has members that use a Kafka client, which FleetMQ's own client cannot join: stop them first, or use another group`;
+      throw new DomainError('INCONSISTENT_PROTOCOL', text);
+    }
     const before = predecessor(group, memberId, instanceId);
     if (before === undefined) this.#assertRoom(group);
 
@@ -157,7 +180,7 @@ export class GroupCoordinator {
     const { groupId, memberId, memberEpoch } = request;
     assertId(groupId, 'group_id');
     const group = this.#groupToJoin(groupId);
-    const member = group.members.get(memberId);
+    const member = isClassic(group) ? undefined : group.members.get(memberId);
     if (member === undefined && (memberId !== '' || group.members.size > 0)) throw unknownMember(groupId, memberId);
     if (member !== undefined) {
       if (memberEpoch > member.epoch) throw staleEpoch(member, memberEpoch);
@@ -222,6 +245,11 @@ export class GroupCoordinator {
     return group === undefined ? [] : [...committedOffsets(group, [], topics), ...unstartedPartitions(group, topics)];
   }
 
+  /** Throws GROUP_NOT_FOUND. */
+  describeClassic(groupId: string): ClassicDescription {
+    return describeClassic(this.#existing(groupId));
+  }
+
   /** Throws GROUP_NOT_FOUND or GROUP_NOT_EMPTY. */
   deleteGroup(groupId: string): Decision<readonly string[]> {
     const group = this.#existing(groupId);
@@ -229,11 +257,16 @@ export class GroupCoordinator {
     return withoutOffsets(group, [...group.offsets.values()], [...group.baselines.keys()]);
   }
 
-  /** Deletes a group's offsets for one topic. Throws INVALID_REQUEST, GROUP_NOT_FOUND or GROUP_NOT_EMPTY. */
-  deleteOffsets(groupId: string, topic: string, moment: CallMoment): Decision<OffsetAnswer[]> {
+  /** Deletes a group's offsets for one topic, or some of its partitions. Throws INVALID_REQUEST, GROUP_NOT_FOUND or GROUP_NOT_EMPTY. */
+  deleteOffsets(
+    groupId: string,
+    topic: string,
+    moment: CallMoment,
+    partitions?: readonly number[],
+  ): Decision<OffsetAnswer[]> {
     if (!isTopicName(topic))
       throw new DomainError('INVALID_REQUEST', `"${topic.slice(0, 260)}" is not a valid topic name`);
-    return decideDeletion(this.#existing(groupId), topic, moment);
+    return decideDeletion(this.#existing(groupId), topic, moment, partitions);
   }
 
   /**
@@ -246,7 +279,8 @@ export class GroupCoordinator {
     if (isSweep) this.#nextSweepMs = nowMs + sweepMs;
     for (const group of this.groups.values()) {
       const overdue = this.#sessions.overdue(group, nowMs);
-      if (overdue.length > 0) yield { answer: overdue, records: withoutMembers(group, overdue, moment) };
+      if (isClassic(group)) yield* this.classic.expire(group, overdue, moment);
+      else if (overdue.length > 0) yield { answer: overdue, records: withoutMembers(group, overdue, moment) };
       if (isSweep) yield* this.#sweep(group, moment);
     }
   }
@@ -295,7 +329,7 @@ export class GroupCoordinator {
   #memberOf({ groupId, memberId, memberEpoch }: LeaveRequest): { readonly group: Group; readonly member: Member } {
     const group = this.groups.get(groupId);
     const member = group?.members.get(memberId);
-    if (group === undefined || member === undefined) throw unknownMember(groupId, memberId);
+    if (group === undefined || member === undefined || isClassic(group)) throw unknownMember(groupId, memberId);
     if (memberEpoch < member.knownEpoch || memberEpoch > member.epoch) throw staleEpoch(member, memberEpoch);
     return { group, member };
   }

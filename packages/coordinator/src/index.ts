@@ -1,3 +1,4 @@
+export type { ClassicCaller, Pending } from './classic/requests.ts';
 export { GroupCoordinator } from './coordinator.ts';
 export { defaultGroupLimits, type GroupLimits } from './limits.ts';
 export type { GroupDescription, GroupPage, GroupSummary } from './overview.ts';
@@ -32,6 +33,8 @@ export type {
   InitRequest,
   NextIdentity,
   ProducerIdentity,
+  Resolved,
+  ResolveRequest,
   TransactionCaller,
 } from './transactions/requests.ts';
 export type { EnlistedPartition, TransactionalProducer, TransactionRecord } from './transactions/values.ts';

@@ -94,8 +94,16 @@ export function committedOffsets(
   });
 }
 
-/** Deletes the group's offsets for one topic and returns them. Throws GROUP_NOT_EMPTY while they are in use. */
-export function decideDeletion(group: Group, topic: string, moment: CallMoment): Decision<OffsetAnswer[]> {
+/**
+ * Deletes the group's offsets for one topic, or for some of its partitions, and returns them. Throws GROUP_NOT_EMPTY
+ * while the topic is in use.
+ */
+export function decideDeletion(
+  group: Group,
+  topic: string,
+  moment: CallMoment,
+  partitions?: readonly number[],
+): Decision<OffsetAnswer[]> {
   const { groupId, members, offsets, staged, baselines } = group;
   const isOfTopic = (entry: TopicPartitionName): boolean => entry.topic === topic;
   const usesTopic = (member: Member): boolean =>
@@ -108,8 +116,14 @@ export function decideDeletion(group: Group, topic: string, moment: CallMoment):
     const text = `group ${groupId}'s offsets of topic ${topic} are part of an open transaction: wait until it ends`;
     throw new DomainError('GROUP_NOT_EMPTY', text);
   }
-  const deleted = [...offsets.values()].filter(isOfTopic).sort((a, b) => a.partition - b.partition);
-  const { records } = withoutOffsets(group, deleted, baselines.has(topic) ? [topic] : []);
+  const all = [...offsets.values()].filter(isOfTopic).sort((a, b) => a.partition - b.partition);
+  const wanted = partitions && new Set(partitions);
+  const deleted = all.filter(({ partition }) => wanted?.has(partition) ?? true);
+  const { records } = withoutOffsets(
+    group,
+    deleted,
+    baselines.has(topic) && deleted.length === all.length ? [topic] : [],
+  );
   return { answer: deleted.map(answerOf), records };
 }
 

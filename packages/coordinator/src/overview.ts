@@ -1,7 +1,7 @@
 /** The summaries and descriptions of groups that ListGroups and DescribeGroup return. */
 import { loadGroupPrefix, type TopicPartitionName } from '@fleetmq/shared';
 import type { OffsetAnswer } from './requests.ts';
-import { type Group, type Member, owesPartitions, readableBy, type TopicsView } from './values.ts';
+import { type Group, isClassic, type Member, owesPartitions, readableBy, type TopicsView } from './values.ts';
 
 /** A group is `reconciling` while partitions are moving between members. */
 export type GroupStage = 'empty' | 'reconciling' | 'stable';
@@ -10,6 +10,8 @@ export interface GroupSummary {
   readonly groupId: string;
   readonly state: GroupStage;
   readonly memberCount: number;
+  /** Present if the members are Kafka clients, or the last ones were. */
+  readonly protocolType?: string;
 }
 
 export interface GroupDescription extends GroupSummary {
@@ -35,7 +37,14 @@ export interface GroupPage {
 }
 
 export function summaryOf(group: Group): GroupSummary {
-  return { groupId: group.groupId, state: stageOf(group), memberCount: group.members.size };
+  const { groupId, members, head } = group;
+  const classic = members.size === 0 || isClassic(group) ? head.classic : undefined;
+  return {
+    groupId,
+    state: stageOf(group),
+    memberCount: members.size,
+    ...(classic && { protocolType: classic.protocolType }),
+  };
 }
 
 export function membersOf({ members }: Group): MemberDescription[] {
@@ -68,8 +77,10 @@ function readsTopic({ head, members, offsets }: Group, topic: string, topicId: s
   return [...offsets.values()].some((offset) => offset.topic === topic && offset.topicId === topicId);
 }
 
-function stageOf({ members }: Group): GroupStage {
+function stageOf(group: Group): GroupStage {
+  const { members, head } = group;
   if (members.size === 0) return 'empty';
+  if (isClassic(group)) return head.classic?.phase === 'stable' ? 'stable' : 'reconciling';
   for (const member of members.values()) {
     if (member.held.size !== member.target.size || owesPartitions(member)) return 'reconciling';
   }

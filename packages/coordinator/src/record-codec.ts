@@ -5,11 +5,12 @@
  *     key    1 kind (1 group, 2 member, 3 offset, 4 barrier, 5 staged, 6 baseline)   2 group id
  *            3 member id, topic or name of the baseline   4 partition   5 producer id
  *     group  1 epoch   2 topic (1 name, 2 partition count), repeated   3 empty since, ms
+ *            4 classic head (`classic/codec.ts`)
  *     member 1 instance id   2 client id   3 rack id   4 topic, repeated   5 assignor   6 rebalance timeout, ms
  *            7 epoch   8 known epoch   9 topic (1 name, 2 partitions: two varints each. The first is twice the
  *            partition number, plus 1 if it is in the target assignment. The second is the epoch since which the member
  *            has held it, or 0), repeated
- *            10 topic pattern
+ *            10 topic pattern   11 classic member (`classic/codec.ts`)
  *     offset 1 topic id   2 offset   3 leader epoch   4 metadata   5 member epoch   6 committed at, ms
  *     staged as offset, and 7 producer epoch
  *     baseline (from metadata.version 7)   1 topic id   2 partition count   3 unsubscribed at, ms
@@ -27,8 +28,18 @@ import {
   WireWriter,
   writeText,
 } from '@fleetmq/shared';
+import { decodeClassicHead, decodeClassicState, encodeClassicHead, encodeClassicState } from './classic/codec.ts';
 import { assignorOf } from './requests.ts';
-import type { Baseline, CommittedOffset, GroupHead, GroupRecord, HeldPartition, Member } from './values.ts';
+import type {
+  Baseline,
+  ClassicHead,
+  ClassicState,
+  CommittedOffset,
+  GroupHead,
+  GroupRecord,
+  HeldPartition,
+  Member,
+} from './values.ts';
 
 export interface StoredRecord {
   readonly key: Uint8Array;
@@ -125,21 +136,24 @@ function encodeValue(record: GroupRecord): Uint8Array | undefined {
   }
 }
 
-function encodeHead({ epoch, partitionCounts, emptySinceMs }: GroupHead): Uint8Array {
+function encodeHead({ epoch, partitionCounts, emptySinceMs, classic }: GroupHead): Uint8Array {
   const writer = new WireWriter().varintField(1, epoch).varintField(3, emptySinceMs);
   for (const [topic, count] of partitionCounts) {
     writer.bytesField(2, writeText(new WireWriter(64), 1, topic).varintField(2, count).finish());
   }
+  if (classic !== undefined) writer.bytesField(4, encodeClassicHead(classic));
   return writer.finish();
 }
 
 function decodeHead(reader: WireReader): GroupHead {
   let epoch = 0;
   let emptySinceMs = 0;
+  let classic: ClassicHead | undefined;
   const partitionCounts = new Map<string, number>();
   visitFields(reader, (field, value) => {
     if (field === 1) epoch = readUint53(value, 'epoch');
     else if (field === 3) emptySinceMs = readUint53(value, 'empty_since');
+    else if (field === 4) classic = decodeClassicHead(readMessage(value, 'classic'));
     else if (field === 2) {
       const entry = { topic: '', count: 0 };
       visitFields(readMessage(value, 'topic'), (part, reader) => {
@@ -149,7 +163,7 @@ function decodeHead(reader: WireReader): GroupHead {
       partitionCounts.set(entry.topic, entry.count);
     }
   });
-  return { epoch, partitionCounts, emptySinceMs };
+  return { epoch, partitionCounts, emptySinceMs, ...(classic && { classic }) };
 }
 
 function encodeBaseline({ topicId, partitionCount, unsubscribedAtMs }: Baseline): Uint8Array {
@@ -185,7 +199,9 @@ function encodeMember(member: Member): Uint8Array {
     }
     writer.bytesField(9, writeText(new WireWriter(64), 1, topic).bytesField(2, places.finish()).finish());
   }
-  return writeText(writer, 10, member.topicPattern).finish();
+  writeText(writer, 10, member.topicPattern);
+  if (member.classic !== undefined) writer.bytesField(11, encodeClassicState(member.classic));
+  return writer.finish();
 }
 
 function decodeMember(reader: WireReader, memberId: string): Member {
@@ -194,6 +210,7 @@ function decodeMember(reader: WireReader, memberId: string): Member {
   const topics: string[] = [];
   const target = new Map<string, TopicPartitionName>();
   const held = new Map<string, HeldPartition>();
+  let classic: ClassicState | undefined;
   visitFields(reader, (field, value) => {
     if (field === 1) texts.instanceId = readText(value, 'instance_id', textMax);
     else if (field === 2) texts.clientId = readText(value, 'client_id', textMax);
@@ -201,6 +218,7 @@ function decodeMember(reader: WireReader, memberId: string): Member {
     else if (field === 4) topics.push(readText(value, 'topic', textMax));
     else if (field === 5) texts.assignor = readText(value, 'assignor', textMax);
     else if (field === 10) texts.topicPattern = readText(value, 'topic_pattern', textMax);
+    else if (field === 11) classic = decodeClassicState(readMessage(value, 'classic'));
     else if (field === 6) numbers.rebalanceTimeoutMs = readUint53(value, 'rebalance_timeout');
     else if (field === 7) numbers.epoch = readUint53(value, 'epoch');
     else if (field === 8) numbers.knownEpoch = readUint53(value, 'known_epoch');
@@ -216,7 +234,8 @@ function decodeMember(reader: WireReader, memberId: string): Member {
       }
     }
   });
-  return { ...texts, ...numbers, memberId, assignor: assignorOf(texts.assignor), topics, target, held };
+  const member = { ...texts, ...numbers, memberId, assignor: assignorOf(texts.assignor), topics, target, held };
+  return classic === undefined ? member : { ...member, classic };
 }
 
 function readTopic(value: WireReader) {

@@ -22,9 +22,9 @@ export class Sessions {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Extends a member's session. */
-  touch(groupId: string, memberId: string, nowMs: number): void {
-    this.#sessionOf(groupId, memberId, nowMs).aliveUntilMs = nowMs + this.#timeoutMs;
+  /** Extends a member's session. Classic members choose their own timeout. */
+  touch(groupId: string, memberId: string, nowMs: number, timeoutMs: number = this.#timeoutMs): void {
+    this.#sessionOf(groupId, memberId, nowMs).aliveUntilMs = nowMs + timeoutMs;
   }
 
   forget(groupId: string, memberId: string): void {
@@ -40,7 +40,7 @@ export class Sessions {
   overdue({ groupId, members }: Group, nowMs: number): string[] {
     const overdue: string[] = [];
     for (const [memberId, member] of members) {
-      const session = this.#sessionOf(groupId, memberId, nowMs);
+      const session = this.#sessionOf(groupId, memberId, nowMs + (member.classic?.sessionTimeoutMs ?? this.#timeoutMs));
       if (session.member !== member) {
         session.member = member;
         session.releases = releasesOf(member, session.releases, nowMs);
@@ -51,7 +51,8 @@ export class Sessions {
     return overdue;
   }
 
-  #sessionOf(groupId: string, memberId: string, nowMs: number): Session {
+  /** `aliveUntilMs` applies if the session is new. */
+  #sessionOf(groupId: string, memberId: string, aliveUntilMs: number): Session {
     let sessions = this.#groups.get(groupId);
     if (sessions === undefined) {
       sessions = new Map();
@@ -60,7 +61,7 @@ export class Sessions {
     let session = sessions.get(memberId);
     if (session === undefined) {
       session = {
-        aliveUntilMs: nowMs + this.#timeoutMs,
+        aliveUntilMs,
         releases: new Map(),
         releaseUntilMs: Number.POSITIVE_INFINITY,
         member: undefined,

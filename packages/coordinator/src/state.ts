@@ -4,7 +4,16 @@
 import { formatTopicPartition } from '@fleetmq/shared';
 import { memoryOf } from './offset-room.ts';
 import { stagedKey } from './staged.ts';
-import type { Baseline, CommittedOffset, Group, GroupHead, GroupRecord, Member, StagedOffset } from './values.ts';
+import {
+  type Baseline,
+  type CommittedOffset,
+  classicBytes,
+  type Group,
+  type GroupHead,
+  type GroupRecord,
+  type Member,
+  type StagedOffset,
+} from './values.ts';
 
 const baselineOverheadBytes = 200;
 const newHead: GroupHead = { epoch: 0, partitionCounts: new Map(), emptySinceMs: 0 };
@@ -39,6 +48,7 @@ export class GroupState {
   readonly #groups = new Map<string, GroupEntry>();
   #offsetBytes = 0;
   #baselineBytes = 0;
+  #classicBytes = 0;
 
   get groups(): ReadonlyMap<string, Group> {
     return this.#groups;
@@ -52,6 +62,11 @@ export class GroupState {
   /** An estimate of the memory that all baselines use. */
   get baselineBytes(): number {
     return this.#baselineBytes;
+  }
+
+  /** An estimate of the memory that the subscriptions and assignments of all classic members use. */
+  get classicBytes(): number {
+    return this.#classicBytes;
   }
 
   /** A group exists as long as it has any live record, regardless of the order in which its records are applied. */
@@ -70,6 +85,7 @@ export class GroupState {
         break;
       }
       case 'member':
+        this.#classicBytes += classicBytes(record.value) - classicBytes(group.members.get(record.memberId));
         replace(group.members, record.memberId, record.value);
         break;
       case 'offset':

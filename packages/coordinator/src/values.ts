@@ -45,6 +45,39 @@ export interface Member {
   readonly target: PartitionSet;
   /** The partitions that the member holds now. It must release those that are not in `target`. */
   readonly held: HeldPartitions;
+  /**
+   * Present if the member uses Kafka's classic protocol. Its `epoch` is then the generation of its assignment, and
+   * `topics`, `target` and `held` only describe it.
+   */
+  readonly classic?: ClassicState;
+}
+
+export type ClassicMember = Member & { readonly classic: ClassicState };
+
+export interface ClassicProtocol {
+  readonly name: string;
+  readonly metadata: Uint8Array;
+}
+
+export interface ClassicState {
+  /** Identifies the member's latest JoinGroup request. */
+  readonly joinId: string;
+  /** The generation that it asked to join. While the group waits for other members, that is the next one. */
+  readonly joinedGeneration: number;
+  readonly clientHost: string;
+  readonly sessionTimeoutMs: number;
+  /** Most preferred first. */
+  readonly protocols: readonly ClassicProtocol[];
+  readonly assignment: Uint8Array;
+}
+
+/** The group-wide state of the classic protocol. See `classic/change.ts` for the phases. */
+export interface ClassicHead {
+  readonly phase: 'stable' | 'joining' | 'syncing';
+  readonly generation: number;
+  readonly protocolType: string;
+  readonly protocolName: string;
+  readonly leaderId: string;
 }
 
 export interface CommittedOffset extends TopicPartitionName {
@@ -87,6 +120,8 @@ export interface GroupHead {
   readonly partitionCounts: ReadonlyMap<string, number>;
   /** The wall-clock time at which the last member left, or 0 if the group has members or never had any. */
   readonly emptySinceMs: number;
+  /** Present once the group has had classic members. */
+  readonly classic?: ClassicHead;
 }
 
 export interface Group {
@@ -132,6 +167,18 @@ export interface TopicView {
 
 /** Looks up a topic in the metadata of the coordinator's node. Returns undefined if the topic does not exist. */
 export type TopicsView = (name: string) => TopicView | undefined;
+
+/** Whether the group has members that use the classic protocol. It never has both kinds. */
+export function isClassic({ members }: Group): boolean {
+  return members.values().next().value?.classic !== undefined;
+}
+
+/** Estimates the memory of a classic member's subscriptions and assignment, in bytes. It is 0 for any other. */
+export function classicBytes(member: Member | undefined): number {
+  if (member?.classic === undefined) return 0;
+  const { protocols, assignment } = member.classic;
+  return protocols.reduce((sum, { metadata }) => sum + metadata.length, assignment.length + 64 * member.held.size);
+}
 
 /** Whether the member still holds partitions that it must release. */
 export function owesPartitions({ held, target }: Member): boolean {

@@ -18,7 +18,7 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 7,
+    level: 8,
     brings: [
       'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
       'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
@@ -26,6 +26,7 @@ export const features = {
       'the lead passes over replicas whose logs have failed, an operator can ask for an unclean election',
       'users, ACLs, quotas and tokens, which secured mode needs',
       'consumer groups remember which topics and partitions were created after they subscribed',
+      'Kafka clients can connect, with classic groups and transactions that keep one epoch',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -34,6 +35,9 @@ export type FeatureName = keyof typeof features;
 export type FeatureLevels = ReadonlyMap<string, number>;
 
 const lowestLevel = 1;
+
+/** The level that Kafka's protocol needs, in the form that `requireLevel` takes. */
+export const kafkaLevel = { name: 'metadata.version', level: 8, what: "Kafka's protocol" } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

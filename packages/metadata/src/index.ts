@@ -6,6 +6,7 @@ export {
   type FeatureLevels,
   type FeatureName,
   features,
+  kafkaLevel,
   levelOf,
   requireLevel,
   supportedFeatures,

@@ -15,6 +15,7 @@ export interface BuildOptions {
   readonly producerId?: bigint;
   readonly producerEpoch?: number;
   readonly baseSequence?: number;
+  readonly continuedEpochs?: number;
   readonly transactional?: boolean;
   readonly idempotencyKey?: string;
 }
@@ -132,6 +133,7 @@ export class ClosedRecords {
       producerId: options.producerId ?? 0n,
       producerEpoch: options.producerEpoch ?? 0,
       baseSequence: options.baseSequence ?? 0,
+      continuedEpochs: options.continuedEpochs,
       attributes: options.transactional === true ? attribute.transactional : 0,
       idempotencyKey: options.idempotencyKey ?? '',
     });

@@ -65,11 +65,12 @@ export function clipGap(bytes: Uint8Array, end: number, baseOffset: number, chec
 /** Returns a frame for the batch without its records, which keeps the producer fields and the offset range. */
 export function emptiedFrame(header: BatchHeader, trailer: Trailer, checksum: Checksum): Uint8Array {
   const { lastOffsetDelta } = trailer;
-  const { producerId, producerEpoch, baseSequence, attributes } = header;
+  const { producerId, producerEpoch, baseSequence, continuedEpochs, attributes } = header;
   const bytes = encodeHeader({
     producerId,
     producerEpoch,
     baseSequence,
+    continuedEpochs,
     attributes,
     lastOffsetDelta,
     compressionType: codecId.none,

@@ -19,6 +19,7 @@ export interface BatchFields {
   readonly producerId: bigint;
   readonly producerEpoch: number;
   readonly baseSequence: number;
+  readonly continuedEpochs?: number | undefined;
   readonly attributes: number;
   readonly idempotencyKey: string;
 }
@@ -38,6 +39,7 @@ export function encodeHeader(fields: BatchFields): Uint8Array {
   writer.varint64Field(batchField.producerId, fields.producerId);
   writer.varintField(batchField.producerEpoch, fields.producerEpoch);
   writer.varintField(batchField.baseSequence, fields.baseSequence);
+  writer.varintField(batchField.continuedEpochs, fields.continuedEpochs ?? 0);
   writer.varintField(batchField.attributes, fields.attributes);
   if (fields.idempotencyKey !== '') {
     writer.textField(batchField.idempotencyKey, fields.idempotencyKey);

@@ -29,6 +29,7 @@ export interface BatchHeader {
   producerId: bigint;
   producerEpoch: number;
   baseSequence: number;
+  continuedEpochs: number;
   attributes: number;
   idempotencyKey: string;
   leaderEpoch: number;
@@ -61,6 +62,7 @@ function emptyHeader(): BatchHeader {
     producerId: 0n,
     producerEpoch: 0,
     baseSequence: 0,
+    continuedEpochs: 0,
     attributes: 0,
     idempotencyKey: '',
     leaderEpoch: 0,
@@ -170,16 +172,19 @@ function readField(reader: WireReader, header: BatchHeader): void {
       header.idempotencyKey = decodeText(reader.view());
       return;
     default:
-      readLeaderOrUnknownField(reader, header, field, wireType);
+      readRareField(reader, header, field, wireType);
   }
 }
 
-function readLeaderOrUnknownField(reader: WireReader, header: BatchHeader, field: number, wireType: number): void {
+function readRareField(reader: WireReader, header: BatchHeader, field: number, wireType: number): void {
   switch (field) {
     case 0:
       throw corruptBatch(`invalid field number 0 at byte ${reader.position}`);
     case batchField.records:
       throw corruptBatch(`records has wire type ${wireType}`);
+    case batchField.continuedEpochs:
+      header.continuedEpochs = uint32(reader, wireType, 'continued_epochs');
+      return;
     case batchField.leaderEpoch:
       expectType(wireType, wireFixed32, 'leader_epoch');
       header.leaderEpoch = reader.fixed32();

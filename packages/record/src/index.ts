@@ -1,5 +1,5 @@
 export { BatchBuilder, type BatchBuilderOptions, type RecordHeader } from './builder.ts';
-export { type BuildOptions, type BuiltBatch, ClosedRecords } from './closed-records.ts';
+export { type BuildOptions, type BuiltBatch, ClosedRecords, headerRoom } from './closed-records.ts';
 export { clipGap, emptiedFrame, type Gap, gapBytes, gapFrame, gapOffsetsMax, isGap, thinnedFrame } from './compact.ts';
 export {
   type BackgroundCodec,
@@ -32,6 +32,7 @@ export {
   defaultInflationLimits,
   type InflationLimits,
   inflationCap,
+  storedInflationLimits,
 } from './limits.ts';
 export { looseRecords } from './loose.ts';
 export { type EndOfTransaction, markerBatch } from './marker.ts';
@@ -44,5 +45,6 @@ export {
   viewRecords,
 } from './record-view.ts';
 export { frameSize, joinFrame, type LeaderFields, type SealableBatch, type SealedFrame, sealFrame } from './seal.ts';
+export { readTimestampMs, timestampBytesMax, writeTimestamp } from './timestamp.ts';
 export { type ValidatedBatch, validateProduced } from './validate.ts';
 export { type CompressedRecords, inspectCompressed, verifyCompressed } from './verify.ts';

@@ -41,6 +41,7 @@ export const batchField = {
   leaderEpoch: 16,
   appendTimeMs: 17,
   batchChecksum: 18,
+  continuedEpochs: 19,
 } as const;
 
 /** Field numbers of Record. */

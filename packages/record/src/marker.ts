@@ -12,16 +12,20 @@ export interface EndOfTransaction {
   /** This must be higher than the epoch of the transaction that is ending. */
   readonly producerEpoch: number;
   readonly isAborted: boolean;
+  /** See `RecordBatch.continued_epochs`. Default 0. */
+  readonly continuedEpochs?: number | undefined;
 }
 
 /** Returns the marker as a batch that is ready to append. */
-export function markerBatch({ producerId, producerEpoch, isAborted }: EndOfTransaction): ValidatedBatch {
+export function markerBatch(end: EndOfTransaction): ValidatedBatch {
+  const { producerId, producerEpoch, isAborted, continuedEpochs = 0 } = end;
   const attributes = attribute.transactional | attribute.control | (isAborted ? attribute.aborted : 0);
   const fields = {
     producerId,
     producerEpoch,
     attributes,
     baseSequence: 0,
+    continuedEpochs,
     recordCount: 0,
     idempotencyKey: '',
     crc: 0,

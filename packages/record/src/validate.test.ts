@@ -193,6 +193,7 @@ test('any order of fields is accepted, and counts may be left out', () => {
           producerId: 9n,
           producerEpoch: 4,
           baseSequence: 7,
+          continuedEpochs: 0,
           attributes: 0,
           idempotencyKey: 'key',
           crc: crcOf('x', 'y', 'z'),

@@ -27,6 +27,8 @@ export interface ValidatedBatch {
   readonly producerId: bigint;
   readonly producerEpoch: number;
   readonly baseSequence: number;
+  /** See `RecordBatch.continued_epochs`. Absent means 0. */
+  readonly continuedEpochs?: number;
   readonly attributes: number;
   /** Empty if there is no key. */
   readonly idempotencyKey: string;
@@ -73,6 +75,7 @@ export function validateProduced(bytes: Uint8Array, limits: BatchLimits, checksu
     producerId: header.producerId,
     producerEpoch: header.producerEpoch,
     baseSequence: header.baseSequence,
+    continuedEpochs: header.continuedEpochs,
     attributes: header.attributes,
     idempotencyKey: header.idempotencyKey,
     crc,

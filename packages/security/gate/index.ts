@@ -1,8 +1,8 @@
 export { AccessGate, type AccessGateOptions, type Credentials } from './access-gate.ts';
-export { callerHeaders, callerOf, ownCallValues, rightsOf, topicAccessOf } from './admission.ts';
+export { callerHeaders, callerOf, ownCallValues, rightsOf, topicAccessOf, userOf } from './admission.ts';
 export { type ClientAccess, type ClientAccessDeps, createClientAccess } from './client-access.ts';
 export { gateCallOf, type Handler, streamsResponses, wrapHandlers } from './handlers.ts';
-export { protectClientRoutes, protectInternalRoutes } from './protect.ts';
+export { admitCall, protectClientRoutes, protectInternalRoutes } from './protect.ts';
 export type { Permission, Rule } from './rule.ts';
 export { rules } from './rule-table.ts';
 export { StreamGuard } from './stream-guard.ts';

@@ -4,7 +4,8 @@
  * In open mode, every call is admitted and only quotas apply.
  */
 import { type DescMethod, type JsonObject, type Message, ScalarType, toJson } from '@bufbuild/protobuf';
-import { isDomainError } from '@fleetmq/shared';
+import type { Caller } from '@fleetmq/security';
+import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { Gate, GateCall, ServiceRoutes } from '@fleetmq/shared/runtime';
 import type { AccessGate, Credentials } from './access-gate.ts';
 import { type Admission, admissionKey, unrestrictedAdmission } from './admission.ts';
@@ -39,6 +40,20 @@ export function protectClientRoutes(
 
 export function protectInternalRoutes(gate: AccessGate, routes: readonly ServiceRoutes[]): readonly ServiceRoutes[] {
   return protect({ gate, credentials: undefined, admit: (call) => gate.admitNode(call) }, routes);
+}
+
+/**
+ * Admits a call that a node makes for a client of another protocol, who logged in once for the whole connection. With
+ * `request`, the resources that it names are checked too. Throws UNAUTHORIZED.
+ */
+export function admitCall(gate: AccessGate, caller: Caller | undefined, call: GateCall, request?: unknown): void {
+  if (gate.options.mode === 'open') {
+    call.values.set(admissionKey, unrestrictedAdmission);
+    return;
+  }
+  if (caller === undefined) throw new DomainError('UNAUTHENTICATED', 'the client has not logged in');
+  void gate.admitClient(call, { authenticate: () => caller, isValid: () => true });
+  if (request !== undefined) gate.checkRequest(call, call.values.get(admissionKey) as Admission, request);
 }
 
 function protect(listener: Listener, routes: readonly ServiceRoutes[]): readonly ServiceRoutes[] {

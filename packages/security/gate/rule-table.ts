@@ -4,6 +4,7 @@
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import { HealthService } from '@fleetmq/gen/broker/health';
+import { KafkaGroupService, KafkaTransactionService } from '@fleetmq/gen/broker/kafka';
 import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import { TransactionService } from '@fleetmq/gen/broker/transaction';
@@ -49,6 +50,18 @@ const fetch: Rule = { ...authenticated, each: readTopics, nodes: ['gateway'], tr
 /** Gateways keep the checkpoints of bulk loads in groups, so that a load needs only WRITE on its topic. */
 const forCheckpoints = { nodes: ['gateway'] } as const;
 const metadata: Rule = { ...authenticated, nodes: allNodes };
+const commitOffsets: Rule<{ groupId: string; transactionalId: string }> = {
+  ...authenticated,
+  needs: [
+    ['READ', 'group', (r) => r.groupId],
+    ['WRITE', 'transactional_id', (r) => ifSet(r.transactionalId)],
+  ],
+  each: readTopics,
+};
+const deleteOffsets = needs<{ groupId: string; topic: string }>(
+  ['DELETE', 'group', (r) => r.groupId],
+  ['READ', 'topic', (r) => r.topic],
+);
 
 const clientRules = [
   ...rulesOf(AuthService, {
@@ -86,26 +99,31 @@ const clientRules = [
     },
     groupHeartbeat: needs(['READ', 'group', (r) => r.groupId], ['READ', 'topic', (r) => r.topics]),
     leaveGroup: onGroup('READ'),
-    commitOffsets: {
-      ...authenticated,
-      needs: [
-        ['READ', 'group', (r) => r.groupId],
-        ['WRITE', 'transactional_id', (r) => ifSet(r.transactionalId)],
-      ],
-      each: readTopics,
-      ...forCheckpoints,
-    },
+    commitOffsets: { ...commitOffsets, ...forCheckpoints },
     resetOffsets: { ...onGroup('READ'), each: readTopics, filters: describeTopics },
     fetchOffsets: { ...onGroup('DESCRIBE'), each: describeTopics, filters: describeTopics, ...forCheckpoints },
     describeGroup: { ...onGroup('DESCRIBE'), filters: describeTopics },
     deleteGroup: onGroup('DELETE'),
-    deleteOffsets: needs(['DELETE', 'group', (r) => r.groupId], ['READ', 'topic', (r) => r.topic]),
+    deleteOffsets,
     listGroups: {
       ...authenticated,
       filters: [['DESCRIBE', 'group'], ...describeTopics],
       nodes: ['broker'],
       isForwardedByBrokers: true,
     },
+  }),
+  ...rulesOf(KafkaGroupService, {
+    joinClassicGroup: onGroup('READ'),
+    syncClassicGroup: onGroup('READ'),
+    heartbeatClassicGroup: onGroup('READ'),
+    leaveClassicGroup: onGroup('READ'),
+    commitClassicOffsets: commitOffsets,
+    deleteClassicOffsets: deleteOffsets,
+    describeClassicGroup: { ...onGroup('DESCRIBE'), filters: describeTopics },
+  }),
+  ...rulesOf(KafkaTransactionService, {
+    resolveTransaction: onTransaction('WRITE'),
+    endResolvedTransaction: onTransaction('WRITE'),
   }),
   ...rulesOf(MetadataService, {
     getTopicMetadata: { ...metadata, each: describeTopics, filters: describeTopics },

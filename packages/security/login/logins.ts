@@ -3,8 +3,9 @@
 import type { Caller } from '@fleetmq/security';
 import type { ServiceRoutes } from '@fleetmq/shared/runtime';
 import { Authenticator, type Credentials } from './authenticator.ts';
-import type { LoginDeps } from './deps.ts';
-import { PasswordLogins } from './password-logins.ts';
+import type { Connection, LoginDeps } from './deps.ts';
+import { PasswordLogins, type SaslMessage } from './password-logins.ts';
+import { hostOf } from './refusals.ts';
 import { authRoutes } from './routes.ts';
 import { TokenKeys } from './token-keys.ts';
 
@@ -18,6 +19,12 @@ export interface Logins {
   authenticate(call: Credentials): Caller | Promise<Caller>;
   /** False once the caller's credentials have expired or were revoked by Logout, a new password or deleting the user. */
   isValid(caller: Caller): boolean;
+  /** Takes one step of a password login, for protocols that log in per connection. The last step has the caller. */
+  logIn(
+    message: SaslMessage,
+    connection: Connection,
+    signal: AbortSignal,
+  ): Promise<Omit<SaslMessage, 'mechanism'> & { readonly caller?: Caller }>;
   /** AuthService. Its Authenticate and ListLoginMethods must be reachable without credentials. */
   readonly routes: ServiceRoutes;
 }
@@ -26,9 +33,16 @@ export interface Logins {
 export function createLogins(deps: LoginDeps): Logins {
   const keys = new TokenKeys(() => deps.watch.image.security);
   const authenticator = new Authenticator(deps, keys);
+  const passwords = new PasswordLogins(deps, keys);
   return {
     authenticate: (call) => authenticator.authenticate(call),
     isValid: (caller) => authenticator.isValid(caller),
-    routes: authRoutes(deps, keys, new PasswordLogins(deps, keys)),
+    async logIn(message, connection, signal) {
+      const response = await passwords.step(message, hostOf(connection), signal);
+      if (!response.authenticated) return response;
+      const authorization = `Bearer ${Buffer.from(response.sessionToken).toString('base64')}`;
+      return { ...response, caller: await authenticator.authenticate({ header: () => authorization, connection }) };
+    },
+    routes: authRoutes(deps, keys, passwords),
   };
 }

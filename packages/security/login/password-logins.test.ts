@@ -218,6 +218,8 @@ test('PLAIN hashes one password at a time, and limits the queue in all and per a
   gate.resolve();
   await Promise.all([...waiting, ...abandoned.map((login) => assert.rejects(login, { name: 'AbortError' }))]);
   await node.plain();
+  assert.equal(derive.mock.callCount(), 16, 'a password that was proved is not hashed again');
+  await assert.rejects(node.plain('alice', 'wrong'), { code: 'UNAUTHENTICATED' });
   assert.equal(derive.mock.callCount(), 17);
 });
 

@@ -4,7 +4,7 @@
  * Neither the responses nor the work may reveal whether a user exists, so an unknown user is checked against a fake
  * credential. The state of a SCRAM conversation is sealed and travels with the client, so any node can finish it.
  */
-import { timingSafeEqual } from 'node:crypto';
+import { createHmac, timingSafeEqual } from 'node:crypto';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import {
   type AuthenticationRequest,
@@ -23,6 +23,8 @@ import { decodeMessage, parseClientFinal, parseClientFirst, parsePlain, verifyPr
 import type { TokenKeys } from './token-keys.ts';
 import { issueToken } from './tokens.ts';
 import { resolveUserName } from './user-names.ts';
+
+export type SaslMessage = Pick<AuthenticationRequest, 'mechanism' | 'authData' | 'conversationId'>;
 
 interface Step {
   readonly message: string;
@@ -44,6 +46,11 @@ export class PasswordLogins {
   readonly #hashes = new HashQueue();
   /** The expiry of each SCRAM conversation that succeeded at this node, by its server nonce. */
   readonly #finished = new Map<string, number>();
+  /**
+   * A fast hash of each user's password, once a PLAIN login has proved it. Kafka clients log in on every connection. A
+   * new password replaces the user's entry.
+   */
+  readonly #proven = new WeakMap<UserEntry, Uint8Array>();
   readonly #usualIterations = new WeakMap<readonly UserEntry[], number>();
 
   constructor(deps: LoginDeps, keys: TokenKeys) {
@@ -52,7 +59,7 @@ export class PasswordLogins {
     this.#throttle = new LoginThrottle(deps.clock);
   }
 
-  async step(request: AuthenticationRequest, host: string, signal: AbortSignal): Promise<AuthenticationResponse> {
+  async step(request: SaslMessage, host: string, signal: AbortSignal): Promise<AuthenticationResponse> {
     const { mechanism, conversationId } = request;
     const step = { message: decodeMessage(request.authData), host, signal };
     if (mechanism === scramMechanism) {
@@ -70,6 +77,12 @@ export class PasswordLogins {
     const { name, password } = parsePlain(message);
     this.#throttle.check(this.#attempt('PLAIN', host, name));
     await this.#catchUp(signal);
+    const fastHash = ({ salt }: ScramCredential): Uint8Array => createHmac('sha256', salt).update(password).digest();
+    const known = this.#lookUp(name);
+    const given = fastHash(known.credential);
+    const proven = known.user && this.#proven.get(known.user);
+    if (proven !== undefined && timingSafeEqual(proven, given))
+      return this.#conclude(this.#attempt('PLAIN', host, name), known.user, '');
     return await this.#hashes.run(host, async () => {
       signal.throwIfAborted();
       const attempt = this.#attempt('PLAIN', host, name);
@@ -81,6 +94,7 @@ export class PasswordLogins {
         if (!isDomainError(error)) throw error;
       });
       const isCorrect = derived !== undefined && timingSafeEqual(derived.storedKey, credential.storedKey);
+      if (isCorrect && user !== undefined) this.#proven.set(user, fastHash(user));
       return this.#conclude(attempt, user, isCorrect ? '' : undefined);
     });
   }
@@ -121,7 +135,9 @@ export class PasswordLogins {
     const expiresAtMs = Number(conversation.expiresAtMs);
     if (deps.clock.wallMs() >= expiresAtMs) throw refuse(deps, attempt, 'the conversation has expired');
     if (this.#finished.has(serverNonce)) throw refuse(deps, attempt, 'the final message was replayed');
-    if (final.nonce !== first.nonce + serverNonce) throw refuse(deps, attempt, 'the nonce was changed');
+    // librdkafka before 2.6.1 repeats its own part of the nonce.
+    const nonces = [first.nonce + serverNonce, first.nonce + first.nonce + serverNonce];
+    if (!nonces.includes(final.nonce)) throw refuse(deps, attempt, 'the nonce was changed');
     if (final.binding !== Buffer.from(first.header).toString('base64')) {
       throw refuse(deps, attempt, 'the GS2 header was changed');
     }

@@ -80,6 +80,7 @@ export {
   type ServingStatus,
 } from './server/health-service.ts';
 export { holdUntilLeft, notTaken, observeAnswers } from './server/held-answers.ts';
+export type { KafkaSocket } from './server/kafka-socket.ts';
 export { reflectionRoutes } from './server/reflection.ts';
 export * from './server/rpc-server.ts';
 export { type ConnectParts, connectHandler } from './server/rpc-server-connect.ts';

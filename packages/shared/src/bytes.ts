@@ -258,6 +258,13 @@ export class WireWriter {
     return this.#length;
   }
 
+  /** Writes the lowest 8 bits of `value`. */
+  byte(value: number): this {
+    this.#reserve(1);
+    this.#bytes[this.#length++] = value;
+    return this;
+  }
+
   varint(value: number): this {
     this.#reserve(10);
     this.#length = writeVarint(this.#bytes, this.#length, value);

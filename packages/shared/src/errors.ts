@@ -186,6 +186,15 @@ export const errorCatalogue = {
     'retry CommitTransaction to get the next epoch; the transaction can no longer be aborted',
   ),
   USER_NOT_FOUND: entry(46, 'not_found', false, 'check the name against the list of users'),
+  REBALANCE_IN_PROGRESS: entry(47, 'aborted', false, 'join the group again; a new generation is being formed'),
+  MEMBER_FENCED: entry(48, 'failed_precondition', false, 'stop this member; a newer one has the same instance ID'),
+  INCONSISTENT_PROTOCOL: entry(
+    49,
+    'failed_precondition',
+    false,
+    'use the same kind of client and an assignor that all members support, or another group',
+  ),
+  TRANSACTION_NOT_OPEN: entry(50, 'failed_precondition', false, 'add the partition or group to a transaction first'),
 } as const satisfies Record<string, ErrorEntry>;
 
 export type ErrorName = keyof typeof errorCatalogue;

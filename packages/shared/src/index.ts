@@ -11,7 +11,7 @@ export * from './errors.ts';
 export * from './fields.ts';
 export { gather } from './gather.ts';
 export * from './ids.ts';
-export { multiplexedHeader } from './multiplexed.ts';
+export { multiplexedHeader, transcodedHeader } from './multiplexed.ts';
 export { murmur2, partitionOfKey } from './murmur2.ts';
 export { pause } from './pause.ts';
 export * from './ports.ts';

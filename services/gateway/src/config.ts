@@ -14,6 +14,8 @@ const origin = z
 /** A token, as defined in RFC 9110, section 5.6.2. */
 const headerName = z.string().regex(/^[\w!#$%&'*+.^`|~-]+$/, 'expected a header name, such as x-request-id');
 
+const advertised = z.strictObject({ host: setting.host.optional(), port: setting.port.optional() }).prefault({});
+
 export const gatewaySchema = z.strictObject({
   /** The controllers' internal listeners, each as `host:port` or `id@host:port`. */
   controllers: setting.addresses,
@@ -28,8 +30,24 @@ export const gatewaySchema = z.strictObject({
       /** Serves clients without TLS in secured mode, for a gateway behind an ingress that terminates TLS. */
       plaintext: z.boolean().default(false),
     }),
+    /** A second listener for Kafka clients, with the same TLS as `client`. It is opened only if it has a port. */
+    kafka: z.strictObject({ host: setting.host.default('127.0.0.1'), port: setting.port.optional() }).prefault({}),
     ops: listenAddress(7609),
   }),
+  kafka: z
+    .strictObject({
+      /** Serves Kafka's protocol. */
+      enabled: z.boolean().default(true),
+      /** The address that Kafka clients are told to use, for each listener. Default: the one that they reached. */
+      advertise: z.strictObject({ client: advertised, kafka: advertised }).prefault({}),
+      /** Creates a topic when a Kafka client asks for one that is missing. Default: only in open mode. */
+      'auto-create-topics': z.boolean().optional(),
+      /** Size of one request. A larger one closes its connection. */
+      'request-bytes': size({ default: '100 MiB', min: '1 MiB', max: '1 GiB' }),
+      /** Total memory for requests. While it is full, only small ones are read. */
+      'buffer-bytes': size({ default: '64 MiB', min: '1 MiB', max: '16 GiB' }),
+    })
+    .prefault({}),
   cors: z.strictObject({
     /** Allowed browser origins, such as `https://console.example` or `http://localhost:*`. Defaults to localhost. */
     origins: setting.list(origin).optional(),

@@ -10,7 +10,7 @@ import {
   BufferPool,
   type Checksum,
   type Clock,
-  DomainError,
+  type DomainError,
   type Logger,
   type Random,
   releaseVersion,
@@ -21,29 +21,21 @@ import {
   checkOidcSettings,
   countWrites,
   createHealthState,
-  type HealthState,
-  listenerLimitsOf,
   MetricsRegistry,
   nodeChecksum,
   nodeClock,
   nodeRandom,
   nodeTimers,
   observeAnswers,
-  observeCalls,
   openTransportSecurity,
   Readiness,
-  type RpcServer,
-  type ServiceRoutes,
   startOps,
-  type TlsFiles,
   type TransportSecurity,
 } from '@fleetmq/shared/runtime';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';
-import { loopbackOrigins, originMatcher } from './domain/origins.ts';
+import { clientListenerOf, openListeners } from './listeners.ts';
 import { gatewayRoutes } from './rpc/routes.ts';
-import { consoleOptionsOf } from './shell/http/console.ts';
-import { createWeb } from './shell/http/web.ts';
 import { createGatewayNode } from './shell/node.ts';
 import type { Queries } from './shell/query/queries.ts';
 
@@ -67,7 +59,12 @@ export interface Listener {
 }
 
 export interface Gateway extends AsyncDisposable {
-  readonly listeners: { readonly client: Listener & { readonly url: string }; readonly ops: Listener };
+  readonly listeners: {
+    readonly client: Listener & { readonly url: string };
+    readonly ops: Listener;
+    /** Present if `listen.kafka.port` is set. */
+    readonly kafka?: Listener;
+  };
   /** Resolves when the first metadata has arrived. Rejects with the signal's reason if the signal aborts. */
   whenReady(signal: AbortSignal): Promise<void>;
   stop(): Promise<void>;
@@ -135,8 +132,10 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     await openTelemetry({ role: 'gateway', version: releaseVersion, config, metrics, logger }),
   );
   const services = telemetry.traced('client', gatewayRoutes(node));
-  const options = { config, security, services, health, readiness, metrics, logger };
-  const server = stack.use(await openClientListener(options, stack));
+  const listeners = await openListeners(
+    { config, security, services, health, readiness, metrics, logger, node },
+    stack,
+  );
   stack.defer(() => {
     readiness.fail('running', 'stopping');
     health.setAll('not_serving');
@@ -145,7 +144,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   const opened = stack.move();
   const stop = (): Promise<void> => opened.disposeAsync();
   return {
-    listeners: { client: server.address, ops: { host: ops.host, port: ops.port } },
+    listeners: { ...listeners, ops: { host: ops.host, port: ops.port } },
     async whenReady(signal) {
       await node.whenReady(signal);
       readiness.pass(metadataKnown);
@@ -206,58 +205,5 @@ function openPools(
 /** The maximum size of a message between nodes. */
 const internalBytes = 16 * 1024 * 1024;
 
-interface ClientListenerOptions {
-  readonly config: GatewayConfig;
-  readonly security: TransportSecurity;
-  readonly services: readonly ServiceRoutes[];
-  readonly health: HealthState;
-  readonly readiness: Readiness;
-  readonly metrics: MetricsRegistry;
-  readonly logger: Logger;
-}
-
-async function openClientListener(options: ClientListenerOptions, stack: AsyncDisposableStack): Promise<RpcServer> {
-  const { config, security, services, health, readiness, metrics, logger } = options;
-  const { limits, listen } = config;
-  const allowsOrigin = originMatcher(config.cors.origins ?? loopbackOrigins);
-  return await security.listen('client', {
-    listen: { host: listen.client.host, port: listen.client.port },
-    services,
-    allowsOrigin,
-    limits: {
-      readMaxBytes: limits['message-bytes'],
-      writeMaxBytes: limits['message-bytes'],
-      connectionsMax: limits.connections,
-      connectionsPerAddressMax: limits.connections,
-      streamsPerConnectionMax: limits['streams-per-connection'],
-      drainMs: limits['drain-ms'],
-      ...listenerLimitsOf(limits),
-    },
-    health,
-    reflection: config.reflection.enabled,
-    logger,
-    onCall: observeCalls(metrics),
-    async createHandler(parts) {
-      const web = { allowsOrigin, extraHeaders: config.cors.headers, isReady: () => readiness.ready, logger };
-      return stack.use(await createWeb(parts, { ...web, console: consoleOptionsOf(config) })).handler;
-    },
-  });
-}
-
 /** Brokers and controllers are on a nearby network, so short timeouts can detect a dead peer within seconds. */
 const keepalive = { intervalMs: 5_000, timeoutMs: 5_000 };
-
-function clientListenerOf({ listen }: GatewayConfig): TlsFiles | 'plaintext' | undefined {
-  const { 'tls-cert': certFile, 'tls-key': keyFile, plaintext } = listen.client;
-  if (certFile === undefined && keyFile === undefined) return plaintext ? 'plaintext' : undefined;
-  if (plaintext) {
-    throw new DomainError(
-      'INVALID_CONFIG',
-      'set listen.client.plaintext or listen.client.tls-cert and tls-key, not both',
-    );
-  }
-  if (certFile === undefined || keyFile === undefined) {
-    throw new DomainError('INVALID_CONFIG', 'set both listen.client.tls-cert and listen.client.tls-key, or neither');
-  }
-  return { certFile, keyFile };
-}

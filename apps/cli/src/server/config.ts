@@ -19,6 +19,7 @@ const ownSchema = z.strictObject({
   }),
   listen: z.strictObject({
     client: gatewayService.schema.shape.listen.shape.client,
+    kafka: gatewayService.schema.shape.listen.shape.kafka,
     /** The gateway's ops listener. The broker's and the controller's use the same host, and ports 10 and 20 higher. */
     ops: z.strictObject({ host: setting.host.default('127.0.0.1'), port: setting.port.optional() }),
   }),

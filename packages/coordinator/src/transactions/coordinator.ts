@@ -9,6 +9,8 @@
  * step is stored with the next change or by `settle`; a coordinator that has not seen it repeats the notifications. A
  * late request carries an old epoch, and gets either the original response or an error.
  *
+ * Older Kafka clients keep one epoch across transactions. `resolve` finds the transaction that such a client means.
+ *
  * Pure: no I/O, clock or randomness. A rejected call throws a DomainError and changes nothing.
  */
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
@@ -20,6 +22,8 @@ import type {
   InitRequest,
   NextIdentity,
   ProducerIdentity,
+  Resolved,
+  ResolveRequest,
   TransactionCaller,
 } from './requests.ts';
 import type { EndedEpoch, TransactionalProducer, TransactionRecord } from './values.ts';
@@ -107,22 +111,21 @@ export class TransactionCoordinator {
       this.#assertRoom();
       return ready(fresh);
     }
-    const { producerId, producerEpoch, ended } = known;
+    const { producerId, producerEpoch } = known;
     if (request.producerId !== 0n) {
       const isSame = request.producerId === producerId;
-      // This is a retry of a call whose response was lost.
-      if (isSame && ended?.outcome === 'renewed' && ended.producerEpoch === request.producerEpoch) {
+      if (isSame && isRenewed(known, request.producerEpoch))
         return { answer: { producerId, producerEpoch }, records: [] };
-      }
       if (isAhead(known, request)) return { answer: undefined, records: [] };
-      if (!isSame || request.producerEpoch !== producerEpoch) throw fenced(known, request);
+      const isLatest = request.producerEpoch === producerEpoch || request.producerEpoch === known.kept?.producerEpoch;
+      if (!isSame || !isLatest) throw fenced(known, request);
     } else if (incarnationId !== '' && incarnationId === known.incarnationId) return repeatedInit(known);
     if (isEnding(known)) return { answer: undefined, records: [] };
-    if (known.phase === 'open') return { answer: undefined, records: [recordOf({ ...known, phase: 'aborting' })] };
+    if (known.phase === 'open') return { answer: undefined, records: [recordOf(interrupted(known))] };
     if (producerEpoch >= epochMax) return ready(fresh);
-    const next = { ...known, timeoutMs, producerEpoch: producerEpoch + 1 };
+    const next = { ...withoutKeptEpoch(known), timeoutMs, producerEpoch: producerEpoch + 1 };
     if (request.producerId === 0n) return ready({ ...next, incarnationId, ended: undefined });
-    return ready({ ...next, ended: { producerEpoch, outcome: 'renewed' } });
+    return ready({ ...next, ended: { producerEpoch: request.producerEpoch, outcome: 'renewed' } });
   }
 
   /**
@@ -136,12 +139,7 @@ export class TransactionCoordinator {
     const known = current(owned, request);
     if (known.phase === 'aborting') throw aborted(known.transactionalId, known.producerEpoch);
     if (known.phase === 'committing') throw late(known);
-    if (known.producerEpoch >= epochMax) {
-      throw new DomainError(
-        'UNKNOWN_PRODUCER',
-        `producer ${known.producerId} has exhausted its epochs: initialize it again`,
-      );
-    }
+    assertEpochsLeft(known);
     const partitions = new Map(known.partitions);
     for (const enlisted of request.partitions) {
       partitions.set(formatTopicPartition(enlisted.topic, enlisted.partition), enlisted);
@@ -176,9 +174,37 @@ export class TransactionCoordinator {
       assertOutcome(known.transactionalId, endOf(known), isCommit);
       return { answer: undefined, records: [] };
     }
-    const next = { ...known, phase: isCommit ? 'committing' : 'aborting' } as const;
+    const producer = request.keepsEpoch ? known : withoutKeptEpoch(known);
+    const next = { ...producer, phase: isCommit ? 'committing' : 'aborting' } as const;
     // The epoch ends even if nothing was enlisted, because a write may still be in flight.
     return known.phase === 'open' ? { answer: undefined, records: [recordOf(next)] } : ready(finished(next));
+  }
+
+  /**
+   * Returns the epoch of the transaction that the caller means, or undefined if the previous one is still ending and the
+   * call must be retried afterwards. Opening or ending a transaction this way marks the producer as keeping its epoch.
+   * Throws UNKNOWN_PRODUCER, PRODUCER_FENCED, TRANSACTION_ABORTED or TRANSACTION_NOT_OPEN.
+   */
+  resolve(request: ResolveRequest): TransactionDecision<Resolved | undefined> {
+    const { purpose, producerEpoch, transactionalId } = request;
+    const known = this.#ownerOf(request);
+    if (known.kept === undefined && purpose === 'write')
+      return { answer: { producerEpoch, keepsEpoch: false }, records: [] };
+    const kept = known.kept ?? { producerEpoch: current(known, request).producerEpoch, isExpired: false };
+    if (kept.producerEpoch !== producerEpoch) throw fenced(known, request);
+    if (kept.isExpired && purpose !== 'end') throw aborted(transactionalId, producerEpoch);
+    const answer = { producerEpoch: known.producerEpoch, keepsEpoch: true };
+    const opened = recordOf({ ...known, kept, phase: 'open' });
+    if (known.phase === 'open') return { answer, records: kept === known.kept ? [] : [opened] };
+    if (purpose === 'open') {
+      assertEpochsLeft(known);
+      return isEnding(known) ? { answer: undefined, records: [] } : { answer, records: [opened] };
+    }
+    const last = isEnding(known) ? endOf(known) : known.ended;
+    if (purpose === 'end' && last !== undefined && last.outcome !== 'renewed') {
+      return { answer: { ...answer, producerEpoch: last.producerEpoch }, records: [] };
+    }
+    throw new DomainError('TRANSACTION_NOT_OPEN', `${transactionalId} has no open transaction`);
   }
 
   /** Notes that every partition and group in this epoch's transaction has received the outcome. */
@@ -204,7 +230,7 @@ export class TransactionCoordinator {
     assertId(transactionalId, 'transactional_id');
     const known = this.producerOf(transactionalId);
     if (known.phase !== 'open') return { answer: known.phase === 'aborting', records: [] };
-    return { answer: true, records: [recordOf({ ...known, phase: 'aborting' })] };
+    return { answer: true, records: [recordOf(interrupted(known))] };
   }
 
   /**
@@ -217,7 +243,7 @@ export class TransactionCoordinator {
       if (this.#finished.has(transactionalId)) continue;
       const forMs = this.ageMs(producer, nowMs);
       if (phase === 'open' && forMs >= timeoutMs) {
-        yield { answer: transactionalId, records: [recordOf({ ...producer, phase: 'aborting' })] };
+        yield { answer: transactionalId, records: [recordOf(interrupted(producer))] };
       } else if (phase === 'idle' && forMs >= this.#limits.idleMaxMs) {
         yield { answer: transactionalId, records: [{ transactionalId, value: undefined }] };
       }
@@ -282,6 +308,27 @@ function repeatedInit(known: TransactionalProducer): TransactionDecision<NextIde
   if (phase === 'idle' && ended === undefined) return { answer: { producerId, producerEpoch }, records: [] };
   const text = `${transactionalId} has already used this incarnation_id: each start needs a new one`;
   throw new DomainError('DUPLICATE_REQUEST', text);
+}
+
+/** Whether the epoch already has a successor that its producer asked for, or that replaced its aborted transaction. */
+function isRenewed({ kept, ended }: TransactionalProducer, shownEpoch: number): boolean {
+  if (ended?.producerEpoch !== shownEpoch) return false;
+  return ended.outcome === 'renewed' || (ended.outcome === 'aborted' && kept === undefined);
+}
+
+function assertEpochsLeft({ producerId, producerEpoch }: TransactionalProducer): void {
+  if (producerEpoch < epochMax) return;
+  throw new DomainError('UNKNOWN_PRODUCER', `producer ${producerId} has exhausted its epochs: initialize it again`);
+}
+
+/** Aborts the open transaction without its producer's request. */
+function interrupted(producer: TransactionalProducer): TransactionalProducer {
+  const { kept } = producer;
+  return { ...producer, phase: 'aborting', ...(kept && { kept: { ...kept, isExpired: true } }) };
+}
+
+function withoutKeptEpoch({ kept: _, ...producer }: TransactionalProducer): TransactionalProducer {
+  return producer;
 }
 
 /** Returns a producer in epoch 0 with no open or ended transaction. */

@@ -4,6 +4,7 @@
  *     value  1 producer id   2 producer epoch   3 timeout, ms   4 phase (0 idle, 1 open, 2 committing, 3 aborting)
  *            5 topic (1 name, 2 topic id, 3 partition numbers, packed), repeated   6 group id, repeated
  *            7 outcome of the previous epoch (1 committed, 2 aborted, 3 renewed)   8 that epoch   9 incarnation id
+ *            from metadata.version 8:   10 kept epoch, plus 1   11 whether it has expired
  */
 import {
   DomainError,
@@ -62,6 +63,8 @@ function encodeProducer(producer: TransactionalProducer): Uint8Array {
     writer.varintField(7, outcomes.indexOf(ended.outcome)).varintField(8, ended.producerEpoch);
   }
   if (producer.incarnationId !== '') writeText(writer, 9, producer.incarnationId);
+  const { kept } = producer;
+  if (kept !== undefined) writer.varintField(10, kept.producerEpoch + 1).varintField(11, Number(kept.isExpired));
   return writer.finish();
 }
 
@@ -70,6 +73,7 @@ function decodeProducer(reader: WireReader, transactionalId: string): Transactio
   const partitions = new Map<string, EnlistedPartition>();
   const groups = new Set<string>();
   const before = { outcome: 0, producerEpoch: 0 };
+  const kept = { producerEpoch: -1, isExpired: false };
   let producerId = 0n;
   let phase = 0;
   visitFields(reader, (field, value) => {
@@ -83,6 +87,8 @@ function decodeProducer(reader: WireReader, transactionalId: string): Transactio
     else if (field === 7) before.outcome = readUint53(value, 'outcome');
     else if (field === 8) before.producerEpoch = readUint53(value, 'ended_epoch');
     else if (field === 9) plain.incarnationId = readText(value, 'incarnation_id', textMax);
+    else if (field === 10) kept.producerEpoch = readUint53(value, 'kept_epoch') - 1;
+    else if (field === 11) kept.isExpired = readUint53(value, 'expired') !== 0;
   });
   const named = <Name>(names: readonly Name[], number: number, what: string): Name => {
     if (number < names.length) return names[number] as Name;
@@ -91,7 +97,16 @@ function decodeProducer(reader: WireReader, transactionalId: string): Transactio
   };
   const outcome = named(outcomes, before.outcome, 'outcome');
   const ended = outcome && { outcome, producerEpoch: before.producerEpoch };
-  return { ...plain, transactionalId, producerId, phase: named(phases, phase, 'phase'), partitions, groups, ended };
+  return {
+    ...plain,
+    transactionalId,
+    producerId,
+    phase: named(phases, phase, 'phase'),
+    partitions,
+    groups,
+    ended,
+    ...(kept.producerEpoch >= 0 && { kept }),
+  };
 }
 
 function readTopic(value: WireReader): EnlistedPartition[] {

@@ -32,6 +32,19 @@ export interface EnlistRequest extends TransactionCaller {
 
 export interface EndRequest extends TransactionCaller {
   readonly isCommit: boolean;
+  /** The caller got the epoch from `resolve`, and will not learn the next one. */
+  readonly keepsEpoch?: boolean;
+}
+
+/** A call by a producer that may keep one epoch across transactions. `producerEpoch` is the one that it knows. */
+export interface ResolveRequest extends TransactionCaller {
+  readonly purpose: 'open' | 'write' | 'end';
+}
+
+export interface Resolved {
+  /** The epoch of the transaction that the call is about. */
+  readonly producerEpoch: number;
+  readonly keepsEpoch: boolean;
 }
 
 /**

@@ -40,6 +40,18 @@ export interface TransactionalProducer {
    * another producer has taken over since.
    */
   readonly ended: EndedEpoch | undefined;
+  /** Present for a Kafka client that keeps one epoch across transactions. */
+  readonly kept?: KeptEpoch | undefined;
+}
+
+export interface KeptEpoch {
+  /** The only epoch that the client knows, which is the one that it was initialized with. */
+  readonly producerEpoch: number;
+  /**
+   * A transaction was aborted without the client's request. The client must not open another, which it would take for
+   * the same one, and so commit only a part of.
+   */
+  readonly isExpired: boolean;
 }
 
 /** A producer's new state. An undefined value is a tombstone. */

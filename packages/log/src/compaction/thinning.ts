@@ -104,12 +104,12 @@ export class Thinning {
    * the only record of its producer's epoch. The transaction's batches all precede it, so this pass has already seen
    * them. If this pass removed them, a new replica may have copied them just before, and still needs the marker.
    */
-  #needsMarker({ producerId, producerEpoch }: BatchHeader, { baseOffset }: Trailer): boolean {
+  #needsMarker({ producerId, producerEpoch, continuedEpochs }: BatchHeader, { baseOffset }: Trailer): boolean {
     const isLeft = this.#transactions.get(producerId);
     this.#transactions.delete(producerId);
     if (isLeft === true) return true;
     const known = this.#rules.producers.table.get(producerId);
-    if (known?.producerEpoch === producerEpoch && known.batches.length === 0) return true;
+    if (known?.producerEpoch === producerEpoch && (known.batches.length === 0 || continuedEpochs > 0)) return true;
     // A marker expires like a tombstone, so count it as one. Its removal then triggers a pass of its own.
     const isInGrace = isLeft === false || baseOffset >= this.#rules.tombstonesEnd;
     this.hasTombstones ||= isInGrace;

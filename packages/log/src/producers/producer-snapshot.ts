@@ -135,12 +135,12 @@ export function identify(
   trailer: Trailer,
   checksum: Checksum,
 ): IdentifiedBatch | undefined {
-  const { producerId, producerEpoch, baseSequence, attributes, idempotencyKey } = header;
+  const { producerId, producerEpoch, baseSequence, continuedEpochs, attributes, idempotencyKey } = header;
   if (producerId === noProducer && idempotencyKey === '') return undefined;
   const crc = idempotencyKey === '' ? 0 : recordsChecksum(bytes, header, checksum);
   // Use the count that the producer sent, since compaction may have left fewer records.
   const recordCount = trailer.lastOffsetDelta + 1;
-  return { producerId, producerEpoch, baseSequence, attributes, idempotencyKey, crc, recordCount };
+  return { producerId, producerEpoch, baseSequence, continuedEpochs, attributes, idempotencyKey, crc, recordCount };
 }
 
 /** Updates `memory` with a verified frame, whose batch is `bytes[batchStart, end)`. */

@@ -24,6 +24,29 @@ function verdict(table: ProducerTable, batch: ProducedBatch, nowMs = 0): string 
   }
 }
 
+test('sequence numbers continue across the epochs that a batch names, and no further', () => {
+  const table = new ProducerTable(bounds);
+  const since = (first: number, epoch: number, sequence: number) => ({
+    ...produced(sequence, 1, epoch),
+    continuedEpochs: epoch - first,
+  });
+  const mark = (first: number, epoch: number) => table.record({ ...since(first, epoch, 0), attributes: 3 }, 50, at(0));
+  table.record(since(2, 2, 0), 10, at(0));
+  mark(2, 3);
+  assert.deepEqual(
+    [0, 1, 2].map((sequence) => verdict(table, since(2, 5, sequence))),
+    ['duplicate of 10', 'new', 'OUT_OF_ORDER_SEQUENCE'],
+  );
+  assert.equal(verdict(table, since(2, 2, 1)), 'PRODUCER_FENCED');
+  // The next producer starts at 0, even after a transaction that enlisted the partition and wrote nothing.
+  assert.equal(verdict(table, since(4, 5, 0)), 'new');
+  mark(4, 6);
+  assert.deepEqual(
+    [0, 1].map((sequence) => verdict(table, since(4, 6, sequence))),
+    ['new', 'OUT_OF_ORDER_SEQUENCE'],
+  );
+});
+
 test('what a table says to each batch', () => {
   const table = new ProducerTable(bounds);
   const cases: [ProducedBatch, string][] = [

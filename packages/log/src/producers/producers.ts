@@ -6,7 +6,8 @@
  * A batch is checked by its (producer ID, epoch, base sequence):
  * - If it equals one of the last 5, it is a duplicate and gets the original response.
  * - If it is next in sequence, it is new. Any other sequence is OUT_OF_ORDER_SEQUENCE. Sequences wrap at 2^31.
- * - An older epoch is PRODUCER_FENCED, and a newer one must start at sequence 0.
+ * - An older epoch is PRODUCER_FENCED, and a newer one must start at sequence 0, unless it continues the known epoch.
+ *   That is for Kafka clients that do not know that each of their transactions has its own epoch.
  * - An unknown ID must start at sequence 0, or it is UNKNOWN_PRODUCER.
  *
  * Ages come from append times, never from a clock (aging.ts). A full table evicts the longest-idle ID if it has been
@@ -29,13 +30,15 @@ export interface ProducedBatch {
   readonly producerId: bigint;
   readonly producerEpoch: number;
   readonly baseSequence: number;
+  /** The number of earlier epochs whose sequence numbers the batch continues. Absent means 0. */
+  readonly continuedEpochs?: number;
   readonly recordCount: number;
   readonly attributes: number;
 }
 
 export interface ProducerState {
   readonly producerEpoch: number;
-  /** The last 1 to 5 batches, oldest first. It is empty after a control batch has increased the epoch. */
+  /** The last 1 to 5 batches, oldest first. It is empty after a marker that does not continue their epoch. */
   readonly batches: readonly StoredBatch[];
   readonly lastAppendTimeMs: number;
 }
@@ -110,7 +113,7 @@ export class ProducerTable {
           `but the batch has epoch ${batch.producerEpoch}`,
       );
     }
-    if (batch.producerEpoch > state.producerEpoch) {
+    if (!continues(batch, state)) {
       return expectFirst(batch, 'OUT_OF_ORDER_SEQUENCE', `starts epoch ${batch.producerEpoch}`);
     }
     return findDuplicate(batch, state);
@@ -157,10 +160,18 @@ export class ProducerTable {
    */
   #batchesBefore(batch: ProducedBatch, appendTimeMs: number): readonly StoredBatch[] {
     const state = this.#states.get(batch.producerId);
-    if (state?.producerEpoch !== batch.producerEpoch) return [];
+    if (state === undefined || !continues(batch, state)) return [];
     const goesOn = batch.baseSequence === nextSequence(state) || !isExpired(state, { appendTimeMs }, this.#aging);
     return goesOn ? state.batches : [];
   }
+}
+
+/** Whether the batch's sequence numbers follow those that the state remembers. */
+function continues({ producerEpoch, continuedEpochs = 0 }: ProducedBatch, state: ProducerState): boolean {
+  // A replica that was reset can already know a later epoch than that of the frame that it copies.
+  return continuedEpochs === 0
+    ? state.producerEpoch === producerEpoch
+    : state.producerEpoch >= producerEpoch - continuedEpochs;
 }
 
 function agingOf(bounds: ProducerBounds): Aging<ProducerState> {

@@ -18,7 +18,7 @@ export interface PeerConnection {
   readonly address: string;
   readonly encrypted: boolean;
   /** By HTTP/2 the server asks with pings whether the peer still lives; by HTTP/1.1 it hears nothing of one that stands still. */
-  readonly protocol: 'http1' | 'http2';
+  readonly protocol: 'http1' | 'http2' | 'kafka';
   /** The verified client certificate; undefined without TLS, or when the listener did not ask for one. */
   readonly certificate: X509Certificate | undefined;
   /** The node that the certificate identifies; undefined for a client's certificate. */

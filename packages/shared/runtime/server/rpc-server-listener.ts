@@ -1,22 +1,24 @@
 /**
- * Serves HTTP/1.1 and HTTP/2 on one port, distinguishing them by their first bytes or, with TLS, by ALPN. It then passes the
- * socket to an inner HTTP/1.1 server or to the HTTP/2 half, neither of which listens itself.
+ * Serves HTTP/1.1, HTTP/2 and Kafka's protocol on one port, distinguishing them by ALPN or by their first bytes. It then passes
+ * the socket to an inner HTTP/1.1 server, to the HTTP/2 half or to the Kafka handler, none of which listens itself.
  *
  * It owns all of the listener's sockets, so that it can limit them (in total, per address, and in time to the first bytes), drain
  * them and destroy the rest. The inner HTTP/1.1 server enforces its header and request timeouts only after its `listening`
  * event, which is therefore emitted manually; a test covers this.
- * Nothing that a peer sends can throw into the event loop: a connection that does not speak HTTP is closed.
+ * Nothing that a peer sends can throw into the event loop: a connection that speaks none of these is closed.
  */
 import * as http from 'node:http';
 import type { Http2ServerResponse } from 'node:http2';
 import * as net from 'node:net';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import * as tls from 'node:tls';
-import { type Logger, silentLogger } from '@fleetmq/shared';
+import { DomainError, type Logger, silentLogger } from '@fleetmq/shared';
 import { describeConnection } from '../lane/connection.ts';
 import type { Lane } from '../lane/server.ts';
+import { type KafkaHandler, kafkaSocketOf } from './kafka-socket.ts';
 import { Http2Half } from './rpc-server-http2.ts';
 import { defaultListenerLimits, type ListenerLimits, type NodeHandler } from './rpc-server-limits.ts';
+import { type Protocol, sniffProtocol } from './sniff.ts';
 import { type ServerTls, tlsServerOptions } from './tls.ts';
 import { watchHandshakes } from './tls-handshakes.ts';
 import { closeAfterRequest } from './unread-body.ts';
@@ -25,6 +27,7 @@ export interface SniffingServerOptions {
   readonly tls?: ServerTls | undefined;
   /** Serves plain gRPC calls of its routes; everything else goes to the handler. */
   readonly lane?: Lane | undefined;
+  readonly kafka?: KafkaHandler | undefined;
   readonly limits?: Partial<ListenerLimits>;
   readonly logger?: Logger;
   /** See `Http2HalfOptions`. Default: no path. */
@@ -61,7 +64,7 @@ export function createSniffingServer(handler: NodeHandler, options: SniffingServ
   const listener = new Listener(handler, options, limits);
   const { tls: material } = options;
   const tlsServer = material && tls.createServer({ ...tlsServerOptions(material, limits.firstBytesMs), noDelay: true });
-  const server = tlsServer ?? net.createServer({ noDelay: true }, (socket) => listener.acceptPlain(socket));
+  const server = tlsServer ?? net.createServer({ noDelay: true }, (socket) => listener.sniff(socket));
   if (tlsServer !== undefined) watchHandshakes(tlsServer, options, (socket) => listener.acceptTls(socket));
   server.maxConnections = limits.connectionsMax;
   server.prependListener('connection', (socket: net.Socket) => listener.track(socket));
@@ -109,6 +112,7 @@ class Listener {
   /** Open ones of HTTP/1.1. */
   readonly #answers = new Set<http.ServerResponse>();
   readonly #perAddress = new Map<string, number>();
+  readonly #draining = new AbortController();
   #active = 0;
   #onQuiet: (() => void) | undefined;
   #isDraining = false;
@@ -155,7 +159,7 @@ class Listener {
     if (count > this.#limits.connectionsPerAddressMax) socket.destroy();
   }
 
-  acceptPlain(socket: net.Socket): void {
+  sniff(socket: net.Socket): void {
     this.#sniffing.add(socket);
     const giveUp = sniffProtocol(socket, this.#limits.firstBytesMs, (protocol) => {
       this.#sniffing.delete(socket);
@@ -171,6 +175,8 @@ class Listener {
   acceptTls(socket: tls.TLSSocket): void {
     dropOnError(socket);
     if (!this.#takesConnections) socket.destroy();
+    // Kafka clients do not use ALPN.
+    else if (!socket.alpnProtocol && this.#options.kafka !== undefined) this.sniff(socket);
     else this.#hand(socket, socket.alpnProtocol === 'h2' ? 'http2' : 'http1');
   }
 
@@ -193,6 +199,7 @@ class Listener {
     this.#http2.goAway();
     for (const socket of this.#sniffing) socket.destroy();
     this.#options.onDrain?.();
+    this.#draining.abort(new DomainError('SHUTTING_DOWN', 'the server is closing'));
     this.#http1.closeIdleConnections();
     if (!(await this.#quiet(drainMs))) {
       this.#options.onDrainDeadline?.();
@@ -204,13 +211,21 @@ class Listener {
     this.#http1.close();
   }
 
-  #hand(socket: net.Socket, protocol: 'http1' | 'http2'): void {
-    if (protocol === 'http2') {
-      this.#http2.accept(socket);
-      return;
+  #hand(socket: net.Socket, protocol: Protocol): void {
+    if (protocol === 'http2') this.#http2.accept(socket);
+    else if (protocol === 'kafka') void this.#serveKafka(socket);
+    else {
+      describeConnection(socket, protocol);
+      this.#http1.emit('connection', socket);
     }
-    describeConnection(socket, protocol);
-    this.#http1.emit('connection', socket);
+  }
+
+  /** The connection counts as one call, so that a drain waits for its responses. */
+  async #serveKafka(socket: net.Socket): Promise<void> {
+    this.#changeActive(1);
+    await this.#options.kafka?.(kafkaSocketOf(socket, this.#draining.signal));
+    socket.destroySoon();
+    this.#changeActive(-1);
   }
 
   #serve(...[request, response]: Parameters<NodeHandler>): void {
@@ -303,42 +318,4 @@ function refuse(response: http.ServerResponse | Http2ServerResponse, status: num
   response.statusCode = status;
   response.setHeader('content-type', 'text/plain; charset=utf-8');
   response.end(`${text}\n`);
-}
-
-const preface = 'PRI';
-
-/** Decides by the first bytes, leaves them unread, and calls back once. Returns a function that gives up. */
-function sniffProtocol(
-  socket: net.Socket,
-  timeoutMs: number,
-  onProtocol: (protocol: 'http1' | 'http2' | 'other') => void,
-): () => void {
-  let head: Buffer = Buffer.alloc(0);
-  const timer = setTimeout(() => decide('other'), timeoutMs);
-  const look = (): void => {
-    const chunk = socket.read() as Buffer | null;
-    if (chunk === null) return;
-    head = head.length === 0 ? chunk : Buffer.concat([head, chunk]);
-    const protocol = protocolOf(head);
-    if (protocol !== undefined) decide(protocol);
-  };
-  const stop = (): void => {
-    clearTimeout(timer);
-    socket.off('readable', look);
-  };
-  const decide = (protocol: 'http1' | 'http2' | 'other'): void => {
-    stop();
-    if (head.length > 0) socket.unshift(head);
-    onProtocol(protocol);
-  };
-  socket.on('readable', look);
-  return stop;
-}
-
-/** Undefined: more bytes are needed. HTTP/1.1 methods are upper-case letters; empty lines before them are legal. */
-function protocolOf(head: Buffer): 'http1' | 'http2' | 'other' | undefined {
-  const start = head.toString('latin1', 0, preface.length);
-  if (start === preface) return 'http2';
-  if (preface.startsWith(start)) return undefined;
-  return /^[A-Z\r\n]/.test(start) ? 'http1' : 'other';
 }

@@ -13,6 +13,7 @@ import { methodPath, type ServiceRoutes } from '../lane/raw.ts';
 import { createLane, defaultLaneLimits, type Lane } from '../lane/server.ts';
 import { type HealthState, healthRoutes } from './health-service.ts';
 import type { HostGuard } from './host-guard.ts';
+import type { KafkaHandler } from './kafka-socket.ts';
 import { reflectionRoutes } from './reflection.ts';
 import { refuse } from './refusals.ts';
 import { type ConnectParts, connectHandler, connectParts } from './rpc-server-connect.ts';
@@ -46,6 +47,8 @@ export interface RpcServerOptions {
   readonly hostGuard?: HostGuard | undefined;
   /** Made with `serviceRoutes` or `typedRoutes`. */
   readonly services: readonly ServiceRoutes[];
+  /** Serves the connections that speak Kafka's protocol. Without it, they are closed. */
+  readonly kafka?: KafkaHandler | undefined;
   readonly limits?: Partial<RpcServerLimits>;
   /** Run inside the error and deadline interceptors, for typed methods and bridged raw ones; the lane has the gate instead. */
   readonly interceptors?: readonly Interceptor[];
@@ -139,6 +142,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   const server = createSniffingServer(withHostGuard(handler, options.hostGuard), {
     tls: options.tls,
     lane: parts.lane,
+    kafka: options.kafka,
     logger,
     isRequestStream: parts.isRequestStream,
     onDrain: parts.beginDrain,

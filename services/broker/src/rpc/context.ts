@@ -7,6 +7,7 @@ import type { FetchBounds } from '../domain/fetch.ts';
 import type { ControllerLink } from '../shell/cluster/controller-link.ts';
 import type { DeletionGuard } from '../shell/cluster/deletion-guard.ts';
 import type { Migrations } from '../shell/cluster/migrations.ts';
+import type { Barriers } from '../shell/coordinators/barriers.ts';
 import type { GroupTransactions } from '../shell/coordinators/group-transactions.ts';
 import type { Groups } from '../shell/coordinators/groups.ts';
 import type { Participants } from '../shell/coordinators/participants.ts';
@@ -56,6 +57,7 @@ export interface RpcContext {
   readonly readerAdmission: ReaderAdmission;
   readonly recordAges: RecordAges;
   readonly groups: Groups;
+  readonly barriers: Barriers;
   /** Generates an ID for a member that joins without one. */
   readonly newMemberId: () => string;
   readonly groupTransactions: GroupTransactions;

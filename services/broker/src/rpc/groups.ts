@@ -105,11 +105,10 @@ export function groupCalls(context: RpcContext): GroupCalls {
       const commit = commitFromProto(request);
       const host = await groups.hostOf(request.groupId, listener);
       const { transaction } = commit;
-      const answers = await perAllowedTopic(rightsOf(call), 'READ', commit.offsets, (offsets) =>
-        transaction === undefined
-          ? host.call((coordinator, moment) => coordinator.commit({ ...commit, offsets }, moment))
-          : groupTransactions.commit(host, request.transactionalId, { ...commit, offsets, transaction }),
-      );
+      const answers = await perAllowedTopic(rightsOf(call), 'READ', commit.offsets, (offsets) => {
+        const store = () => host.call((coordinator, moment) => coordinator.commit({ ...commit, offsets }, moment));
+        return transaction === undefined ? store() : groupTransactions.enlisted(request, store);
+      });
       return create(CommitOffsetsResponseSchema, { offsets: answers.map(offsetToProto) });
     },
     async fetchOffsets(request, call) {

@@ -2,7 +2,7 @@
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { rightsOf } from '@fleetmq/security/gate';
-import { multiplexedHeader } from '@fleetmq/shared';
+import { multiplexedHeader, transcodedHeader } from '@fleetmq/shared';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { spanOf, streamTraceOf } from '@fleetmq/telemetry';
 import { assertEntryCount } from '../domain/produce.ts';
@@ -26,11 +26,15 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
         const ask = decodeProduce(request);
         return new Promise<Uint8Array>((resolve) => {
           const caller = { callMs: call.deadlineMs, listener, rights: rightsOf(call), span: spanOf(call) };
-          producer.appendRecords(ask, caller, (outcome) => {
-            resolve(encodeProduceAnswer(outcome, ask.correlationId));
-          });
-          // The request's records have been copied into a batch.
-          buffers.leaseOf(request)?.release();
+          const lease = buffers.leaseOf(request);
+          producer.appendRecords(
+            ask,
+            caller,
+            (outcome) => resolve(encodeProduceAnswer(outcome, ask.correlationId)),
+            lease,
+          );
+          // Unbatched records have been copied, and the log has retained the lease on a prebuilt batch.
+          lease?.release();
         });
       },
       produceBatch(request: Uint8Array, call: RawContext) {
@@ -57,7 +61,8 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
         const rights = rightsOf(call);
         const trace = streamTraceOf(call);
         const isMultiplexed = listener === 'internal' && call.header(multiplexedHeader) !== undefined;
-        const caller = { listener, rights, trace, isMultiplexed };
+        const isTranscoded = listener === 'internal' && call.header(transcodedHeader) !== undefined;
+        const caller = { listener, rights, trace, isMultiplexed, isTranscoded };
         return runProduceStream(requests, { ...caller, producer, buffers, ...streams, signal, draining });
       },
     },

@@ -14,6 +14,7 @@ import type { BrokerNode } from '../shell/node.ts';
 import { consumerRoutes } from './consumer.ts';
 import type { RpcContext } from './context.ts';
 import { healthRoutes } from './health.ts';
+import { kafkaGroupRoutes, kafkaTransactionRoutes } from './kafka.ts';
 import { monitoringRoutes } from './monitoring.ts';
 import { partitionRoutes } from './partition.ts';
 import { producerRoutes } from './producer.ts';
@@ -61,6 +62,8 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
     replicationRoutes(context),
     partitionRoutes(context),
     transactionRoutes(context),
+    kafkaGroupRoutes(context),
+    kafkaTransactionRoutes(context),
     healthRoutes(context),
     monitoringRoutes(context),
   ];

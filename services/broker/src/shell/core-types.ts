@@ -9,6 +9,7 @@ import type { Alarm } from './alarm.ts';
 import type { ByteBudget } from './byte-budget.ts';
 import type { ControllerLink, ControllerLinkOptions } from './cluster/controller-link.ts';
 import type { Migrations } from './cluster/migrations.ts';
+import type { Barriers } from './coordinators/barriers.ts';
 import type { GroupTransactions } from './coordinators/group-transactions.ts';
 import type { Groups } from './coordinators/groups.ts';
 import type { Participants } from './coordinators/participants.ts';
@@ -87,6 +88,7 @@ export interface Handlers extends Coordinators {
 export interface Coordinators {
   /** The group coordinators. */
   readonly groups: Groups;
+  readonly barriers: Barriers;
   readonly groupTransactions: GroupTransactions;
   /** Resolves the topic patterns of group members. */
   readonly matcher: TopicMatcher;

@@ -7,6 +7,7 @@ import { type BrokerId, randomId } from '@fleetmq/shared';
 import { defaultProduceBounds } from '../domain/produce.ts';
 import { BrokerCalls } from './cluster/broker-calls.ts';
 import { groupLimits, transactionLimits } from './configured-limits.ts';
+import { Barriers } from './coordinators/barriers.ts';
 import { Enlister } from './coordinators/enlister.ts';
 import { GroupTransactions } from './coordinators/group-transactions.ts';
 import { createGroups } from './coordinators/groups.ts';
@@ -129,7 +130,8 @@ function createCoordinators(
     random,
     assertServing: serving.assertWritable,
   };
-  const groups = createGroups(groupLimits(config), {
+  const barriers = new Barriers(timers);
+  const groups = createGroups(groupLimits(config), barriers, {
     ...coordinating,
     partitionCount: config.groups.partitions,
     replicationFactor: config.groups['replication-factor'],
@@ -143,5 +145,13 @@ function createCoordinators(
     replicationFactor: config.transactions['replication-factor'],
   });
   const participants = new Participants({ image: watch.image, partitions, producer, groupTransactions });
-  return { groups, groupTransactions, transactions, matcher, participants, newMemberId: () => randomId(random) };
+  return {
+    groups,
+    barriers,
+    groupTransactions,
+    transactions,
+    matcher,
+    participants,
+    newMemberId: () => randomId(random),
+  };
 }

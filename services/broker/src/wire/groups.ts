@@ -2,6 +2,7 @@
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type {
+  ClassicCaller,
   CommitRequest,
   GroupDescription,
   GroupPage,
@@ -10,6 +11,7 @@ import type {
   JoinRequest,
   OffsetAnswer,
 } from '@fleetmq/coordinator';
+import type { HeartbeatClassicGroupRequest } from '@fleetmq/gen/broker/kafka';
 import {
   type CommitOffsetsRequest,
   type GroupHeartbeatRequest,
@@ -42,8 +44,16 @@ export function heartbeatFromProto(request: GroupHeartbeatRequest): HeartbeatReq
   return { groupId, memberId, memberEpoch, topics, owned: request.owned.map(targetOf) };
 }
 
+export function classicCallerFromProto({
+  groupId,
+  caller,
+}: Pick<HeartbeatClassicGroupRequest, 'groupId' | 'caller'>): ClassicCaller {
+  const { memberId = '', instanceId = '', generation = -1 } = caller ?? {};
+  return { groupId, memberId, instanceId, generation };
+}
+
 /** Throws OFFSET_OUT_OF_RANGE for an offset that no log can have. */
-export function commitFromProto(request: CommitOffsetsRequest): CommitRequest {
+export function commitFromProto(request: Omit<CommitOffsetsRequest, '$typeName'>): CommitRequest {
   const { groupId, memberId, memberEpoch } = request;
   assertPartitionsMax(request.offsets.length);
   const offsets = request.offsets.map(({ topicPartition, offset, leaderEpoch, metadata, topicId }) => {
@@ -91,10 +101,10 @@ interface Lag {
 }
 
 export function summaryToProto(
-  { groupId, state, memberCount }: GroupSummary,
+  { groupId, state, memberCount, protocolType = '' }: GroupSummary,
   lag: Lag | undefined,
 ): MessageInitShape<typeof GroupSummarySchema> {
-  return { groupId, state, memberCount, ...lagToProto(lag) };
+  return { groupId, state, memberCount, protocolType, ...lagToProto(lag) };
 }
 
 function lagToProto(lag: Lag | undefined) {

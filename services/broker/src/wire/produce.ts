@@ -37,6 +37,8 @@ export interface ProduceParams {
   /** The encoded request, from which the unbatched records are copied. */
   readonly request: Uint8Array;
   readonly records: LooseRecords;
+  /** A prebuilt RecordBatch, which replaces `records` and the producer's fields. */
+  readonly batch: Uint8Array | undefined;
   readonly acks: number;
   readonly customAckCount: number;
   /** Undefined if the request specifies none. */
@@ -69,6 +71,7 @@ const produceFields: FieldTable<ProduceParams> = {
   12: property('baseSequence', 'base_sequence', readUint32),
   13: property('transactional', 'transactional', readBool),
   14: property('transactionalId', 'transactional_id', text(transactionalIdBytesMax)),
+  17: property('batch', 'batch', readBytes),
 };
 
 /** Throws INVALID_REQUEST for a malformed ProduceRequest, or UNSUPPORTED_VERSION. */
@@ -78,6 +81,7 @@ export function decodeProduce(request: Uint8Array): ProduceParams {
     target: noTopicPartition,
     request,
     records,
+    batch: undefined,
     acks: 0,
     customAckCount: 0,
     timeoutMs: undefined,
@@ -95,6 +99,12 @@ export function decodeProduce(request: Uint8Array): ProduceParams {
     const field = reader.next();
     if (field === looseRecordTag >>> 3) noteRecord(reader, start, records);
     else readField(reader, field, produceFields, ask);
+  }
+  if (ask.batch !== undefined && (records.entries > 0 || ask.idempotencyKey?.length || ask.transactional)) {
+    throw new DomainError(
+      'INVALID_REQUEST',
+      'a request with a batch cannot have records, idempotency_key or transactional',
+    );
   }
   return ask;
 }

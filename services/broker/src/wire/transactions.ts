@@ -21,7 +21,11 @@ export function initFromProto(request: InitTransactionRequest, newProducerId: bi
 
 /** CommitTransactionRequest and AbortTransactionRequest have the same fields. */
 export function endFromProto(
-  { transactionalId, producerId, producerEpoch }: Omit<CommitTransactionRequest, '$typeName'>,
+  {
+    transactionalId,
+    producerId,
+    producerEpoch,
+  }: Pick<CommitTransactionRequest, 'transactionalId' | 'producerId' | 'producerEpoch'>,
   isCommit: boolean,
 ): EndRequest {
   return { transactionalId, producerId, producerEpoch, isCommit };
@@ -41,6 +45,7 @@ export function endedFromProto(request: EndTransactionRequest) {
     coordinatorEpoch,
     producerId,
     nextEpoch,
+    continuedEpochs: request.continuedEpochs,
     partitions,
     groups,
     isCommitted: request.committed,

@@ -138,6 +138,17 @@ export function summarize(content: Uint8Array): FetchSummary {
   return { code: code ?? 'OK', message, dataBytes, nextOffset, highWatermark, lastStableOffset };
 }
 
+/** Returns the summary of a FetchPartitionResponse, with its log start offset and its encoded batches. */
+export function readFetchResult(content: Uint8Array): FetchSummary & { logStartOffset: number; batches: Uint8Array[] } {
+  let logStartOffset = 0;
+  const batches: Uint8Array[] = [];
+  visitFields(new WireReader(content), (field, reader) => {
+    if (field === 5) logStartOffset = readUint53(reader, 'log_start_offset');
+    else if (field === 6) batches.push(readBytes(reader, 'batches'));
+  });
+  return { ...summarize(content), logStartOffset, batches };
+}
+
 /** Returns the result without its batches, with `offset` as the next offset so that the consumer fetches them again. */
 export function withoutBatches(content: Uint8Array, offset: number): Uint8Array {
   const writer = WireWriter.transient(128);

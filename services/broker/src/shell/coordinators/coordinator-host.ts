@@ -41,6 +41,8 @@ export interface CoordinatorKind<Machine extends Coordinator<Record>, Record> {
    * broker. If it is omitted, a coordinator is not loaded until the first request.
    */
   readonly attend?: (host: CoordinatorHost<Machine, Record>) => void;
+  /** Called after a new record was applied, which may be before it is committed. */
+  readonly onApplied?: (record: Record) => void;
 }
 
 export interface HostOptions<Machine extends Coordinator<Record>, Record> {
@@ -205,7 +207,10 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     for (const batch of batchesOf(entries, replica.config.maxMessageBytes)) {
       const before = this.#endOffset;
       const apply = (): void => {
-        for (const { record } of batch) this.#coordinator.apply(record);
+        for (const { record } of batch) {
+          this.#coordinator.apply(record);
+          kind.onApplied?.(record);
+        }
       };
       stored.push(this.#append(batch, apply));
       if (this.#endOffset !== before) continue;

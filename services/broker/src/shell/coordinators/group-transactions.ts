@@ -4,9 +4,8 @@
  * nothing would ever resolve them. If this broker loses its leadership meanwhile, it may miss the end, but then it
  * cannot store the offsets either.
  */
-import type { CommitRequest, GroupCoordinator, GroupRecord, OffsetAnswer, TransactionEnd } from '@fleetmq/coordinator';
+import type { OffsetAnswer, TransactionCaller, TransactionEnd } from '@fleetmq/coordinator';
 import { DomainError } from '@fleetmq/shared';
-import type { CoordinatorHost } from './coordinator-host.ts';
 import type { Enlister } from './enlister.ts';
 import type { Groups } from './groups.ts';
 
@@ -28,23 +27,23 @@ export class GroupTransactions {
     this.#enlister = enlister;
   }
 
-  /** Like `GroupCoordinator.commit`, but can also reject with the errors of `Enlister.enlist`. */
-  async commit(
-    host: CoordinatorHost<GroupCoordinator, GroupRecord>,
-    transactionalId: string,
-    request: CommitRequest & { readonly transaction: NonNullable<CommitRequest['transaction']> },
+  /**
+   * Enlists the group and then runs `commit`, which must make its decision synchronously, so that the transaction cannot
+   * end between the check and the commit. Can also reject with the errors of `Enlister.enlist`.
+   */
+  async enlisted(
+    { groupId, transactionalId, producerId, producerEpoch }: TransactionCaller & { readonly groupId: string },
+    commit: () => Promise<OffsetAnswer[]>,
   ): Promise<OffsetAnswer[]> {
-    const { groupId, transaction } = request;
-    const open: OpenCommit = { groupId, ...transaction, isOver: false };
+    const open: OpenCommit = { groupId, producerId, producerEpoch, isOver: false };
     this.#open.add(open);
     try {
-      await this.#enlister.enlist({ transactionalId, ...transaction }, { groups: [groupId] });
+      await this.#enlister.enlist({ transactionalId, producerId, producerEpoch }, { groups: [groupId] });
       if (open.isOver) {
-        const text = `the transaction of ${transactionalId} in epoch ${transaction.producerEpoch} has already ended`;
+        const text = `the transaction of ${transactionalId} in epoch ${producerEpoch} has already ended`;
         throw new DomainError('PRODUCER_FENCED', text);
       }
-      // The decision is made synchronously, so the transaction cannot end between the check and the commit.
-      return await host.call((coordinator, moment) => coordinator.commit(request, moment));
+      return await commit();
     } finally {
       this.#open.delete(open);
     }

@@ -7,12 +7,13 @@ import {
   type GroupRecord,
 } from '@fleetmq/coordinator';
 import { groupsTopic } from '@fleetmq/metadata';
+import type { Barriers } from './barriers.ts';
 import type { CoordinatorHost } from './coordinator-host.ts';
 import { Coordinators, type CoordinatorsOptions } from './coordinators.ts';
 
 export interface Groups extends Coordinators<GroupCoordinator, GroupRecord> {}
 
-export function createGroups(limits: GroupLimits, options: CoordinatorsOptions): Groups {
+export function createGroups(limits: GroupLimits, barriers: Barriers, options: CoordinatorsOptions): Groups {
   const create = (): GroupCoordinator => new GroupCoordinator(limits);
   return new Coordinators(
     {
@@ -21,6 +22,7 @@ export function createGroups(limits: GroupLimits, options: CoordinatorsOptions):
       create,
       encode: encodeGroupRecord,
       decode: decodeGroupRecord,
+      onApplied: ({ kind, groupId }) => kind === 'group' && barriers.wake(groupId),
       // A successor grants every member a full session, so for that long it cannot reassign a partition that this
       // coordinator lets a member read.
       leaseMs: limits.sessionTimeoutMs,

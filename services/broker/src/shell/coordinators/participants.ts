@@ -43,7 +43,7 @@ export class Participants {
 
   #endInPartition(
     { topicId, partition }: EndedTransaction['partitions'][number],
-    { producerId, nextEpoch: producerEpoch, isCommitted }: EndedTransaction,
+    { producerId, nextEpoch: producerEpoch, isCommitted, continuedEpochs }: EndedTransaction,
   ): Promise<void> {
     const { partitions, producer } = this.#options;
     const replica = partitions.find(topicId, partition);
@@ -54,7 +54,7 @@ export class Participants {
     return new Promise((resolve, reject) => {
       producer.endTransaction(
         { target, timeoutMs },
-        { producerId, producerEpoch, isAborted: !isCommitted },
+        { producerId, producerEpoch, continuedEpochs, isAborted: !isCommitted },
         (outcome) => {
           if (isDomainError(outcome)) reject(outcome);
           else resolve();

@@ -128,7 +128,7 @@ export class TransactionEnds {
 
   async #tell(
     host: TransactionHost,
-    { producerId, producerEpoch, phase }: TransactionalProducer,
+    { producerId, producerEpoch, phase, kept }: TransactionalProducer,
     brokerId: BrokerId,
     participants: readonly Participant[],
   ): Promise<readonly Participant[]> {
@@ -139,6 +139,7 @@ export class TransactionEnds {
       coordinatorEpoch: host.leaderEpoch,
       producerId,
       nextEpoch: producerEpoch + 1,
+      continuedEpochs: kept === undefined ? 0 : producerEpoch + 1 - kept.producerEpoch,
       isCommitted: phase === 'committing',
       partitions,
       groups: groups.map(({ groupId }) => groupId),

@@ -13,6 +13,8 @@ import type { BrokerCalls } from '../cluster/broker-calls.ts';
 export interface EndedTransaction extends TransactionEnd {
   readonly coordinatorPartition: number;
   readonly coordinatorEpoch: number;
+  /** See `RecordBatch.continued_epochs`. */
+  readonly continuedEpochs: number;
   readonly partitions: readonly EnlistedPartition[];
   readonly groups: readonly string[];
 }

@@ -11,6 +11,8 @@ import {
   type InitRequest,
   type NextIdentity,
   type ProducerIdentity,
+  type Resolved,
+  type ResolveRequest,
   type TransactionalProducer,
   TransactionCoordinator,
   type TransactionLimits,
@@ -86,6 +88,18 @@ export class Transactions implements Disposable {
       const host = await this.#hostOf(request.transactionalId, 'internal');
       // A deposed coordinator may not know that the transaction has ended.
       if (await host.callForCertain((coordinator) => coordinator.enlist(request))) return;
+      await this.#options.ends.finish(host, request.transactionalId);
+    }
+  }
+
+  async resolve(request: ResolveRequest, { listener, signal }: TransactionCall): Promise<Resolved> {
+    for (;;) {
+      const host = await this.#hostOf(request.transactionalId, listener);
+      signal.throwIfAborted();
+      const decide = (coordinator: TransactionCoordinator) => coordinator.resolve(request);
+      // A deposed coordinator would return an earlier transaction. A write to that is fenced, but ending it succeeds.
+      const resolved = await (request.purpose === 'write' ? host.call(decide) : host.callForCertain(decide));
+      if (resolved !== undefined) return resolved;
       await this.#options.ends.finish(host, request.transactionalId);
     }
   }

@@ -12,7 +12,7 @@ import { type BufferPool, DomainError, isDomainError, Ring } from '@fleetmq/shar
 import type { StreamTrace } from '@fleetmq/telemetry';
 import { decodeProduce, encodeProduceAnswer, type ProduceParams, readCorrelationId } from '../../wire/produce.ts';
 import { Wakeup } from '../wakeup.ts';
-import type { AppendCommand, Producer } from './producer.ts';
+import type { AppendCommand, Producer, TellOutcome } from './producer.ts';
 
 export interface ProduceStreamOptions {
   readonly producer: Producer;
@@ -25,6 +25,8 @@ export interface ProduceStreamOptions {
   readonly trace?: StreamTrace | undefined;
   /** See `multiplexedHeader`. */
   readonly isMultiplexed: boolean;
+  /** See `transcodedHeader`. */
+  readonly isTranscoded?: boolean;
   /** Aborts when the caller disconnects or the server stops waiting for it. */
   readonly signal: AbortSignal;
   /**
@@ -121,15 +123,22 @@ class ProduceWindow {
     lane?.push(slot);
     this.#requests++;
     this.#bytes += slot.bytes;
-    const { producer, listener, rights, buffers, trace } = this.#options;
-    producer.appendRecords(ask, { callMs: undefined, listener, rights, span: trace?.start(request) }, (outcome) => {
+    const { producer, listener, rights, buffers, trace, isTranscoded } = this.#options;
+    const lease = buffers.leaseOf(request);
+    const tell: TellOutcome = (outcome) => {
       slot.answer = encodeProduceAnswer(outcome, ask.correlationId);
       trace?.end(request, slot.answer);
       if (lane === undefined) this.#respond(slot.answer, slot.bytes);
       else this.#release(key, lane);
-    });
-    // The request's records have been copied into a batch.
-    buffers.leaseOf(request)?.release();
+    };
+    producer.appendRecords(
+      ask,
+      { callMs: undefined, listener, rights, isTranscoded, span: trace?.start(request) },
+      tell,
+      lease,
+    );
+    // Unbatched records have been copied, and the log has retained the lease on a prebuilt batch.
+    lease?.release();
   }
 
   /** Returns the next response that may be sent, and removes its request from the window. */

@@ -9,7 +9,13 @@
 
 import type { AppendOutcome } from '@fleetmq/log';
 import type { ListenerName } from '@fleetmq/metadata';
-import { type BatchLimits, type EndOfTransaction, type ValidatedBatch, validateProduced } from '@fleetmq/record';
+import {
+  type BatchLimits,
+  type EndOfTransaction,
+  storedInflationLimits,
+  type ValidatedBatch,
+  validateProduced,
+} from '@fleetmq/record';
 import type { Rights } from '@fleetmq/security';
 import {
   type Checksum,
@@ -81,6 +87,8 @@ export interface AppendCommand {
   readonly span?: RequestSpan | undefined;
   /** Whether the write comes from this broker itself, which may write to internal topics. Default false. */
   readonly isOwn?: boolean;
+  /** Whether a gateway has transcoded the batch. See `transcodedHeader`. */
+  readonly isTranscoded?: boolean | undefined;
   /** Empty or absent unless the producer is transactional. */
   readonly transactionalId?: string;
   /**
@@ -102,11 +110,12 @@ export class Producer {
     this.#wall = new BoundedWall(options.clock);
   }
 
-  /** Builds a batch from unbatched records and appends it. */
+  /** Appends the request's batch, or one built from its unbatched records. `lease` covers the request's memory. */
   appendRecords(
     ask: ProduceParams,
-    context: Pick<AppendCommand, 'callMs' | 'listener' | 'rights' | 'span'>,
+    context: Pick<AppendCommand, 'callMs' | 'listener' | 'rights' | 'span' | 'isTranscoded'>,
     tell: TellOutcome,
+    lease?: Lease,
   ): void {
     const batchOf = (replica: Replica): Uint8Array => {
       const { maxMessageBytes } = replica.config;
@@ -117,7 +126,8 @@ export class Producer {
     const { target, acks, customAckCount, timeoutMs, transactionalId } = ask;
     const { callMs, listener, rights, span } = context;
     const command = { target, acks, customAckCount, timeoutMs, transactionalId, callMs, listener, rights, span };
-    this.#submit(command, batchOf, tell);
+    if (ask.batch === undefined) this.#submit(command, batchOf, tell);
+    else this.appendBatch({ ...command, isTranscoded: context.isTranscoded }, ask.batch, tell, lease);
   }
 
   /** Appends a prebuilt batch unchanged. `lease` covers the memory that holds it. */
@@ -287,8 +297,11 @@ export class Producer {
   #validate(replica: Replica, ask: AppendCommand, bytes: Uint8Array): ValidatedBatch {
     const { batchLimits, checksum } = this.#options;
     const { config } = replica;
-    const limits = { ...batchLimits, batchBytesMax: config.maxMessageBytes };
-    const batch = validateProduced(bytes, limits, checksum);
+    const batchBytesMax = ask.isTranscoded ? storedInflationLimits.inflatedBytesMax : config.maxMessageBytes;
+    const batch = validateProduced(bytes, { ...batchLimits, batchBytesMax }, checksum);
+    if (batch.continuedEpochs !== 0 && !ask.isTranscoded) {
+      throw new DomainError('INVALID_REQUEST', "continued_epochs is reserved for a gateway's Kafka clients");
+    }
     assertTimestamp(
       batch.maxTimestampMs,
       { earliestMs: this.#wall.earliestMs(), latestMs: this.#wall.latestMs() },

@@ -39,14 +39,16 @@ const retryBackoff: BackoffOptions = { baseMs: 10, maxMs: 250 };
 /** A leader returns TIMEOUT itself when a request's timeout expires, so the gateway waits this much longer for it. */
 const graceMs = 1_000;
 
+/** `headers` are added to the streams to the leaders. */
 export async function* produceStream(
   upstreams: Upstreams,
   requests: AsyncIterable<Uint8Array>,
   context: RawContext,
   window: StreamWindow,
   random: Random,
+  headers: Readonly<Record<string, string>> = {},
 ): AsyncGenerator<Uint8Array> {
-  const stream = new ProduceStream(upstreams, context, window, random);
+  const stream = new ProduceStream(upstreams, context, window, random, headers);
   void stream.readAll(requests);
   try {
     for (let answer = await stream.next(); answer !== undefined; answer = await stream.next()) yield answer;
@@ -66,6 +68,7 @@ class ProduceStream {
   readonly #context: RawContext;
   readonly #window: StreamWindow;
   readonly #random: Random;
+  readonly #headers: Readonly<Record<string, string>>;
   readonly #trace: StreamTrace | undefined;
   readonly #pipelines = new Map<string, ProducePipeline>();
   readonly #leaders = new Map<string, ProduceUpstream<Attempt>>();
@@ -81,11 +84,18 @@ class ProduceStream {
   #wakeReader: (() => void) | undefined;
   #wakeWriter: (() => void) | undefined;
 
-  constructor(upstreams: Upstreams, context: RawContext, window: StreamWindow, random: Random) {
+  constructor(
+    upstreams: Upstreams,
+    context: RawContext,
+    window: StreamWindow,
+    random: Random,
+    headers: Readonly<Record<string, string>>,
+  ) {
     this.#upstreams = upstreams;
     this.#context = context;
     this.#window = window;
     this.#random = random;
+    this.#headers = headers;
     this.#trace = streamTraceOf(context);
     this.#answers = new Ring(window.requestsMax);
     this.#stopListening = upstreams.onChange(() => this.#followLeaders());
@@ -206,7 +216,7 @@ class ProduceStream {
     const known = this.#leaders.get(leader.url);
     if (known !== undefined) return known;
     const upstream: ProduceUpstream<Attempt> = new ProduceUpstream(leader, this.#upstreams.transportTo(leader), {
-      headers: forwardedHeaders(this.#context),
+      headers: { ...forwardedHeaders(this.#context), ...this.#headers },
       onAnswer: ({ pipeline, request, attempt }, content) => {
         const { code, message } = readProduceCode(content);
         pipeline.take(request, { attempt, failure: code === 'OK' ? undefined : failureInBody(code, message), content });

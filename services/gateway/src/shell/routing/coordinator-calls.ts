@@ -4,6 +4,7 @@
  * second member, and a retried LeaveGroup, DeleteGroup or DeleteOffsets that finds nothing counts as a success.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
+import { KafkaGroupService, KafkaTransactionService } from '@fleetmq/gen/broker/kafka';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { groupsTopic, partitionOfId, transactionsTopic } from '@fleetmq/metadata';
@@ -36,6 +37,8 @@ const memberIdField = 4;
 /** For each call that removes something, the error which means that it is already gone. */
 const endedCodes: ReadonlyMap<DescMethod, ErrorName> = new Map<DescMethod, ErrorName>([
   [ConsumerService.method.leaveGroup, 'UNKNOWN_MEMBER'],
+  [KafkaGroupService.method.leaveClassicGroup, 'UNKNOWN_MEMBER'],
+  [KafkaGroupService.method.deleteClassicOffsets, 'GROUP_NOT_FOUND'],
   [ConsumerService.method.deleteGroup, 'GROUP_NOT_FOUND'],
   [ConsumerService.method.deleteOffsets, 'GROUP_NOT_FOUND'],
 ]);
@@ -50,7 +53,8 @@ export async function callCoordinator(
 ): Promise<Uint8Array> {
   const isNew = method === ConsumerService.method.joinGroup && readId(request, memberIdField) === '';
   const message = isNew ? withMemberId(request, randomId(random)) : request;
-  const place = { topic: method.parent === ProducerService ? transactionsTopic : groupsTopic, id: idOf(request) };
+  const isOfTransaction = method.parent === ProducerService || method.parent === KafkaTransactionService;
+  const place = { topic: isOfTransaction ? transactionsTopic : groupsTopic, id: idOf(request) };
   const call: BrokerCall = {
     method,
     request: message,

@@ -10,7 +10,7 @@ import {
 } from '@fleetmq/gen/client/consumer';
 import { rightsOf } from '@fleetmq/security/gate';
 import { chunksOf, DomainError, errorName, type TopicPartitionName, toOffset } from '@fleetmq/shared';
-import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
+import type { RawContext } from '@fleetmq/shared/runtime';
 import {
   errorResult,
   joinAnswer,
@@ -35,7 +35,7 @@ export async function callOffsets(
   request: Uint8Array,
   context: RawContext,
   entriesMax: number,
-): Promise<RawMessage> {
+): Promise<readonly Uint8Array[]> {
   const split = splitRequest(request, offsetsLayout, { entriesMax });
   return joinAnswer(await askOffsets(upstreams, name, split, context), offsetsLayout);
 }

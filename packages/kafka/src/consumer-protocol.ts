@@ -1,0 +1,51 @@
+/**
+ * Reads the subscriptions and assignments of groups whose protocol type is "consumer". The coordinator passes these on
+ * as opaque bytes; their content serves only to describe a group and to keep the offsets of its topics.
+ *
+ * Each starts with a 2-byte version, and later versions only append fields, so version 0 can read them all.
+ */
+import { concatBytes, isDomainError, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
+import { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '../gen/messages.ts';
+import { Decoder } from './decode.ts';
+import { Encoder } from './encode.ts';
+import type { Init, Message } from './schema.ts';
+
+export const consumerProtocolType = 'consumer';
+const versionZero = new Uint8Array(2);
+
+/** Returns no topics if the bytes are not a subscription. */
+export function subscribedTopics(subscription: Uint8Array): string[] {
+  return decode(ConsumerProtocolSubscription, subscription)?.topics.filter(isTopicName) ?? [];
+}
+
+/** Returns no partitions if the bytes are not an assignment. */
+export function assignedPartitions(assignment: Uint8Array): TopicPartitionName[] {
+  const topics = decode(ConsumerProtocolAssignment, assignment)?.assignedPartitions ?? [];
+  return topics
+    .flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })))
+    .filter(({ topic, partition }) => isTopicName(topic) && partition >= 0);
+}
+
+export function encodeSubscription(topics: readonly string[]): Uint8Array {
+  return encode(ConsumerProtocolSubscription, { topics });
+}
+
+export function encodeAssignment(assignment: readonly TopicPartitionName[]): Uint8Array {
+  const assignedPartitions = [...Map.groupBy(assignment, ({ topic }) => topic)].map(([topic, entries]) => {
+    return { topic, partitions: entries.map(({ partition }) => partition) };
+  });
+  return encode(ConsumerProtocolAssignment, { assignedPartitions });
+}
+
+function decode<Value>(message: Message<Value>, bytes: Uint8Array): Value | undefined {
+  try {
+    return new Decoder(bytes.subarray(versionZero.length)).message(message, 0);
+  } catch (error) {
+    if (isDomainError(error)) return undefined;
+    throw error;
+  }
+}
+
+function encode<Value>(message: Message<Value>, value: Init<Value>): Uint8Array {
+  return concatBytes([versionZero, ...new Encoder().message(message, 0, value).finish()]);
+}

@@ -1,0 +1,286 @@
+/**
+ * Transcodes a produced Kafka batch into FleetMQ's format. Keys, values and headers are copied and never decoded.
+ *
+ * Invariant: the result has the same records in the same order, or the batch is refused as a whole. Offsets and
+ * sequence numbers therefore mean the same in both formats.
+ */
+import {
+  type BuildOptions,
+  ClosedRecords,
+  codecId,
+  defaultBatchLimits,
+  headerRoom,
+  recordTag,
+  requireCodec,
+  timestampBytesMax,
+  writeTimestamp,
+} from '@fleetmq/record';
+import { DomainError, varintSize, viewOf, writeVarint } from '@fleetmq/shared';
+import {
+  attributeBits,
+  compression,
+  copyRange,
+  ensureCapacity,
+  header,
+  magic,
+  noTimestamp,
+  type TranscodingPorts,
+} from './batch-layout.ts';
+import { decompress, storedCodecOf } from './decompress.ts';
+import { KafkaError } from './errors.ts';
+
+/** A Kafka batch whose header and checksum are valid. */
+export interface KafkaBatch {
+  readonly compression: number;
+  readonly isTransactional: boolean;
+  /** -1 without a producer ID. */
+  readonly producerId: bigint;
+  readonly producerEpoch: number;
+  readonly baseSequence: number;
+  readonly baseTimestampMs: number;
+  readonly recordCount: number;
+  readonly records: Uint8Array;
+}
+
+export interface FromKafkaOptions {
+  readonly producer: Omit<BuildOptions, 'codec'>;
+  /** Refuses records without a key, as Kafka does in a compacted topic. */
+  readonly requiresKeys: boolean;
+  /** The approximate append time, which records without a timestamp will get. */
+  readonly nowMs: number;
+}
+
+const timestampRange = { minMs: -62_135_596_800_000, maxMs: 253_402_300_799_999 };
+/** An upper bound on how much longer a record without headers becomes. */
+const recordGrowthMax = timestampBytesMax + 4;
+
+/** Reads the `records` of a produce request, which must be exactly one batch. Throws a KafkaError. */
+export function readKafkaBatch(bytes: Uint8Array, { crc32c }: TranscodingPorts): KafkaBatch {
+  if (bytes.length > header.magic && bytes[header.magic] !== magic) {
+    throw invalid(`message format ${bytes[header.magic]} is not supported: expected ${magic} (Kafka 0.11 and later)`);
+  }
+  const view = viewOf(bytes);
+  if (bytes.length < header.records || view.getInt32(header.length) !== bytes.length - header.leaderEpoch) {
+    throw invalid('a produce request must have exactly one record batch per partition');
+  }
+  if (crc32c(bytes.subarray(header.attributes)) !== view.getUint32(header.crc)) {
+    throw new KafkaError('CORRUPT_MESSAGE', 'the checksum of the record batch is wrong');
+  }
+  const attributes = view.getInt16(header.attributes);
+  if ((attributes & attributeBits.control) !== 0) throw invalid('only brokers can write control batches');
+  const batch = {
+    compression: attributes & attributeBits.compression,
+    isTransactional: (attributes & attributeBits.transactional) !== 0,
+    producerId: view.getBigInt64(header.producerId),
+    producerEpoch: view.getInt16(header.producerEpoch),
+    baseSequence: view.getInt32(header.baseSequence),
+    baseTimestampMs: Number(view.getBigInt64(header.baseTimestamp)),
+    recordCount: view.getInt32(header.recordCount),
+    records: bytes.subarray(header.records),
+  };
+  const { recordCount, producerId } = batch;
+  if (recordCount < 1 || view.getInt32(header.lastOffsetDelta) !== recordCount - 1) {
+    throw invalid(`the batch declares ${recordCount} records, which does not match its offset range`);
+  }
+  if (recordCount > defaultBatchLimits.recordsMax) {
+    const text = `the batch has ${recordCount} records; the limit is ${defaultBatchLimits.recordsMax}`;
+    throw new KafkaError('MESSAGE_TOO_LARGE', text);
+  }
+  if (producerId >= 0n && (batch.producerEpoch < 0 || batch.baseSequence < 0)) {
+    throw invalid('a batch with a producer ID needs an epoch and a sequence number');
+  }
+  return batch;
+}
+
+/** Returns an encoded RecordBatch, compressed if the Kafka batch was. Rejects with a KafkaError or a DomainError. */
+export async function fromKafkaBatch(
+  batch: KafkaBatch,
+  options: FromKafkaOptions,
+  ports: TranscodingPorts,
+): Promise<Uint8Array> {
+  const id = storedCodecOf(batch.compression);
+  const isPlain = batch.compression === compression.none;
+  const source = isPlain ? batch.records : await decompress(batch.compression, batch.records, ports);
+  const records = convertRecords(source, batch, options, ports);
+  const build = id === codecId.none ? options.producer : { ...options.producer, codec: requireCodec(ports.codecs, id) };
+  const isLarge = records.isWorthBackground(build);
+  return (isLarge ? await records.buildInBackground(build, ports.checksum) : records.build(build, ports.checksum))
+    .bytes;
+}
+
+function convertRecords(
+  source: Uint8Array,
+  { recordCount, baseTimestampMs }: KafkaBatch,
+  { requiresKeys, nowMs }: FromKafkaOptions,
+  ports: TranscodingPorts,
+): ClosedRecords {
+  const record = new RecordReader(source);
+  const time = new EncodedTime();
+  let target = ports.allocate(headerRoom + source.length + Math.min(recordCount, source.length) * recordGrowthMax);
+  let at = headerRoom;
+  let firstTimestampMs = 0;
+  let maxTimestampMs = 0;
+  let hasUndated = false;
+  for (let index = 0; index < recordCount; index++) {
+    record.next(index);
+    if (requiresKeys && record.keyLength < 0) throw invalid(`record ${index} has no key, but the topic is compacted`);
+    const timestampMs = baseTimestampMs + record.timestampDelta;
+    time.set(timestampMs);
+    if (timestampMs === noTimestamp) hasUndated = true;
+    if (index === 0) firstTimestampMs = Math.max(0, timestampMs);
+    if (timestampMs > maxTimestampMs) maxTimestampMs = timestampMs;
+
+    const { keyStart, keyLength, valueStart, valueLength, headerCount } = record;
+    const length = fieldSize(keyLength) + fieldSize(valueLength) + record.convertedHeaderBytes + time.length;
+    target = ensureCapacity(ports, target, at, at + length + 6);
+    target[at] = recordTag;
+    at = writeVarint(target, at + 1, length);
+    at = writeField(target, at, 0x0a, source, keyStart, keyLength);
+    at = writeField(target, at, 0x12, source, valueStart, valueLength);
+    if (headerCount > 0) at = record.convertHeaders(target, at);
+    at = copyRange(time.bytes, 0, time.length, target, at);
+  }
+  if (!record.isLast) throw invalid(`the batch has more than the ${recordCount} records that it declares`);
+  if (hasUndated && maxTimestampMs > 0) maxTimestampMs = Math.max(maxTimestampMs, Math.floor(nowMs));
+  const facts = { byteLength: at - headerRoom, recordCount, firstTimestampMs, maxTimestampMs };
+  return new ClosedRecords(target, undefined, facts);
+}
+
+/** The `timestamp` field of a record. Consecutive records usually have the same one. */
+class EncodedTime {
+  readonly bytes = new Uint8Array(2 + timestampBytesMax);
+  length = 0;
+  #timestampMs = noTimestamp;
+
+  set(timestampMs: number): void {
+    if (timestampMs === this.#timestampMs) return;
+    if (timestampMs < timestampRange.minMs || timestampMs > timestampRange.maxMs) {
+      throw new KafkaError('INVALID_TIMESTAMP', `timestamp ${timestampMs} is outside the years 1 to 9999`);
+    }
+    this.#timestampMs = timestampMs;
+    this.length = timestampMs === noTimestamp ? 0 : writeTimestamp(this.bytes, 2, timestampMs);
+    this.bytes[0] = 0x22;
+    this.bytes[1] = this.length - 2;
+  }
+}
+
+/** Locates the fields of one record after another. A length of -1 means null. */
+class RecordReader {
+  timestampDelta = 0;
+  keyStart = 0;
+  keyLength = 0;
+  valueStart = 0;
+  valueLength = 0;
+  headerCount = 0;
+  /** The size of the headers in FleetMQ's format. */
+  convertedHeaderBytes = 0;
+  readonly #bytes: Uint8Array;
+  #position = 0;
+  #headersStart = 0;
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
+  }
+
+  get isLast(): boolean {
+    return this.#position === this.#bytes.length;
+  }
+
+  next(index: number): void {
+    const end = this.#varint() + this.#position;
+    if (end > this.#bytes.length) throw invalid(`record ${index} is longer than its batch`);
+    this.#position++;
+    this.timestampDelta = this.#varint();
+    if (this.#varint() !== index) throw invalid(`record ${index} has the wrong offset delta`);
+    this.keyLength = this.#length();
+    this.keyStart = this.#skip(this.keyLength);
+    this.valueLength = this.#length();
+    this.valueStart = this.#skip(this.valueLength);
+    this.headerCount = this.#varint();
+    if (this.headerCount < 0 || this.headerCount > defaultBatchLimits.headersMax) {
+      throw invalid(`record ${index} has ${this.headerCount} headers; the limit is ${defaultBatchLimits.headersMax}`);
+    }
+    this.#headersStart = this.#position;
+    this.convertedHeaderBytes = 0;
+    for (let left = this.headerCount; left > 0; left--) {
+      const nameLength = this.#length();
+      if (nameLength < 0) throw invalid(`record ${index} has a header without a name`);
+      this.#skip(nameLength);
+      const valueLength = this.#length();
+      this.#skip(valueLength);
+      this.convertedHeaderBytes += fieldSize(headerSize(nameLength, valueLength));
+    }
+    if (this.#position !== end) throw invalid(`record ${index} does not have its declared length`);
+  }
+
+  /** Writes the current record's headers, and returns the position after them. */
+  convertHeaders(target: Uint8Array, position: number): number {
+    let at = position;
+    this.#position = this.#headersStart;
+    for (let left = this.headerCount; left > 0; left--) {
+      const nameLength = this.#length();
+      const nameStart = this.#skip(nameLength);
+      const valueLength = this.#length();
+      const valueStart = this.#skip(valueLength);
+      target[at] = 0x1a;
+      at = writeVarint(target, at + 1, headerSize(nameLength, valueLength));
+      if (nameLength > 0) at = writeField(target, at, 0x0a, this.#bytes, nameStart, nameLength);
+      if (valueLength > 0) at = writeField(target, at, 0x12, this.#bytes, valueStart, valueLength);
+      if (valueLength < 0) at = copyRange(nullValueField, 0, nullValueField.length, target, at);
+    }
+    return at;
+  }
+
+  #length(): number {
+    return Math.max(-1, this.#varint());
+  }
+
+  /** Returns the start of the skipped bytes. */
+  #skip(length: number): number {
+    const start = this.#position;
+    if (length > 0) this.#position += length;
+    return start;
+  }
+
+  /** A value beyond 2^53 is rounded, and then fails the range check of its field. */
+  #varint(): number {
+    const bytes = this.#bytes;
+    let value = 0;
+    for (let scale = 1; scale < 2 ** 70 && this.#position < bytes.length; scale *= 128) {
+      const byte = bytes[this.#position++] as number;
+      value += (byte & 0x7f) * scale;
+      if (byte < 0x80) return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
+    }
+    throw new DomainError('CORRUPT_BATCH', 'the batch ends inside a record');
+  }
+}
+
+/** `Header.null_value = true`. */
+const nullValueField = Uint8Array.of(0x18, 1);
+
+/** As protobuf requires, an empty name or value is left out. */
+function headerSize(nameLength: number, valueLength: number): number {
+  const valueSize = valueLength < 0 ? nullValueField.length : valueLength && fieldSize(valueLength);
+  return (nameLength && fieldSize(nameLength)) + valueSize;
+}
+
+function fieldSize(length: number): number {
+  return length < 0 ? 0 : 1 + varintSize(length) + length;
+}
+
+function writeField(
+  target: Uint8Array,
+  at: number,
+  tag: number,
+  source: Uint8Array,
+  start: number,
+  length: number,
+): number {
+  if (length < 0) return at;
+  target[at] = tag;
+  return copyRange(source, start, start + length, target, writeVarint(target, at + 1, length));
+}
+
+function invalid(message: string): KafkaError {
+  return new KafkaError('INVALID_RECORD', message);
+}

@@ -1,0 +1,133 @@
+/** Opens a gateway's client listener, which serves every protocol, and the optional one for Kafka clients. */
+import { nodeTranscoding } from '@fleetmq/kafka/node';
+import { DomainError, type Logger } from '@fleetmq/shared';
+import {
+  type HealthState,
+  latencyBounds,
+  listenerLimitsOf,
+  type MetricsRegistry,
+  observeCalls,
+  type Readiness,
+  type RpcServer,
+  type RpcServerLimits,
+  type ServiceRoutes,
+  type TlsFiles,
+  type TransportSecurity,
+} from '@fleetmq/shared/runtime';
+import type { GatewayConfig } from './config.ts';
+import { loopbackOrigins, originMatcher } from './domain/origins.ts';
+import { consoleOptionsOf } from './shell/http/console.ts';
+import { createWeb } from './shell/http/web.ts';
+import { KafkaServer } from './shell/kafka/server.ts';
+import type { GatewayNode } from './shell/node.ts';
+
+interface ListenerOptions {
+  readonly config: GatewayConfig;
+  readonly security: TransportSecurity;
+  readonly services: readonly ServiceRoutes[];
+  readonly health: HealthState;
+  readonly readiness: Readiness;
+  readonly metrics: MetricsRegistry;
+  readonly logger: Logger;
+  readonly node: GatewayNode;
+}
+
+/** The listeners are closed with `stack`. */
+export async function openListeners(
+  options: ListenerOptions,
+  stack: AsyncDisposableStack,
+): Promise<{ readonly client: RpcServer['address']; readonly kafka?: RpcServer['address'] }> {
+  const server = createKafkaServer(options.node, options.metrics);
+  const client = stack.use(await openClientListener(options, server, stack)).address;
+  const kafka = stack.use(await openKafkaListener(options, server))?.address;
+  return { client, ...(kafka && { kafka }) };
+}
+
+async function openClientListener(
+  options: ListenerOptions,
+  kafka: KafkaServer | undefined,
+  stack: AsyncDisposableStack,
+): Promise<RpcServer> {
+  const { config, security, services, health, readiness, metrics, logger } = options;
+  const { listen } = config;
+  const allowsOrigin = originMatcher(config.cors.origins ?? loopbackOrigins);
+  return await security.listen('client', {
+    listen: { host: listen.client.host, port: listen.client.port },
+    services,
+    allowsOrigin,
+    limits: serverLimitsOf(config),
+    kafka: kafka && ((socket) => kafka.serve(socket, config.kafka.advertise.client)),
+    health,
+    reflection: config.reflection.enabled,
+    logger,
+    onCall: observeCalls(metrics),
+    async createHandler(parts) {
+      const web = { allowsOrigin, extraHeaders: config.cors.headers, isReady: () => readiness.ready, logger };
+      return stack.use(await createWeb(parts, { ...web, console: consoleOptionsOf(config) })).handler;
+    },
+  });
+}
+
+async function openKafkaListener(
+  { config, security, logger }: ListenerOptions,
+  kafka: KafkaServer | undefined,
+): Promise<RpcServer | undefined> {
+  const { host, port } = config.listen.kafka;
+  if (port === undefined) return undefined;
+  if (kafka === undefined)
+    throw new DomainError('INVALID_CONFIG', 'listen.kafka.port is set, but kafka.enabled is false');
+  return await security.listen('kafka', {
+    listen: { host, port },
+    services: [],
+    limits: serverLimitsOf(config),
+    kafka: (socket) => kafka.serve(socket, config.kafka.advertise.kafka),
+    logger,
+  });
+}
+
+function serverLimitsOf({ limits }: GatewayConfig): Partial<RpcServerLimits> {
+  return {
+    readMaxBytes: limits['message-bytes'],
+    writeMaxBytes: limits['message-bytes'],
+    connectionsMax: limits.connections,
+    connectionsPerAddressMax: limits.connections,
+    streamsPerConnectionMax: limits['streams-per-connection'],
+    drainMs: limits['drain-ms'],
+    ...listenerLimitsOf(limits),
+  };
+}
+
+function createKafkaServer(node: GatewayNode, metrics: MetricsRegistry): KafkaServer | undefined {
+  if (!node.config.kafka.enabled) return undefined;
+  const durations = metrics.histograms({
+    name: 'fleetmq_gateway_kafka_request_duration_seconds',
+    help: 'Time from reading a Kafka request to having its response, by API.',
+    labels: ['api'],
+    bounds: latencyBounds,
+  });
+  const server = new KafkaServer({
+    node,
+    transcoding: { ...nodeTranscoding, checksum: node.ports.checksum },
+    onRequest: (api, durationMs) => durations.series(api).observe(durationMs / 1_000),
+  });
+  metrics.observed(
+    { name: 'fleetmq_gateway_kafka_connections', help: 'Open connections of Kafka clients.' },
+    () => server.connectionCount,
+  );
+  return server;
+}
+
+export function clientListenerOf({ listen }: GatewayConfig): TlsFiles | 'plaintext' | undefined {
+  const { 'tls-cert': certFile, 'tls-key': keyFile, plaintext } = listen.client;
+  if (certFile === undefined && keyFile === undefined) return plaintext ? 'plaintext' : undefined;
+  if (plaintext) {
+    throw new DomainError(
+      'INVALID_CONFIG',
+      'set listen.client.plaintext or listen.client.tls-cert and tls-key, not both',
+    );
+  }
+  if (certFile === undefined || keyFile === undefined) {
+    throw new DomainError('INVALID_CONFIG', 'set both listen.client.tls-cert and listen.client.tls-key, or neither');
+  }
+  return { certFile, keyFile };
+}

@@ -1,0 +1,125 @@
+/** Writes a Kafka connection's batches on one ProduceStream, which keeps them in order per partition across failovers. */
+import {
+  concatBytes,
+  DomainError,
+  type ErrorName,
+  encodeMs,
+  encodeTopicPartition,
+  readErrorCode,
+  readErrorMessage,
+  readUint53,
+  type TopicPartitionName,
+  transcodedHeader,
+  visitFields,
+  WireReader,
+  WireWriter,
+  writeText,
+} from '@fleetmq/shared';
+import type { RawContext } from '@fleetmq/shared/runtime';
+import type { GatewayNode } from '../node.ts';
+import { produceStream } from '../produce/produce-stream.ts';
+
+export interface BatchWrite extends TopicPartitionName {
+  /** An encoded RecordBatch. */
+  readonly batch: Uint8Array;
+  readonly producerId: bigint;
+  readonly transactionalId: string;
+  /** An AcknowledgmentLevel. */
+  readonly acks: number;
+  readonly timeoutMs: number;
+}
+
+/** The offset of the batch's first record, or why it failed. */
+export type WriteResult = number | DomainError;
+
+export class BatchStream {
+  /** False once the stream has ended, as it does when a broker refuses it. */
+  isOpen = true;
+  readonly #inFlight = new Map<number, (result: WriteResult) => void>();
+  #nextId = 1;
+  /** Set while the stream waits for a request. */
+  #offer: ((next: IteratorResult<Uint8Array>) => void) | undefined;
+  #onRoom: (() => void) | undefined;
+
+  constructor({ upstreams, config: { limits }, ports }: GatewayNode, context: RawContext) {
+    const next = (): Promise<IteratorResult<Uint8Array>> =>
+      new Promise((resolve) => {
+        this.#offer = resolve;
+        if (this.isOpen) this.#onRoom?.();
+        else this.close();
+      });
+    const window = { requestsMax: limits['stream-requests'], bytesMax: limits['stream-bytes'] };
+    const requests = { [Symbol.asyncIterator]: () => ({ next }) };
+    void this.#readResponses(
+      produceStream(upstreams, requests, context, window, ports.random, { [transcodedHeader]: '1' }),
+    );
+  }
+
+  get isIdle(): boolean {
+    return this.#inFlight.size === 0 && this.#offer !== undefined;
+  }
+
+  /** Resolves once the stream has accepted the batch. Await that before the next call. */
+  async write(write: BatchWrite): Promise<{ readonly result: Promise<WriteResult> }> {
+    while (this.isOpen && this.#offer === undefined) {
+      await new Promise<void>((resolve) => {
+        this.#onRoom = resolve;
+      });
+    }
+    const offer = this.#offer;
+    if (!this.isOpen || offer === undefined) return { result: Promise.resolve(interrupted()) };
+    const id = this.#nextId++;
+    this.#offer = undefined;
+    offer({ value: encodeRequest(write, id) });
+    return { result: new Promise((resolve) => this.#inFlight.set(id, resolve)) };
+  }
+
+  /** The batches in flight still get their results. */
+  close(): void {
+    this.isOpen = false;
+    this.#offer?.({ done: true, value: undefined });
+    this.#onRoom?.();
+  }
+
+  /** Rejects only if there is a bug. */
+  async #readResponses(responses: AsyncIterable<Uint8Array>): Promise<void> {
+    try {
+      for await (const response of responses) {
+        const { id, result } = decodeResponse(response);
+        this.#inFlight.get(id)?.(result);
+        this.#inFlight.delete(id);
+      }
+    } catch (error) {
+      if (!(error instanceof DomainError)) throw error;
+    } finally {
+      this.close();
+      for (const resolve of this.#inFlight.values()) resolve(interrupted());
+    }
+  }
+}
+
+function interrupted(): DomainError {
+  return new DomainError('TIMEOUT', 'the stream to the brokers ended before the batch was acknowledged');
+}
+
+/** Encodes a ProduceRequest. */
+function encodeRequest(write: BatchWrite, id: number): Uint8Array {
+  const writer = WireWriter.transient(160).bytesField(3, encodeTopicPartition(write)).varintField(5, write.acks);
+  writer.bytesField(7, encodeMs(write.timeoutMs)).varintField(9, id).varint64Field(10, write.producerId);
+  writeText(writer, 14, write.transactionalId).bytesHeader(17, write.batch.length);
+  return concatBytes([writer.finish(), write.batch]);
+}
+
+function decodeResponse(response: Uint8Array): { readonly id: number; readonly result: WriteResult } {
+  let code: ErrorName | undefined;
+  let message = '';
+  let offset = 0;
+  let id = 0;
+  visitFields(new WireReader(response), (field, reader) => {
+    if (field === 1) code = readErrorCode(reader);
+    else if (field === 2) message = readErrorMessage(reader);
+    else if (field === 3) offset = readUint53(reader, 'offset');
+    else if (field === 7) id = readUint53(reader, 'correlation_id');
+  });
+  return { id, result: code === undefined ? offset : new DomainError(code, message) };
+}

@@ -1,0 +1,187 @@
+/**
+ * Serves one Kafka connection. Responses leave in request order. Produce requests are pipelined, or each would wait for
+ * a disk sync; any other request runs alone, as in Kafka.
+ *
+ * A request that is malformed, oversized or not supported has no response, and closes the connection after the
+ * responses to the earlier ones.
+ */
+import { decodeRequest, encodeResponse, type Request, type TranscodingPorts, withSize } from '@fleetmq/kafka';
+import {
+  ApiVersions,
+  Fetch,
+  Produce,
+  type ProduceRequest,
+  SaslAuthenticate,
+  SaslHandshake,
+} from '@fleetmq/kafka/messages';
+import { DomainError } from '@fleetmq/shared';
+import { type KafkaSocket, messageLength, notTaken } from '@fleetmq/shared/runtime';
+import type { GatewayNode } from '../node.ts';
+import { handle } from './handlers.ts';
+import { KafkaLogin } from './login.ts';
+import { KafkaProducer } from './produce.ts';
+import { QuotaMeter } from './quotas.ts';
+import { type RequestMemory, RequestReader } from './request-reader.ts';
+import { type BrokerAddress, type KafkaCall, KafkaSession } from './session.ts';
+
+export interface KafkaConnectionOptions {
+  readonly node: GatewayNode;
+  readonly transcoding: TranscodingPorts;
+  readonly socket: KafkaSocket;
+  readonly address: BrokerAddress;
+  readonly memory: RequestMemory;
+  readonly onRequest?: (api: string, durationMs: number) => void;
+  readonly warn: KafkaSession['warn'];
+  /** Receives the reason for closing the connection. */
+  readonly onFailure: (error: unknown) => void;
+}
+
+/** Kafka's default. Java clients close their idle connections a minute earlier. */
+const idleMs = 600_000;
+const loginLimit = { bytesMax: 64 * 1024, name: 'the limit before login' };
+/** Smaller responses are not counted against `limits.answer-bytes`. */
+const countedBytesMin = 16 * 1024;
+const never = Number.POSITIVE_INFINITY;
+const apisBeforeLogin: ReadonlySet<unknown> = new Set([ApiVersions, SaslHandshake, SaslAuthenticate]);
+
+export class KafkaConnection {
+  readonly #options: KafkaConnectionOptions;
+  readonly #reader: RequestReader;
+  readonly #login: KafkaLogin;
+  readonly #session: KafkaSession;
+  readonly #producer: KafkaProducer;
+  /** Resolves when all responses so far have been sent. */
+  #responses: Promise<void> = Promise.resolve();
+  #producesInFlight = 0;
+  readonly #openedAtMs: number;
+  readonly #dueAtMs = { idle: never, request: never, response: never };
+
+  constructor(options: KafkaConnectionOptions) {
+    const { node, socket, memory } = options;
+    this.#options = options;
+    this.#reader = new RequestReader(socket, memory);
+    this.#login = new KafkaLogin(node, socket);
+    this.#session = new KafkaSession({ ...options, login: this.#login });
+    this.#producer = new KafkaProducer(this.#session);
+    this.#openedAtMs = this.#nowMs();
+  }
+
+  async run(): Promise<void> {
+    try {
+      for (let bytes = await this.#read(); bytes !== undefined; bytes = await this.#read()) {
+        if (this.#login.expectsBareMessage) await this.#write(withSize([await this.#login.bareStep(bytes)]));
+        else if (await this.#serve(bytes)) continue;
+        this.#reader.release(bytes);
+        if (this.#login.hasFailed) break;
+      }
+    } finally {
+      await this.#responses;
+      this.#producer.close();
+      this.#reader.close();
+    }
+  }
+
+  /** Call this about once a second. */
+  closeIfOverdue(): void {
+    const { limits } = this.#options.node.config;
+    const nowMs = this.#nowMs();
+    const { idle, request, response } = this.#dueAtMs;
+    const timeout = (text: string): void => this.#fail(new DomainError('TIMEOUT', text));
+    if (nowMs >= idle) this.#options.socket.destroy();
+    else if (nowMs >= request) timeout('a request did not arrive within limits.request-ms');
+    else if (nowMs >= response) timeout('the client did not read a response within limits.stall-ms');
+    else if (this.#login.hasLapsed) this.#fail(lapsed());
+    else if (!this.#login.isDone && nowMs - this.#openedAtMs >= limits['request-ms']) {
+      timeout('the client did not log in within limits.request-ms');
+    }
+    this.#producer.closeIfIdle(nowMs);
+  }
+
+  async #read(): Promise<Uint8Array | undefined> {
+    const { kafka, limits } = this.#options.node.config;
+    const limit = this.#login.isDone ? { bytesMax: kafka['request-bytes'], name: 'kafka.request-bytes' } : loginLimit;
+    this.#dueAtMs.idle = this.#nowMs() + idleMs;
+    const bytes = await this.#reader.next(limit, () => {
+      this.#dueAtMs.request = this.#nowMs() + limits['request-ms'];
+    });
+    this.#dueAtMs.idle = never;
+    this.#dueAtMs.request = never;
+    return bytes;
+  }
+
+  /** Returns true if the request is still in flight, and will release its own memory. */
+  async #serve(bytes: Uint8Array): Promise<boolean> {
+    const request = decodeRequest(bytes);
+    const { api, version, clientId } = request;
+    if (!apisBeforeLogin.has(api)) this.#login.assertDone(api.name);
+    if (this.#login.hasLapsed) throw lapsed();
+    const call: KafkaCall = { session: this.#session, version, clientId: clientId ?? '' };
+    const meter = new QuotaMeter(api, call);
+    if (api !== Produce) await this.#responses;
+    if (meter.isOver) await meter.waitUntilWithin();
+    const startedAtMs = this.#nowMs();
+    const finish = async (response: object | undefined, waitedMs: number): Promise<void> => {
+      const durationMs = this.#nowMs() - startedAtMs;
+      this.#options.onRequest?.(api.name, durationMs);
+      const throttleTimeMs = meter.charge(response, durationMs - waitedMs);
+      if (response !== undefined) await this.#respond(request, { ...response, throttleTimeMs });
+    };
+    if (api !== Produce) {
+      await finish(await handle(request, call), 0);
+      return false;
+    }
+
+    meter.chargeProduced(bytes.length);
+    const { response } = await this.#producer.submit(request.body as ProduceRequest, call);
+    const submittedAtMs = this.#nowMs();
+    this.#producesInFlight++;
+    this.#responses = Promise.all([response, this.#responses])
+      .then(([result]) =>
+        finish(result instanceof DomainError ? this.#fail(result) : result, this.#nowMs() - submittedAtMs),
+      )
+      .catch((error: unknown) => this.#fail(error))
+      .finally(() => {
+        this.#producesInFlight--;
+        this.#reader.release(bytes);
+      });
+    if (this.#producesInFlight >= this.#options.node.config.limits['stream-requests']) await this.#responses;
+    return true;
+  }
+
+  async #respond(request: Request, response: object): Promise<void> {
+    const { node, socket } = this.#options;
+    const pieces = encodeResponse(request.api, request, response);
+    const length = messageLength(pieces);
+    if (length < countedBytesMin) return this.#write(pieces);
+    const held = node.answers.hold(length, socket.connection);
+    if (held === undefined) {
+      // The client simply fetches the same offsets again.
+      if (request.api === Fetch) return this.#write(encodeResponse(request.api, request, {}));
+      throw new DomainError('LIMIT_EXCEEDED', "the gateway's response buffer is full (see limits.answer-bytes)");
+    }
+    held.watch(() => this.#fail(notTaken()));
+    await this.#write(pieces);
+    if (socket.closed.aborted) held.drop();
+    else held.release();
+  }
+
+  async #write(pieces: readonly Uint8Array[]): Promise<void> {
+    this.#dueAtMs.response = this.#nowMs() + this.#options.node.config.limits['stall-ms'];
+    await this.#options.socket.write(pieces);
+    this.#dueAtMs.response = never;
+  }
+
+  #fail(error: unknown): undefined {
+    const { socket, onFailure } = this.#options;
+    if (!socket.closed.aborted) onFailure(error);
+    socket.destroy();
+  }
+
+  #nowMs(): number {
+    return this.#options.node.ports.clock.monotonicMs();
+  }
+}
+
+function lapsed(): DomainError {
+  return new DomainError('UNAUTHENTICATED', "the client's credentials have expired or were revoked");
+}

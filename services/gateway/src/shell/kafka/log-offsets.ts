@@ -1,0 +1,185 @@
+/** The requests about the extent of partitions: ListOffsets, DeleteRecords and DescribeLogDirs. */
+import type { MessageInitShape } from '@bufbuild/protobuf';
+import { timestampFromMs, timestampMs } from '@bufbuild/protobuf/wkt';
+import {
+  ConsumerService,
+  type IsolationLevel,
+  type ListOffsetsPartitionResponse,
+  OffsetBoundary,
+  type StartPositionSchema,
+} from '@fleetmq/gen/client/consumer';
+import { AdminService } from '@fleetmq/gen/controller/admin';
+import { attempt, KafkaError, partitionErrors } from '@fleetmq/kafka';
+import type {
+  DeleteRecordsRequest,
+  DeleteRecordsResponse,
+  DescribeLogDirsRequest,
+  DescribeLogDirsResponse,
+  ListOffsetsRequest,
+  ListOffsetsResponse,
+} from '@fleetmq/kafka/messages';
+import type { TopicPartitionName } from '@fleetmq/shared';
+import { callPartitions } from './partitions.ts';
+import { type Handler, type KafkaSession, throwIfFailed } from './session.ts';
+
+/** The timestamps with a special meaning. There is no tiered storage, so the local log is the whole log. */
+const special = { latest: -1n, earliest: -2n, highestTimestamp: -3n, earliestLocal: -4n, latestTiered: -5n };
+const timestampMaxMs = 253_402_300_799_999n;
+
+interface Lookup extends TopicPartitionName {
+  readonly timestamp: bigint;
+}
+
+async function lookUp(
+  session: KafkaSession,
+  lookups: readonly Lookup[],
+  isolationLevel: IsolationLevel = 0,
+): Promise<ListOffsetsPartitionResponse[]> {
+  const partitions = lookups.map(({ topic, partition, timestamp }) => ({
+    topicPartition: { topic, partition },
+    position: positionOf(timestamp),
+  }));
+  return (await session.call(ConsumerService.method.listOffsets, { partitions, isolationLevel })).partitions;
+}
+
+function positionOf(timestamp: bigint): MessageInitShape<typeof StartPositionSchema> {
+  if (timestamp >= 0n) {
+    return {
+      position: {
+        case: 'timestamp',
+        value: timestampFromMs(Number(timestamp < timestampMaxMs ? timestamp : timestampMaxMs)),
+      },
+    };
+  }
+  return {
+    position: {
+      case: 'boundary',
+      value: timestamp === special.latest ? OffsetBoundary.LATEST : OffsetBoundary.EARLIEST,
+    },
+  };
+}
+
+/** Finds the first record with the highest timestamp by bisection, which takes up to 48 lookups. */
+async function findHighest(
+  session: KafkaSession,
+  target: TopicPartitionName,
+  isolationLevel: IsolationLevel,
+): Promise<ListOffsetsPartitionResponse> {
+  let best: ListOffsetsPartitionResponse | undefined;
+  for (let low = 0n, high = timestampMaxMs, timestamp = 0n; low <= high; timestamp = (low + high) / 2n) {
+    const [found] = (await lookUp(session, [{ ...target, timestamp }], isolationLevel)) as [
+      ListOffsetsPartitionResponse,
+    ];
+    if (found.errorCode !== 0 || (found.timestamp === undefined && best === undefined)) return found;
+    if (found.timestamp === undefined) high = timestamp - 1n;
+    else [best, low] = [found, BigInt(Math.max(Number(timestamp), timestampMs(found.timestamp))) + 1n];
+  }
+  return best as ListOffsetsPartitionResponse;
+}
+
+export const listOffsets: Handler<ListOffsetsRequest, ListOffsetsResponse> = async (request, { session }) => {
+  const isolationLevel = request.isolationLevel === 0 ? 0 : 1;
+  const lookups = request.topics.map(({ name, partitions }) =>
+    partitions.map(({ partitionIndex, timestamp }) => ({ topic: name, partition: partitionIndex, timestamp })),
+  );
+  const outcomes = await callPartitions(lookups, {
+    errors: partitionErrors,
+    check({ timestamp }) {
+      if (timestamp < special.latestTiered)
+        throw new KafkaError('UNSUPPORTED_VERSION', `unknown timestamp ${timestamp}`);
+    },
+    async send(entries) {
+      const results = await lookUp(session, entries, isolationLevel);
+      for (const [index, entry] of entries.entries()) {
+        if (entry.timestamp === special.highestTimestamp)
+          results[index] = await findHighest(session, entry, isolationLevel);
+      }
+      return results;
+    },
+  });
+  const topics = request.topics.map(({ name }, index) => ({
+    name,
+    partitions: outcomes[index]?.map(({ entry, errorCode, result }) => {
+      const none = { partitionIndex: entry.partition, errorCode };
+      if (result === undefined || entry.timestamp === special.latestTiered) return none;
+      if (entry.timestamp < 0n && entry.timestamp !== special.highestTimestamp)
+        return { ...none, offset: result.offset };
+      // Without a record at or after the time, FleetMQ returns the end of the log, and Kafka no offset.
+      return result.timestamp
+        ? { ...none, offset: result.offset, timestamp: BigInt(timestampMs(result.timestamp)) }
+        : none;
+    }),
+  }));
+  return { topics };
+};
+
+export const deleteRecords: Handler<DeleteRecordsRequest, DeleteRecordsResponse> = async (request, { session }) => {
+  const deletions = request.topics.map(({ name, partitions }) =>
+    partitions.map(({ partitionIndex, offset }) => ({ topic: name, partition: partitionIndex, offset })),
+  );
+  const outcomes = await callPartitions(deletions, {
+    errors: { ...partitionErrors, INVALID_REQUEST: 'POLICY_VIOLATION', NOT_ENOUGH_REPLICAS: 'NOT_ENOUGH_REPLICAS' },
+    check({ offset }) {
+      if (offset < special.latest || offset > Number.MAX_SAFE_INTEGER)
+        throw new KafkaError('OFFSET_OUT_OF_RANGE', `invalid offset ${offset}`);
+    },
+    async send(entries) {
+      const toEnd = entries.filter(({ offset }) => offset === special.latest);
+      const ends =
+        toEnd.length === 0
+          ? []
+          : await lookUp(
+              session,
+              toEnd.map((entry) => ({ ...entry, timestamp: special.latest })),
+            );
+      const endOf = new Map(toEnd.map((entry, index) => [entry, ends[index]]));
+      const partitions = entries.map((entry) => {
+        return {
+          topicPartition: { topic: entry.topic, partition: entry.partition },
+          beforeOffset: endOf.get(entry)?.offset ?? entry.offset,
+        };
+      });
+      const results = (await session.call(ConsumerService.method.deleteRecords, { partitions })).partitions;
+      // If a partition's end is unknown, nothing was deleted from it.
+      return results.map((result, index) => {
+        const { errorCode = 0, errorMessage = '' } = endOf.get(entries[index] as (typeof entries)[number]) ?? {};
+        return errorCode === 0 ? result : { ...result, errorCode, errorMessage };
+      });
+    },
+  });
+  const topics = request.topics.map(({ name }, index) => ({
+    name,
+    partitions: outcomes[index]?.map(({ entry, errorCode, result }) => {
+      return { partitionIndex: entry.partition, errorCode, lowWatermark: result?.logStartOffset ?? -1n };
+    }),
+  }));
+  return { topics };
+};
+
+/** Reports one directory, with the size of each partition at its leader. A partition without a leader is left out. */
+export const describeLogDirs: Handler<DescribeLogDirsRequest, DescribeLogDirsResponse> = (request, { session }) =>
+  attempt({ UNAUTHORIZED: 'CLUSTER_AUTHORIZATION_FAILED' }, async () => {
+    const { image } = session;
+    const rights = session.rights(AdminService.method.describeCluster);
+    const wanted =
+      request.topics && new Map(request.topics.map(({ topic, partitions }) => [topic, new Set(partitions)]));
+    const lookups = image
+      .topics()
+      .filter(({ name }) => rights.allows('DESCRIBE', 'topic', name))
+      .flatMap(({ name, topicId }) =>
+        image
+          .partitions(topicId)
+          .filter(({ partition, leaderId }) => leaderId !== 0 && (wanted === null || wanted.get(name)?.has(partition)))
+          .map(({ partition }) => ({ topic: name, partition, timestamp: special.latest })),
+      );
+    const results = lookups.length === 0 ? [] : await lookUp(session, lookups);
+    for (const result of results) throwIfFailed(result);
+    const topics = [...Map.groupBy(results, ({ topicPartition }) => topicPartition?.topic)].map(([name, sizes]) => ({
+      name,
+      partitions: sizes.map(({ topicPartition, sizeBytes }) => ({
+        partitionIndex: topicPartition?.partition,
+        partitionSize: sizeBytes,
+      })),
+    }));
+    return { results: [{ logDir: 'fleetmq', topics }] };
+  });

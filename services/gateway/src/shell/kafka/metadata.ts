@@ -1,0 +1,181 @@
+/** The requests with which Kafka clients discover the cluster, which they see as one broker. */
+import { MetadataService } from '@fleetmq/gen/client/metadata';
+import { AdminService } from '@fleetmq/gen/controller/admin';
+import { attempt, errorCodes, failureOf, type Init, KafkaError, partitionErrors, success } from '@fleetmq/kafka';
+import {
+  type ApiVersionsRequest,
+  type ApiVersionsResponse,
+  apis,
+  type DescribeClusterRequest,
+  type DescribeClusterResponse,
+  type FindCoordinatorRequest,
+  type FindCoordinatorResponse,
+  type MetadataRequest,
+  type MetadataResponse,
+  Produce,
+} from '@fleetmq/kafka/messages';
+import { type PartitionImage, replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
+import type { Rights } from '@fleetmq/security';
+import { isDomainError, isTopicName } from '@fleetmq/shared';
+import { authorizedOperations } from './acls.ts';
+import { topicNames, unknownTopicId } from './partitions.ts';
+import { type Handler, type KafkaSession, nodeId } from './session.ts';
+
+type TopicResult = Init<MetadataResponse['topics'][number]>;
+
+/** librdkafka compresses only if Produce version 0 is advertised, although it never uses it. */
+const apiKeys = Object.values(apis).map((api) => {
+  return { apiKey: api.key, minVersion: api === Produce ? 0 : api.minVersion, maxVersion: api.maxVersion };
+});
+/** Clients that know KIP-890 then give each transaction its own epoch. */
+const transactionVersion = { name: 'transaction.version', level: 2 };
+const coordinatorKeyTypes = { group: 0, transaction: 1 };
+const brokerEndpoints = 1;
+/** The other missing topics of a request are created when the client retries. */
+const createdTopicsMax = 100;
+
+/** A request of a later version has no body, and the client retries with one of the listed versions. */
+export const apiVersions: Handler<ApiVersionsRequest | undefined, ApiVersionsResponse> = (request) => {
+  const { name, level } = transactionVersion;
+  return {
+    errorCode: request === undefined ? errorCodes.UNSUPPORTED_VERSION : errorCodes.NONE,
+    apiKeys,
+    supportedFeatures: [{ name, minVersion: level, maxVersion: level }],
+    finalizedFeaturesEpoch: 0n,
+    finalizedFeatures: [{ name, minVersionLevel: level, maxVersionLevel: level }],
+  };
+};
+
+export const metadata: Handler<MetadataRequest, MetadataResponse> = async (request, { session, version }) => {
+  const { image, address } = session;
+  const rights = session.rights(MetadataService.method.getTopicMetadata);
+  const describe = (topic: TopicImage): TopicResult => ({
+    name: topic.name,
+    topicId: topic.topicId,
+    isInternal: topic.internal,
+    partitions: image.partitions(topic.topicId).map(describePartition),
+    topicAuthorizedOperations: request.includeTopicAuthorizedOperations
+      ? authorizedOperations(rights, 'topic', topic.name)
+      : undefined,
+  });
+  const wantsAll = request.topics === null || (version === 0 && request.topics.length === 0);
+  const topics = wantsAll
+    ? image
+        .topics()
+        .filter(({ name }) => rights.allows('DESCRIBE', 'topic', name))
+        .map(describe)
+    : await describeNamed(session, request, rights, describe);
+  return {
+    brokers: [{ nodeId, ...address }],
+    clusterId: image.cluster.clusterId,
+    controllerId: nodeId,
+    topics,
+    clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
+      ? authorizedOperations(rights, 'cluster', '*')
+      : undefined,
+  };
+};
+
+async function describeNamed(
+  session: KafkaSession,
+  { topics, allowAutoTopicCreation }: MetadataRequest,
+  rights: Rights,
+  describe: (topic: TopicImage) => TopicResult,
+): Promise<TopicResult[]> {
+  const { image, node } = session;
+  // A repeated topic is described once, or a small request could have a huge response.
+  const wanted = [...new Map(topics?.map((topic) => [`${topic.topicId} ${topic.name}`, topic])).values()];
+  const names = await topicNames(session, wanted);
+  const isMissing = (name: string | undefined): boolean =>
+    name !== undefined &&
+    isTopicName(name) &&
+    image.topicByName(name) === undefined &&
+    rights.allows('DESCRIBE', 'topic', name);
+  if (names.some(isMissing)) await node.latest.reach();
+  const { 'auto-create-topics': creates = node.config.security.mode === 'open' } = node.config.kafka;
+  const toCreate = new Set(allowAutoTopicCreation && creates ? names.filter(isMissing).slice(0, createdTopicsMax) : []);
+  const results = wanted.map(async ({ name: given, topicId }, index): Promise<TopicResult> => {
+    const name = names[index];
+    try {
+      if (name === undefined) throw unknownTopicId(topicId);
+      rights.require('DESCRIBE', 'topic', name);
+      if (!isTopicName(name)) throw new KafkaError('INVALID_TOPIC_EXCEPTION', 'invalid topic name');
+      if (toCreate.has(name)) await createTopic(session, name);
+      const topic = image.topicByName(name);
+      if (topic !== undefined) return describe(topic);
+      return { name, errorCode: errorCodes.UNKNOWN_TOPIC_OR_PARTITION };
+    } catch (error) {
+      return { name: given, topicId, ...failureOf(error, { ...partitionErrors, ...creationErrors }) };
+    }
+  });
+  return Promise.all(results);
+}
+
+const creationErrors = {
+  INVALID_REQUEST: 'INVALID_TOPIC_EXCEPTION',
+  INVALID_REPLICATION_FACTOR: 'LEADER_NOT_AVAILABLE',
+  NOT_AVAILABLE: 'LEADER_NOT_AVAILABLE',
+  TIMEOUT: 'LEADER_NOT_AVAILABLE',
+  LIMIT_EXCEEDED: 'POLICY_VIOLATION',
+} as const;
+
+async function createTopic(session: KafkaSession, name: string): Promise<void> {
+  try {
+    await session.call(AdminService.method.createTopic, { name });
+  } catch (error) {
+    if (!isDomainError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error;
+    await session.node.latest.reach();
+  }
+}
+
+/**
+ * The one broker is listed once per replica, so that tools show the true replication factor and find under-replicated
+ * partitions. Without a leader epoch, clients do not try to detect truncation, which they could never observe.
+ */
+function describePartition(partition: PartitionImage): Init<MetadataResponse['topics'][number]['partitions'][number]> {
+  const hasLeader = partition.leaderId !== 0;
+  const replicas = replicationFactorOf(partition);
+  return {
+    errorCode: hasLeader ? errorCodes.NONE : errorCodes.LEADER_NOT_AVAILABLE,
+    partitionIndex: partition.partition,
+    leaderId: hasLeader ? nodeId : -1,
+    replicaNodes: new Array(replicas).fill(nodeId),
+    isrNodes: new Array(Math.min(replicas, partition.inSyncReplicas.length)).fill(nodeId),
+  };
+}
+
+export const findCoordinator: Handler<FindCoordinatorRequest, FindCoordinatorResponse> = (request, { session }) => {
+  const rights = session.rights(MetadataService.method.getBrokerList);
+  const nowhere = { nodeId: -1, host: '', port: -1 };
+  const find = (key: string): Init<FindCoordinatorResponse['coordinators'][number]> => {
+    const isGroup = request.keyType === coordinatorKeyTypes.group;
+    if (!isGroup && request.keyType !== coordinatorKeyTypes.transaction) {
+      return { key, ...nowhere, errorCode: errorCodes.INVALID_REQUEST, errorMessage: 'share groups are not supported' };
+    }
+    const denial = rights.denial('DESCRIBE', isGroup ? 'group' : 'transactional_id', key);
+    if (denial === undefined) return { key, nodeId, ...session.address, ...success };
+    const code = isGroup ? 'GROUP_AUTHORIZATION_FAILED' : 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED';
+    return { key, ...nowhere, ...failureOf(denial, { UNAUTHORIZED: code }) };
+  };
+  // Versions before 4 have one key, and the others a list.
+  return request.coordinatorKeys.length > 0 ? { coordinators: request.coordinatorKeys.map(find) } : find(request.key);
+};
+
+export const describeCluster: Handler<DescribeClusterRequest, DescribeClusterResponse> = (request, { session }) =>
+  attempt({}, () => {
+    if (request.endpointType !== brokerEndpoints) {
+      throw new KafkaError(
+        'INVALID_REQUEST',
+        "controllers do not serve Kafka's protocol: connect to a gateway as a broker",
+      );
+    }
+    const rights = session.rights(MetadataService.method.getClusterMetadata);
+    return {
+      clusterId: session.image.cluster.clusterId,
+      controllerId: nodeId,
+      brokers: [{ brokerId: nodeId, ...session.address }],
+      clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
+        ? authorizedOperations(rights, 'cluster', '*')
+        : undefined,
+    };
+  });

@@ -1,0 +1,96 @@
+/**
+ * Serves Kafka's protocol by translating each request into FleetMQ's own calls, which pass the same gate. To a client,
+ * the whole cluster is one broker that leads every partition and coordinates every group, so any gateway can play it.
+ *
+ * This file holds what the connections share, and closes those that are overdue.
+ */
+import type { TranscodingPorts } from '@fleetmq/kafka';
+import { kafkaLevel, requireLevel } from '@fleetmq/metadata';
+import { isDomainError, type Logger, type Timer } from '@fleetmq/shared';
+import type { KafkaSocket } from '@fleetmq/shared/runtime';
+import type { GatewayNode } from '../node.ts';
+import { KafkaConnection } from './connection.ts';
+import { RequestMemory } from './request-reader.ts';
+import type { BrokerAddress } from './session.ts';
+
+export interface KafkaServerOptions {
+  readonly node: GatewayNode;
+  readonly transcoding: TranscodingPorts;
+  /** Receives how long each request took, for the metrics. */
+  readonly onRequest?: (api: string, durationMs: number) => void;
+}
+
+const sweepMs = 1_000;
+/** Anyone who can connect can cause a warning, so further ones within this time are logged at debug level. */
+const warningIntervalMs = 1_000;
+
+export class KafkaServer {
+  readonly #options: KafkaServerOptions;
+  readonly #memory: RequestMemory;
+  readonly #connections = new Set<KafkaConnection>();
+  #sweep: Timer | undefined;
+  #nextWarningMs = 0;
+
+  constructor(options: KafkaServerOptions) {
+    this.#options = options;
+    this.#memory = new RequestMemory(options.node.config.kafka['buffer-bytes']);
+  }
+
+  get connectionCount(): number {
+    return this.#connections.size;
+  }
+
+  /**
+   * Resolves when the connection should be closed, and never rejects. `advertised` overrides the address that the client
+   * reached as the one that it is told to use.
+   */
+  async serve(
+    socket: KafkaSocket,
+    advertised: { readonly [Key in keyof BrokerAddress]?: BrokerAddress[Key] | undefined } = {},
+  ): Promise<void> {
+    const { node } = this.#options;
+    const address = { host: advertised.host ?? socket.reached.host, port: advertised.port ?? socket.reached.port };
+    const onFailure = (error: unknown): void => this.#logFailure(socket, error);
+    const warn: Logger['warn'] = (fields, message) =>
+      this.#warn({ address: socket.connection.address, ...fields }, message);
+    const connection = new KafkaConnection({
+      ...this.#options,
+      socket,
+      address,
+      memory: this.#memory,
+      onFailure,
+      warn,
+    });
+    this.#connections.add(connection);
+    this.#sweep ??= node.ports.timers.every(sweepMs, () => {
+      for (const each of this.#connections) each.closeIfOverdue();
+    });
+    try {
+      if (node.watch.image.version === 0) return;
+      requireLevel(node.watch.image.cluster.features, kafkaLevel);
+      await connection.run();
+    } catch (error) {
+      onFailure(error);
+    } finally {
+      this.#connections.delete(connection);
+      if (this.#connections.size === 0) {
+        this.#sweep?.cancel();
+        this.#sweep = undefined;
+      }
+    }
+  }
+
+  #logFailure({ connection: { address } }: KafkaSocket, error: unknown): void {
+    if (!isDomainError(error))
+      this.#options.node.ports.logger.error({ address, err: error }, 'a Kafka request failed unexpectedly');
+    else if (error.code !== 'CANCELLED')
+      this.#warn({ address, code: error.code, reason: error.message }, 'Kafka connection closed');
+  }
+
+  #warn(fields: Record<string, unknown>, message: string): void {
+    const { logger, clock } = this.#options.node.ports;
+    const isNews = clock.monotonicMs() >= this.#nextWarningMs;
+    if (isNews) this.#nextWarningMs = clock.monotonicMs() + warningIntervalMs;
+    logger[isNews ? 'warn' : 'debug'](fields, message);
+  }
+}

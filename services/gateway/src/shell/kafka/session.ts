@@ -1,0 +1,152 @@
+/** What the handlers of a Kafka connection work with: above all, FleetMQ's own calls on behalf of its client. */
+import {
+  create,
+  type DescMessage,
+  type DescMethod,
+  type DescMethodUnary,
+  fromBinary,
+  type MessageInitShape,
+  type MessageShape,
+  toBinary,
+} from '@bufbuild/protobuf';
+import { createContextValues } from '@connectrpc/connect';
+import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { ProducerService } from '@fleetmq/gen/client/producer';
+import { AdminService } from '@fleetmq/gen/controller/admin';
+import { fromKafkaIdentity, type Init, type ProducerIdentity, type TranscodingPorts } from '@fleetmq/kafka';
+import type { MetadataImage } from '@fleetmq/metadata';
+import type { Rights } from '@fleetmq/security';
+import { admitCall, rightsOf } from '@fleetmq/security/gate';
+import { concatBytes, DomainError, errorName, type Logger } from '@fleetmq/shared';
+import type { KafkaSocket, RawContext } from '@fleetmq/shared/runtime';
+import type { GatewayNode } from '../node.ts';
+import { callAdmin } from '../routing/admin-calls.ts';
+import { callAnyBroker } from '../routing/broker-calls.ts';
+import { callCoordinator, idOf } from '../routing/coordinator-calls.ts';
+import { callOffsets } from '../routing/offset-calls.ts';
+import type { KafkaLogin } from './login.ts';
+
+export interface BrokerAddress {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** The ID of the one broker that Kafka clients see. No real broker has it. */
+export const nodeId = 0;
+
+export interface KafkaCall {
+  readonly session: KafkaSession;
+  readonly version: number;
+  readonly clientId: string;
+}
+
+/** A handler reports failures in its response. If it throws, the connection is closed. */
+export type Handler<Request, Response> = (
+  request: Request,
+  call: KafkaCall,
+) => Init<Response> | Promise<Init<Response>>;
+
+type SessionOptions = Pick<KafkaSession, 'node' | 'socket' | 'login' | 'address' | 'transcoding' | 'warn'>;
+
+/** Well within the 30 s for which Kafka clients wait by default. */
+const timeoutDefaultMs = 10_000;
+
+export class KafkaSession {
+  readonly node: GatewayNode;
+  readonly socket: KafkaSocket;
+  readonly login: KafkaLogin;
+  /** The address that the client is told to connect to. */
+  readonly address: BrokerAddress;
+  readonly transcoding: TranscodingPorts;
+  /** Logs what Kafka's protocol cannot tell the client. */
+  readonly warn: Logger['warn'];
+
+  constructor({ node, socket, login, address, transcoding, warn }: SessionOptions) {
+    this.node = node;
+    this.socket = socket;
+    this.login = login;
+    this.address = address;
+    this.transcoding = transcoding;
+    this.warn = warn;
+  }
+
+  get image(): MetadataImage {
+    return this.node.watch.image;
+  }
+
+  /** Returns FleetMQ's ID and epoch for those that a Kafka client sends. */
+  producerOf(identity: ProducerIdentity): ProducerIdentity {
+    return fromKafkaIdentity(identity, this.image.cluster.nextProducerId);
+  }
+
+  /**
+   * Passes a call through the gate and returns its context. With `request`, the resources that it names are checked too.
+   * Throws UNAUTHORIZED.
+   */
+  admit(
+    method: DescMethod,
+    request?: unknown,
+    overrides?: Partial<Pick<RawContext, 'signal' | 'deadlineMs'>>,
+  ): RawContext {
+    const { connection, closed: signal, draining } = this.socket;
+    const context: RawContext = {
+      method,
+      signal,
+      draining,
+      deadlineMs: undefined,
+      header: () => undefined,
+      peer: connection.address,
+      connection,
+      values: createContextValues(),
+      ...overrides,
+    };
+    admitCall(this.node.gate, this.login.caller, context, request);
+    return context;
+  }
+
+  /** Returns the client's rights, whose denials are audited under this method's name. */
+  rights(method: DescMethod): Rights {
+    return rightsOf(this.admit(method));
+  }
+
+  /** Makes a unary call to whichever node serves it. Rejects with a DomainError. */
+  async call<Input extends DescMessage, Output extends DescMessage>(
+    method: DescMethodUnary<Input, Output>,
+    init: MessageInitShape<Input>,
+    overrides?: Partial<Pick<RawContext, 'signal' | 'deadlineMs'>>,
+  ): Promise<MessageShape<Output>> {
+    const request = create(method.input, init);
+    const context = this.admit(method, request, { deadlineMs: timeoutDefaultMs, ...overrides });
+    if (method.parent === AdminService) return callAdmin(this.node, method, request, context);
+    const response = fromBinary(
+      method.output,
+      await this.#callBroker(method, toBinary(method.input, request), context),
+    );
+    throwIfFailed(response as { errorCode?: number });
+    return response;
+  }
+
+  async #callBroker(method: DescMethod, request: Uint8Array, context: RawContext): Promise<Uint8Array> {
+    const { upstreams, ports } = this.node;
+    const { listOffsets, deleteRecords, listGroups } = ConsumerService.method;
+    if (method === listOffsets || method === deleteRecords) {
+      const name = method === listOffsets ? 'listOffsets' : 'deleteRecords';
+      return concatBytes(await callOffsets(upstreams, name, request, context, Number.POSITIVE_INFINITY));
+    }
+    const needsNoCoordinator =
+      method === listGroups || (method === ProducerService.method.initTransaction && idOf(request) === '');
+    if (needsNoCoordinator) return callAnyBroker(upstreams, method, request, context);
+    return callCoordinator(upstreams, method, request, context, ports.random);
+  }
+}
+
+/** Throws the error in a response, or in one of its results. */
+export function throwIfFailed({
+  errorCode = 0,
+  errorMessage = '',
+}: {
+  errorCode?: number;
+  errorMessage?: string;
+}): void {
+  if (errorCode !== 0) throw new DomainError(errorName(errorCode), errorMessage);
+}

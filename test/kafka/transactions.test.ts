@@ -1,0 +1,140 @@
+/** Transactions of both generations of Kafka clients, request by request. */
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import {
+  AddOffsetsToTxn,
+  AddPartitionsToTxn,
+  EndTxn,
+  InitProducerId,
+  OffsetFetch,
+  TxnOffsetCommit,
+} from '@fleetmq/kafka/messages';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startFleet } from '@fleetmq/testkit';
+import { connectWire, errorOf } from './testing/wire-client.ts';
+
+const settings = { broker: { 'groups.partitions': 1, 'transactions.partitions': 1 } };
+const fleet = await startFleet({ controllers: 1, brokers: 3, settings });
+const kafka = await connectWire(fleet.url);
+after(async () => {
+  kafka[Symbol.dispose]();
+  await fleet[Symbol.asyncDispose]();
+});
+
+/** A producer that writes to the topic with its own name. */
+async function producerOf(name, { keepsEpoch, transactionTimeoutMs = 60_000 }) {
+  await fleet.client.admin.createTopic(name, { partitions: 1, ifNotExists: true });
+  const self = { transactionalId: name, producerId: -1n, producerEpoch: -1 };
+  let sequence = 0;
+  const adopt = ({ producerId, producerEpoch }) => {
+    Object.assign(self, { producerId, producerEpoch });
+    sequence = 0;
+  };
+  const init = async () => adopt(await kafka.call(InitProducerId, { ...self, transactionTimeoutMs }));
+  await init();
+  return {
+    self,
+    init,
+    async begin() {
+      const request = {
+        v3AndBelowTransactionalId: name,
+        v3AndBelowProducerId: self.producerId,
+        v3AndBelowProducerEpoch: self.producerEpoch,
+        v3AndBelowTopics: [{ name, partitions: [0] }],
+      };
+      const {
+        resultsByTopicV3AndBelow: [topic],
+      } = await kafka.call(AddPartitionsToTxn, request);
+      return errorOf({ errorCode: topic.resultsByPartition[0].partitionErrorCode });
+    },
+    write: (value, baseSequence = sequence++) =>
+      kafka.produce(name, [{ value }], { ...self, baseSequence, version: keepsEpoch ? 7 : 12 }),
+    async commitOffset(committedOffset) {
+      if (keepsEpoch) await kafka.call(AddOffsetsToTxn, { ...self, groupId: name });
+      const topics = [{ name, partitions: [{ committedOffset }] }];
+      return errorOf(
+        (await kafka.call(TxnOffsetCommit, { ...self, groupId: name, topics }, keepsEpoch ? 2 : 5)).topics[0]
+          .partitions[0],
+      );
+    },
+    async end(committed) {
+      const response = await kafka.call(EndTxn, { ...self, committed }, keepsEpoch ? 2 : 5);
+      if (!keepsEpoch && response.errorCode === 0) adopt(response);
+      return errorOf(response);
+    },
+  };
+}
+
+const committed = (topic) => kafka.fetch(topic, 0, { isolationLevel: 1 });
+const isIdle = async (name) => (await fleet.client.admin.transactions.describe(name)).transaction.state === 'idle';
+
+for (const keepsEpoch of [true, false]) {
+  const kind = keepsEpoch ? 'kept-epoch' : 'own-epochs';
+
+  test(`${kind}: readers see the committed records and offsets, and none of the aborted ones`, async () => {
+    const producer = await producerOf(kind, { keepsEpoch });
+    for (const [index, isCommit] of [true, false, true, false].entries()) {
+      if (keepsEpoch) assert.equal(await producer.begin(), 'NONE');
+      assert.deepEqual(
+        [await producer.write(`a${index}`), await producer.write(`b${index}`)],
+        [3 * index, 3 * index + 1],
+      );
+      assert.deepEqual([await producer.commitOffset(BigInt(index)), await producer.end(isCommit)], ['NONE', 'NONE']);
+    }
+    const { values, nextOffset } = await committed(kind);
+    assert.deepEqual([values, nextOffset, (await kafka.fetch(kind)).values.length], [['a0', 'b0', 'a2', 'b2'], 12, 8]);
+    const { topics } = await kafka.call(OffsetFetch, { groupId: kind, topics: null, requireStable: true }, 7);
+    assert.equal(topics[0].partitions[0].committedOffset, 2n);
+  });
+
+  test(`${kind}: a second producer aborts and fences the first, and starts its sequence again`, async () => {
+    const name = `${kind}-fenced`;
+    const first = await producerOf(name, { keepsEpoch });
+    if (keepsEpoch) await first.begin();
+    await first.write('zombie');
+    const second = await producerOf(name, { keepsEpoch });
+    if (keepsEpoch) await second.begin();
+    await second.write('successor');
+    assert.deepEqual(
+      [await first.write('late'), await first.end(true), await second.end(true)],
+      ['INVALID_PRODUCER_EPOCH', 'PRODUCER_FENCED', 'NONE'],
+    );
+    assert.deepEqual((await committed(name)).values, ['successor']);
+  });
+
+  test(`${kind}: no part of a transaction that timed out can be committed, and its producer can recover`, async () => {
+    const name = `${kind}-slow`;
+    const producer = await producerOf(name, { keepsEpoch, transactionTimeoutMs: 2_000 });
+    if (keepsEpoch) await producer.begin();
+    await producer.write('first half');
+    await waitFor('the abort', () => isIdle(name));
+    const code = keepsEpoch ? 'INVALID_PRODUCER_EPOCH' : 'TRANSACTION_ABORTABLE';
+    if (keepsEpoch) assert.equal(await producer.begin(), code);
+    assert.deepEqual(
+      [await producer.write('second half'), await producer.end(true), await producer.end(false)],
+      [code, code, 'NONE'],
+    );
+    if (keepsEpoch) await producer.init().then(producer.begin);
+    await producer.write('again');
+    assert.deepEqual([await producer.end(true), (await committed(name)).values], ['NONE', ['again']]);
+  });
+}
+
+test('a kept epoch deduplicates across transactions and failovers, and cannot write outside a transaction', async () => {
+  const producer = await producerOf('continued', { keepsEpoch: true });
+  await producer.begin();
+  await producer.write('one');
+  assert.deepEqual(
+    [await producer.end(true), await producer.end(true), await producer.end(false)],
+    ['NONE', 'NONE', 'INVALID_TXN_STATE'],
+  );
+  assert.equal(await producer.write('outside', 1), 'INVALID_TXN_STATE');
+  await fleet.broker(await fleet.waitForLeader('continued', 0)).stop();
+  await producer.begin();
+  assert.deepEqual(
+    [await producer.write('one', 0), await producer.write('gap', 2), await producer.write('two')],
+    [0, 'OUT_OF_ORDER_SEQUENCE_NUMBER', 2],
+  );
+  await producer.end(true);
+  assert.deepEqual((await committed('continued')).values, ['one', 'two']);
+});
