@@ -67,7 +67,8 @@ test('a running broker keeps serving, through the gateway too', { timeout: 240_0
 
   await cluster.swap('latest', 'backup');
   await processes.restart('controller', 1);
-  await cluster.logged(/the controllers have older metadata/);
+  // The watch is refused too, but only a heartbeat makes the controllers reject changes.
+  await cluster.logged(/older metadata.*do not have this broker's metadata/);
   await assert.rejects(client.admin.createTopic('rejected', { timeoutMs: 2_000 }));
   await producer.send('newer', 'd');
   assert.deepEqual(await cluster.read('newer'), ['b', 'c', 'd']);
