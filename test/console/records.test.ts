@@ -72,6 +72,76 @@ describe('records in the console', needsChromium, () => {
     await tab.seesRows('Aggregates', columns(0), ['3']);
   });
 
+  test('plain text matches however JSON has escaped or spaced it', async () => {
+    await create('spellings');
+    const long = 'a&'.repeat(600);
+    const values = [
+      String.raw`{"url":"https:\/\/shop.example\/a"}`,
+      String.raw`{"url":"https://shop.example/a?b=1\u0026c=é"}`,
+      String.raw`{"name":"O\u0027Brien M\u00FCller \ud83d\ude00","phone":"\u002B49"}`,
+      '{"id":7,"status":"failed"}',
+      '{"id": 7, "status": "failed"}',
+      String.raw`{"body":"{\"status\":\"failed\"}","path":"C:\\temp"}`,
+      long,
+    ];
+    await producer.send(values.map((value) => ({ topic: 'spellings', value })));
+    for (const [filter, offsets] of [
+      ['https://shop.example/a', ['1', '0']],
+      ['b=1&c=é', ['1']],
+      ["o'brien MÜLLER 😀", ['2']],
+      ['"status": "failed"', ['5', '4', '3']],
+      ['+49', ['2']],
+      ['7,"status":"failed"', ['4', '3']],
+      ['C:\\temp', ['5']],
+      [long, ['6']],
+      ['shop/example', []],
+    ]) {
+      await tab.go(`topics/spellings?where=${encodeURIComponent(filter)}`);
+      await tab.seesRows('Records', columns(0), offsets);
+      await tab.sees(new RegExp(`${offsets.length} records? found among 7 read`));
+    }
+  });
+
+  test('a search that finds no key or value offers to search the headers', async () => {
+    await producer.send('spellings', 'v', { headers: { error: 'Card declined (51)' } });
+    await tab.go(`topics/spellings?where=${encodeURIComponent('card declined (51)')}`);
+    await tab.sees('No key or value contains this text');
+    await tab.audit();
+    await tab.click('Search the headers');
+    await tab.seesRows('Records', columns(0), ['7']);
+  });
+
+  test('a refused import does not count the records of another file as its own', async () => {
+    await startImport('daily', 'daily.ndjson', '{"n":1}\n{"n":2}\n');
+    await tab.submit('Import', 'Imported 2 records.');
+    await tab.click('Import');
+    await tab.chooseFile('daily.ndjson', '{"n":3}\n{"n":4}\n{"n":5}\n');
+    await tab.submit('Import', 'To import this file separately');
+    await tab.sees(/^0 records stored.*An earlier import under this file name stored 2 records/);
+    await tab.field('Start a new import instead of resuming').check();
+    await tab.submit('Import', 'Imported 3 records.');
+  });
+
+  test('a list, an export and sending back say that an open transaction hides records', async () => {
+    await create('held');
+    const letter = { headers: { 'dead-letter.topic': 'daily' } };
+    await producer.send('held', 'before', letter);
+    await using transactional = client.transactionalProducer({ transactionalId: 'slow' });
+    await transactional.transaction(async (transaction) => {
+      await transaction.send('held', 'inside', letter);
+      await tab.go('topics/held');
+      await tab.sees('The open transaction of slow');
+      for (const action of ['Export', 'Send back all matches']) {
+        await tab.click(action);
+        await tab.page.getByRole('dialog').getByText('hides up to 1 record').waitFor();
+        await tab.click('Cancel');
+      }
+    });
+    await tab.sees('the list may be incomplete');
+    await tab.audit();
+    await tab.submit('Search again', 'All 2 records');
+  });
+
   test('a record has copy buttons, and leads to its neighbors beyond the loaded page', async () => {
     await tab.go('topics/mixed');
     await tab.click('Offset 1 of partition 0');
@@ -189,7 +259,9 @@ describe('records in the console', needsChromium, () => {
     }
     await tab.go('topics/jobs.dead?where=eu-');
     await tab.sees(/found among/);
+    await tab.fill({ Filter: 'typed but not searched' });
     await tab.submit('Send back all matches', 'This sends 2 records to jobs. Left out: 1 record');
+    await tab.sees('The search has the filter eu-.');
     await tab.sees(/1 dead letter cannot be sent.*lacks the record's headers/s);
     await tab.audit();
     await producer.send('jobs.dead', 'after the preview', { key: 'eu-late', headers: { 'dead-letter.topic': 'jobs' } });

@@ -6,6 +6,7 @@ import { useClient } from '../state/client.ts';
 import { type Closable, FormDialog, useCloseSignal } from '../ui/dialog.tsx';
 import { Checkbox, type FormValues, Select } from '../ui/form.tsx';
 import { csvHeader, csvLine, download } from './export.ts';
+import { HeldBackNotice, useHeldBack } from './held-back.tsx';
 import { queryOptionsOf, type Search } from './search.ts';
 
 interface ExportProps extends Closable {
@@ -23,6 +24,7 @@ export function ExportDialog({ search, shown, hasMore, onClose }: ExportProps) {
   const signal = useCloseSignal();
   const [fraction, setFraction] = useState<number | undefined>(undefined);
   const [format, setFormat] = useState('ndjson');
+  const heldBack = useHeldBack(search);
   const save = async (values: FormValues) => {
     const style = styleOf(values);
     const records =
@@ -47,6 +49,7 @@ export function ExportDialog({ search, shown, hasMore, onClose }: ExportProps) {
   if (hasMore) scopes.push(['all', 'Everything that matches the search']);
   return (
     <FormDialog title="Export records" action="Export" onSubmit={save} onClose={onClose}>
+      <HeldBackNotice heldBack={heldBack} />
       <Select label="Records" name="scope" options={scopes} />
       <Select
         label="Format"

@@ -3,6 +3,7 @@ import type { QueryProgress, QueryRecord } from '@fleetmq/client/web';
 import { useState } from 'preact/hooks';
 import { formatCount, plural } from '../format.ts';
 import { messageOf } from '../state/errors.ts';
+import { setParams } from '../state/route.ts';
 import { type StreamContext, useStream } from '../state/stream.ts';
 import { FirstRecord } from '../topics/first-record.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -11,8 +12,9 @@ import { Card } from '../ui/layout.tsx';
 import { Empty, Failure, Loading, Notice } from '../ui/states.tsx';
 import { sourceTopicOf } from './dead-letters.ts';
 import { ExportDialog } from './export-dialog.tsx';
+import { headerExpressionOf, plainTextOf } from './filter.ts';
 import { ExpressionFailures, RecordTable } from './record-table.tsx';
-import { bytesMax, queryOptionsOf, type Search, sizeOf } from './search.ts';
+import { bytesMax, queryOptionsOf, refreshRecords, type Search, sizeOf } from './search.ts';
 import { SendBackDialog } from './send-back-dialog.tsx';
 
 const pageSize = 100;
@@ -106,6 +108,12 @@ export function HistoryList({ search, isHeldBack }: { search: Search; isHeldBack
       {error !== undefined && <Notice tone="danger">{messageOf(error)}</Notice>}
       <ExpressionFailures count={progress.failedRecords} first={progress.firstFailure} />
       {isFull && <Notice>The list is full. Narrow the search or choose another start to see more.</Notice>}
+      {history.isHeldBack && !isHeldBack && (
+        <Notice tone="warning">
+          An open transaction hid records during this search, so the list may be incomplete.{' '}
+          <Button onClick={refreshRecords}>Search again</Button>
+        </Notice>
+      )}
       <RecordTable
         records={records}
         onReachEnd={isComplete || isFull ? undefined : readMore}
@@ -139,5 +147,13 @@ export function HistoryList({ search, isHeldBack }: { search: Search; isHeldBack
 function NoRecords({ search: { topic, where, from, partition }, history }: { search: Search; history: History }) {
   if (!history.isComplete) return <Empty title="The search was stopped before it found a record" />;
   if (history.isHeldBack) return <Empty title="The search found no committed record" />;
+  const text = plainTextOf(where);
+  if (text !== undefined) {
+    return (
+      <Empty title="No key or value contains this text">
+        <Button onClick={() => setParams({ where: headerExpressionOf(text) })}>Search the headers</Button>
+      </Empty>
+    );
+  }
   return where + from + partition === '' ? <FirstRecord topic={topic} /> : <Empty title="No record matches" />;
 }

@@ -65,8 +65,10 @@ export function ImportDialog({ topic, onClose }: Closable & { topic: string }) {
           <progress aria-label="Import progress" value={progress.bytes} max={progress.totalBytes || 1} />
           <p class="hint">
             {isUncertain && 'At least '}
-            {plural(progress.records, 'record')} stored, {formatBytes(progress.bytes)} of{' '}
+            {plural(progress.records - progress.earlierRecords, 'record')} stored, {formatBytes(progress.bytes)} of{' '}
             {formatBytes(progress.totalBytes)}
+            {progress.earlierRecords > 0 &&
+              `. An earlier import under this file name stored ${plural(progress.earlierRecords, 'record')}.`}
           </p>
         </div>
       )}

@@ -8,6 +8,7 @@ import { type Closable, Dialog, useCloseSignal } from '../ui/dialog.tsx';
 import { Button } from '../ui/form.tsx';
 import { Loading, Notice, toast } from '../ui/states.tsx';
 import { SendBack } from './dead-letters.ts';
+import { HeldBackNotice, useHeldBack } from './held-back.tsx';
 import { queryOptionsOf, type Search } from './search.ts';
 
 type Selection = { readonly record: QueryRecord } | { readonly search: Search };
@@ -58,6 +59,7 @@ export function SendBackDialog({ onClose, ...selection }: Closable & Selection) 
           {pass.others > 0 && ` Left out: ${plural(pass.others, 'record')} without dead-letter headers.`}
         </p>
       )}
+      {'search' in selection && <SearchScope search={selection.search} />}
       {pass !== undefined && pass.failed > 0 && (
         <Notice tone="warning">
           {plural(pass.failed, 'dead letter')} {isEnded ? 'failed' : 'cannot be sent'}.{`\n${pass.problems.join('\n')}`}
@@ -77,6 +79,23 @@ export function SendBackDialog({ onClose, ...selection }: Closable & Selection) 
         )}
       </div>
     </Dialog>
+  );
+}
+
+/** Names the filter of the last search, because the field may have been edited since. */
+function SearchScope({ search }: { search: Search }) {
+  const heldBack = useHeldBack(search);
+  return (
+    <>
+      {search.where === '' ? (
+        <p>The search has no filter.</p>
+      ) : (
+        <p>
+          The search has the filter <code>{search.where}</code>.
+        </p>
+      )}
+      <HeldBackNotice heldBack={heldBack} />
+    </>
   );
 }
 
