@@ -162,9 +162,8 @@ class SimTypedContext {
     this.#facts = facts;
   }
 
-  timeoutMs(): number | undefined {
-    return this.#facts.deadlineMs;
-  }
+  /** As in Connect, it can be called without its context. */
+  readonly timeoutMs = (): number | undefined => this.#facts.deadlineMs;
 
   get signal(): AbortSignal {
     return this.#facts.signal;
