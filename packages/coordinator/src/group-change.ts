@@ -63,7 +63,9 @@ export class GroupChange {
       }
     }
     const emptySinceMs = members.length === 0 ? moment.wallMs : 0;
-    this.#head = { ...this.#head, partitionCounts, emptySinceMs };
+    // The protocol type describes the latest members, which are no longer Kafka clients.
+    const classic = this.#head.classic && { ...this.#head.classic, protocolType: '' };
+    this.#head = { ...this.#head, partitionCounts, emptySinceMs, ...(classic && { classic }) };
     if (moment.storesBaselines) this.#baselines = changedBaselines(this.#group, subscribers, moment);
     const targets = assignPartitions(wantedAssignor(members), subscribers, partitionCounts, moment.rackOf);
     for (const member of members) {

@@ -8,7 +8,7 @@ import { isNewPartition, withoutBaselines, withoutGroup } from './baselines.ts';
 import type { OffsetRoom } from './offset-room.ts';
 import type { CallMoment, CommitRequest, Decision, OffsetAnswer, OffsetToCommit } from './requests.ts';
 import { stagedKey } from './staged.ts';
-import { hasLeftTopic, subscribedBy } from './subscriptions.ts';
+import { hasLeftTopic, hasOpaqueSubscriptions, mayReadTopic, subscribedBy } from './subscriptions.ts';
 import type {
   CommittedOffset,
   Group,
@@ -108,6 +108,10 @@ export function decideDeletion(
   const isOfTopic = (entry: TopicPartitionName): boolean => entry.topic === topic;
   const usesTopic = (member: Member): boolean =>
     subscribedBy(member, moment).includes(topic) || [...member.held.values()].some(isOfTopic);
+  if (hasOpaqueSubscriptions(group)) {
+    const text = `the subscriptions of group ${groupId} are unknown and may include topic ${topic}: stop its members first`;
+    throw new DomainError('GROUP_NOT_EMPTY', text);
+  }
   if ([...members.values()].some(usesTopic)) {
     const text = `a member of group ${groupId} subscribes to topic ${topic}: stop it or change its subscription first`;
     throw new DomainError('GROUP_NOT_EMPTY', text);
@@ -175,10 +179,11 @@ function longMetadata({ metadata }: OffsetToCommit): DomainError {
  * offsets. Members need the offsets of the topics that they subscribe to (KIP-211), but not those of topics that were
  * deleted or dropped from the subscription.
  */
-export function outdatedOffsets({ head, members, offsets, staged }: Group, untilMs: number): CommittedOffset[] {
+export function outdatedOffsets(group: Group, untilMs: number): CommittedOffset[] {
+  const { head, offsets, staged } = group;
   if (staged.size > 0) return [];
   return [...offsets.values()].filter(({ topic, committedAtMs }) => {
-    if (members.size > 0 && head.partitionCounts.has(topic)) return false;
+    if (mayReadTopic(group, topic)) return false;
     const neededAtMs = Math.max(committedAtMs, head.emptySinceMs);
     // 0 means that the offset was stored before timestamps were recorded.
     return neededAtMs > 0 && neededAtMs <= untilMs;
@@ -191,12 +196,13 @@ export function outdatedOffsets({ head, members, offsets, staged }: Group, until
  * `retentionMs` old, not on every scan.
  */
 export function renewedOffsets(
-  { groupId, head, members, offsets }: Group,
+  group: Group,
   { wallMs, retentionMs }: { readonly wallMs: number; readonly retentionMs: number },
 ): GroupRecord[] {
+  const { groupId, members, offsets } = group;
   if (members.size === 0) return [];
   const old = [...offsets.values()].filter(({ topic, committedAtMs }) => {
-    return head.partitionCounts.has(topic) && committedAtMs <= wallMs - retentionMs / 8;
+    return mayReadTopic(group, topic) && committedAtMs <= wallMs - retentionMs / 8;
   });
   return old.map((value) => {
     const { topic, partition } = value;

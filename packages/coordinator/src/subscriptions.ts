@@ -1,6 +1,6 @@
 /** A member's current topics: those that it names and those that match its pattern. */
 import type { CallMoment } from './requests.ts';
-import type { Group, Member, TopicsView } from './values.ts';
+import { type Group, isClassic, type Member, type TopicsView } from './values.ts';
 
 /**
  * Returns the topics sorted and without duplicates. Members with the same pattern and no named topics share one array.
@@ -30,7 +30,19 @@ export function hasLostTopic({ topicPattern, target }: Member, subscribed: reado
   return false;
 }
 
+/**
+ * Whether a member may be reading this existing topic. The subscriptions of Kafka clients with a protocol of their own
+ * cannot be read, so such a group may be reading any topic.
+ */
+export function mayReadTopic(group: Group, topic: string): boolean {
+  return group.members.size > 0 && (group.head.partitionCounts.has(topic) || hasOpaqueSubscriptions(group));
+}
+
+export function hasOpaqueSubscriptions(group: Group): boolean {
+  return isClassic(group) && group.head.partitionCounts.size === 0;
+}
+
 /** Whether the group has members, and none of them subscribes to this existing topic. */
-export function hasLeftTopic({ head, members }: Group, topic: string): boolean {
-  return members.size > 0 && !head.partitionCounts.has(topic);
+export function hasLeftTopic(group: Group, topic: string): boolean {
+  return group.members.size > 0 && !mayReadTopic(group, topic);
 }

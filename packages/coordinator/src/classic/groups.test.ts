@@ -243,6 +243,27 @@ test('the two kinds of member share offsets, but not a group at one time', () =>
   );
   assert.equal(group.commit('', -1, 1, { producerId: 7n, producerEpoch: 0 }), 'UNKNOWN_MEMBER');
   assert.equal(log.live.describeClassic(groupId).members[0].partitions.length, 2);
+  log.carryOut(
+    log.live.leave(
+      { groupId, memberId: 'n', memberEpoch: log.live.groups.get(groupId).members.get('n').epoch },
+      log.moment,
+    ),
+  );
+  const { phase, protocolType } = log.live.describeClassic(groupId);
+  assert.deepEqual([phase, protocolType], ['empty', '']);
+});
+
+test('members whose subscriptions are opaque keep their offsets, and their lag counts', () => {
+  const group = start({ offsetsRetentionMs: 30_000 });
+  const { live, moment } = group.log;
+  group.join('a', { protocolType: 'custom', topics: [] });
+  group.sync('a', 1);
+  group.commit('a', 1, 5);
+  assert.equal(live.progress(groupId, moment.topics)[0].isUnsubscribed, false);
+  assert.throws(() => live.deleteOffsets(groupId, 't', moment), { code: 'GROUP_NOT_EMPTY' });
+  assert.deepEqual(group.pass(130, ['a']), []);
+  group.leave('a');
+  assert.deepEqual(group.pass(130), ['t-0']);
 });
 
 test('offsets outlive their retention while a member subscribes to their topic, and a group without any goes with its last member', () => {
