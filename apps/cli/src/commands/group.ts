@@ -20,13 +20,24 @@ const groupColumns: Column<GroupSummary>[] = [
   { title: 'LAG', value: ({ lag }) => lag ?? '-', align: 'right' },
 ];
 
+/** Shown only if the list has a group of Kafka clients. */
+const clientsColumn: Column<GroupSummary> = {
+  title: 'CLIENTS',
+  value: (group) => kafkaClientsOf(group) ?? (group.memberCount > 0 ? 'FleetMQ' : '-'),
+};
+
+function kafkaClientsOf({ protocolType }: GroupSummary): string | undefined {
+  return protocolType === '' ? undefined : `Kafka (${protocolType})`;
+}
+
 export async function listGroups(
   terminal: Terminal,
   options: CommonOptions & { readonly prefix?: string },
 ): Promise<void> {
   const { prefix = '' } = options;
   const groups = await withClient(terminal, options, ({ admin }) => admin.groups.list({ prefix, lag: true }));
-  await printRows(terminal, options.output, groups, groupColumns, (group) => plainOf(GroupSummarySchema, group));
+  const columns = groups.some(kafkaClientsOf) ? [...groupColumns, clientsColumn] : groupColumns;
+  await printRows(terminal, options.output, groups, columns, (group) => plainOf(GroupSummarySchema, group));
 }
 
 interface DescribeOptions extends CommonOptions {
@@ -105,8 +116,9 @@ function formatGroup({ group, members, lags }: GroupDescription, withoutOffset: 
   const known = all.map(({ lag }) => lag).filter((lag) => lag !== undefined);
   const total = known.reduce((sum, lag) => sum + lag, 0n);
   const sum = known.length === all.length ? `${total}` : `at least ${total}`;
+  const lag = known.length === 0 && all.length > 0 ? 'not known' : sum;
   return [
-    `group ${group.groupId}  ${group.state}  lag ${known.length === 0 && all.length > 0 ? 'not known' : sum}`,
+    [`group ${group.groupId}`, group.state, `lag ${lag}`, kafkaClientsOf(group)].filter(Boolean).join('  '),
     '',
     table(all, progressColumns),
     ...(members.length === 0 ? [] : ['', table(members, memberColumns)]),

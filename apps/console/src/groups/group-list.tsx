@@ -10,7 +10,7 @@ import { SearchBox, useSearch } from '../ui/form.tsx';
 import { Card, Page } from '../ui/layout.tsx';
 import { Empty, Loaded, NoneVisible, Snippet } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { catchUpText, GroupState, trendText } from './group-status.tsx';
+import { catchUpText, GroupState, KafkaClients, trendText } from './group-status.tsx';
 import { type LagSample, trendOf, withSample } from './lag-trend.ts';
 
 interface Row extends GroupSummary {
@@ -22,7 +22,12 @@ const samplesMax = 30;
 const columns: Column<Row>[] = [
   {
     title: 'Group',
-    cell: ({ groupId }) => <a href={href(['groups', groupId])}>{groupId}</a>,
+    cell: ({ groupId, protocolType }) => (
+      <>
+        <a href={href(['groups', groupId])}>{groupId}</a>
+        <KafkaClients protocolType={protocolType} />
+      </>
+    ),
     sortBy: ({ groupId }) => groupId,
   },
   {

@@ -13,7 +13,7 @@ import { Card, Facts, Page } from '../ui/layout.tsx';
 import { Empty, Loaded, Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { DeleteGroupDialog, ResetDialog } from './group-dialogs.tsx';
-import { catchUpText, GroupState, trendText } from './group-status.tsx';
+import { catchUpText, GroupState, KafkaClients, trendText } from './group-status.tsx';
 import { type LagSample, trendOf, withSample } from './lag-trend.ts';
 import { type PartitionLag, toPartitionLag } from './partition-lag.ts';
 
@@ -44,7 +44,8 @@ export function GroupScreen({ groupId }: { groupId: string }) {
   const { value } = group;
   const summary = value && (
     <>
-      <GroupState state={value.group.state} /> {plural(value.members.length, 'member')}
+      <GroupState state={value.group.state} />
+      <KafkaClients protocolType={value.group.protocolType} /> {plural(value.members.length, 'member')}
       <Subscription members={value.members} />
     </>
   );
@@ -98,15 +99,18 @@ function subscriptionOf({ topics, topicPattern }: GroupMember): string {
   return [...topics, ...(topicPattern === '' ? [] : [patternText(topicPattern)])].join(', ') || unknown;
 }
 
+/** Kafka clients with a protocol of their own, such as Connect's workers, have no readable subscription or assignment. */
+function assignmentOf(member: GroupMember): string {
+  return formatPartitions(member.assignment) || (subscriptionOf(member) === unknown ? unknown : 'None');
+}
+
 const memberColumns: Column<GroupMember>[] = [
   { title: 'Client ID', cell: ({ clientId }) => clientId },
   { title: 'Member ID', kind: 'mono', isMinor: true, cell: ({ memberId }) => <span title={memberId}>{memberId}</span> },
   { title: 'Instance ID', isMinor: true, cell: ({ instanceId }) => instanceId || unknown },
   {
     title: 'Assignment',
-    cell: ({ assignment }) => (
-      <span title={formatPartitions(assignment)}>{formatPartitions(assignment) || 'None'}</span>
-    ),
+    cell: (member) => <span title={assignmentOf(member)}>{assignmentOf(member)}</span>,
   },
   {
     title: 'Subscription',

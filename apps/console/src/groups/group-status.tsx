@@ -9,6 +9,17 @@ export function GroupState({ state }: { state: string }) {
   return <Badge tone="warning">{state === 'reconciling' ? 'Rebalancing' : state}</Badge>;
 }
 
+/** Marks a group whose members are Kafka clients, or whose last ones were. */
+export function KafkaClients({ protocolType }: { protocolType: string }) {
+  if (protocolType === '') return null;
+  return (
+    <>
+      {' '}
+      <Badge>Kafka ({protocolType})</Badge>
+    </>
+  );
+}
+
 export function trendText(trend: Trend): string {
   if (trend.kind === 'growing') return `+${formatRate(trend.perSecond)}`;
   if (trend.kind === 'shrinking') return `−${formatRate(trend.perSecond)}`;
