@@ -8,8 +8,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { codec, connect } from '@fleetmq/client/node';
+import { Metadata } from '@fleetmq/kafka/messages';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { root } from '../../scripts/tools.ts';
+import { connectWire } from '../kafka/testing/wire-client.ts';
 import { fleetmq } from './testing/command.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'fleetmq-server-'));
@@ -47,14 +49,32 @@ test('runs in one process, and takes settings from a file, the environment and f
   await Array.fromAsync(client.consumer({ group: 'baristas', topic: 'orders', from: 'earliest', until: 'end' }));
   assert.equal((await client.admin.describeTopic('__groups')).topic.partitions.length, 2);
   await client.close();
+  assert.equal(`http://${ready.kafka}`, ready.url);
   await running.stop('SIGKILL');
 });
 
+test('listen.kafka opens a second listener, which advertises its own address', async () => {
+  const advertise = ['--kafka.advertise.kafka.host=kafka.example', '--kafka.advertise.kafka.port=9092'];
+  await using running = server(['--listen.kafka.port=0', ...advertise]);
+  const { url, kafka, gateway } = await running.ready();
+  assert.equal(kafka, `127.0.0.1:${gateway.listeners.kafka.port}`);
+  using first = await connectWire(url);
+  using second = await connectWire(`tcp://${kafka}`);
+  const responses = await Promise.all([first, second].map((each) => each.call(Metadata, { topics: [] })));
+  assert.deepEqual(
+    responses.map(({ brokers: [{ host, port }] }) => `${host}:${port}`),
+    [new URL(url).host, 'kafka.example:9092'],
+  );
+  await waitFor('the record', async () => (await second.fetch('orders')).values.includes('one coffee'));
+});
+
 test('keeps its records after SIGKILL, and in secured mode creates certificates and an administrator', async () => {
-  await using running = server(['--security.mode=secured', '--security.tls.hosts=mq.example.com,10.1.2.3']);
+  const hosts = ['--security.tls.hosts=mq.example.com,10.1.2.3', '--kafka.advertise.client.host=kafka.example'];
+  await using running = server(['--security.mode=secured', ...hosts]);
   const { url, security } = await running.ready();
   const certificate = new X509Certificate(readFileSync(join(data, 'security/gateway.crt')));
   assert.ok(certificate.checkHost('mq.example.com') && certificate.checkIP('10.1.2.3'));
+  assert.ok(certificate.checkHost('kafka.example'));
 
   const tls = { ca: readFileSync(security.caFile, 'utf8') };
   const auth = { username: security.user, password: readFileSync(security.passwordFile, 'utf8').trim() };
@@ -73,6 +93,7 @@ test('refuses settings that would expose or hide data, with exit code 2', async 
   const cases = [
     [[], /security\.mode is required because .* has run in secured mode/],
     [['--listen.client.host=0.0.0.0'], /security\.mode is required because listen\.client\.host is 0\.0\.0\.0/],
+    [['--listen.kafka.host=0.0.0.0', '--listen.kafka.port=0'], /required because listen\.kafka\.host is 0\.0\.0\.0/],
     [['--data.folder', join(data, 'broker-1')], /data directory of a single service: add --role/],
     [['--node.id=2', '--security.tls.cert=a.crt'], /unknown key --node\.id.*issues its own certificates/s],
   ];
@@ -98,6 +119,7 @@ test('prints text on a terminal', {
   });
   await waitFor('the summary', () => screen.includes('Data') || terminal.exitCode !== null, { timeoutMs: 120_000 });
   assert.match(await (await fetch(/Console +(\S+)/.exec(screen)[1])).text(), /<title>/);
+  assert.match(screen, /is ready at http:\/\/(\S+)\. .*Kafka +\1\s/s);
   terminal.stdin.write('\x03');
   assert.deepEqual(await closed, [0, null]);
   assert.match(screen, /WARN {2}gateway: security\.mode = open.*is ready at http.*INFO {2}stopped/s);

@@ -17,6 +17,7 @@ test('the ready line names every process, and the cluster agrees', async () => {
   assert.equal(ready.brokers.length, 2);
   assert.equal(ready.controllers.length, 1);
   assert.equal(ready.data, folder);
+  assert.equal(`http://${ready.kafka}`, ready.gateway.url);
   const cluster = JSON.parse(await succeed(['cluster', 'describe', '-o', 'json']));
   assert.deepEqual(
     cluster.brokers.map(({ state }: { state: string }) => state),

@@ -28,7 +28,11 @@ export const gatewayService: ServiceDefinition<typeof gatewaySchema, Gateway> = 
     }
     return gateway;
   },
-  describe: ({ listeners: { client, ops } }) => ({
-    listeners: { client: { host: client.host, port: client.port }, ops },
+  describe: ({ listeners: { client, kafka, ops } }) => ({
+    listeners: {
+      client: { host: client.host, port: client.port },
+      ...(kafka && { kafka: { host: kafka.host, port: kafka.port } }),
+      ops,
+    },
   }),
 };

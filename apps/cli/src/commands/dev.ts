@@ -82,6 +82,7 @@ export async function dev(terminal: Terminal, options: DevOptions): Promise<void
     });
     starting[Symbol.dispose]();
     await printOne(terminal, 'ndjson', describe(fleet, security));
+    await say(terminal, options, `Kafka clients connect to ${addressOf(fleet.ports.gateway.client)}`);
     await say(
       terminal,
       options,
@@ -127,12 +128,16 @@ async function waitUntilUsable(
   }
 }
 
+function addressOf(port: number): string {
+  return `127.0.0.1:${port}`;
+}
+
 function describe(fleet: FleetProcesses, security: LocalSecurity | undefined): object {
-  const addressOf = (port: number): string => `127.0.0.1:${port}`;
-  const { brokers, controllers } = fleet.ports;
+  const { gateway, brokers, controllers } = fleet.ports;
   return {
     ready: true,
     gateway: { url: fleet.url, pid: fleet.member('gateway').pid },
+    kafka: addressOf(gateway.client),
     brokers: brokers.map(({ client, internal, ops }, index) => ({
       id: index + 1,
       client: addressOf(client),

@@ -27,7 +27,7 @@ const ownSchema = z.strictObject({
     /** See `securityOf` for when it may be omitted. */
     mode: z.enum(['open', 'secured']).optional(),
     tls: z.strictObject({
-      /** The DNS names and IP addresses that clients connect to, besides loopback and `listen.client.host`. */
+      /** The DNS names and IP addresses that clients connect to, besides loopback and the hosts in other settings. */
       hosts: setting.list(setting.host).default([]),
       ca: ownCertificates,
       cert: ownCertificates,

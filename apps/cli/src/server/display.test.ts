@@ -40,7 +40,7 @@ test('routine lines appear only when a level was chosen', () => {
   assert.match(shown(log, { isVerbose: true, isReady: false }), /^INFO {2}broker: routine\n.*audited.*\n.*stopped\n$/);
 });
 
-test('the summary of a secured server says how to log in, and omits a disabled console', () => {
+test('the summary of a secured server says how to log in, and omits what is turned off', () => {
   const security = { caFile: '/d/ca.crt', user: 'admin', passwordFile: '/d/password' };
   const lines = formatSummary({ url: 'https://h:1', data: '/d', hasConsole: false, security }).trim().split('\n');
   assert.deepEqual(lines.slice(1), [

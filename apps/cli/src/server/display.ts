@@ -7,6 +7,8 @@ import { escapeText } from '../output/escape.ts';
 
 export interface Summary {
   readonly url: string;
+  /** The `host:port` for Kafka clients, unless their protocol is turned off. */
+  readonly kafka: string | undefined;
   readonly data: string;
   readonly hasConsole: boolean;
   readonly security: { readonly caFile: string; readonly user: string; readonly passwordFile: string } | undefined;
@@ -29,9 +31,10 @@ interface LoggedError {
   readonly cause?: unknown;
 }
 
-export function formatSummary({ url, data, hasConsole, security }: Summary): string {
+export function formatSummary({ url, kafka, data, hasConsole, security }: Summary): string {
   const rows = [
     ['Console', hasConsole && `${url}/`],
+    ['Kafka', kafka],
     ['Data', data],
     ['Login', security && `${security.user}, with the password in ${security.passwordFile}`],
     ['CA', security?.caFile],

@@ -10,6 +10,7 @@ import {
   prepareLocalPassword,
 } from '@fleetmq/certificates';
 import { DomainError, isDomainError, type Logger } from '@fleetmq/shared';
+import { valueAt } from '@fleetmq/shared/runtime';
 import type { FleetSecurityFiles } from '@fleetmq/shared/runtime/fleet';
 import type { ServerConfig } from './config.ts';
 
@@ -28,8 +29,13 @@ export async function securityOf(
   opened: AsyncDisposableStack,
 ): Promise<FleetSecurityFiles | undefined> {
   if (modeOf(config) === 'open') return undefined;
-  const { data, listen, security } = config;
-  const hosts = [...security.tls.hosts, listen.client.host].filter((host) => host !== '0.0.0.0' && host !== '::');
+  const { data, security } = config;
+  const advertised = ['client', 'kafka'].flatMap((name) => valueAt(config, ['kafka', 'advertise', name, 'host']) ?? []);
+  const hosts = [
+    ...security.tls.hosts,
+    ...listenersOf(config).map(({ host }) => host),
+    ...advertised.map(String),
+  ].filter((host) => host !== '0.0.0.0' && host !== '::');
   const issue = () => prepareLocalCertificates(data.folder, { controllers: 1, brokers: 1 }, hosts);
   const { caFile, filesOf } = await issue().catch((error: unknown) => {
     if (!isDomainError(error) || error.code !== 'INVALID_REQUEST') throw error;
@@ -54,12 +60,19 @@ function keepRenewing(issue: () => Promise<unknown>, logger: Logger): NodeJS.Tim
   }, checkMs);
 }
 
+/** The listeners through which clients reach the data. */
+function listenersOf({ listen }: ServerConfig): { readonly name: string; readonly host: string }[] {
+  const names = listen.kafka.port === undefined ? (['client'] as const) : (['client', 'kafka'] as const);
+  return names.map((name) => ({ name, host: listen[name].host }));
+}
+
 /** Open mode is the default only where forgetting the setting cannot expose data to the network or turn logins off. */
-function modeOf({ data, listen, security }: ServerConfig): 'open' | 'secured' {
+function modeOf(config: ServerConfig): 'open' | 'secured' {
+  const { data, security } = config;
   if (security.mode !== undefined) return security.mode;
-  const isExposed = !loopbackHosts.includes(listen.client.host);
-  if (!isExposed && !existsSync(localSecurityDirectory(data.folder))) return 'open';
-  const reason = isExposed ? `listen.client.host is ${listen.client.host}` : `${data.folder} has run in secured mode`;
+  const exposed = listenersOf(config).find(({ host }) => !loopbackHosts.includes(host));
+  if (exposed === undefined && !existsSync(localSecurityDirectory(data.folder))) return 'open';
+  const reason = exposed ? `listen.${exposed.name}.host is ${exposed.host}` : `${data.folder} has run in secured mode`;
   const advice = 'set it to secured, or to open to give every client full access';
   throw new DomainError('INVALID_CONFIG', `security.mode is required because ${reason}: ${advice}`);
 }

@@ -67,13 +67,16 @@ async function startServer(config: ServerConfig, context: ServiceContext): Promi
   }
   await elect(await start(controllerService));
   await start(brokerService);
-  await start(gatewayService, `--listen.client.host=${listen.client.host}`);
+  const { listeners } = await start(gatewayService, `--listen.client.host=${listen.client.host}`);
 
   const hasTls = (security !== undefined || listen.client['tls-cert'] !== undefined) && !listen.client.plaintext;
   const url = `${hasTls ? 'https' : 'http'}://${urlHostOf(listen.client.host)}:${ports.gateway.client}`;
   context.logger.info({ url }, 'the server is ready');
   const login = security && { caFile: security.caFile, user: security.user, passwordFile: security.passwordFile };
-  const about = { url, data: path.resolve(data.folder), security: login };
+  const kafkaListener = listeners.kafka ?? listeners.client;
+  const hasKafka = valueAt(config, ['kafka', 'enabled']) === true;
+  const kafka = hasKafka ? `${urlHostOf(kafkaListener.host)}:${kafkaListener.port}` : undefined;
+  const about = { url, kafka, data: path.resolve(data.folder), security: login };
   const services = opened.move();
   return {
     description: { ...about, ...described },

@@ -13,6 +13,7 @@ const main = fileURLToPath(new URL('../main.ts', import.meta.url));
 /** What `dev` prints when every process is ready. */
 interface Ready {
   readonly gateway: { readonly url: string; readonly pid: number };
+  readonly kafka: string;
   readonly brokers: readonly { readonly client: string; readonly pid: number }[];
   readonly controllers: readonly { readonly internal: string; readonly pid: number }[];
   readonly data: string;
