@@ -8,6 +8,7 @@ COPY gen/package.json gen/
 COPY packages/certificates/package.json packages/certificates/
 COPY packages/client/package.json packages/client/
 COPY packages/coordinator/package.json packages/coordinator/
+COPY packages/kafka/package.json packages/kafka/
 COPY packages/log/package.json packages/log/
 COPY packages/metadata/package.json packages/metadata/
 COPY packages/query/package.json packages/query/

@@ -110,7 +110,14 @@ services:
       <<: *environment
       FLEETMQ_LISTEN_CLIENT_HOST: 0.0.0.0
       FLEETMQ_CONTROLLERS: *controllers
-    ports: ['127.0.0.1:7600:7600']
+      # Kafka clients continue at the address that a listener advertises, so this machine and the other containers
+      # each need a listener: 127.0.0.1:7600 and gateway:9092.
+      FLEETMQ_KAFKA_ADVERTISE_CLIENT_HOST: 127.0.0.1
+      FLEETMQ_LISTEN_KAFKA_HOST: 0.0.0.0
+      FLEETMQ_LISTEN_KAFKA_PORT: '9092'
+      FLEETMQ_KAFKA_ADVERTISE_KAFKA_HOST: gateway
+    # KAFKA_PORT=9092 adds Kafka's usual port on this machine. That one may be taken, so by default Docker picks a free one.
+    ports: ['127.0.0.1:7600:7600', '127.0.0.1:${KAFKA_PORT:-}:7600']
     # A topic that is created before all brokers are up would get fewer replicas.
     depends_on:
       broker-1: { condition: service_healthy }

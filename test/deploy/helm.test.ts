@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { codec, connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import kafkajs from 'kafkajs';
 import { parse, parseAllDocuments } from 'yaml';
 import { root } from '../../scripts/tools.ts';
 import { find, podsOf, startPods } from './testing/pods.ts';
@@ -90,6 +91,28 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     );
   });
 
+  test("advertises the gateways' Service to Kafka clients, and an external address on a second port", () => {
+    const kafkaOf = (...values) => {
+      const manifests = render('gateway.service.port=443', ...values);
+      const { kafka, listen } = configOf(manifests, 'gateway');
+      const { ports } = podsOf(manifests, network)[0].container;
+      const targetOf = ({ targetPort }) => ports.find(({ name }) => name === targetPort).containerPort;
+      const service = find(manifests, 'Service', 'mq-fleetmq-gateway').spec.ports;
+      return [kafka, listen.kafka?.port, service.map((each) => `${each.port}:${targetOf(each)}`)];
+    };
+    const client = { host: 'mq-fleetmq-gateway.orders.svc.cluster.local', port: 443 };
+    const external = 'gateway.kafka.external.host=mq.example.com';
+    assert.deepEqual(kafkaOf(), [{ advertise: { client } }, undefined, ['443:7600']]);
+    // This is what `--reuse-values` supplies after a chart without these values.
+    assert.deepEqual(kafkaOf('gateway.kafka=null'), kafkaOf());
+    assert.deepEqual(kafkaOf(external), [
+      { advertise: { client, kafka: { host: 'mq.example.com', port: 9092 } } },
+      7602,
+      ['443:7600', '9092:7602'],
+    ]);
+    assert.deepEqual(kafkaOf(external, 'gateway.kafka.enabled=false'), [{ enabled: false }, undefined, ['443:7600']]);
+  });
+
   test('updates pods in order, and a pod that awaits its quorum does not block the creation of the others', (t) => {
     const manifests = render();
     const brokersOf = (rendered) => find(rendered, 'StatefulSet', 'mq-fleetmq-broker').spec;
@@ -127,7 +150,8 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     const directory = mkdtempSync(join(tmpdir(), 'fleetmq-helm-'));
     stack.defer(() => rmSync(directory, { recursive: true }));
     const size = process.env.HELM_FULL_SIZE ? [] : ['controller.replicas=1,broker.replicas=1,gateway.replicas=1'];
-    const manifests = render(...size, `gateway.hosts={${network}1}`, 'controller.config.limits.topics=1');
+    const external = `gateway.kafka.external.host=${network}1,gateway.kafka.external.port=7602`;
+    const manifests = render(...size, external, 'gateway.hosts={mq.example.com}', 'controller.config.limits.topics=1');
     const pods = podsOf(manifests, network);
     await startPods(manifests, pods, directory, stack);
 
@@ -141,14 +165,25 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
       }
     }
     const secret = (key) => atob(find(manifests, 'Secret', 'mq-fleetmq').data[key]);
-    const access = { url: `https://${network}1:7600`, tls: { ca: secret('ca.crt') } };
+    const access = { url: `https://${network}1:7600`, tls: { ca: secret('ca.crt'), servername: 'mq.example.com' } };
     await using client = await connect({ ...access, auth: { username: 'admin', password: secret('admin.password') } });
     await assert.rejects(connect(access), { code: 'UNAUTHENTICATED' });
     const replicationFactor = pods.filter(({ container }) => container.name === 'broker').length;
     await client.admin.createTopic('orders', { partitions: 1, replicationFactor });
     await assert.rejects(client.admin.createTopic('another'), { code: 'LIMIT_EXCEEDED' });
     await client.producer().send('orders', 'one coffee');
+    const sasl = { mechanism: 'plain', username: 'admin', password: secret('admin.password') };
+    const logLevel = kafkajs.logLevel.NOTHING;
+    const kafka = new kafkajs.Kafka({
+      brokers: [`${network}1:7602`],
+      ssl: { ca: access.tls.ca },
+      sasl,
+      logLevel,
+    }).producer();
+    stack.defer(() => kafka.disconnect());
+    await kafka.connect();
+    await kafka.send({ topic: 'orders', messages: [{ value: 'two teas' }] });
     const consumer = client.consumer({ topic: 'orders', from: 'earliest', until: 'end', value: codec.string });
-    assert.deepEqual(await Array.fromAsync(consumer, ({ value }) => value), ['one coffee']);
+    assert.deepEqual(await Array.fromAsync(consumer, ({ value }) => value), ['one coffee', 'two teas']);
   });
 });

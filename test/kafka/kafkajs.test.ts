@@ -12,7 +12,7 @@ const fleet = await startFleet({
   brokers: 1,
   settings: { broker: { 'groups.partitions': 2, 'transactions.partitions': 1 } },
 });
-const kafka = new Kafka({ brokers: [new URL(fleet.url).host], logLevel: logLevel.NOTHING });
+const kafka = new Kafka({ brokers: fleet.kafkaBrokers, logLevel: logLevel.NOTHING });
 const open = [];
 after(async () => {
   await Promise.all(open.map((each) => each.disconnect()));

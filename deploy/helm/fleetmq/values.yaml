@@ -78,6 +78,12 @@ gateway:
   # The DNS names and IP addresses that clients outside Kubernetes connect to, for the gateways' certificates.
   hosts: []
   service: { type: ClusterIP, port: 7600, annotations: {} }
+  kafka:
+    # Serves Kafka's protocol on the Service's port, where clients are told to use the Service's DNS name.
+    enabled: true
+    # For Kafka clients outside Kubernetes, which cannot resolve that name. A `host` adds `port` to the Service, and clients
+    # that connect there are told to use this address. The gateways' certificates include it.
+    external: { host: '', port: 9092 }
   resources:
     requests: { cpu: 500m, memory: 512Mi }
   affinity: {}

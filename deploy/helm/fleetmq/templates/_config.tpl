@@ -28,7 +28,14 @@
 {{- else }}
   {{- $_ := set $config "controllers" $peers }}
 {{- end }}
-{{- if ne .role "gateway" }}
+{{- if eq .role "gateway" }}
+  {{- $kafka := include "fleetmq.kafka" .root | fromYaml }}
+  {{- $advertise := dict "client" (dict "host" (include "fleetmq.domain" .) "port" $values.service.port) }}
+  {{- if $kafka.host }}
+    {{- $_ := set $advertise "kafka" (pick $kafka "host" "port") }}
+  {{- end }}
+  {{- $_ := set $config "kafka" (ternary (dict "advertise" $advertise) (dict "enabled" false) $kafka.enabled) }}
+{{- else }}
   {{- $_ := set $config "data" (dict "folder" "/data") }}
 {{- end }}
 {{- mustMergeOverwrite $config $values.config | toYaml }}

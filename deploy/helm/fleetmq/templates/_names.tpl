@@ -36,6 +36,18 @@ labels:
 {{- define "fleetmq.ports" -}}
 {{- if eq .role "controller" }}ports: { internal: 7621, ops: 7629 }
 {{- else if eq .role "broker" }}ports: { client: 7610, internal: 7611, ops: 7619 }
+{{- else if (include "fleetmq.kafka" .root | fromYaml).host }}ports: { client: 7600, kafka: 7602, ops: 7609 }
 {{- else }}ports: { client: 7600, ops: 7609 }
 {{- end }}
+{{- end }}
+
+{{/*
+Whether Kafka's protocol is `enabled`, and its external `host` and `port`. The defaults are repeated for
+`helm upgrade --reuse-values` from a chart that lacked these values.
+*/}}
+{{- define "fleetmq.kafka" -}}
+{{- $enabled := dig "kafka" "enabled" true .Values.gateway -}}
+enabled: {{ $enabled }}
+host: {{ ternary (dig "kafka" "external" "host" "" .Values.gateway) "" $enabled | quote }}
+port: {{ dig "kafka" "external" "port" 9092 .Values.gateway }}
 {{- end }}

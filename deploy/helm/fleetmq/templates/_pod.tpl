@@ -55,7 +55,8 @@ spec:
         {{- $name := include "fleetmq.name" . }}
         {{- $namespaced := printf "%s.%s" $name .root.Release.Namespace }}
         {{- $hosts := list $name $namespaced (printf "%s.svc" $namespaced) (include "fleetmq.domain" .) "localhost" "127.0.0.1" }}
-        - {{ printf "--host=%s" (concat $hosts $values.hosts | join ",") | quote }}
+        {{- $hosts = append (concat $hosts $values.hosts) (include "fleetmq.kafka" .root | fromYaml).host }}
+        - {{ printf "--host=%s" ($hosts | compact | uniq | join ",") | quote }}
         {{- end }}
         # Nothing renews the certificate of a running pod, and its key is deleted with the pod.
         - --valid-for=3650d

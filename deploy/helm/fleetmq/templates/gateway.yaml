@@ -23,3 +23,7 @@ spec:
   # The ops listener has no authentication, so it is not part of a Service that may be public.
   ports:
     - { name: client, port: {{ .Values.gateway.service.port }}, targetPort: client }
+    {{- $kafka := include "fleetmq.kafka" . | fromYaml }}
+    {{- if $kafka.host }}
+    - { name: kafka, port: {{ $kafka.port }}, targetPort: kafka }
+    {{- end }}

@@ -71,6 +71,7 @@ describe('a fleet in this process', () => {
   test('needs no gateway', async () => {
     await using fleet = await startFleet({ controllers: 1, brokers: 1, gateway: false });
     assert.equal((await fleet.client.ping()).clusterId.length, 32);
+    assert.deepEqual(fleet.kafkaBrokers, []);
     await assert.rejects(
       fetch(fleet.url),
       (error: Error) => (error.cause as NodeJS.ErrnoException).code === 'ECONNREFUSED',

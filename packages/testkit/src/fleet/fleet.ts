@@ -68,6 +68,13 @@ export interface Fleet extends AsyncDisposable {
   /** The `host:port` of each broker's client listener, for `connect({ brokers })`. */
   readonly brokers: readonly string[];
   /**
+   * The bootstrap servers for a Kafka client, each as `host:port`. The list is empty without a gateway.
+   *
+   * @example
+   * const kafka = new Kafka({ brokers: fleet.kafkaBrokers });
+   */
+  readonly kafkaBrokers: string[];
+  /**
    * A client that is connected to the gateway and is closed with the cluster. Without a gateway, it connects to the
    * brokers, and admin calls fail with UNIMPLEMENTED.
    */
@@ -196,6 +203,10 @@ class FleetInProcess implements Fleet {
 
   get brokers(): readonly string[] {
     return this.#plan.brokerAddresses;
+  }
+
+  get kafkaBrokers(): string[] {
+    return this.#gateway === undefined ? [] : [new URL(this.url).host];
   }
 
   get client(): Client {
