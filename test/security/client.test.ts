@@ -205,12 +205,14 @@ async function runLoad(client, name) {
     await client.close();
   };
   await Promise.all([produce(), consuming]);
-  const stored = await Promise.all([safe, unsafe, copies].map(read));
-  for (const values of [seen.plain, seen.group, ...stored])
-    assert.deepEqual(
-      values.toSorted((a, b) => a - b),
-      sent,
-    );
+  const lists = { plain: seen.plain, group: seen.group };
+  for (const topic of [safe, unsafe, copies]) lists[topic] = await read(topic);
+  // One comparison, so that a failure shows whether the producer or a consumer is at fault.
+  const each = (toValues) => Object.entries(lists).map(([list, values]) => ({ list, values: toValues(values) }));
+  assert.deepEqual(
+    each((values) => values.toSorted((a, b) => a - b)),
+    each(() => sent),
+  );
 }
 
 test('with 2 s tokens under load, nothing is lost or duplicated and no error surfaces', {

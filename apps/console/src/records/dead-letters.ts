@@ -2,7 +2,7 @@
  * Restores the records that failed from their dead letters, and sends them back to where they were read. A record is sent
  * intact or not at all: one that was split into parts is joined, and one that lost its key or headers is refused.
  */
-import type { Client, ProducerRecord, QueryRecord } from '@fleetmq/client/web';
+import { type Client, headerText, type ProducerRecord, type QueryRecord } from '@fleetmq/client/web';
 import { isTransient, messageOf } from '../state/errors.ts';
 import { sizeOf } from './search.ts';
 
@@ -11,9 +11,8 @@ const prefix = 'dead-letter.';
 const chunkMax = { records: 500, bytes: 4 * 1024 * 1024 };
 const problemsKept = 5;
 
-function headerOf({ headers }: QueryRecord, name: string): string | undefined {
-  const header = headers.findLast(({ key }) => key === prefix + name);
-  return header && new TextDecoder().decode(header.value);
+function headerOf(record: QueryRecord, name: string): string | undefined {
+  return headerText(record, prefix + name);
 }
 
 /** Undefined unless the record is a dead letter. */
