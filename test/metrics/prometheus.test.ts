@@ -4,9 +4,11 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { ApiVersions } from '@fleetmq/kafka/messages';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { namesIn, readPage, tableRows } from '../docs/testing/markdown.ts';
+import { connectWire } from '../kafka/testing/wire-client.ts';
 import { needsPrometheus, promtool, startPrometheus } from './testing/prometheus.ts';
 import { scrape } from './testing/scrape.ts';
 
@@ -94,6 +96,8 @@ describe('a cluster under load', { ...needsPrometheus, timeout: 180_000 }, () =>
         await writer.transaction((tx) => tx.send('orders', 'order'));
         await Array.fromAsync(fleet.client.consumer({ topic: 'orders', from: 'earliest', until: 'end' }));
         await failTwoWrites();
+        using kafka = await connectWire(fleet.url, { ca: fleet.security.ca });
+        await kafka.call(ApiVersions, {});
         const results = await Promise.all(pending.map(prometheus.query));
         pending = pending.filter((_, index) => !results[index].some(Number.isFinite));
         return pending.length === 0;
