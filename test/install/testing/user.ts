@@ -10,6 +10,7 @@ import { after } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { privateNode } from '../../../apps/cli/bin/node-runtime.mjs';
 import { root } from '../../../scripts/tools.ts';
+import { connectWire } from '../../kafka/testing/wire-client.ts';
 
 const cache = join(root, 'node_modules', '.cache');
 const { npm_node_execpath: npmNode, npm_config_user_agent: agent = '', PATH = '' } = process.env;
@@ -73,6 +74,8 @@ export async function assertCommandWorks(project: Project, fleetmq: string): Pro
   try {
     const produce = `${fleetmq} produce greetings --create --compression zstd --url ${server.ready.url}`;
     await project.run(`echo hello | ${produce}`);
+    using kafka = await connectWire(`tcp://${server.ready.kafka}`);
+    assert.deepEqual((await kafka.fetch('greetings')).values, ['hello']);
     const download = async (path) => (await fetch(`${server.ready.url}/${path}`)).text();
     const script = /assets\/[^"]+\.js/.exec(await download(''))?.[0];
     assert.ok((await download(script)).includes('No topics yet'), 'the gateway serves the console');

@@ -1,14 +1,16 @@
 /** Follows docs/operating/upgrades.md under load, starting from the real code of a release. */
 import assert from 'node:assert/strict';
-import { mkdtempDisposable } from 'node:fs/promises';
+import { mkdtempDisposable, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
+import { ApiVersions } from '@fleetmq/kafka/messages';
 import { startFleetProcesses } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { mainOf } from '@fleetmq/testkit';
 import { audit, History, Load } from '../../fleet/load.ts';
+import { connectWire } from '../../kafka/testing/wire-client.ts';
 import { checkOut, hasCommit } from './checkout.ts';
 
 const topic = 'orders';
@@ -73,10 +75,20 @@ export function testUpgradeFrom(version, commit) {
     await admin.features.update();
     assert.equal((await feature()).level, level);
     await roll(mainOf, [gateway]);
+    using refused = await connectWire(fleet.url);
+    await assert.rejects(refused.call(ApiVersions, {}), /closed/);
+    const advice = `needs metadata.version 8, and the cluster is at ${level}: run \\"fleetmq cluster upgrade\\"`;
+    const gatewayLog = () => readFile(fleet.member(...gateway).logFile, 'utf8');
+    await waitFor('the advice in the log', async () => (await gatewayLog()).includes(advice), patiently);
     await admin.features.update();
     const { limitedBy, next } = await feature();
     assert.deepEqual({ limitedBy, next }, { limitedBy: [], next: '' });
     await admin.acls.create(acl);
+    const isServed = async () => {
+      using kafka = await connectWire(fleet.url);
+      return (await kafka.fetch(topic)).values.length > 0;
+    };
+    await waitFor('a Kafka client to read the records', isServed, patiently);
 
     await load.stop();
     assert.deepEqual({ crashes, failures: load.failures }, { crashes: [], failures: [] });
