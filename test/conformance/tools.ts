@@ -50,3 +50,11 @@ export async function cached(name: string, install: (directory: string) => Promi
   writeFileSync(stamp, '');
   return directory;
 }
+
+/** Returns a cached directory with a virtual environment, `venv`, that has the given `NAME==VERSION` packages. */
+export function pythonPackages(packages: readonly string[]): Promise<string> {
+  return cached(packages.join('+').replaceAll('==', '-'), async (cwd) => {
+    await run('python3', ['-m', 'venv', 'venv'], { cwd });
+    await run('venv/bin/pip', ['install', '--quiet', ...packages], { cwd });
+  });
+}
