@@ -1,6 +1,6 @@
 /** The coordinator calls with which gateways serve Kafka's protocol, on the internal listener only. */
 import { KafkaGroupService, KafkaTransactionService, TransactionPurpose } from '@fleetmq/gen/broker/kafka';
-import { kafkaLevel, requireLevel } from '@fleetmq/metadata';
+import { kafkaLevel, levelOf, type MetadataImage } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
@@ -18,10 +18,22 @@ const purposes: Readonly<Partial<Record<TransactionPurpose, 'open' | 'write' | '
   [TransactionPurpose.END]: 'end',
 };
 
+/**
+ * A gateway serves Kafka clients only at this level, so a broker that has not seen it is starting or lagging. The error
+ * must be retriable, because clients treat UNSUPPORTED_VERSION as fatal.
+ */
+function assertLevel({ cluster }: Pick<MetadataImage, 'cluster'>): void {
+  const { name, level } = kafkaLevel;
+  if (levelOf(cluster.features, name) >= level) return;
+  throw new DomainError('NOT_AVAILABLE', `this broker's metadata has not reached ${name} ${level}`, {
+    retryAfterMs: 50,
+  });
+}
+
 export function kafkaGroupRoutes(context: RpcContext): ServiceRoutes {
   const { groups, groupTransactions, barriers, matcher, image } = context;
   const hostOf = (groupId: string): Promise<GroupHost> => {
-    requireLevel(image.cluster.features, kafkaLevel);
+    assertLevel(image);
     return groups.hostOf(groupId, 'internal');
   };
   return typedRoutes(KafkaGroupService, {
@@ -98,7 +110,7 @@ export function kafkaGroupRoutes(context: RpcContext): ServiceRoutes {
 export function kafkaTransactionRoutes({ transactions, image }: RpcContext): ServiceRoutes {
   return typedRoutes(KafkaTransactionService, {
     resolveTransaction(request, { signal }) {
-      requireLevel(image.cluster.features, kafkaLevel);
+      assertLevel(image);
       const purpose = purposes[request.purpose];
       if (purpose === undefined) throw new DomainError('INVALID_REQUEST', `invalid purpose ${request.purpose}`);
       return transactions.resolve({ ...request, purpose }, { listener: 'internal', signal });
