@@ -23,6 +23,7 @@ import { isKnown, locate } from '../../domain/locate.ts';
 import { BatchStream, type WriteResult } from './batch-stream.ts';
 import { assertPossible, topicNames, unknownTopicId } from './partitions.ts';
 import type { KafkaCall, KafkaSession } from './session.ts';
+import { noteLeaders, producerStateErrors } from './stale-refusals.ts';
 import { type ResolvedIdentity, resolveIdentity } from './transactions.ts';
 
 type PartitionResult = Init<ProduceResponse['responses'][number]['partitionResponses'][number]>;
@@ -94,6 +95,7 @@ export class KafkaProducer {
       const results: Promise<PartitionResult>[] = [];
       for (const { index: partition, records } of partitionData) {
         const target = { topic: names[index] ?? '', partition };
+        const areLeadersCurrent = noteLeaders(this.#session.node, target, request.transactionalId);
         let result: Promise<WriteResult | KafkaError>;
         try {
           if (names[index] === undefined) throw unknownTopicId(topicId);
@@ -102,7 +104,15 @@ export class KafkaProducer {
           if (!isDomainError(error) && !(error instanceof KafkaError)) throw error;
           result = Promise.resolve(error);
         }
-        results.push(result.then((outcome) => this.#toResult(target, outcome, call)));
+        results.push(
+          result.then((outcome) => {
+            const response = this.#toResult(target, outcome, call);
+            if (!isDomainError(outcome) || !producerStateErrors.has(outcome.code)) return response;
+            return areLeadersCurrent().then((isCurrent) =>
+              isCurrent ? response : this.#toResult(target, unconfirmed(), call),
+            );
+          }),
+        );
       }
       topics.push(results);
     }
@@ -201,6 +211,10 @@ export class KafkaProducer {
     // Without a log start offset, Java's producer retries UNKNOWN_PRODUCER_ID forever.
     return { index, ...failure, baseOffset: -1n, logStartOffset: outcome.code === 'UNKNOWN_PRODUCER' ? 0n : -1n };
   }
+}
+
+function unconfirmed(): DomainError {
+  return new DomainError('NOT_AVAILABLE', 'the batch was refused by a broker that may no longer be the leader');
 }
 
 /** Throws if the partition does not exist. */
