@@ -530,6 +530,9 @@ importers:
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
+      '@fleetmq/kafka':
+        specifier: workspace:*
+        version: link:../kafka
       '@fleetmq/log':
         specifier: workspace:*
         version: link:../log

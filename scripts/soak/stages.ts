@@ -36,6 +36,7 @@ export const stages: readonly Stage[] = [
   simulation('controllers', 2),
   simulation('fleet', 4),
   simulation('secured', 2),
+  simulation('kafka', 2),
   properties(2),
   chaos('controllers', missingChaosRequirement, (seed) => ['--controllers', seed % 2 === 0 ? '3' : '5']),
   chaos('fleet', missingFleetRequirement, () => []),

@@ -3,10 +3,11 @@ import { catchMutant } from './controllers/catch-mutant.ts';
 import { runControllers } from './controllers/run.ts';
 import { catchFleetMutant } from './fleet/catch-mutant.ts';
 import { runFleet } from './fleet/run.ts';
-import { secured } from './fleet/seed.ts';
+import { kafka, secured } from './fleet/seed.ts';
 import { accessMutants } from './mutants/access.ts';
 import type { CatchOptions, CatchResult } from './mutants/catch.ts';
 import { fleetMutants } from './mutants/fleet.ts';
+import { kafkaMutants } from './mutants/kafka.ts';
 import { mutants } from './mutants.ts';
 import type { RunResult } from './run-result.ts';
 
@@ -44,6 +45,12 @@ export const scenarios: readonly Scenario[] = [
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...secured, ...lasting(faultsMs) }, print }),
     mutants: accessMutants,
     catchMutant: (name, options) => catchFleetMutant(named(accessMutants, name), options),
+  },
+  {
+    name: 'kafka',
+    run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...kafka, ...lasting(faultsMs) }, print }),
+    mutants: kafkaMutants,
+    catchMutant: (name, options) => catchFleetMutant(named(kafkaMutants, name), options),
   },
 ];
 

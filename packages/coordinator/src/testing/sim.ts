@@ -1,2 +1,4 @@
 /** The coordinator classes that mutants patch. Only `@fleetmq/simulator` imports this. */
+export { ClassicChange } from '../classic/change.ts';
+export { ClassicGroups } from '../classic/groups.ts';
 export { GroupChange } from '../group-change.ts';

@@ -33,6 +33,7 @@ import { SimTransactor } from './clients/transactions.ts';
 import { ControllerChanges } from './controller-changes.ts';
 import { FleetFaults } from './faults.ts';
 import { SimGateway } from './gateway.ts';
+import { KafkaWorkload } from './kafka/workload.ts';
 import { MoveTrial } from './move-trial.ts';
 import { FleetOperator } from './operator.ts';
 import { type FleetSeedPart, fleetSeed } from './seed.ts';
@@ -101,12 +102,14 @@ class FleetRun {
   readonly #lateTopic: LateTopic | undefined;
   readonly #resets: OffsetResets | undefined;
   readonly #secured: SecuredWorkload | undefined;
+  readonly #kafka: KafkaWorkload | undefined;
   readonly #script: FleetScript | undefined;
 
   constructor(options: FleetRunOptions) {
     const { print, twists = {}, logger = silentLogger, fixed = {} } = options;
     const drawn = { ...fleetSeed(options.seed), ...fixed };
-    const seed = { ...drawn, transforms: drawn.transforms && drawn.groupMembers > 0 };
+    const transforms = drawn.kafkaClients !== undefined || (drawn.transforms && drawn.groupMembers > 0);
+    const seed = { ...drawn, transforms };
     const isSecured = seed.securityMode === 'secured';
     this.world = newWorld(seed, {
       connectionOf: isSecured ? simulatedConnections() : undefined,
@@ -172,13 +175,20 @@ class FleetRun {
     const hasResets = seed.resetsOffsets && seed.groupMembers > 0 && !seed.transforms;
     this.#resets = hasResets ? new OffsetResets(world, this.#group, this.#members) : undefined;
     this.#secured = isSecured ? new SecuredWorkload(world, { ...watchers, reference }) : undefined;
+    const checks = { history: this.#history, ledger: this.#group, invariants: this.#invariants };
+    this.#kafka =
+      seed.kafkaClients && new KafkaWorkload(world, seed.kafkaClients, { ...watchers, ...checks, reference });
+  }
+
+  get #hasGroup(): boolean {
+    return this.#members.length > 0 || this.#kafka !== undefined;
   }
 
   get #load(): readonly { start(): void; rest(): void }[] {
     const auditors = this.#members.length > 0 ? [this.#auditor] : [];
     const watchers = this.#programs.length > 0 ? [this.#programWatcher] : [];
     const clients = [...this.#producers, ...this.#consumers, ...this.#transactors, ...this.#members, ...this.#programs];
-    const others = [this.#remade, this.#keyedCaller, this.#lateTopic, this.#resets, this.#secured].filter(
+    const others = [this.#remade, this.#keyedCaller, this.#lateTopic, this.#resets, this.#secured, this.#kafka].filter(
       (each) => each !== undefined,
     );
     return [...clients, ...auditors, ...watchers, ...others];
@@ -245,7 +255,7 @@ class FleetRun {
     }
     await this.#secured?.prepare();
     await this.#operator.createTopic();
-    if (this.#members.length > 0) await this.#operator.createGroup();
+    if (this.#hasGroup) await this.#operator.createGroup();
     for (const each of this.#load) each.start();
   }
 
@@ -278,14 +288,11 @@ class FleetRun {
       reference: this.#controllerInvariants.reference,
       producers: this.#producers,
       keyedCaller: this.#keyedCaller,
-      transactors: this.#transactors,
+      transactors: this.#kafka === undefined ? this.#transactors : [this.#kafka],
       remade: this.#remade,
       lateTopic: this.#lateTopic,
       deletions: this.#deletions,
-      groups: [
-        ...(this.#members.length > 0 ? [this.#group] : []),
-        ...(this.#programs.length > 0 ? [this.#programGroup] : []),
-      ],
+      groups: [...(this.#hasGroup ? [this.#group] : []), ...(this.#programs.length > 0 ? [this.#programGroup] : [])],
       consumer: new SimConsumer(world, this.#history, 50, true),
       direct: new SimConsumer(world, this.#history, 51, false),
       output: seed.transforms ? new SimConsumer(world, this.#history, 52, false, outputName) : undefined,
@@ -306,11 +313,12 @@ class FleetRun {
     this.#secured?.ledger.judgeDisks();
   }
 
-  /** A generator, because the deadline of the secured phase counts from the end of the others. */
+  /** A generator, because the deadlines of the last phases count from the end of the others. */
   *#phases(convergence: Convergence, healedMs: number): Generator<Phase> {
     yield* convergence.phases();
-    if (this.#secured === undefined) return;
-    yield this.#secured.progressPhase(this.world.scheduler.time.nowMs - healedMs, convergence.lost);
+    const elapsedMs = this.world.scheduler.time.nowMs - healedMs;
+    if (this.#secured !== undefined) yield this.#secured.progressPhase(elapsedMs, convergence.lost);
+    if (this.#kafka !== undefined) yield this.#kafka.stablePhase(elapsedMs);
   }
 
   #newMoveTrial(): MoveTrial {
@@ -328,6 +336,8 @@ class FleetRun {
     for (const { disk } of this.#brokers.seats) counts.add('broker disk: refusedOpens', disk.refusedOpens);
     counts.add('invariants looked at', this.#controllerInvariants.checks);
     const needed = ['elections won', 'leaders that began', 'history: acknowledged', 'records read'];
-    return resultOf(this.world, this.#secured === undefined ? needed : [...needed, 'guests denied']);
+    if (this.#secured !== undefined) needed.push('guests denied');
+    if (this.#kafka !== undefined) needed.push('kafka: assignments');
+    return resultOf(this.world, needed);
   }
 }

@@ -127,6 +127,15 @@ export interface FleetSeed extends ControllersSeed {
   readonly subscribesByPattern: boolean;
   /** An operator moves the offsets of the group that reads alone, while it has no members. */
   readonly resetsOffsets: boolean;
+  /** Set only in the "kafka" scenario. */
+  readonly kafkaClients?: KafkaClientSeed;
+}
+
+export interface KafkaClientSeed {
+  /** The fraction of a transaction's steps before which its producer stalls, often past its timeouts. */
+  readonly stallRate: number;
+  /** The APIs that may be routed to a deposed leader. These are the ones that it might serve without a write. */
+  readonly misroutedApis: readonly string[];
 }
 
 /** Longer than any run, or so short that most of them go. */
@@ -264,6 +273,19 @@ export const unchanged: LiveChanges & MemberChanges & ThrottledMoves & GroupHabi
   hasStaticMembers: false,
   subscribesByPattern: false,
   resetsOffsets: false,
+};
+
+/** Turns a fleet seed into one of the "kafka" scenario, whose clients take the place of the native groups and transactions. */
+export const kafka: FleetSeedPart = {
+  ...unchanged,
+  kafkaClients: {
+    stallRate: 0.02,
+    misroutedApis: ['Produce', 'Fetch', 'EndTxn', 'SyncGroup', 'Heartbeat', 'OffsetFetch'],
+  },
+  faultsMs: 30_000,
+  transactionalIds: 0,
+  groupMembers: 0,
+  groupPrograms: 0,
 };
 
 /** In a third of the seeds operators change things; each of the others is in a fifth of them. Drawn apart, too. */

@@ -12,6 +12,8 @@ export interface FleetWorld extends World {
 export const clientListener = 100;
 export const internalListener = 120;
 export const gatewayAddress = 150;
+/** Only Kafka clients use it. */
+export const secondGatewayAddress = 151;
 export const clientAddress = 200;
 
 /** A call that nobody has heard the answer of may take effect so late. */
@@ -82,6 +84,7 @@ const others = [
   'guest: bob',
   'guest: eve',
   'guest: browser',
+  'kafka clients',
 ] as const;
 const firstOther = 60;
 

@@ -94,6 +94,11 @@ export class SimNetwork {
     this.#links.healAll();
   }
 
+  /** One direction of a plain connection. See `Links.ordered`. */
+  ordered(from: number, to: number, broken: () => void): (deliver: () => void) => void {
+    return this.#links.ordered(from, to, broken);
+  }
+
   /** To be called when a process has ended. `isSilent`: nobody is told; half-open connections end after a while. */
   ended(process: SimProcess, isSilent: boolean): void {
     this.#wire.ended(process, isSilent);

@@ -7,5 +7,6 @@ export { type GatewayConfig, gatewaySchema } from '../config.ts';
 export { ProducePipeline, ProducePipeline as ProduceLane } from '../domain/produce-pipeline.ts';
 export { SubscriptionState } from '../domain/subscription.ts';
 export { gatewayRoutes } from '../rpc/routes.ts';
+export { KafkaServer } from '../shell/kafka/server.ts';
 export { createGatewayNode, type GatewayNode, type GatewayNodePorts } from '../shell/node.ts';
 export { Upstreams } from '../shell/routing/upstreams.ts';

@@ -11,7 +11,6 @@ import type { SimConsumer, SimProducer } from '../clients/clients.ts';
 import type { KeyedCaller } from '../clients/keyed-caller.ts';
 import type { LateTopic } from '../clients/late-topic.ts';
 import type { RemadeTopic } from '../clients/remade-topic.ts';
-import type { SimTransactor } from '../clients/transactions.ts';
 import type { ControllerChanges } from '../controller-changes.ts';
 import type { MoveTrial } from '../move-trial.ts';
 import type { WatchedPartition } from '../partition-watch.ts';
@@ -35,7 +34,7 @@ export interface ConvergenceParts {
   readonly reference: Reference;
   readonly producers: readonly SimProducer[];
   readonly keyedCaller: KeyedCaller | undefined;
-  readonly transactors: readonly SimTransactor[];
+  readonly transactors: readonly { readonly isIdle: boolean }[];
   readonly remade: RemadeTopic | undefined;
   /** Groups read it, too. */
   readonly lateTopic: LateTopic | undefined;

@@ -1,0 +1,64 @@
+/**
+ * Records what the members of a classic group are told, and checks that:
+ * - No commit is accepted that was sent after a later generation had begun.
+ * - A generation includes no dynamic member that still works on the partitions of an earlier one.
+ * - After the faults, all members are in one generation, which assigns each partition once.
+ */
+import { callsLastMs, type FleetWorld } from '../world.ts';
+
+/** A member's part in one generation, from its SyncGroup response until it joins again. */
+export interface Membership {
+  readonly memberId: string;
+  readonly generation: number;
+  readonly partitions: readonly number[];
+  /** When the latest successful heartbeat was sent. */
+  confirmedMs: number;
+}
+
+/** What the checks know about a running member. */
+export interface MemberState {
+  membership: Membership | undefined;
+  /** When it last sent a JoinGroup that had no definite outcome, and may still take effect. */
+  abandonedJoinMs: number;
+}
+
+export class Generations {
+  readonly members: Set<MemberState> = new Set();
+  readonly #world: FleetWorld;
+  #newest = 0;
+
+  constructor(world: FleetWorld) {
+    this.#world = world;
+  }
+
+  /** Notes a JoinGroup response. Only the leader's lists the members. */
+  began(generation: number, dynamicMemberIds: readonly string[]): void {
+    const { fail, scheduler } = this.#world;
+    this.#newest = Math.max(this.#newest, generation);
+    for (const { membership, abandonedJoinMs } of this.members) {
+      if (membership === undefined || scheduler.time.nowMs - abandonedJoinMs < callsLastMs) continue;
+      if (membership.generation >= generation || !dynamicMemberIds.includes(membership.memberId)) continue;
+      const text = `generation ${generation} has ${membership.memberId}, which is still in ${membership.generation}`;
+      fail('safety', 'a rebalance waits for its members', text);
+    }
+  }
+
+  /** Call this before a commit is sent, and its result if the commit is accepted. */
+  commits({ memberId, generation }: Membership): () => void {
+    const newest = this.#newest;
+    return () => {
+      if (generation >= newest) return;
+      const text = `${memberId} committed in generation ${generation}, after ${newest} had begun`;
+      this.#world.fail('safety', 'a stale generation cannot commit', text);
+    };
+  }
+
+  /** Returns why the group has not been stable since `sinceMs`, or undefined if it has. */
+  wants(sinceMs: number, membersMin: number): string | undefined {
+    const memberships = [...this.members].map(({ membership }) => membership);
+    const isCurrent = memberships.every((each) => each?.generation === this.#newest && each.confirmedMs >= sinceMs);
+    const assigned = memberships.flatMap((each) => each?.partitions ?? []);
+    const isComplete = assigned.length === this.#world.seed.partitions && new Set(assigned).size === assigned.length;
+    return isCurrent && isComplete && memberships.length >= membersMin ? undefined : JSON.stringify(memberships);
+  }
+}
