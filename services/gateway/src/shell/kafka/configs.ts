@@ -175,7 +175,7 @@ async function alter<Resource extends { readonly resourceType: number; readonly 
       if (resourceType !== resourceTypes.topic) {
         throw new KafkaError(
           'INVALID_REQUEST',
-          'only topic settings can be changed here: use "fleetmq cluster config" for their defaults',
+          'only topic settings can be changed here: use "fleetmq cluster alter" for their defaults',
         );
       }
       session.admit(alterTopicConfig, { name });
