@@ -63,6 +63,20 @@ export function kafkaOf(brokers: number, { settings = [], onlyPlatformatic = fal
   };
 }
 
+/** Starts one node with these JVM flags and settings, for a test that brings its own clients. */
+export async function startKafka(
+  folder: string,
+  flags: readonly string[],
+  settings: readonly string[],
+): Promise<{ server: Server; address: string }> {
+  const [port, controllerPort] = (await freePorts(2)) as [number, number];
+  const node = { id: 1, folder, port, controllerPort };
+  return {
+    server: await startNode(node, [node], join(await kafkaJars(), '*'), settings, flags),
+    address: `127.0.0.1:${port}`,
+  };
+}
+
 /** One of the two will do. */
 async function clientsOf(
   onlyPlatformatic: boolean,
@@ -82,6 +96,7 @@ async function startNode(
   nodes: readonly Node[],
   jars: string,
   settings: readonly string[],
+  flags: readonly string[] = [...jvmFlags, ...collectorFlags],
 ): Promise<Server> {
   mkdirSync(node.folder, { recursive: true });
   const properties = join(node.folder, 'server.properties');
@@ -89,7 +104,7 @@ async function startNode(
   await ask('java', ['-cp', jars, 'kafka.tools.StorageTool', 'format', '-t', clusterId, '-c', properties]);
   return await Server.start({
     program: 'java',
-    parameters: [...jvmFlags, ...collectorFlags, ...logFlags, '-cp', jars, 'kafka.Kafka', properties],
+    parameters: [...flags, ...logFlags, '-cp', jars, 'kafka.Kafka', properties],
     cwd: node.folder,
     logFile: join(node.folder, 'kafka.log'),
     port: node.port,

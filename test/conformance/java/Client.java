@@ -1,0 +1,200 @@
+// Checks Kafka's Java producer and consumer.
+import java.util.*;
+import java.util.stream.*;
+import org.apache.kafka.clients.admin.*;
+import org.apache.kafka.clients.consumer.*;
+import org.apache.kafka.clients.producer.*;
+import org.apache.kafka.common.*;
+import org.apache.kafka.common.errors.*;
+
+public class Client extends Checks {
+  public static void main(String[] arguments) {
+    connect(arguments[0]);
+    for (var type : List.of("none", "gzip", "snappy", "lz4", "zstd")) check("compression " + type, () -> compression(type));
+    check("nulls, headers and timestamps", Client::recordFields);
+    check("a record that is too large", Client::tooLarge);
+    check("a cooperative group", Client::cooperativeGroup);
+    check("static members", Client::staticMembers);
+    check("group.protocol=consumer is reported as unsupported", Client::newGroupProtocol);
+    check("transactions with offsets", Client::transactions);
+    check("recovery from a transaction timeout", Client::transactionTimeout);
+    check("fencing", Client::fencing);
+    System.exit(0);
+  }
+
+  static void compression(String type) throws Exception {
+    var topic = createTopic("java-" + type, 1);
+    var sent = IntStream.range(0, 2_000).mapToObj(index -> ("value " + index).repeat(10)).toList();
+    try (var producer = producer("compression.type=" + type, "batch.size=100000")) {
+      for (var value : sent) producer.send(new ProducerRecord<>(topic, value));
+    }
+    assertEqual(values(topic), sent);
+  }
+
+  static void recordFields() throws Exception {
+    var topic = createTopic("java-fields", 1);
+    long now = System.currentTimeMillis();
+    var first = new ProducerRecord<String, String>(topic, 0, now, "key", null);
+    first.headers().add("a", new byte[] {1}).add("a", null).add("b", new byte[0]);
+    try (var producer = producer(); var consumer = consumer()) {
+      producer.send(first);
+      assertEqual(producer.send(new ProducerRecord<>(topic, 0, now + 5, null, "")).get().offset(), 1L);
+      var partition = new TopicPartition(topic, 0);
+      assertEqual(consumer.offsetsForTimes(Map.of(partition, now + 1)).get(partition).offset(), 1L);
+      assertEqual(consumer.offsetsForTimes(Map.of(partition, now + 6)).get(partition), null);
+    }
+    var records = read(topic);
+    var fields = records.stream().map(each -> Arrays.asList(each.key(), each.value(), each.timestamp())).toList();
+    assertEqual(fields, List.of(Arrays.asList("key", null, now), Arrays.asList(null, "", now + 5)));
+    assertEqual(records.get(0).headers(), first.headers());
+  }
+
+  static void tooLarge() throws Exception {
+    var topic = createTopic("java-large", 1);
+    try (var producer = producer("max.request.size=3000000")) {
+      producer.send(new ProducerRecord<>(topic, "before")).get();
+      assertThrows(RecordTooLargeException.class, () -> producer.send(new ProducerRecord<>(topic, "x".repeat(2_000_000))).get());
+      producer.send(new ProducerRecord<>(topic, "after")).get();
+    }
+    assertEqual(values(topic), List.of("before", "after"));
+  }
+
+  static void waitForShares(int partitions, List<KafkaConsumer<String, String>> members) throws Exception {
+    waitFor(partitions + " partitions for each member", () -> {
+      for (var member : members) member.poll(pollTime);
+      return members.stream().allMatch(member -> member.assignment().size() == partitions);
+    });
+  }
+
+  static void cooperativeGroup() throws Exception {
+    var topics = List.of(createTopic("java-cooperative", 4));
+    String[] group = {"group.id=java-cooperative", "partition.assignment.strategy=" + CooperativeStickyAssignor.class.getName()};
+    var revoked = new HashSet<TopicPartition>();
+    try (var first = consumer(group)) {
+      first.subscribe(topics, new ConsumerRebalanceListener() {
+        public void onPartitionsAssigned(Collection<TopicPartition> partitions) {}
+
+        public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+          revoked.addAll(partitions);
+        }
+      });
+      waitForShares(4, List.of(first));
+      try (var second = consumer(group)) {
+        second.subscribe(topics);
+        waitForShares(2, List.of(first, second));
+        assertEqual(revoked, second.assignment());
+      }
+      waitForShares(4, List.of(first));
+    }
+  }
+
+  static KafkaConsumer<String, String> staticMember(String instance) {
+    var member = consumer("group.id=java-static", "group.instance.id=" + instance, "session.timeout.ms=300000");
+    member.subscribe(List.of("java-static"));
+    return member;
+  }
+
+  static void staticMembers() throws Exception {
+    createTopic("java-static", 2);
+    try (var leader = staticMember("a"); var follower = staticMember("b")) {
+      waitForShares(2, List.of(leader));
+      waitForShares(1, List.of(leader, follower));
+      var assignment = leader.assignment();
+      int generation = follower.groupMetadata().generationId();
+      try (var successor = staticMember("a")) {
+        waitForShares(1, List.of(successor, follower));
+        assertEqual(successor.assignment(), assignment);
+        assertEqual(successor.groupMetadata().generationId(), generation);
+        assertThrows(FencedInstanceIdException.class, () -> waitForShares(0, List.of(leader)));
+      }
+      var removal = new RemoveMembersFromConsumerGroupOptions(List.of(new MemberToRemove("a")));
+      admin.removeMembersFromConsumerGroup("java-static", removal).all().get();
+      waitForShares(2, List.of(follower));
+    }
+  }
+
+  static void newGroupProtocol() throws Exception {
+    var settings = settings("group.id=java-new", "group.protocol=consumer");
+    var text = new org.apache.kafka.common.serialization.StringDeserializer();
+    try (var member = new KafkaConsumer<>(settings, text, text)) {
+      member.subscribe(List.of(createTopic("java-new", 1)));
+      assertThrows(UnsupportedVersionException.class, () -> waitForShares(1, List.of(member)));
+    }
+  }
+
+  static void transactions() throws Exception {
+    var input = new TopicPartition(createTopic("java-input", 1), 0);
+    var output = createTopic("java-output", 1);
+    try (var producer = producer("transactional.id=java-copy"); var consumer = consumer("group.id=java-copy")) {
+      consumer.subscribe(List.of(input.topic()));
+      waitForShares(1, List.of(consumer));
+      producer.initTransactions();
+      for (int round = 1; round <= 4; round++) {
+        producer.beginTransaction();
+        producer.send(new ProducerRecord<>(output, "round " + round)).get();
+        producer.sendOffsetsToTransaction(Map.of(input, new OffsetAndMetadata(round)), consumer.groupMetadata());
+        if (round % 2 == 1) producer.commitTransaction();
+        else producer.abortTransaction();
+      }
+      assertEqual(consumer.committed(Set.of(input)).get(input).offset(), 3L);
+
+      var stale = consumer.groupMetadata();
+      consumer.enforceRebalance();
+      waitFor("the next generation", () -> {
+        consumer.poll(pollTime);
+        return consumer.groupMetadata().generationId() > stale.generationId();
+      });
+      producer.beginTransaction();
+      assertThrows(CommitFailedException.class, () -> producer.sendOffsetsToTransaction(Map.of(input, new OffsetAndMetadata(9)), stale));
+      producer.abortTransaction();
+      commit(producer, output, "last");
+    }
+    waitForValues(output, "round 1", "round 3", "last");
+    assertEqual(values(output, "isolation.level=read_uncommitted").size(), 5);
+  }
+
+  static void commit(Producer<String, String> producer, String topic, String value) {
+    producer.beginTransaction();
+    producer.send(new ProducerRecord<>(topic, value));
+    producer.commitTransaction();
+  }
+
+  /** A commit can return before its markers are written. */
+  static void waitForValues(String topic, String... expected) throws Exception {
+    waitFor("the last value", () -> values(topic).contains(expected[expected.length - 1]));
+    assertEqual(values(topic), List.of(expected));
+  }
+
+  /** The producer learns of the timeout from its next write, or from its commit. */
+  static void transactionTimeout() throws Exception {
+    var topic = createTopic("java-timeout", 1);
+    var partition = new TopicPartition(topic, 0);
+    try (var producer = producer("transactional.id=java-slow", "transaction.timeout.ms=5000"); var consumer = consumer()) {
+      producer.initTransactions();
+      for (Work next : List.<Work>of(() -> producer.send(new ProducerRecord<>(topic, "late")).get(), producer::commitTransaction)) {
+        producer.beginTransaction();
+        long offset = producer.send(new ProducerRecord<>(topic, "abandoned")).get().offset();
+        waitFor("the abort", () -> consumer.endOffsets(List.of(partition)).get(partition) > offset);
+        assertThrows(TransactionAbortableException.class, next);
+        producer.abortTransaction();
+      }
+      commit(producer, topic, "recovered");
+    }
+    waitForValues(topic, "recovered");
+  }
+
+  static void fencing() throws Exception {
+    var topic = createTopic("java-fenced", 1);
+    try (var old = producer("transactional.id=java-fenced"); var successor = producer("transactional.id=java-fenced")) {
+      old.initTransactions();
+      old.beginTransaction();
+      old.send(new ProducerRecord<>(topic, "zombie")).get();
+      successor.initTransactions();
+      assertThrows(ProducerFencedException.class, old::commitTransaction);
+      commit(successor, topic, "successor");
+      admin.fenceProducers(List.of("java-fenced")).all().get();
+      assertThrows(ApplicationRecoverableException.class, () -> commit(successor, topic, "fenced"));
+    }
+    waitForValues(topic, "successor");
+  }
+}

@@ -1,0 +1,56 @@
+/** Fetches Kafka's jars from Maven Central, and runs Java programs with them. It needs a JDK 17 and Maven. */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { SuiteContext } from '../suite.ts';
+import { cached, run, tryRun } from '../tools.ts';
+
+const here = import.meta.dirname;
+
+/** These JVMs live too briefly to gain from the optimizing compiler or a parallel collector. */
+export const smallJvm = ['-Xmx384m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
+const jvmFlags = [...smallJvm, `-Dlog4j2.configurationFile=${join(here, 'log4j2.properties')}`];
+
+/** Returns the class path with the dependencies of `NAME.pom.xml`. */
+async function classPathOf(name: 'clients' | 'connect'): Promise<string> {
+  const pom = join(here, `${name}.pom.xml`);
+  const digest = createHash('sha256').update(readFileSync(pom)).digest('hex').slice(0, 8);
+  const jars = await cached(`java-${name}-${digest}`, (directory) => {
+    const goal = ['dependency:copy-dependencies', '-DincludeScope=runtime', `-DoutputDirectory=${directory}`];
+    return run('mvn', ['-q', '-B', '-f', pom, ...goal], { env: { MAVEN_OPTS: smallJvm.join(' ') } });
+  });
+  return join(jars, '*');
+}
+
+/** Compiles and runs a program of this directory, and counts the checks that it prints. */
+export async function runChecks({ directory, check }: SuiteContext, program: string, args: string[]): Promise<void> {
+  const jars = await classPathOf('clients');
+  const compiler = [...smallJvm.map((flag) => `-J${flag}`), '-proc:none', '-sourcepath', here, '-d', directory];
+  await run('javac', [...compiler, '-cp', jars, join(here, `${program}.java`)]);
+  const classPath = `${directory}:${jars}`;
+  const { stdout, stderr, failure } = await tryRun('java', [...jvmFlags, '-cp', classPath, program, ...args]);
+  writeFileSync(join(directory, 'java.log'), stderr);
+  for (const [, result, name, reason] of stdout.matchAll(/^(passed|failed)\t([^\t\n]+)\t?(.*)$/gm)) {
+    await check(name, () => assert.ok(result === 'passed', reason));
+  }
+  if (failure !== undefined) throw new Error(`${failure}\n${stderr.slice(-4_000)}`);
+}
+
+/** Runs a main class of Kafka Connect with these properties, until the result is disposed of, which kills it. */
+export async function startConnect(directory: string, mainClass: string, properties: string) {
+  const file = join(directory, 'worker.properties');
+  writeFileSync(file, properties);
+  const args = [...jvmFlags, '-cp', await classPathOf('connect'), `org.apache.kafka.connect.${mainClass}`, file];
+  const stop = new AbortController();
+  const ended = tryRun('java', args, { signal: stop.signal });
+  return {
+    async [Symbol.asyncDispose]() {
+      stop.abort();
+      appendFileSync(join(directory, 'java.log'), (await ended).stderr);
+    },
+  };
+}
+
+/** A JVM on a busy machine takes its time. */
+export const jvmWait = { timeoutMs: 120_000, intervalMs: 500, retryErrors: true };
