@@ -174,6 +174,9 @@ importers:
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../gen
+      '@fleetmq/kafka':
+        specifier: workspace:*
+        version: link:../packages/kafka
       '@fleetmq/metadata':
         specifier: workspace:*
         version: link:../packages/metadata

@@ -4,11 +4,11 @@
  * `security` the cost of TLS and ACLs, `ci` a check of a minute against
  * committed ratios, `controllers` the metadata quorum, `moves` what clients feel while replicas move and brokers restart, `hostile`
  * what they feel beside callers that mean harm, `groups` consumer groups and transactions beside Kafka, `queries` scans at a gateway,
- * `load` bulk loads, and `plots` regenerates the charts and figures of docs/benchmarks.md from results.
+ * `load` bulk loads, `kafka` Kafka clients at a gateway, and `plots` regenerates the charts and figures of docs/benchmarks.md from results.
  * Figures are printed and written below `bench/results`, pictures below `docs/img`;
  * those of a run that is not the whole suite below `bench/results/scratch`.
  *
- *   npm run bench -- [--suite data|peers|apps|security|ci|controllers|moves|hostile|groups|queries|load|footprint|plots] [--only CASE,...] [--quick] [--runs 3] [--scale 1]
+ *   npm run bench -- [--suite data|peers|apps|security|ci|controllers|moves|hostile|groups|queries|load|kafka|footprint|plots] [--only CASE,...] [--quick] [--runs 3] [--scale 1]
  *                    [--out DIR] [--plots DIR] [--folder DIR] [--update]
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
@@ -24,6 +24,7 @@ import { writeDocsPage } from './docs-page.ts';
 import { measureFootprint } from './footprint.ts';
 import { groupsSuite } from './groups/suite.ts';
 import { measureHostile } from './hostile/suite.ts';
+import { kafkaSuite } from './kafka/suite.ts';
 import { loadSuite } from './load/suite.ts';
 import { refuseMemoryFolder } from './machine.ts';
 import { movesSuite } from './moves/suite.ts';
@@ -45,6 +46,7 @@ const suites: Readonly<Record<string, (options: SuiteOptions) => Promise<void>>>
   hostile: measureHostile,
   footprint: measureFootprint,
   groups: (options) => runParts(groupsSuite, options),
+  kafka: (options) => runParts(kafkaSuite, options),
   load: (options) => runParts(loadSuite, options),
   queries: (options) => runParts(queriesSuite, options),
   async plots(options) {

@@ -134,10 +134,11 @@ export async function kafkaJars(): Promise<string> {
   const pom = join(here, 'kafka', 'pom.xml');
   const folder = join(cache, `kafka-${kafkaVersion()}`);
   const stamp = join(folder, '.installed');
-  if (existsSync(stamp)) return folder;
+  const wanted = readFileSync(pom, 'utf8');
+  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === wanted) return folder;
   const parameters = ['dependency:copy-dependencies', '-DincludeScope=runtime', `-DoutputDirectory=${folder}`];
   await provide('mvn', ['-q', '-B', '-f', pom, ...parameters], folder, {});
-  writeFileSync(stamp, '');
+  writeFileSync(stamp, wanted);
   return folder;
 }
 
