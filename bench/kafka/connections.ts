@@ -38,6 +38,7 @@ export async function connections({ folder, scale }: PartOptions): Promise<PartR
     title: `${formatCount(connectionCount)} connections`,
     columns: ['', 'Gateway peak MB', 'MB/s'],
     rows: figures.map((each) => [each.name, formatCount(each.peakMb), formatCount(each.mbPerSecond)]),
+    note: 'Every connection repeats its fetch as soon as it has the response.',
   };
   return { figures, tables: [table] };
 }

@@ -19,6 +19,7 @@ export { seededRandom } from './prng.ts';
 export { randomId } from './random-id.ts';
 export { releaseVersion } from './release.ts';
 export { Ring } from './ring.ts';
+export { Semaphore } from './semaphore.ts';
 export * from './statuses.ts';
 export { TokenBucket, type TokenRate } from './token-bucket.ts';
 export * from './trace-context.ts';

@@ -20,6 +20,7 @@ import {
   isDomainError,
   type Lease,
   type Offset,
+  Semaphore,
   type Timers,
   type TopicPartitionName,
   whenAborted,
@@ -35,7 +36,6 @@ import {
 } from '../../wire/fetch.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
-import { Semaphore } from '../semaphore.ts';
 import { EndCheck, type EndCheckOptions } from './end-check.ts';
 import type { BatchInflater } from './inflater.ts';
 import { endOfFrames, needsInflation } from './stored-codecs.ts';

@@ -8,8 +8,7 @@
  */
 import { Worker } from 'node:worker_threads';
 import { type CompressedRecords, type InflationLimits, UnreadableFrameError } from '@fleetmq/record';
-import { CountedLease, DomainError, type ErrorName, type Lease, type Logger } from '@fleetmq/shared';
-import { Semaphore } from '../semaphore.ts';
+import { CountedLease, DomainError, type ErrorName, type Lease, type Logger, Semaphore } from '@fleetmq/shared';
 
 export type InflationJob =
   | ({ readonly kind: 'verify' } & CompressedRecords)

@@ -3,8 +3,7 @@
  * and then stall delay only other new ones. A reader frees its slot when it has consumed a response, or after
  * `placeMs`, so no reader waits forever. The limit on subscriptions also limits how many can wait here.
  */
-import type { Timer, Timers } from '@fleetmq/shared';
-import { Semaphore } from '../semaphore.ts';
+import { Semaphore, type Timer, type Timers } from '@fleetmq/shared';
 
 export interface ReaderAdmissionOptions {
   readonly timers: Timers;

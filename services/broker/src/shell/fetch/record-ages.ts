@@ -5,12 +5,11 @@
  * Transaction markers, aborted batches and compaction gaps are skipped: a consumer that has only those left has no lag.
  */
 import { FrameCursor } from '@fleetmq/record';
-import { type Checksum, type Clock, isDomainError, type Offset } from '@fleetmq/shared';
+import { type Checksum, type Clock, isDomainError, type Offset, Semaphore } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { hideAborted } from '../../domain/committed.ts';
 import type { Replica } from '../partitions/replica.ts';
-import { Semaphore } from '../semaphore.ts';
 
 /** Lookups must leave the disk to the consumers. */
 const concurrentLookupsMax = 4;

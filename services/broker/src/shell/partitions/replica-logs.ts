@@ -14,11 +14,11 @@ import {
   type DomainError,
   isDomainError,
   type Logger,
+  Semaphore,
   type Timers,
   type TopicId,
 } from '@fleetmq/shared';
 import { mayLead } from '../../domain/topics.ts';
-import { Semaphore } from '../semaphore.ts';
 import { folderOf, type LogFolders } from './log-folders.ts';
 import type { PartitionLimits } from './partition-limits.ts';
 import type { Replica } from './replica.ts';

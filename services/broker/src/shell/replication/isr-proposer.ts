@@ -17,6 +17,7 @@ import {
   errorName,
   isDomainError,
   type Logger,
+  Semaphore,
   type Timers,
 } from '@fleetmq/shared';
 import type { IsrProposal } from '../../domain/isr.ts';
@@ -24,7 +25,6 @@ import { assignmentFromProto } from '../../wire/partition.ts';
 import { Alarm } from '../alarm.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
-import { Semaphore } from '../semaphore.ts';
 
 export interface IsrProposerOptions {
   readonly localId: number;

@@ -30,6 +30,7 @@ export interface KafkaConnectionOptions {
   readonly socket: KafkaSocket;
   readonly address: BrokerAddress;
   readonly memory: RequestMemory;
+  readonly fetchQueue: KafkaSession['fetchQueue'];
   readonly onRequest?: (api: string, durationMs: number) => void;
   readonly warn: KafkaSession['warn'];
   /** Receives the reason for closing the connection. */

@@ -36,9 +36,16 @@ const acceptedCodecs = [
 ];
 /** The wait of a fetch that cannot long-poll, because it has too many partitions or the response memory is full. */
 const pollMs = 100;
+/** After a response of this size, more records are probably waiting. */
+const backlogBytesMin = 64 * 1024;
 
-export const fetchRecords: Handler<FetchRequest, FetchResponse> = async (request, { session }) => {
+export const fetchRecords: Handler<FetchRequest, FetchResponse> = (request, { session }) => {
   if (request.sessionId !== 0) return { errorCode: errorCodes.FETCH_SESSION_ID_NOT_FOUND };
+  if (!session.hasBacklog) return serve(session, request);
+  return session.fetchQueue.run(() => serve(session, { ...request, maxWaitMs: 0 }));
+};
+
+async function serve(session: KafkaSession, request: FetchRequest): Promise<Init<FetchResponse>> {
   const { node, socket } = session;
   const names = await topicNames(
     session,
@@ -72,11 +79,13 @@ export const fetchRecords: Handler<FetchRequest, FetchResponse> = async (request
   );
 
   let bytes = 0;
+  session.hasBacklog = false;
   const first = node.upstreams.nextTurn();
   for (let step = 0; hasRoom && step < chunks.length && (bytes === 0 || bytes < bytesMax); step++) {
     const budget = { waitMs: chunks.length === 1 ? waitMs : 0, bytesMax: Math.max(1, bytesMax - bytes) };
     bytes += await fetchChunk(session, request, chunks[(first + step) % chunks.length] as Slot[], budget);
   }
+  session.hasBacklog ||= bytes >= backlogBytesMin;
   if (bytes === 0 && (!hasRoom || chunks.length !== 1))
     await node.upstreams.pause(Math.min(waitMs, pollMs), socket.closed);
   // A client fetches a partition without a result again from the same offset.
@@ -84,7 +93,7 @@ export const fetchRecords: Handler<FetchRequest, FetchResponse> = async (request
     return { topic, topicId, partitions: topics[index]?.flatMap(({ result }) => result ?? []) ?? [] };
   });
   return { responses: responses.filter(({ partitions }) => partitions.length > 0) };
-};
+}
 
 /** Sets the results of the slots, and returns the size of their records. */
 async function fetchChunk(
@@ -141,6 +150,7 @@ async function fetchChunk(
           'a stored batch cannot be transcoded',
         );
       }
+      session.hasBacklog ||= isDomainError(error) && error.code === 'LIMIT_EXCEEDED';
       slot.result = failedResult(slot, error);
     }
   }

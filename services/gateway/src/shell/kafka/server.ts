@@ -10,6 +10,7 @@ import { isDomainError, type Logger, type Timer } from '@fleetmq/shared';
 import type { KafkaSocket } from '@fleetmq/shared/runtime';
 import type { GatewayNode } from '../node.ts';
 import { KafkaConnection } from './connection.ts';
+import { FetchQueue } from './fetch-queue.ts';
 import { RequestMemory } from './request-reader.ts';
 import type { BrokerAddress } from './session.ts';
 
@@ -27,6 +28,7 @@ const warningIntervalMs = 1_000;
 export class KafkaServer {
   readonly #options: KafkaServerOptions;
   readonly #memory: RequestMemory;
+  readonly #fetchQueue: FetchQueue;
   readonly #connections = new Set<KafkaConnection>();
   #sweep: Timer | undefined;
   #nextWarningMs = 0;
@@ -34,6 +36,7 @@ export class KafkaServer {
   constructor(options: KafkaServerOptions) {
     this.#options = options;
     this.#memory = new RequestMemory(options.node.config.kafka['buffer-bytes']);
+    this.#fetchQueue = new FetchQueue(options.node.ports.timers);
   }
 
   get connectionCount(): number {
@@ -58,6 +61,7 @@ export class KafkaServer {
       socket,
       address,
       memory: this.#memory,
+      fetchQueue: this.#fetchQueue,
       onFailure,
       warn,
     });

@@ -24,6 +24,7 @@ import { callAdmin } from '../routing/admin-calls.ts';
 import { callAnyBroker } from '../routing/broker-calls.ts';
 import { callCoordinator, idOf } from '../routing/coordinator-calls.ts';
 import { callOffsets } from '../routing/offset-calls.ts';
+import type { FetchQueue } from './fetch-queue.ts';
 import type { KafkaLogin } from './login.ts';
 
 export interface BrokerAddress {
@@ -46,7 +47,10 @@ export type Handler<Request, Response> = (
   call: KafkaCall,
 ) => Init<Response> | Promise<Init<Response>>;
 
-type SessionOptions = Pick<KafkaSession, 'node' | 'socket' | 'login' | 'address' | 'transcoding' | 'warn'>;
+type SessionOptions = Pick<
+  KafkaSession,
+  'node' | 'socket' | 'login' | 'address' | 'transcoding' | 'fetchQueue' | 'warn'
+>;
 
 /** Well within the 30 s for which Kafka clients wait by default. */
 const timeoutDefaultMs = 10_000;
@@ -58,15 +62,19 @@ export class KafkaSession {
   /** The address that the client is told to connect to. */
   readonly address: BrokerAddress;
   readonly transcoding: TranscodingPorts;
+  readonly fetchQueue: FetchQueue;
+  /** Whether the last fetch was large, or was refused for lack of memory. */
+  hasBacklog = false;
   /** Logs what Kafka's protocol cannot tell the client. */
   readonly warn: Logger['warn'];
 
-  constructor({ node, socket, login, address, transcoding, warn }: SessionOptions) {
+  constructor({ node, socket, login, address, transcoding, fetchQueue, warn }: SessionOptions) {
     this.node = node;
     this.socket = socket;
     this.login = login;
     this.address = address;
     this.transcoding = transcoding;
+    this.fetchQueue = fetchQueue;
     this.warn = warn;
   }
 
