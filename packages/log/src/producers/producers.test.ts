@@ -47,6 +47,13 @@ test('sequence numbers continue across the epochs that a batch names, and no fur
   );
 });
 
+test('a marker continues the sequence numbers even if the clock jumped during its transaction', () => {
+  const table = new ProducerTable(bounds);
+  table.record(produced(0), 10, at(0));
+  table.record({ ...produced(0, 0, 1), continuedEpochs: 1, attributes: 3 }, 11, at(5_000));
+  assert.equal(verdict(table, { ...produced(1, 1, 1), continuedEpochs: 1 }, 5_000), 'new');
+});
+
 test('what a table says to each batch', () => {
   const table = new ProducerTable(bounds);
   const cases: [ProducedBatch, string][] = [

@@ -161,6 +161,8 @@ export class ProducerTable {
   #batchesBefore(batch: ProducedBatch, appendTimeMs: number): readonly StoredBatch[] {
     const state = this.#states.get(batch.producerId);
     if (state === undefined || !continues(batch, state)) return [];
+    // A marker has no sequence number, and its producer does not start over, even if the leader's clock has jumped.
+    if ((batch.attributes & attribute.control) !== 0 && batch.continuedEpochs) return state.batches;
     const goesOn = batch.baseSequence === nextSequence(state) || !isExpired(state, { appendTimeMs }, this.#aging);
     return goesOn ? state.batches : [];
   }
