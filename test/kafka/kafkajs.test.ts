@@ -124,3 +124,9 @@ test('topics and their settings are managed, and a setting that FleetMQ lacks is
   await admin.deleteTopics({ topics: ['managed'] });
   assert.ok(!(await admin.listTopics()).includes('managed'));
 });
+
+test("the broker's settings include the advertised address", async () => {
+  const resource = { type: ConfigResourceTypes.BROKER, name: '0', configNames: ['advertised.listeners'] };
+  const { resources } = await admin.describeConfigs({ resources: [resource], includeSynonyms: false });
+  assert.equal(resources[0].configEntries[0].configValue, `PLAINTEXT://${new URL(fleet.url).host}`);
+});

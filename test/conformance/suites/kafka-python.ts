@@ -17,7 +17,6 @@ const leftOut: Readonly<Record<string, string>> = {
   test_transactional_producer_offsets: 'it expects the leader epoch of a committed offset to be stored',
   test_kafka_consumer_unsupported_encoding: 'it expects compressed fetch responses',
   test_kafka_consumer_offsets_for_time_old: 'it is for brokers before Kafka 0.10.1',
-  test_describe_configs_broker_resource_returns_configs: 'it needs the broker setting advertised.listeners',
   test_elect_leaders: 'it needs ElectLeaders',
   test_alter_replica_log_dirs: 'it needs AlterReplicaLogDirs',
   test_describe_metadata_quorum: 'it needs DescribeQuorum',

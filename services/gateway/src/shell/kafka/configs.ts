@@ -27,7 +27,7 @@ import { type Handler, type KafkaSession, nodeId } from './session.ts';
 type Setting = Init<DescribeConfigsResponse['results'][number]['configs'][number]> & { name: string; value: string };
 
 const resourceTypes = { topic: 2, broker: 4 };
-const sources = { topic: 1, cluster: 3, default: 5 };
+const sources = { topic: 1, cluster: 3, static: 4, default: 5 };
 const valueTypes = { string: 2, long: 5, list: 7 };
 const operations = { set: 0, delete: 1, append: 2, subtract: 3 };
 /** The response has about 2 KiB for each. */
@@ -152,9 +152,24 @@ function describeBroker(session: KafkaSession, name: string): Setting[] {
   session.admit(AdminService.method.describeClusterConfig);
   if (name !== '' && name !== String(nodeId))
     throw new KafkaError('INVALID_REQUEST', `Kafka clients see only broker ${nodeId}`);
-  return describeSettings({ config: new Map() }, session.image.cluster, Number.POSITIVE_INFINITY)
+  const defaults = describeSettings({ config: new Map() }, session.image.cluster, Number.POSITIVE_INFINITY)
     .filter((setting) => setting.name in brokerNames && (name !== '' || setting.configSource === sources.cluster))
     .map((setting) => ({ ...setting, name: brokerNames[setting.name] as string, readOnly: true }));
+  return name === '' ? defaults : [describeListener(session), ...defaults];
+}
+
+/** Only the listener that the client is connected to. */
+function describeListener({ address: { host, port }, node, socket }: KafkaSession): Setting {
+  const sasl = node.config.security.mode === 'open' ? '' : 'SASL_';
+  const transport = socket.connection.encrypted ? 'SSL' : 'PLAINTEXT';
+  const value = `${sasl}${transport}://${host.includes(':') ? `[${host}]` : host}:${port}`;
+  return {
+    name: 'advertised.listeners',
+    value,
+    readOnly: true,
+    configSource: sources.static,
+    configType: valueTypes.list,
+  };
 }
 
 interface Change {
