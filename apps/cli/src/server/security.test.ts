@@ -12,7 +12,7 @@ test('certificates are renewed when the clock jumps in either direction', async 
   const folder = mkdtempSync(join(tmpdir(), 'fleetmq-renewal-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const security = { mode: 'secured', tls: { hosts: [] }, bootstrap: { user: 'admin' } };
-  const config = { data: { folder }, listen: { client: { host: '127.0.0.1' } }, security };
+  const config = { data: { folder }, listen: { client: { host: '127.0.0.1' }, kafka: {} }, security };
   let nowMs = Date.now();
   t.mock.method(Date, 'now', () => nowMs);
   const intervals = t.mock.method(globalThis, 'setInterval', () => undefined);
