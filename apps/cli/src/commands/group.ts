@@ -112,7 +112,7 @@ function formatGroup({ group, members, lags }: GroupDescription, withoutOffset: 
   const all: Progress[] = [
     ...lags.map(progressOf),
     ...withoutOffset.map(({ highWatermark, ...ref }) => ({ ...ref, committed: undefined, end: highWatermark ?? '?' })),
-  ];
+  ].sort((one, other) => one.topic.localeCompare(other.topic, 'en') || one.partition - other.partition);
   const known = all.map(({ lag }) => lag).filter((lag) => lag !== undefined);
   const total = known.reduce((sum, lag) => sum + lag, 0n);
   const sum = known.length === all.length ? `${total}` : `at least ${total}`;
