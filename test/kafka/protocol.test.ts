@@ -105,6 +105,35 @@ test('max.message.bytes applies to the size that the client sent', async () => {
   );
 });
 
+test('a fetch reads on after offsets without records, and needs a control record only at the end of the log', async () => {
+  await create('gaps');
+  const producer = fleet.client.transactionalProducer({ transactionalId: 'gaps' });
+  const write = (value) => producer.transaction((transaction) => transaction.send('gaps', value));
+  await write('a');
+  for (let round = 0; round < 3; round++) {
+    const failing = producer.transaction(async (transaction) => {
+      await transaction.send('gaps', 'aborted');
+      throw new Error('on purpose');
+    });
+    await assert.rejects(failing, /on purpose/);
+  }
+  await write('b');
+  await waitFor('the last marker', async () => (await kafka.fetch('gaps', 8, { isolationLevel: 1 })).nextOffset === 10);
+  const read = async (offset) => {
+    const { values, nextOffset } = await kafka.fetch('gaps', offset, { isolationLevel: 1, maxBytes: 1 });
+    return [...values, nextOffset];
+  };
+  assert.deepEqual([await read(0), await read(1), await read(9)], [['a', 1], ['b', 9], [10]]);
+});
+
+test('a full fetch is served whatever its session ID, and an incremental one is refused', async () => {
+  const errorFor = async (sessionId, sessionEpoch) => errorOf(await kafka.call(Fetch, { sessionId, sessionEpoch }, 12));
+  assert.deepEqual(
+    [await errorFor(-1, -1), await errorFor(123, 0), await errorFor(123, 1)],
+    ['NONE', 'NONE', 'FETCH_SESSION_ID_NOT_FOUND'],
+  );
+});
+
 test('a refused write names its cause', async () => {
   await create('keyed', { 'cleanup.policy': 'compact' });
   const results = [

@@ -3,18 +3,20 @@
  * has every codec, and have no producer IDs, because brokers have already hidden the aborted transactions. Consecutive
  * batches can therefore share one Kafka batch, which saves its 61-byte header for small writes.
  *
- * Invariant: every record keeps its offset, and the result leads a consumer exactly to the first offset that it does
- * not cover, even if the last offsets have no records.
+ * Invariant: every record keeps its offset, and the result never leads a consumer past a record that it leaves out.
  */
-import { type OpenBatch, openBatchInBackground, RecordCursor, readOffsets, readTimestampMs } from '@fleetmq/record';
+import { type OpenBatch, openBatchInBackground, RecordCursor, readTimestampMs } from '@fleetmq/record';
 import { isDomainError, varintSize, viewOf, WireReader, writeVarint } from '@fleetmq/shared';
 import { attributeBits, copyRange, ensureCapacity, header, magic, type TranscodingPorts } from './batch-layout.ts';
 
 export interface ToKafkaOptions {
   /** Records before this offset are left out. */
   readonly fetchOffset: number;
-  /** The offset after those that the batches were read for. */
-  readonly nextOffset: number;
+  /**
+   * Leads the consumer to this offset, after those that the batches were read for, even if the last ones have no records.
+   * That takes a control batch, which kafka-go delivers as a record, so omit it while a later record can do the same.
+   */
+  readonly nextOffset?: number | undefined;
   /** No further batch is added once the result has this size. The first is added whatever its size. */
   readonly bytesMax: number;
 }
@@ -29,7 +31,7 @@ const controlRecord = Uint8Array.of(32, 0, 0, 0, 8, 0, 0, 0, 1, 12, 0, 0, 0, 0, 
 /** `batches` are encoded RecordBatch messages in offset order. Rejects with CORRUPT_BATCH if the first is unreadable. */
 export async function toKafkaRecords(
   batches: readonly Uint8Array[],
-  { fetchOffset, nextOffset, bytesMax }: ToKafkaOptions,
+  { fetchOffset, nextOffset = fetchOffset, bytesMax }: ToKafkaOptions,
   ports: TranscodingPorts,
 ): Promise<Uint8Array> {
   const writer = new BatchWriter(
@@ -37,21 +39,18 @@ export async function toKafkaRecords(
     fetchOffset,
     batches.reduce((sum, batch) => sum + batch.length, 0),
   );
-  let endOffset = nextOffset;
   for (const bytes of batches) {
     try {
-      if (writer.length > 0 && writer.length >= bytesMax) return writer.finish(readOffsets(bytes).baseOffset);
+      if (writer.length > 0 && writer.length >= bytesMax) return writer.finish(fetchOffset);
       const opened = openBatchInBackground(bytes, ports);
-      const batch = opened instanceof Promise ? await opened : opened;
-      writer.add(batch);
-      endOffset = Math.max(endOffset, batch.endOffset);
+      writer.add(opened instanceof Promise ? await opened : opened);
     } catch (error) {
       // The consumer gets the intact records first, and the error with its next fetch.
       if (!isDomainError(error) || writer.length === 0) throw error;
       return writer.finish(fetchOffset);
     }
   }
-  return writer.finish(endOffset);
+  return writer.finish(nextOffset);
 }
 
 class BatchWriter {
@@ -83,8 +82,8 @@ class BatchWriter {
   }
 
   /**
-   * Offsets without records at the end are covered by a control batch, which every client skips. An empty batch would
-   * break librdkafka and KafkaJS.
+   * Offsets without records at the end are covered by a control batch. An empty batch would break librdkafka and
+   * KafkaJS.
    */
   finish(endOffset: number): Uint8Array {
     this.#close(0);

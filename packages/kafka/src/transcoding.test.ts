@@ -202,7 +202,8 @@ test('compacted records keep their offsets, and a consumer gets past offsets wit
 
   assert.deepEqual(summary(await fetched([thinned, gap, late, marker], 0, far + 2)), ['1 b', `${far} e`, far + 2]);
   assert.deepEqual(summary(await fetched([thinned, gap], 2, far)), [far]);
-  assert.deepEqual(summary(await fetched([thinned, gap, late], 0, far + 1, 1)), ['1 b', 4]);
+  assert.deepEqual(summary(await fetched([thinned, gap, late], 0, far + 1, 1)), ['1 b', 2]);
+  assert.deepEqual(summary(await fetched([thinned, gap], 0, undefined)), ['1 b', 2]);
   assert.deepEqual(summary(await fetched([], 7, 7)), [undefined]);
 });
 

@@ -20,6 +20,8 @@ type PartitionResult = Init<FetchResponse['responses'][number]['partitions'][num
 interface Slot extends TopicPartitionName {
   readonly topicId: string;
   readonly fetchOffset: bigint;
+  /** Where to read on, after offsets that have no records. */
+  gapEnd?: bigint;
   readonly partitionMaxBytes: number;
   result?: PartitionResult;
 }
@@ -27,6 +29,8 @@ interface Slot extends TopicPartitionName {
 interface Budget {
   readonly waitMs: number;
   readonly bytesMax: number;
+  /** The reads that may follow this one, for partitions in which it finds only offsets without records. */
+  readonly rereads: number;
 }
 
 const acceptedCodecs = [
@@ -36,11 +40,14 @@ const acceptedCodecs = [
 ];
 /** The wait of a fetch that cannot long-poll, because it has too many partitions or the response memory is full. */
 const pollMs = 100;
+const rereadsMax = 16;
 /** After a response of this size, more records are probably waiting. */
 const backlogBytesMin = 64 * 1024;
 
 export const fetchRecords: Handler<FetchRequest, FetchResponse> = (request, { session }) => {
-  if (request.sessionId !== 0) return { errorCode: errorCodes.FETCH_SESSION_ID_NOT_FOUND };
+  // Epochs 0 and -1 mark a full fetch, whatever the session ID.
+  if (request.sessionEpoch > 0 || request.sessionEpoch < -1)
+    return { errorCode: errorCodes.FETCH_SESSION_ID_NOT_FOUND };
   if (!session.hasBacklog) return serve(session, request);
   return session.fetchQueue.run(() => serve(session, { ...request, maxWaitMs: 0 }));
 };
@@ -82,7 +89,11 @@ async function serve(session: KafkaSession, request: FetchRequest): Promise<Init
   session.hasBacklog = false;
   const first = node.upstreams.nextTurn();
   for (let step = 0; hasRoom && step < chunks.length && (bytes === 0 || bytes < bytesMax); step++) {
-    const budget = { waitMs: chunks.length === 1 ? waitMs : 0, bytesMax: Math.max(1, bytesMax - bytes) };
+    const budget = {
+      waitMs: chunks.length === 1 ? waitMs : 0,
+      bytesMax: Math.max(1, bytesMax - bytes),
+      rereads: rereadsMax,
+    };
     bytes += await fetchChunk(session, request, chunks[(first + step) % chunks.length] as Slot[], budget);
   }
   session.hasBacklog ||= bytes >= backlogBytesMin;
@@ -109,8 +120,12 @@ async function fetchChunk(
     maxBytes: budget.bytesMax,
     isolationLevel: request.isolationLevel === 0 ? 0 : 1,
     acceptedCodecs,
-    partitions: slots.map(({ topic, partition, fetchOffset, partitionMaxBytes }) => {
-      return { topicPartition: { topic, partition }, fetchOffset, partitionMaxBytes: Math.max(1, partitionMaxBytes) };
+    partitions: slots.map(({ topic, partition, fetchOffset, gapEnd, partitionMaxBytes }) => {
+      return {
+        topicPartition: { topic, partition },
+        fetchOffset: gapEnd ?? fetchOffset,
+        partitionMaxBytes: Math.max(1, partitionMaxBytes),
+      };
     }),
   });
   const bounds = { ...fetchBounds, bytesMax: budget.bytesMax, waitMaxMs: node.config.limits['fetch-wait-ms'] };
@@ -121,6 +136,7 @@ async function fetchChunk(
     session.admit(ConsumerService.method.fetch),
   );
   let bytes = 0;
+  const inGaps: Slot[] = [];
   for (const [index, slot] of slots.entries()) {
     try {
       const { code, message, batches, nextOffset, ...offsets } = readFetchResult(results[index] as Uint8Array);
@@ -128,14 +144,20 @@ async function fetchChunk(
       // The records may be those of a topic that has since taken this one's name.
       if (slot.topicId !== noUuid && image.topicByName(slot.topic)?.topicId !== slot.topicId)
         throw unknownTopicId(slot.topicId);
+      const endOffset = request.isolationLevel === 0 ? offsets.highWatermark : offsets.lastStableOffset;
+      const isLastRead = nextOffset >= endOffset || budget.rereads === 0;
       const range = {
         fetchOffset: Number(slot.fetchOffset),
-        nextOffset,
+        nextOffset: isLastRead ? nextOffset : undefined,
         bytesMax: Math.min(slot.partitionMaxBytes, budget.bytesMax - bytes),
       };
       const isFull = bytes > 0 && bytes >= budget.bytesMax;
       const records = isFull ? undefined : await toKafkaRecords(batches, range, transcoding);
       bytes += records?.length ?? 0;
+      if (records?.length === 0 && !isLastRead && nextOffset > (slot.gapEnd ?? slot.fetchOffset)) {
+        slot.gapEnd = BigInt(nextOffset);
+        inGaps.push(slot);
+      }
       slot.result = {
         partitionIndex: slot.partition,
         highWatermark: BigInt(offsets.highWatermark),
@@ -155,7 +177,9 @@ async function fetchChunk(
     }
   }
   release();
-  return bytes;
+  if (inGaps.length === 0 || bytes >= budget.bytesMax) return bytes;
+  const rest = { waitMs: 0, bytesMax: budget.bytesMax - bytes, rereads: budget.rereads - 1 };
+  return bytes + (await fetchChunk(session, request, inGaps, rest));
 }
 
 function failedResult({ partition }: TopicPartitionName, error: unknown): PartitionResult {
