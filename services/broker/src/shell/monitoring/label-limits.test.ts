@@ -36,7 +36,7 @@ test('the groups that lag most are kept, from one measurement, despite a coordin
   const committed = { near: 9, far: 1, done: 10, middle: 5 };
   const coordinator = {
     groups: new Map(Object.keys(committed).map((groupId) => [groupId, { members: new Map() }])),
-    offsets: (groupId) => [{ target: { topic: 't', partition: 0 }, offset: committed[groupId] }],
+    progress: (groupId) => [{ target: { topic: 't', partition: 0 }, offset: committed[groupId] }],
   };
   const hostAt = async (partition) => {
     if (partition === 0) throw new DomainError('NOT_AVAILABLE', 'loading failed');
