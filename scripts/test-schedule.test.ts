@@ -4,7 +4,8 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { runScheduled } from './test-schedule.ts';
 
 const filesIn = (directory) => Array.from({ length: 6 }, (_, index) => `${directory}/${index}.test.ts`);
-const files = ['packages/log', 'test/chaos', 'test/fleet', 'test/install', 'test/releases'].flatMap(filesIn);
+const directories = ['packages/log', 'packages/raft', 'test/chaos', 'test/fleet', 'test/install', 'test/releases'];
+const files = directories.flatMap(filesIn);
 
 for (const [isIdle, limit] of [
   [false, 2],
@@ -28,6 +29,7 @@ for (const [isIdle, limit] of [
     assert.equal(running.size, 0);
     assert.equal(Math.max(...snapshots.map(({ length }) => length)), limit);
     for (const snapshot of snapshots) assert.ok(snapshot.filter((file) => /chaos|install/.test(file)).length <= 1);
+    for (const snapshot of snapshots) assert.ok(snapshot.length <= 2 || !snapshot.some((file) => /chaos/.test(file)));
     assert.ok(started.indexOf('test/releases/5.test.ts') < started.indexOf('test/fleet/0.test.ts'));
   });
 }

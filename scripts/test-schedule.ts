@@ -6,10 +6,12 @@
 import { availableParallelism, cpus, getPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** These run one at a time. The chaos tests limit recovery times, and the others share build outputs or toolchain caches. */
-const exclusive = /^test\/(chaos|examples|foreign|install)\//;
+/** These limit recovery or response times, so they run first, one at a time, and no extra file starts beside them. */
+const timed = /^test\/(chaos\/|fleet\/hostile\.)/;
+/** These run one at a time, because they share build outputs or toolchain caches. */
+const exclusive = /^test\/(examples|foreign|install)\//;
 /** These start early, so that the run does not end with one long file and an idle CPU. */
-const long = /^test\/(console|deploy|docs|releases)\/|^test\/fleet\/(hostile|kill|rolling-restart)\./;
+const long = /^test\/(console|deploy|docs|releases)\/|^test\/fleet\/(kill|rolling-restart)\./;
 
 const SAMPLE_MS = 1_000;
 const IDLE_CPUS_MIN = 0.5;
@@ -27,7 +29,7 @@ export async function runScheduled(
 ): Promise<void> {
   const serial = files.filter((file) => exclusive.test(file));
   const clusters = files
-    .filter((file) => isClusterTest(file) && !exclusive.test(file))
+    .filter((file) => isClusterTest(file) && !timed.test(file) && !exclusive.test(file))
     .sort((left, right) => Number(long.test(right)) - Number(long.test(left)));
   const others = files.filter((file) => !isClusterTest(file));
 
@@ -44,12 +46,10 @@ export async function runScheduled(
       if (file !== undefined) await run(file, worker);
     }
   };
-  await Promise.all([
-    drain(0, serial, clusters, others),
-    drain(1, others, clusters),
-    drainWhenIdle(2, clusters),
-    drainWhenIdle(3, others),
-  ]);
+  const first = files.filter((file) => timed.test(file));
+  const afterTimed = () =>
+    Promise.all([drain(0, serial, clusters, others), drainWhenIdle(2, clusters), drainWhenIdle(3, others)]);
+  await Promise.all([drain(0, first).then(afterTimed), drain(1, others, clusters)]);
 }
 
 async function sampleIdleCpu(): Promise<boolean> {
