@@ -8,8 +8,8 @@ import { startTestFleet } from '@fleetmq/testkit';
 import { formatCount, formatNumber, formatSpread } from '../page.ts';
 import type { PartOptions } from '../parts/part.ts';
 import type { PartResult } from '../parts/report.ts';
-import { kafkaOf } from '../peers/kafka.ts';
-import { kafkaJars } from '../peers/provision.ts';
+import { startKafka } from '../peers/kafka.ts';
+import { kafkaJars, kafkaVersion } from '../peers/provision.ts';
 import { say } from '../say.ts';
 import { median } from '../statistics.ts';
 
@@ -33,13 +33,12 @@ const producers = [
 export async function throughput({ folder, runs, scale }: PartOptions): Promise<PartResult> {
   mkdirSync(folder, { recursive: true });
   await using fleet = await startTestFleet({ controllers: 1, brokers: 1, dataFolder: join(folder, 'fleetmq') });
-  await using kafka = await kafkaOf(1, { onlyPlatformatic: true })(folder);
-  const driver = kafka.entrances['default']?.drivers[0];
-  assert(driver?.kind === 'platformatic-kafka');
+  const { server, address } = await startKafka(join(folder, 'kafka'));
+  await using _kafka = server;
   const systems = Object.entries({
     fleetmq: { address: new URL(fleet.url).host, topicFlags: [] },
-    syncing: { address: driver.brokers.join(), topicFlags: ['--config', 'flush.messages=1'] },
-    unsynced: { address: driver.brokers.join(), topicFlags: [] },
+    syncing: { address, topicFlags: ['--config', 'flush.messages=1'] },
+    unsynced: { address, topicFlags: [] },
   }) as [SystemName, System][];
 
   const figures: Record<string, Record<SystemName, number[]>> = {};
@@ -57,7 +56,7 @@ export async function throughput({ folder, runs, scale }: PartOptions): Promise<
     }
   }
   const table = {
-    title: `Records/s with the performance tools of Kafka ${kafka.version}`,
+    title: `Records/s with the performance tools of Kafka ${kafkaVersion()}`,
     columns: ['', 'FleetMQ', 'Kafka, syncing', 'Ratio', 'Kafka, default'],
     rows: Object.entries(figures).map(([name, { fleetmq, syncing, unsynced }]) => [
       name,

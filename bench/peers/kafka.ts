@@ -63,11 +63,11 @@ export function kafkaOf(brokers: number, { settings = [], onlyPlatformatic = fal
   };
 }
 
-/** Starts one node with these JVM flags and settings, for a test that brings its own clients. */
+/** Starts one node for a caller that brings its own clients. The JVM flags default to those of Kafka's start script. */
 export async function startKafka(
   folder: string,
-  flags: readonly string[],
-  settings: readonly string[],
+  flags?: readonly string[],
+  settings: readonly string[] = [],
 ): Promise<{ server: Server; address: string }> {
   const [port, controllerPort] = (await freePorts(2)) as [number, number];
   const node = { id: 1, folder, port, controllerPort };
