@@ -3,6 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import type { DriverSpec } from './client/driver.ts';
+import type { Burst, KeyedJob } from './client/keyed.ts';
 import type { LatencyJob } from './client/latency.ts';
 import type { LoadFigures, LoadJob } from './client/load.ts';
 import type { CallsJob, ClientAnswer, ClientRequest, ClientResult } from './client/main.ts';
@@ -59,6 +60,14 @@ export class ClientProcess implements AsyncDisposable {
 
   async calls(job: CallsJob): Promise<ClosedLoopResult> {
     return (await this.#ask({ step: 'calls', job })) as ClosedLoopResult;
+  }
+
+  async openKeyed(job: KeyedJob): Promise<void> {
+    await this.#ask({ step: 'open-keyed', job });
+  }
+
+  async keyed(burst: Burst): Promise<Burst> {
+    return (await this.#ask({ step: 'keyed', burst })) as Burst;
   }
 
   /** Resolves when it has warmed up; the load goes on until `endLoad`. */

@@ -1,21 +1,22 @@
 /**
  * `npm run bench`: measures the product on this machine, with real processes on a real disk. The suites: `data` is what one
  * client gets out of brokers and gateway, `peers` the same for other systems beside it, `apps` the loads of typical applications,
- * `security` the cost of TLS and ACLs, `ci` a check of a minute against
+ * `requests` callers that await each record or commit, `security` the cost of TLS and ACLs, `ci` a check of a minute against
  * committed ratios, `controllers` the metadata quorum, `moves` what clients feel while replicas move and brokers restart, `hostile`
  * what they feel beside callers that mean harm, `groups` consumer groups and transactions beside Kafka, `queries` scans at a gateway,
  * `load` bulk loads, `kafka` Kafka clients at a gateway, and `plots` regenerates the charts and figures of docs/benchmarks.md from results.
  * Figures are printed and written below `bench/results`, pictures below `docs/img`;
  * those of a run that is not the whole suite below `bench/results/scratch`.
  *
- *   npm run bench -- [--suite data|peers|apps|security|ci|controllers|moves|hostile|groups|queries|load|kafka|footprint|plots] [--only CASE,...] [--quick] [--runs 3] [--scale 1]
- *                    [--out DIR] [--plots DIR] [--folder DIR] [--update]
+ *   npm run bench -- [--suite data|peers|apps|requests|security|ci|controllers|moves|hostile|groups|queries|load|kafka|footprint|plots] [--only CASE,...] [--quick] [--runs 3] [--scale 1]
+ *                    [--out DIR] [--plots DIR] [--folder DIR] [--update] [--server-node-options=OPTIONS]
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { measureApps } from './apps/suite.ts';
+import { runCases } from './apps/run-cases.ts';
+import { appsSuite } from './apps/suite.ts';
 import { redraw, runSuite } from './case-suite.ts';
 import { checkRatios } from './ci.ts';
 import { controllersSuite } from './controllers/suite.ts';
@@ -32,6 +33,7 @@ import { runParts } from './parts/suite.ts';
 import { peersSuite } from './peers/suite.ts';
 import { endChildren } from './processes.ts';
 import { queriesSuite } from './queries/suite.ts';
+import { requestsSuite } from './requests/suite.ts';
 import { securitySuite } from './security.ts';
 import type { SuiteOptions } from './suite.ts';
 
@@ -39,7 +41,8 @@ const suites: Readonly<Record<string, (options: SuiteOptions) => Promise<void>>>
   data: (options) => runSuite(dataSuite, options),
   peers: (options) => runSuite(peersSuite, options),
   security: (options) => runSuite(securitySuite, options),
-  apps: measureApps,
+  apps: (options) => runCases(appsSuite, options),
+  requests: (options) => runCases(requestsSuite, options),
   ci: checkRatios,
   controllers: (options) => runParts(controllersSuite, options),
   moves: (options) => runParts(movesSuite, options),
@@ -65,6 +68,7 @@ const { values: flags } = parseArgs({
     out: { type: 'string' },
     plots: { type: 'string' },
     folder: { type: 'string', default: tmpdir() },
+    'server-node-options': { type: 'string', default: '' },
     update: { type: 'boolean', default: false },
   },
 });
@@ -94,4 +98,5 @@ process.once('exit', () => {
 });
 // It may hear of one signal twice (scripts/run.mjs): without a handler the second one would end it before its children.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130));
-await suite({ folder, runs, scale, calibrates: !flags.quick, out, plots, page, only, update: flags.update });
+const { quick, update, 'server-node-options': serverNodeOptions } = flags;
+await suite({ folder, runs, scale, calibrates: !quick, out, plots, page, only, update, serverNodeOptions });

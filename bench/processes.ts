@@ -19,6 +19,10 @@ export function cpuSeconds({ pid }: Process): number {
   }
 }
 
+export function totalCpuSeconds(processes: readonly Process[]): number {
+  return processes.reduce((sum, each) => sum + cpuSeconds(each), 0);
+}
+
 /** The most memory that the process had at a time (VmHWM), since its start or `forgetPeak`. */
 export function peakMb({ pid }: Process): number {
   try {

@@ -11,7 +11,7 @@ import type { ThroughputJob } from './client/throughput.ts';
 import { ClientProcess } from './client-process.ts';
 import { type Disturbance, disturbance, type MachineTime, machineTime } from './machine.ts';
 import { evict, settleDisk } from './page-cache.ts';
-import { cpuSeconds, forgetPeak, peakMb } from './processes.ts';
+import { cpuSeconds, forgetPeak, peakMb, totalCpuSeconds } from './processes.ts';
 import type { Target } from './targets/target.ts';
 
 export interface PhaseFigures extends Disturbance {
@@ -152,7 +152,7 @@ class Run {
   #times(): { machine: MachineTime; server: number; client: number; harness: number } {
     return {
       machine: machineTime(),
-      server: this.#target.processes.reduce((sum, each) => sum + cpuSeconds(each), 0),
+      server: totalCpuSeconds(this.#target.processes),
       client: cpuSeconds(this.#client),
       harness: cpuSeconds(process),
     };

@@ -15,6 +15,8 @@ export interface SuiteOptions {
   readonly page: string;
   /** Parts or cases of the suite to run; empty: all of them. */
   readonly only: readonly string[];
+  /** In the `apps` and `requests` suites, added to NODE_OPTIONS for FleetMQ's servers only. */
+  readonly serverNodeOptions: string;
   /** Of the suite `ci`: the figures of this run become those that others are compared with. */
   readonly update: boolean;
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { closedLoop } from '../closed-loop.ts';
-import { cpuSeconds } from '../processes.ts';
+import { totalCpuSeconds } from '../processes.ts';
 import { freePorts, Server } from '../targets/server-process.ts';
 import { valuesOf } from '../workload.ts';
 import { type AppCase, appWorkload } from './app-case.ts';
@@ -46,14 +46,13 @@ export const jsonProduce: AppCase = {
 
 async function serverUsPerCall(url: string, servers: readonly { pid: number }[], seconds: number): Promise<number> {
   const agent = new Agent({ keepAlive: true });
-  const usedSeconds = (): number => servers.reduce((sum, server) => sum + cpuSeconds(server), 0);
-  const before = usedSeconds();
+  const before = totalCpuSeconds(servers);
   let calls = 0;
   const { errors } = await closedLoop({ callers: 64, seconds, warmUpSeconds: 0 }, async () => {
     await produce(url, agent);
     calls++;
   });
-  const used = usedSeconds() - before;
+  const used = totalCpuSeconds(servers) - before;
   agent.destroy();
   if (errors > 0) throw new Error(`${errors} calls failed`);
   return (used * 1e6) / calls;

@@ -12,7 +12,7 @@ test('a target is judged by the median of the per-round ratios, in its own direc
       target,
     }));
   const rounds = [round(10, 20), round(30, 100), round(40, 50)];
-  assert.deepEqual(appsTable([{ name: 'reads', method: '', rounds, peakMb: 123.4 }]).rows, [
+  assert.deepEqual(appsTable('', [{ name: 'reads', method: '', rounds, peakMb: 123.4 }]).rows, [
     ['Reads, records/s', '30.0', '50.0', '0.50 (100 %)', 'at least 0.6', 'no', '123'],
     ['Reads, records/s', '30.0', '50.0', '0.50 (100 %)', 'at most 0.6', 'yes', '123'],
   ]);

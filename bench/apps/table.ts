@@ -1,4 +1,4 @@
-/** Summarizes the rounds of the `apps` suite as one table of ratios and targets. */
+/** Summarizes the rounds of the `apps` or `requests` suite as one table of ratios and targets. */
 import { formatCount, formatNumber, formatSpread, type Table } from '../page.ts';
 import { median } from '../statistics.ts';
 import type { Comparison } from './app-case.ts';
@@ -11,9 +11,9 @@ export interface AppResult {
   readonly peakMb: number;
 }
 
-export function appsTable(results: readonly AppResult[]): Table {
+export function appsTable(title: string, results: readonly AppResult[]): Table {
   return {
-    title: 'Application workloads',
+    title,
     columns: ['Case', 'Measured', 'Baseline', 'Ratio', 'Target', 'Met', 'Broker memory, MB'],
     rows: results.flatMap(rowsOf),
     note: [

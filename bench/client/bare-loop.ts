@@ -6,19 +6,16 @@ import { once } from 'node:events';
 import http2 from 'node:http2';
 import { varintSize, writeVarint } from '@fleetmq/shared';
 import { valuesOf } from '../workload.ts';
-import type { Driver, DriverSpec, Job, Publisher, See } from './driver.ts';
+import type { Driver, DriverSpec, Job, Publisher, See, Sender } from './driver.ts';
 
 const groupBytes = 256 << 10;
 const groupsInFlightMax = 8;
 const answerBytes = 7;
 
-export async function openBareLoop({ port, ca }: Extract<DriverSpec, { kind: 'bare-loop' }>): Promise<Driver> {
-  const session = http2.connect(`${ca === undefined ? 'http' : 'https'}://127.0.0.1:${port}`, {
-    ca,
-    settings: { initialWindowSize: 16 << 20, maxFrameSize: 1 << 20 },
-  });
-  await once(session, 'connect');
-  session.setLocalWindowSize(64 << 20);
+type BareSpec = Extract<DriverSpec, { kind: 'bare-loop' }>;
+
+export async function openBareLoop(spec: BareSpec): Promise<Driver> {
+  const session = await openSession(spec);
   return {
     createTopic: async () => {},
     async deleteTopic(topic) {
@@ -37,10 +34,21 @@ export async function openBareLoop({ port, ca }: Extract<DriverSpec, { kind: 'ba
         },
       };
     },
+    openSender: async ({ size }) => senderOn(await openSession(spec), size),
     async [Symbol.asyncDispose]() {
       session.destroy();
     },
   };
+}
+
+async function openSession({ port, ca }: BareSpec): Promise<http2.ClientHttp2Session> {
+  const session = http2.connect(`${ca === undefined ? 'http' : 'https'}://127.0.0.1:${port}`, {
+    ca,
+    settings: { initialWindowSize: 16 << 20, maxFrameSize: 1 << 20 },
+  });
+  await once(session, 'connect');
+  session.setLocalWindowSize(64 << 20);
+  return session;
 }
 
 function request(session: http2.ClientHttp2Session, path: string): http2.ClientHttp2Stream {
@@ -50,6 +58,7 @@ function request(session: http2.ClientHttp2Session, path: string): http2.ClientH
 /** Groups that were sent and those who wait for their answers, in order. */
 class Groups {
   readonly #stream: http2.ClientHttp2Stream;
+  readonly #groupBytes: number;
   readonly #room: number;
   readonly #waiting: (() => void)[][] = [];
   acknowledged = 0;
@@ -58,8 +67,9 @@ class Groups {
   #settlers: (() => void)[] = [];
   #wake: (() => void) | undefined;
 
-  constructor(session: http2.ClientHttp2Session, topic: string, size: number) {
-    this.#room = groupBytes + size + 64;
+  constructor(session: http2.ClientHttp2Session, topic: string, size: number, bytes = groupBytes) {
+    this.#groupBytes = bytes;
+    this.#room = bytes + size + 64;
     this.#group = Buffer.allocUnsafe(this.#room);
     this.#stream = request(session, `/produce/${topic}`);
     let answered = 0;
@@ -82,7 +92,7 @@ class Groups {
       this.#used = writeVarint(this.#group, this.#used, length);
       this.#used += value.copy(this.#group, this.#used);
       this.#settlers.push(settle);
-      if (this.#used >= groupBytes) this.flush();
+      if (this.#used >= this.#groupBytes) this.flush();
     });
   }
 
@@ -143,6 +153,22 @@ function publish(session: http2.ClientHttp2Session, topic: string, size: number)
       });
     },
     close: () => groups.close(),
+  };
+}
+
+/** Has one stream per topic, on which each record is a group of its own. It ignores keys, since a topic is one file. */
+function senderOn(session: http2.ClientHttp2Session, size: number): Sender {
+  const streams = new Map<string, Groups>();
+  return {
+    send(topic, _, value) {
+      const groups = streams.get(topic) ?? new Groups(session, topic, size, 0);
+      streams.set(topic, groups);
+      return groups.append(value);
+    },
+    async [Symbol.asyncDispose]() {
+      await Promise.all([...streams.values()].map((groups) => groups.close()));
+      session.destroy();
+    },
   };
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { type AckLevel, valuesOf, type Workload } from '../workload.ts';
-import type { Driver, Job, PeerSpec, Publisher, See } from './driver.ts';
+import type { Driver, Job, PeerSpec, Publisher, See, Sender } from './driver.ts';
 import { loadForeign } from './foreign-module.ts';
 
 type KafkaSpec = Extract<PeerSpec, { kind: 'platformatic-kafka' | 'confluent-kafka' }>;
@@ -16,8 +16,9 @@ interface Connectable {
 }
 interface Producer extends Connectable {
   setPollInterval(ms: number): void;
-  on(event: 'delivery-report', listener: (error: Error | null) => void): void;
-  produce(topic: string, partition: number, value: Buffer): void;
+  on(event: 'delivery-report', listener: (error: Error | null, report: { readonly opaque: Done }) => void): void;
+  setPollInBackground(isOn: boolean): void;
+  produce(topic: string, partition: number | null, value: Buffer, key?: string, time?: null, opaque?: Done): void;
   flush(timeoutMs: number, done: Done): void;
 }
 interface Consumer extends Connectable {
@@ -37,6 +38,8 @@ interface Kafka {
 }
 
 const timeoutMs = 30_000;
+/** Lets the records of concurrent callers share a request. */
+const senderLingerMs = 1;
 const unsettledMax = 100_000;
 const unsettledBytesMax = 64 << 20;
 const ackNumbers = { none: 0, leader: 1, majority: -1, all: -1 } as const satisfies Record<AckLevel, number>;
@@ -86,6 +89,7 @@ export async function openConfluentKafka(spec: KafkaSpec): Promise<Driver> {
         },
       };
     },
+    openSender: async (workload) => senderOf(await openProducer(workload, senderLingerMs)),
     async [Symbol.asyncDispose]() {
       admin.disconnect();
     },
@@ -146,6 +150,18 @@ function publish(producer: Producer, topic: string): Publisher {
     },
     async close() {
       await unsettled.below(1);
+      await settled((done) => producer.disconnect(done));
+    },
+  };
+}
+
+/** Delivery reports arrive from librdkafka's own thread, without waiting for a polling timer. */
+function senderOf(producer: Producer): Sender {
+  producer.setPollInBackground(true);
+  producer.on('delivery-report', (error, { opaque: done }) => done(error, undefined));
+  return {
+    send: (topic, { text }, value) => settled((done) => producer.produce(topic, null, value, text, null, done)),
+    async [Symbol.asyncDispose]() {
       await settled((done) => producer.disconnect(done));
     },
   };

@@ -55,9 +55,21 @@ export interface Publisher {
   close(): Promise<void>;
 }
 
+/** A client with a connection of its own, which callers share. It batches the records of concurrent callers. */
+export interface Sender extends AsyncDisposable {
+  /** Writes one record to the partition that `key` selects, and resolves when it is acknowledged. */
+  send(topic: string, key: Key, value: Buffer): Promise<unknown>;
+}
+
+export interface Key {
+  readonly text: string;
+  /** Selects the stream or subject in systems whose clients have no partitioner. */
+  readonly partition: number;
+}
+
 export interface Driver extends AsyncDisposable {
   createTopic(topic: string, workload: Workload): Promise<void>;
-  deleteTopic(topic: string): Promise<void>;
+  deleteTopic(topic: string, workload: Workload): Promise<void>;
   /** Writes so many records and resolves when the last one is acknowledged. */
   produce(job: Job): Promise<void>;
   /** Reads so many records from the topic's beginning. */
@@ -65,6 +77,7 @@ export interface Driver extends AsyncDisposable {
   publish(topic: string, workload: Workload): Promise<Publisher>;
   /** Reads what is written from now on, until it is disposed of. Resolves when it is sure to miss nothing more. */
   subscribe(topic: string, workload: Workload, see: See): Promise<AsyncDisposable>;
+  openSender(workload: Workload): Promise<Sender>;
   /** A call per record, answered before it resolves; of drivers that are there for it. */
   call?(topic: string, workload: Workload): Promise<(value: Buffer) => Promise<void>>;
   /** The same in a closed loop of its own; of drivers that call from another program. */

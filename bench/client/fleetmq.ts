@@ -5,9 +5,10 @@ import type { Driver, DriverSpec, Job, Publisher, See } from './driver.ts';
 
 export async function openFleetmq(spec: Extract<DriverSpec, { kind: 'fleetmq' }>): Promise<Driver> {
   await using stack = new AsyncDisposableStack();
-  const viaGateway = stack.use(await connect({ url: spec.gateway, ...spec.credentials }));
-  const mq =
-    spec.brokers.length === 0 ? viaGateway : stack.use(await connect({ brokers: spec.brokers, ...spec.credentials }));
+  const { gateway: url, brokers, credentials } = spec;
+  const options = { ...(brokers.length === 0 ? { url } : { brokers }), ...credentials };
+  const viaGateway = stack.use(await connect({ url, ...credentials }));
+  const mq = brokers.length === 0 ? viaGateway : stack.use(await connect(options));
   const owned = stack.move();
   return {
     async createTopic(topic, workload) {
@@ -22,6 +23,14 @@ export async function openFleetmq(spec: Extract<DriverSpec, { kind: 'fleetmq' }>
     consume: (job, see) => consume(mq, job, see),
     publish: (topic, workload) => publish(mq, topic, workload),
     subscribe: (topic, _, see) => subscribe(mq, topic, see),
+    async openSender({ acks, codec }) {
+      const client = await connect(options);
+      const producer = client.producer({ acks, compression: codec });
+      return {
+        send: (topic, { text }, value) => producer.send(topic, value, { key: text }),
+        [Symbol.asyncDispose]: () => client.close(),
+      };
+    },
     async call(topic, workload) {
       const producer = owned.use(promptProducer(mq, workload));
       await untilKnown(async () => void (await producer.send(topic, valuesOf(workload)[0] as Buffer)));

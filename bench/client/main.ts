@@ -8,6 +8,7 @@ import { type ClosedLoopOptions, type ClosedLoopResult, closedLoop } from '../cl
 import { valuesOf, type Workload } from '../workload.ts';
 import { openBareLoop } from './bare-loop.ts';
 import type { Driver, DriverSpec } from './driver.ts';
+import { type Burst, KeyedCallers, type KeyedJob } from './keyed.ts';
 import { type LatencyJob, measureLatency } from './latency.ts';
 import { Load, type LoadFigures, type LoadJob } from './load.ts';
 import { measureConsume, measureProduce, type ThroughputJob } from './throughput.ts';
@@ -19,21 +20,24 @@ export interface CallsJob {
   readonly seconds: number;
 }
 
-/** Results: nothing, seconds, microseconds of each record, or those of the closed loop or the load. */
+/** Results: nothing, seconds, microseconds of each record, or those of the closed loop, the burst or the load. */
 export type ClientRequest =
   | { readonly step: 'open'; readonly spec: DriverSpec }
   | { readonly step: 'create' | 'delete'; readonly topic: string; readonly workload: Workload }
   | { readonly step: 'produce' | 'consume'; readonly job: ThroughputJob }
   | { readonly step: 'latency'; readonly job: LatencyJob }
   | { readonly step: 'calls'; readonly job: CallsJob }
+  | { readonly step: 'open-keyed'; readonly job: KeyedJob }
+  | { readonly step: 'keyed'; readonly burst: Burst }
   | { readonly step: 'begin-load'; readonly job: LoadJob }
   | { readonly step: 'end-load' | 'close' };
 
-export type ClientResult = undefined | number | number[] | ClosedLoopResult | LoadFigures;
+export type ClientResult = undefined | number | number[] | ClosedLoopResult | Burst | LoadFigures;
 export type ClientAnswer = { readonly result: ClientResult } | { readonly error: string };
 
 let driver: Driver | undefined;
 let load: Load | undefined;
+let keyed: KeyedCallers | undefined;
 
 async function perform(request: ClientRequest): Promise<ClientResult> {
   if (request.step === 'open') {
@@ -45,7 +49,7 @@ async function perform(request: ClientRequest): Promise<ClientResult> {
     case 'create':
       return void (await driver.createTopic(request.topic, request.workload));
     case 'delete':
-      return void (await driver.deleteTopic(request.topic));
+      return void (await driver.deleteTopic(request.topic, request.workload));
     case 'produce':
       return await measureProduce(driver, request.job);
     case 'consume':
@@ -54,12 +58,18 @@ async function perform(request: ClientRequest): Promise<ClientResult> {
       return await measureLatency(driver, request.job);
     case 'calls':
       return await measureCalls(driver, request.job);
+    case 'open-keyed':
+      keyed = await KeyedCallers.open(driver, request.job);
+      return undefined;
+    case 'keyed':
+      return await keyed?.run(request.burst);
     case 'begin-load':
       load = await Load.begin(driver, request.job);
       return undefined;
     case 'end-load':
       return await load?.end();
     case 'close':
+      await keyed?.[Symbol.asyncDispose]();
       return void (await driver[Symbol.asyncDispose]());
     default:
       return unreachable(request);

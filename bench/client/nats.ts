@@ -1,11 +1,13 @@
 /**
  * NATS JetStream: a stream per topic, in files. Writes either publish one by one with a bounded number unanswered, or go out
  * in atomic batches, of which the last message is answered. Reads are those of an ordered consumer, by its callback.
+ * Keyed records go to one subject per partition, all in the topic's stream.
  */
 
 import { valuesOf, type Workload } from '../workload.ts';
-import type { Driver, Job, PeerSpec, Publisher, See } from './driver.ts';
+import type { Driver, Job, PeerSpec, Publisher, See, Sender } from './driver.ts';
 import { loadForeign, Window } from './foreign-module.ts';
+import { batchPerTurn } from './keyed.ts';
 
 type NatsSpec = Extract<PeerSpec, { kind: 'nats' | 'nats-batch' }>;
 
@@ -53,19 +55,24 @@ const patience = { timeout: 60_000 };
 export async function openNats({ kind, modules, port }: NatsSpec): Promise<Driver> {
   const { connect } = loadForeign<Transport>(modules, '@nats-io/transport-node');
   const { jetstream, jetstreamManager } = loadForeign<Api>(modules, '@nats-io/jetstream');
-  const connection = await connect({ servers: `127.0.0.1:${port}` });
+  const servers = `127.0.0.1:${port}`;
+  const connection = await connect({ servers });
   const manager = await jetstreamManager(connection);
   const js = jetstream(connection);
   return {
     async createTopic(topic, { replication }) {
       const storage = { storage: 'file', num_replicas: replication, allow_atomic: true };
-      await manager.streams.add({ name: topic, subjects: [topic], ...storage });
+      await manager.streams.add({ name: topic, subjects: [topic, `${topic}.*`], ...storage });
     },
     deleteTopic: async (topic) => void (await manager.streams.delete(topic)),
     produce: (job) => (kind === 'nats-batch' ? produceBatches(js, job) : produce(js, job)),
     consume: (job, see) => consume(js, job, see),
     publish: async (topic) => publish(js, topic),
     subscribe: (topic, _: Workload, see) => subscribe(js, topic, see),
+    async openSender() {
+      const own = await connect({ servers });
+      return { send: sendOf(jetstream(own), kind), [Symbol.asyncDispose]: () => own.close() };
+    },
     [Symbol.asyncDispose]: () => connection.close(),
   };
 }
@@ -99,6 +106,22 @@ async function produceBatches(js: JetStream, { topic, workload, count, begin }: 
     at = to;
   }
   await window.empty();
+}
+
+type Publication = readonly [subject: string, value: Buffer];
+
+/** An atomic batch belongs to one stream, so `nats-batch` can write to only one topic. */
+function sendOf(js: JetStream, kind: NatsSpec['kind']): Sender['send'] {
+  const publishOne = (publication: Publication): Promise<unknown> => js.publish(...publication, patience);
+  const publishAll = async (publications: readonly Publication[]): Promise<unknown> => {
+    const [first, last] = [publications[0], publications.at(-1)] as [Publication, Publication];
+    if (first === last) return await publishOne(first);
+    const batch = await js.startBatch(...first);
+    for (const each of publications.slice(1, -1)) batch.add(...each);
+    return await batch.commit(...last);
+  };
+  const add = kind === 'nats-batch' ? batchPerTurn(publishAll) : publishOne;
+  return (topic, { partition }, value) => add([`${topic}.${partition}`, value]);
 }
 
 async function consume(js: JetStream, { topic, count, begin }: Job, see: See): Promise<void> {

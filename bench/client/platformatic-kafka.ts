@@ -6,6 +6,7 @@
 import { type AckLevel, valuesOf, type Workload } from '../workload.ts';
 import type { Driver, Job, PeerSpec, Publisher, See } from './driver.ts';
 import { loadForeign, recordsPerRequest, Window } from './foreign-module.ts';
+import { batchPerTurn } from './keyed.ts';
 
 type KafkaSpec = Extract<PeerSpec, { kind: 'platformatic-kafka' | 'confluent-kafka' }>;
 
@@ -65,6 +66,14 @@ export async function openPlatformaticKafka(spec: KafkaSpec): Promise<Driver> {
       const reader = await read(new kafka.Consumer({ ...base, groupId: `tail-${topic}` }), topic);
       reader.start(see);
       return reader;
+    },
+    async openSender(workload) {
+      const producer = openProducer(workload);
+      const add = batchPerTurn<object>((messages) => producer.send({ messages }));
+      return {
+        send: (topic, { text }, value) => add({ topic, key: Buffer.from(text), value }),
+        [Symbol.asyncDispose]: () => producer.close(),
+      };
     },
     [Symbol.asyncDispose]: () => admin.close(),
   };

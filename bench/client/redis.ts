@@ -1,6 +1,7 @@
 /**
  * Redis Streams through either of its two clients, with explicit pipelines: XADD one by one pays a promise and a socket write
  * per record. A pipeline is answered when all of its commands are; with appendfsync always that is after the fsync.
+ * Keyed records go to one stream per partition, and are pipelined automatically, which `redis` does by default.
  */
 
 import { valuesOf } from '../workload.ts';
@@ -15,6 +16,8 @@ type Entry = readonly [id: Buffer, fields: readonly Buffer[]];
 /** What is needed of both clients. Answers hold buffers. */
 interface Connection {
   one(command: Command): Promise<unknown>;
+  /** Can be pipelined automatically, which the generic calls of `ioredis` cannot. */
+  xadd(stream: string, field: string, value: Buffer): Promise<unknown>;
   pipeline(commands: readonly Command[]): Promise<unknown>;
   close(): void;
 }
@@ -36,6 +39,7 @@ type IoRedis = new (
 ) => {
   callBuffer(name: string, parameters: Command): Promise<unknown>;
   pipeline(commands: readonly Command[]): { exec(): Promise<readonly (readonly [Error | null, unknown])[]> };
+  xadd(...parameters: Command): Promise<unknown>;
   disconnect(): void;
 };
 
@@ -46,11 +50,21 @@ export async function openRedis(spec: RedisSpec): Promise<Driver> {
   const connection = await open(spec);
   return {
     createTopic: async () => {},
-    deleteTopic: async (topic) => void (await connection.one(['UNLINK', topic])),
+    async deleteTopic(topic, { partitions }) {
+      const streams = Array.from({ length: partitions }, (_, partition) => `${topic}:${partition}`);
+      await connection.one(['UNLINK', topic, ...streams]);
+    },
     produce: (job) => produce(connection, job),
     consume: (job, see) => consume(connection, job, see),
     publish: async (topic) => publish(connection, topic),
     subscribe: (topic, _, see) => subscribe(spec, topic, see),
+    async openSender() {
+      const own = await open(spec, true);
+      return {
+        send: (topic, { text, partition }, value) => own.xadd(`${topic}:${partition}`, text, value),
+        [Symbol.asyncDispose]: async () => own.close(),
+      };
+    },
     async [Symbol.asyncDispose]() {
       connection.close();
     },
@@ -58,12 +72,13 @@ export async function openRedis(spec: RedisSpec): Promise<Driver> {
 }
 
 /** RESP 2: answers of XREAD have the same shape in both clients. */
-async function open({ kind, modules, port }: RedisSpec): Promise<Connection> {
+async function open({ kind, modules, port }: RedisSpec, enableAutoPipelining = false): Promise<Connection> {
   if (kind === 'ioredis') {
     const { Redis } = loadForeign<{ Redis: IoRedis }>(modules, 'ioredis');
-    const client = new Redis({ port, host: '127.0.0.1', protocol: 2 });
+    const client = new Redis({ port, host: '127.0.0.1', protocol: 2, enableAutoPipelining });
     return {
       one: ([name, ...parameters]) => client.callBuffer(String(name), parameters),
+      xadd: (stream, field, value) => client.xadd(stream, '*', field, value),
       async pipeline(commands) {
         for (const [error] of await client.pipeline(commands).exec()) if (error !== null) throw error;
       },
@@ -77,6 +92,7 @@ async function open({ kind, modules, port }: RedisSpec): Promise<Connection> {
   const binary = client.withTypeMapping({ [RESP_TYPES.BLOB_STRING]: Buffer });
   return {
     one: (command) => binary.sendCommand(command),
+    xadd: (stream, field, value) => client.sendCommand(['xadd', stream, '*', field, value]),
     pipeline(commands) {
       const multi = client.multi();
       for (const command of commands) multi.addCommand(command);

@@ -57,6 +57,7 @@ export async function openUnary(spec: UnarySpec): Promise<Driver> {
     consume: unfit,
     publish: unfit,
     subscribe: unfit,
+    openSender: unfit,
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
   };
 }

@@ -109,6 +109,8 @@ async function startNode(
     logFile: join(node.folder, 'kafka.log'),
     port: node.port,
     readyText: 'Kafka Server started',
+    // Its data is discarded, and a controlled shutdown stalls once the controllers have lost their quorum.
+    stopSignal: 'SIGKILL',
   });
 }
 

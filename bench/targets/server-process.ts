@@ -20,6 +20,8 @@ export interface ServerOptions {
   readonly port: number;
   /** And when its log says this. */
   readonly readyText?: string;
+  /** Default: SIGTERM. */
+  readonly stopSignal?: NodeJS.Signals;
 }
 
 /** A JVM on a busy machine takes its time. */
@@ -30,8 +32,10 @@ const logTailCharacters = 2_000;
 export class Server implements AsyncDisposable {
   readonly pid: number;
   readonly #child: ChildProcess;
+  readonly #stopSignal: NodeJS.Signals;
 
-  private constructor(child: ChildProcess) {
+  private constructor(child: ChildProcess, stopSignal: NodeJS.Signals) {
+    this.#stopSignal = stopSignal;
     this.#child = child;
     this.pid = child.pid ?? 0;
     rememberChild(this);
@@ -47,7 +51,7 @@ export class Server implements AsyncDisposable {
       stdio: ['ignore', log, log],
     });
     closeSync(log);
-    const server = new Server(child);
+    const server = new Server(child, options.stopSignal ?? 'SIGTERM');
     const deadlineMs = performance.now() + startTimeoutMs;
     while (!(await isListening(port)) || !readFileSync(logFile, 'utf8').includes(readyText)) {
       if (child.exitCode === null && child.signalCode === null && performance.now() < deadlineMs) {
@@ -64,7 +68,7 @@ export class Server implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
     const ended = once(this.#child, 'exit');
-    this.#child.kill('SIGTERM');
+    this.#child.kill(this.#stopSignal);
     const giveUp = setTimeout(() => this.#child.kill('SIGKILL'), stopTimeoutMs);
     await ended;
     clearTimeout(giveUp);

@@ -1,0 +1,106 @@
+/** The cases in which callers await keyed records of 100 B. */
+import type { AppCase, Comparison } from '../apps/app-case.ts';
+import { kafkaOf } from '../peers/kafka.ts';
+import { redisWith } from '../peers/redis.ts';
+import { startBareLoop } from '../targets/bare.ts';
+import type { Target } from '../targets/target.ts';
+import { compareRates, type MeasureKeyed, prepareKeyed } from './keyed-load.ts';
+
+export const keyed: AppCase<Target> = {
+  name: 'keyed',
+  method:
+    '64 callers share one producer, and each awaits one keyed record at a time. The 500 topics have one partition each.',
+  async prepare(context) {
+    const load = { target: context.target, entrance: 'gateway', callers: 64 };
+    const onOnePartition = await prepareKeyed(context, { ...load, title: '1 partition' });
+    const rows: { title: string; atLeast: number; measure: MeasureKeyed }[] = [];
+    for (const { atLeast, ...shape } of [
+      { title: '12 partitions', partitions: 12, atLeast: 0.55 },
+      { title: '100 partitions', partitions: 100, atLeast: 0.35 },
+      { title: '500 topics', topics: 500, atLeast: 0.25 },
+    ]) {
+      const title = `64 callers on ${shape.title} against 1 partition`;
+      rows.push({ title, atLeast, measure: await prepareKeyed(context, { ...load, ...shape }) });
+    }
+    return async () => {
+      const baseline = await onOnePartition();
+      const comparisons: Comparison[] = [];
+      for (const { title, atLeast, measure } of rows)
+        comparisons.push(compareRates(title, await measure(), baseline, atLeast));
+      return comparisons;
+    };
+  },
+};
+
+export const keyedReplicated: AppCase<Target> = {
+  name: 'keyed-replicated',
+  brokers: 3,
+  method:
+    'The same load goes through a gateway to three replicas. Kafka has three nodes, `flush.messages=1`, `acks=all` and ' +
+    '`min.insync.replicas=2`, and each row uses whichever of its Node clients was faster in the warm-up.',
+  async prepare(context) {
+    const kafka = context.stack.use(await kafkaOf(3)(context.folder));
+    const rows: (() => Promise<Comparison>)[] = [];
+    for (const { title, partitions, atLeast } of [
+      { title: '1 partition', partitions: 1, atLeast: 1 },
+      { title: '12 partitions', partitions: 12, atLeast: 1 },
+      { title: '100 partitions', partitions: 100, atLeast: 2 },
+    ]) {
+      // The first load also compiles the servers' code.
+      const load = { title, callers: 64, partitions, replication: 3, warmUpSeconds: rows.length === 0 ? 6 : 1 };
+      const ours = await prepareKeyed(context, { ...load, target: context.target, entrance: 'gateway' });
+      const theirs = await prepareKeyed(context, { ...load, target: kafka, entrance: 'fsync' });
+      const row = `64 callers on ${title} with three replicas against Kafka`;
+      rows.push(async () => compareRates(row, await ours(), await theirs(), atLeast));
+    }
+    return async () => {
+      const comparisons: Comparison[] = [];
+      for (const row of rows) comparisons.push(await row());
+      return comparisons;
+    };
+  },
+};
+
+export const manyClients: AppCase<Target> = {
+  name: 'many-clients',
+  method:
+    'One process has 100 separate clients, each of which awaits its sends to one partition. The baseline is a `node:http2` ' +
+    'server with one connection and stream per client, which writes and syncs all waiting records together in one file.',
+  async prepare(context) {
+    const bare = context.stack.use(await startBareLoop(context.folder));
+    const load = { title: '100 clients', callers: 100, clients: 100, warmUpSeconds: 4 };
+    const ours = await prepareKeyed(context, { ...load, target: context.target, entrance: 'gateway' });
+    const theirs = await prepareKeyed(context, { ...load, target: bare, entrance: 'direct' });
+    return async () => {
+      const [value, baseline] = [await ours(), await theirs()];
+      return [
+        {
+          title: 'Server CPU per record for 100 clients against a bare HTTP/2 server',
+          unit: 'µs',
+          value: value.serverUs,
+          baseline: baseline.serverUs,
+          target: { atMost: 2.5 },
+          details: { value, baseline },
+        },
+      ];
+    };
+  },
+};
+
+export const oneCaller: AppCase<Target> = {
+  name: 'one-caller',
+  method:
+    'One caller awaits each send. Redis has `appendfsync always`, and uses whichever client was faster in the warm-up.',
+  async prepare(context) {
+    const redis = context.stack.use(await redisWith('always')(context.folder));
+    const load = { title: '1 caller', callers: 1 };
+    const ours = await prepareKeyed(context, {
+      ...load,
+      target: context.target,
+      entrance: 'gateway',
+      warmUpSeconds: 8,
+    });
+    const theirs = await prepareKeyed(context, { ...load, target: redis, entrance: 'direct', warmUpSeconds: 3 });
+    return async () => [compareRates('One caller against Redis', await ours(), await theirs(), 0.6)];
+  },
+};

@@ -1,0 +1,32 @@
+/** `fleetmq server` as a target: all three services in one process, which clients reach by URL. */
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { releaseVersion } from '@fleetmq/shared';
+import { freePorts, Server } from './server-process.ts';
+import type { Target } from './target.ts';
+
+const bin = fileURLToPath(new URL('../../apps/cli/bin/fleetmq.mjs', import.meta.url));
+
+/** Its one entrance is `gateway`. */
+export async function startSingleNode(folder: string): Promise<Target> {
+  const [port = 0] = await freePorts(1);
+  const server = await Server.start({
+    program: process.execPath,
+    parameters: [bin, 'server', `--listen.client.port=${port}`, '--data.folder', join(folder, 'data')],
+    cwd: folder,
+    logFile: join(folder, 'server.log'),
+    port,
+    readyText: 'the server is ready',
+  }).catch((cause: unknown) => {
+    // Unlike a missing peer, this is a failure and not a reason to skip.
+    throw new Error('fleetmq server did not start', { cause });
+  });
+  const driver = { kind: 'fleetmq', gateway: `http://127.0.0.1:${port}`, brokers: [], topicConfig: {} } as const;
+  return {
+    version: releaseVersion,
+    processes: [{ name: 'fleetmq server', pid: server.pid, isBroker: true }],
+    dataFolder: folder,
+    entrances: { gateway: { durability: 'fdatasync before each ack', drivers: [driver] } },
+    [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
+  };
+}
