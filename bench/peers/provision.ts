@@ -4,54 +4,44 @@
  * file. What is not a Debian package goes to a cache folder outside the repository; nothing of it is a dependency of the product
  * or of this workspace. What cannot be had here is NotAvailable with the reason, and its peer is skipped.
  */
-import { execFile } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { homedir } from 'node:os';
+import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { copyJarsArguments, installOnce, type RunOptions, tryRun, userCache } from '../../scripts/programs.ts';
 import { say } from '../say.ts';
 import { NotAvailable } from '../targets/target.ts';
 
-const run = promisify(execFile);
-const here = fileURLToPath(new URL('.', import.meta.url));
-const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'fleetmq-bench');
+const here = import.meta.dirname;
+const cache = join(userCache, 'fleetmq-bench');
 const minutes = 60_000;
 
 const natsVersion = '2.15.3';
 
 /** What the program prints, on either stream; NotAvailable when there is no such program, or it fails. */
-export async function ask(program: string, parameters: readonly string[]): Promise<string> {
-  try {
-    const { stdout, stderr } = await run(program, [...parameters], { timeout: minutes });
-    return `${stdout}${stderr}`;
-  } catch (error) {
-    throw new NotAvailable(reasonOf(program, error));
-  }
+export async function ask(program: string, parameters: readonly string[], options: RunOptions = {}): Promise<string> {
+  const { stdout, stderr, failure } = await tryRun(program, parameters, { timeoutMs: minutes, ...options });
+  if (failure === undefined) return `${stdout}${stderr}`;
+  const cause = stderr.split('\n').find((line) => /error|not found/i.test(line));
+  throw new NotAvailable(cause === undefined ? failure : `${failure}: ${cause.slice(0, 200)}`);
 }
 
 /** A folder with the node_modules of `bench/peers/NAME`; native parts are built for this Node. */
-export async function npmModules(name: 'clients' | 'confluent'): Promise<string> {
-  const folder = join(cache, name);
+export function npmModules(name: 'clients' | 'confluent'): Promise<string> {
   const own = join(here, name);
-  const wanted = readFileSync(join(own, 'package-lock.json'), 'utf8') + process.version;
-  const stamp = join(folder, '.installed');
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === wanted) return folder;
-  rmSync(folder, { recursive: true, force: true });
-  mkdirSync(folder, { recursive: true });
-  for (const file of ['package.json', 'package-lock.json']) copyFileSync(join(own, file), join(folder, file));
-  await provide('npm', ['ci', '--no-audit', '--no-fund'], folder, name === 'confluent' ? await buildSettings() : {});
-  // Built it may be, and still not for this Node, or against a library that is not there.
-  for (const module of Object.keys(dependenciesOf(own))) {
-    await provide(
-      process.execPath,
-      ['--input-type=module', '-e', `await import(${JSON.stringify(module)})`],
-      folder,
-      {},
-    );
-  }
-  writeFileSync(stamp, wanted);
-  return folder;
+  const install = async (folder: string): Promise<void> => {
+    for (const file of ['package.json', 'package-lock.json']) copyFileSync(join(own, file), join(folder, file));
+    await provide('npm', ['ci', '--no-audit', '--no-fund'], folder, name === 'confluent' ? await buildSettings() : {});
+    // A module that was built can still fail to load, for example because a library is missing.
+    for (const module of Object.keys(dependenciesOf(own))) {
+      await ask(process.execPath, ['--input-type=module', '-e', `await import(${JSON.stringify(module)})`], {
+        cwd: folder,
+      });
+    }
+  };
+  return installOnce(
+    join(cache, name),
+    install,
+    readFileSync(join(own, 'package-lock.json'), 'utf8') + process.version,
+  );
 }
 
 function dependenciesOf(folder: string): Readonly<Record<string, string>> {
@@ -132,14 +122,8 @@ export async function kafkaJars(): Promise<string> {
   const javaVersion = Number(/version "(\d+)/.exec(java)?.[1] ?? 0);
   if (javaVersion < 17) throw new NotAvailable(`Kafka needs Java 17, here is ${javaVersion}`);
   const pom = join(here, 'kafka', 'pom.xml');
-  const folder = join(cache, `kafka-${kafkaVersion()}`);
-  const stamp = join(folder, '.installed');
-  const wanted = readFileSync(pom, 'utf8');
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === wanted) return folder;
-  const parameters = ['dependency:copy-dependencies', '-DincludeScope=runtime', `-DoutputDirectory=${folder}`];
-  await provide('mvn', ['-q', '-B', '-f', pom, ...parameters], folder, {});
-  writeFileSync(stamp, wanted);
-  return folder;
+  const install = (folder: string): Promise<void> => provide('mvn', copyJarsArguments(pom, folder), folder, {});
+  return await installOnce(join(cache, `kafka-${kafkaVersion()}`), install, readFileSync(pom, 'utf8'));
 }
 
 export function kafkaVersion(): string {
@@ -155,18 +139,5 @@ async function provide(
 ): Promise<void> {
   say(`${basename(program)} ${parameters.join(' ')} ...`);
   mkdirSync(cwd, { recursive: true });
-  try {
-    const env = { ...process.env, ...environment };
-    await run(program, [...parameters], { cwd, env, timeout: 20 * minutes, maxBuffer: 64 << 20 });
-  } catch (error) {
-    throw new NotAvailable(reasonOf(program, error));
-  }
-}
-
-function reasonOf(program: string, error: unknown): string {
-  const { code, stderr = '' } = error as { code?: string | number; stderr?: string };
-  const name = basename(program);
-  if (code === 'ENOENT') return `there is no ${name} here`;
-  const [first = `code ${code}`] = stderr.split('\n').filter((line) => /error|not found/i.test(line));
-  return `${name} failed: ${first.slice(0, 200)}`;
+  await ask(program, parameters, { cwd, env: environment, timeoutMs: 20 * minutes });
 }

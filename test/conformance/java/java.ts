@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { copyJarsArguments } from '../../../scripts/programs.ts';
 import type { SuiteContext } from '../suite.ts';
 import { cached, run, tryRun } from '../tools.ts';
 
@@ -16,10 +17,9 @@ const jvmFlags = [...smallJvm, `-Dlog4j2.configurationFile=${join(here, 'log4j2.
 async function classPathOf(name: 'clients' | 'connect'): Promise<string> {
   const pom = join(here, `${name}.pom.xml`);
   const digest = createHash('sha256').update(readFileSync(pom)).digest('hex').slice(0, 8);
-  const jars = await cached(`java-${name}-${digest}`, (directory) => {
-    const goal = ['dependency:copy-dependencies', '-DincludeScope=runtime', `-DoutputDirectory=${directory}`];
-    return run('mvn', ['-q', '-B', '-f', pom, ...goal], { env: { MAVEN_OPTS: smallJvm.join(' ') } });
-  });
+  const jars = await cached(`java-${name}-${digest}`, (directory) =>
+    run('mvn', copyJarsArguments(pom, directory), { env: { MAVEN_OPTS: smallJvm.join(' ') } }),
+  );
   return join(jars, '*');
 }
 
