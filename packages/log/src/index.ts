@@ -1,6 +1,8 @@
 export { defaultLogConfig, type LogConfig, logConfig } from './config.ts';
 export type { EpochEnd, EpochEntry } from './epochs.ts';
 export { isOutOfRoom } from './files.ts';
+export { type Journal, type JournalOptions, openJournal } from './journal/journal.ts';
+export { journaledDisk } from './journal/journaled-disk.ts';
 export { openLog } from './open.ts';
 export { OpenSegments } from './open-segments.ts';
 export type {

@@ -59,9 +59,7 @@ export class Upkeep {
       });
     };
     this.writer = new Writer(segments, state.pending, state.config, {
-      beforeWrite: async () => {
-        if (books.recorded.clean) await books.record({});
-      },
+      beforeWrite: () => (books.recorded.clean ? books.record({}) : undefined),
       durable: (end, bytes) => this.#onDurable(end, bytes),
       rollBack: (error) => this.#onRollBack(error),
       failed: (error) => {

@@ -20,7 +20,7 @@ import type { Segments } from './segments.ts';
 
 export interface WriterEvents {
   /** Called before each group is written. The first call records that the log is no longer clean. */
-  beforeWrite(): Promise<void>;
+  beforeWrite(): Promise<void> | undefined;
   /** Reports that everything below `end` is durable, including `bytes` new bytes since the last call. */
   durable(end: Offset, bytes: number): void;
   /** Reports that the queue could not be written. The handler must drop it and roll back to the durable end. */
@@ -101,10 +101,13 @@ export class Writer {
 
   async #step(): Promise<void> {
     // A failure elsewhere can drop the queue during any await, so check `#dead` after each.
-    await this.#events.beforeWrite();
+    const preparing = this.#events.beforeWrite();
+    if (preparing !== undefined) await preparing;
     if (this.#dead) return;
     const first = this.#pending.first();
-    const segment = await this.#segmentFor(first);
+    const { active } = this.#segments;
+    const staysActive = active !== undefined && !this.#wantsRoll(active, first);
+    const segment = staysActive ? active : await this.#nextSegment(first);
     if (first === undefined || this.#dead) return;
     const group = this.#groupFor(segment);
     const file = await segment.file();
@@ -114,20 +117,21 @@ export class Writer {
     if (!this.#dead) this.#account(segment, group);
   }
 
-  /** Returns the active segment, after rolling it if the first frame requires that or a roll was requested. */
-  async #segmentFor(first: PendingFrame | undefined): Promise<Segment> {
+  /** Rolls the active segment unless it is empty, and returns the one that is active then. */
+  async #nextSegment(first: PendingFrame | undefined): Promise<Segment> {
     const active = this.#segments.active;
     if (active === undefined) {
       assert(first !== undefined, 'an empty log must not be rolled');
       return this.#segments.roll(first.baseOffset);
     }
-    const wanted = this.#rolls.length > 0 || (first !== undefined && this.#isFull(active, first));
-    const segment = wanted && active.size > 0 ? await this.#segments.roll(active.endOffset) : active;
+    const segment = active.size > 0 ? await this.#segments.roll(active.endOffset) : active;
     for (const { resolve } of this.#rolls.splice(0)) resolve();
     return segment;
   }
 
-  #isFull(active: Segment, frame: PendingFrame): boolean {
+  /** Whether a roll was requested or the next frame requires one. */
+  #wantsRoll(active: Segment, frame: PendingFrame | undefined): boolean {
+    if (this.#rolls.length > 0 || frame === undefined) return this.#rolls.length > 0;
     const { segmentBytes, segmentMs } = this.#config;
     // The difference is negative if the segment was started while the clock was ahead.
     const age = Math.abs(frame.appendTimeMs - (active.index?.firstAppendMs ?? frame.appendTimeMs));

@@ -18,7 +18,7 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 8,
+    level: 9,
     brings: [
       'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
       'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
@@ -27,6 +27,7 @@ export const features = {
       'users, ACLs, quotas and tokens, which secured mode needs',
       'consumer groups remember which topics and partitions were created after they subscribed',
       'Kafka clients can connect, with classic groups and transactions that keep one epoch',
+      'brokers sync the small writes of all partitions together, in a journal',
     ],
   },
 } as const satisfies Record<string, Feature>;

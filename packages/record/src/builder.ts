@@ -12,6 +12,7 @@ import {
   type Checksum,
   DomainError,
   type Lease,
+  transientBytes,
   varintSize,
   writeVarint,
 } from '@fleetmq/shared';
@@ -208,7 +209,7 @@ export class BatchBuilder {
 
   #grow(length: number): Uint8Array {
     const lease = this.#buffers?.take(length);
-    const grown = lease?.bytes ?? new Uint8Array(length);
+    const grown = lease?.bytes ?? transientBytes(length);
     if (this.#length > 0) grown.set((this.#bytes as Uint8Array).subarray(0, headerRoom + this.#length));
     this.#lease?.release();
     this.#lease = lease;

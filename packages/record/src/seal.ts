@@ -4,8 +4,11 @@
  *
  * Invariant: `nextValidFrame` accepts every frame that `sealFrame` returns.
  */
-import { assert, type Checksum, varintSize, writePaddedVarint, writeVarint } from '@fleetmq/shared';
+import { assert, type Checksum, Slabs, varintSize, writePaddedVarint, writeVarint } from '@fleetmq/shared';
 import { checksumBytes, frameBytesMax, frameTag, trailerBytes } from './layout.ts';
+
+/** The slabs are small, because a frame in a log's tail keeps its slab in memory. */
+const endsMemory = new Slabs(1024);
 
 /** The fields that a partition's leader adds to a batch. */
 export interface LeaderFields {
@@ -46,8 +49,9 @@ export function frameSize(batchBytes: number): number {
 export function sealFrame(batch: SealableBatch, fields: LeaderFields, checksum: Checksum): SealedFrame {
   const { bytes: body, recordCount, lastOffsetDelta } = batch;
   const bytesCrc = batch.bytesCrc ?? checksum.crc32(body);
-  const ends = frameEnds({ byteLength: body.length, bytesCrc, recordCount, lastOffsetDelta }, fields, checksum);
-  return { ...ends, body };
+  const measured = { byteLength: body.length, bytesCrc, recordCount, lastOffsetDelta };
+  const { head, trailer, byteLength } = frameEnds(measured, fields, checksum);
+  return { head, body, trailer, byteLength };
 }
 
 /** A batch described by its size, counts and checksum, without its bytes. */
@@ -75,7 +79,7 @@ export function frameEnds(batch: MeasuredBatch, fields: LeaderFields, checksum: 
   const headBytes = 1 + varintSize(content);
   assert(headBytes + content <= frameBytesMax, () => `a frame of ${content} bytes is over ${frameBytesMax}`);
 
-  const ends = new Uint8Array(headBytes + trailerBytes);
+  const ends = endsMemory.take(headBytes + trailerBytes);
   ends[0] = frameTag;
   writeVarint(ends, 1, content);
   const trailer = ends.subarray(headBytes);

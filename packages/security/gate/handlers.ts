@@ -1,9 +1,9 @@
 /** A uniform view of raw and typed handlers of every method kind, so that one wrapper can serve them all. */
-import { type DescMethod, fromBinary } from '@bufbuild/protobuf';
+import type { DescMethod } from '@bufbuild/protobuf';
 import type { HandlerContext } from '@connectrpc/connect';
-import { DomainError } from '@fleetmq/shared';
 import {
   connectionKey,
+  decodeRequest,
   type GateCall,
   type RawContext,
   type RawRoute,
@@ -50,10 +50,5 @@ export function gateCallOf(method: DescMethod, context: Context): GateCall {
 
 /** Throws INVALID_REQUEST for bytes that are not a request of this method. */
 export function decoded(method: DescMethod, request: unknown): unknown {
-  if (!(request instanceof Uint8Array)) return request;
-  try {
-    return fromBinary(method.input, request);
-  } catch (cause) {
-    throw new DomainError('INVALID_REQUEST', `the ${method.name} request is not valid protobuf`, { cause });
-  }
+  return request instanceof Uint8Array ? decodeRequest(method, request) : request;
 }

@@ -2,6 +2,7 @@
  * The rule of every RPC. Operations follow Kafka's table of operations and resources wherever Kafka has an equivalent
  * call. A test keeps docs/reference/permissions.md equal to this table.
  */
+
 import type { DescMethod } from '@bufbuild/protobuf';
 import { HealthService } from '@fleetmq/gen/broker/health';
 import { KafkaGroupService, KafkaTransactionService } from '@fleetmq/gen/broker/kafka';
@@ -9,6 +10,7 @@ import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import { TransactionService } from '@fleetmq/gen/broker/transaction';
 import { AuthService } from '@fleetmq/gen/client/auth';
+import { CallService } from '@fleetmq/gen/client/calls';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { MonitoringService } from '@fleetmq/gen/client/monitoring';
@@ -267,6 +269,8 @@ const nodeRules = [
 ];
 
 const standardRules = [
+  // Each call on the stream is admitted by its own rule.
+  ...rulesOf(CallService, { streamCalls: anyone }),
   ...rulesOf(Health, { check: anyone, watch: anyone, list: anyone }),
   ...rulesOf(ServerReflection, { serverReflectionInfo: metadata }),
   ...rulesOf(AlphaReflection, { serverReflectionInfo: metadata }),

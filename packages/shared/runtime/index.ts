@@ -34,10 +34,12 @@ export {
 export { connectionKey, type PeerConnection } from './lane/connection.ts';
 export { messageLength, type OwnedMessage, type RawMessage } from './lane/frames.ts';
 export type { CallObservation, LaneLimits } from './lane/limits.ts';
+export { createLocalTransport } from './lane/local-transport.ts';
 export type { NodeIdentity } from './lane/node-identity.ts';
 export * from './lane/raw.ts';
 export { createLane, defaultLaneLimits, type Lane, type LaneOptions } from './lane/server.ts';
 export type { ClientTls } from './lane/session.ts';
+export { decodeRequest } from './lane/typed-unary.ts';
 export { nodeChecksum } from './node-checksum.ts';
 export { nodeClock, nodeTimers } from './node-clock.ts';
 export { nodeRandom } from './node-random.ts';

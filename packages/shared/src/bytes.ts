@@ -5,6 +5,7 @@
  * Wire format: https://protobuf.dev/programming-guides/encoding
  */
 import { DomainError } from './errors.ts';
+import { transientBytes } from './slabs.ts';
 
 export const wireVarint = 0;
 export const wireFixed64 = 1;
@@ -226,10 +227,6 @@ export function fieldTag(number: number, wireType: number): number {
 
 const encoder = new TextEncoder();
 
-const slabBytes = 8192;
-let slab = new ArrayBuffer(0);
-let slabUsed = 0;
-
 /** Grows as needed; for small messages and headers, not for record bytes. */
 export class WireWriter {
   #bytes: Uint8Array;
@@ -240,18 +237,9 @@ export class WireWriter {
     this.#bytes = typeof memory === 'number' ? new Uint8Array(memory) : memory;
   }
 
-  /**
-   * A writer for a message that is sent or copied soon. Allocating an ArrayBuffer takes longer than encoding a small
-   * message, so these writers share slabs. A result that is kept also keeps its whole slab in memory.
-   */
+  /** A writer for a message that is sent or copied soon; see `transientBytes`. */
   static transient(capacity: number): WireWriter {
-    if (capacity > slabBytes / 8) return new WireWriter(capacity);
-    if (slabUsed + capacity > slab.byteLength) {
-      slab = new ArrayBuffer(slabBytes);
-      slabUsed = 0;
-    }
-    slabUsed += capacity;
-    return new WireWriter(new Uint8Array(slab, slabUsed - capacity, capacity));
+    return new WireWriter(transientBytes(capacity));
   }
 
   get length(): number {

@@ -3,21 +3,9 @@
  * for the error fields of a response. Times are whole milliseconds. Durations are rounded up, so that a positive one
  * never becomes 0, and timestamps are rounded down.
  */
-import { type WireReader, WireWriter, wireVarint } from './bytes.ts';
+import { type WireReader, WireWriter, wireBytes, wireVarint } from './bytes.ts';
 import { DomainError, type ErrorName, errorName } from './errors.ts';
-import {
-  assertWireType,
-  type FieldTable,
-  property,
-  readFields,
-  readMessage,
-  readText,
-  readUint32,
-  text,
-  visitFields,
-  writeBool,
-  writeText,
-} from './fields.ts';
+import { assertWireType, readMessage, readText, readUint32, visitFields, writeBool, writeText } from './fields.ts';
 import { toResultError } from './statuses.ts';
 
 /** google.protobuf.Duration in milliseconds, rounded up; a negative one is 0. */
@@ -70,13 +58,34 @@ export interface TopicPartitionName {
 /** What an absent TopicPartition stands for. */
 export const noTopicPartition: TopicPartitionName = { topic: '', partition: 0 };
 
-const topicPartitionFields: FieldTable<TopicPartitionName> = {
-  1: property('topic', 'topic', text(1_024)),
-  2: property('partition', 'partition', readUint32),
-};
-
 export function readTopicPartition(reader: WireReader): TopicPartitionName {
-  return readFields(readMessage(reader, 'topic_partition'), topicPartitionFields, { topic: '', partition: 0 });
+  const message = readMessage(reader, 'topic_partition');
+  let topic = '';
+  let partition = 0;
+  while (!message.done) {
+    const field = message.next();
+    if (field === 1) topic = readTopic(message);
+    else if (field === 2) partition = readUint32(message, 'partition');
+    else message.skip(message.wireType);
+  }
+  return { topic, partition };
+}
+
+let lastTopic = '';
+
+/** Consecutive names are usually equal. Reusing the string saves decoding it, and hashing it for each lookup. */
+function readTopic(reader: WireReader): string {
+  const { bytes, position } = reader;
+  const { length } = lastTopic;
+  const end = position + 1 + length;
+  let isSame = reader.wireType === wireBytes && length < 0x80 && bytes[position] === length && end <= reader.end;
+  for (let i = 0; isSame && i < length; i++) {
+    const unit = lastTopic.charCodeAt(i);
+    isSame = unit < 0x80 && bytes[position + 1 + i] === unit;
+  }
+  if (isSame) reader.position = end;
+  else lastTopic = readText(reader, 'topic', 1_024);
+  return lastTopic;
 }
 
 export function encodeTopicPartition(name: TopicPartitionName): Uint8Array {

@@ -9,6 +9,7 @@ export { ConnectionError, type ConnectionFault, connectionFaultOf } from './conn
 export { combineCrc32, tableChecksum } from './crc32.ts';
 export * from './errors.ts';
 export * from './fields.ts';
+export * from './forwarding-disk.ts';
 export { gather } from './gather.ts';
 export * from './ids.ts';
 export { multiplexedHeader, transcodedHeader } from './multiplexed.ts';
@@ -20,6 +21,7 @@ export { randomId } from './random-id.ts';
 export { releaseVersion } from './release.ts';
 export { Ring } from './ring.ts';
 export { Semaphore } from './semaphore.ts';
+export { Slabs, transientBytes } from './slabs.ts';
 export * from './statuses.ts';
 export { TokenBucket, type TokenRate } from './token-bucket.ts';
 export * from './trace-context.ts';

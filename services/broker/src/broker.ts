@@ -8,6 +8,7 @@
  * reads no environment variables and keeps no global state.
  */
 import type { EndpointImage } from '@fleetmq/metadata';
+import { authorityOf } from '@fleetmq/metadata/link';
 import { defaultInflationLimits } from '@fleetmq/record';
 import {
   type BrokerId,
@@ -39,6 +40,7 @@ import {
   openTransportSecurity,
   Readiness,
   type RpcServer,
+  type ServiceContext,
   startOps,
   type TransportSecurity,
 } from '@fleetmq/shared/runtime';
@@ -63,6 +65,8 @@ export interface BrokerPorts {
   readonly wrapDisk: (disk: Disk) => Disk;
   /** Overwrites buffers when they are released, for tests. Default false. */
   readonly poisonBuffers: boolean;
+  /** See `ServiceContext`. */
+  readonly localLanes?: ServiceContext['localLanes'];
   /** Called once if the broker cannot continue because a newer incarnation has started. Dispose of the broker then. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -116,6 +120,7 @@ export async function createBroker(config: BrokerConfig, overrides: Partial<Brok
       checksum: nodeChecksum,
       transportAt: (url) => pool.get(url),
       inflater,
+      later: setImmediate,
       metrics: watching.registry,
       allocate,
       freeBytes: ports.disk === undefined ? () => folder.disk.freeBytes() : undefined,
@@ -125,7 +130,11 @@ export async function createBroker(config: BrokerConfig, overrides: Partial<Brok
   const servers = await openListeners(config, ports, security, watching, node, opened);
   const listeners = { client: placeOf(servers.client), internal: placeOf(servers.internal) };
 
-  await node.start(advertisedEndpoints(config, listeners), ports.stopping);
+  const endpoints = advertisedEndpoints(config, listeners);
+  const internal = endpoints.find(({ listener }) => listener === 'internal') as EndpointImage;
+  ports.localLanes?.set(`http://${authorityOf(internal)}`, servers.internal.lane);
+
+  await node.start(endpoints, ports.stopping);
   watching.service.awaitReplicas(node.watch, config.node.id as BrokerId);
   logger.info({ broker: config.node.id, ...listeners }, 'the broker is in service');
 
@@ -206,7 +215,15 @@ async function openListeners(
   );
   const client = telemetry.traced('client', brokerRoutes(node, 'client'));
   service.serves(['', ...client.map((routes) => routes.service.typeName)]);
-  const shared = { health, logger, buffers: node.buffers, reflection: true, onCall: observeCalls(registry) };
+  const shared = {
+    health,
+    logger,
+    buffers: node.buffers,
+    reflection: true,
+    typedOnLane: true,
+    streamsCalls: true,
+    onCall: observeCalls(registry),
+  };
   const limits = { ...listenerLimitsOf(config.limits), drainMs: drainCallsMs };
   const open: TransportSecurity['listen'] = async (...options) => opened.use(await security.listen(...options));
   return {

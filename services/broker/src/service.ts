@@ -13,12 +13,13 @@ export const brokerService: ServiceDefinition<typeof brokerSchema, Broker> = {
   schema: brokerSchema,
   logLevel: (config) => config.log.level,
   stopDeadlineMs: (config) => config.broker['drain-ms'] + closeMs,
-  async start(config, { logger, stopping, fail }) {
+  async start(config, { logger, stopping, fail, localLanes }) {
     const { partitions, 'open-segments': openSegments } = config.limits;
     await checkOpenFiles(openSegments + partitions + defaultListenerLimits.connectionsMax, logger);
     return await createBroker(config, {
       logger,
       stopping,
+      localLanes,
       onFatal: (error) => fail('the broker hit an unrecoverable error', error),
     });
   },

@@ -21,6 +21,8 @@ import {
   checkOidcSettings,
   countWrites,
   createHealthState,
+  createLocalTransport,
+  type LaneTransport,
   MetricsRegistry,
   nodeChecksum,
   nodeClock,
@@ -29,6 +31,8 @@ import {
   observeAnswers,
   openTransportSecurity,
   Readiness,
+  type RpcPool,
+  type ServiceContext,
   startOps,
   type TransportSecurity,
 } from '@fleetmq/shared/runtime';
@@ -51,6 +55,8 @@ export interface GatewayPorts {
    * restart.
    */
   readonly onOtherCluster?: (error: DomainError) => void;
+  /** See `ServiceContext`. The listeners must be there before the gateway starts. */
+  readonly localLanes?: ServiceContext['localLanes'];
 }
 
 export interface Listener {
@@ -109,7 +115,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
       ...ports,
       evaluator,
       onWrite: countWrites(metrics, 'fleetmq_gateway'),
-      transportAt: (url) => pool.get(url),
+      transportAt: preferLocal(pool, ports.localLanes, buffers),
       subscriptionTransportAt: (url) => subscriptionPool.get(url),
       later: setImmediate,
       buffers,
@@ -200,6 +206,15 @@ function openPools(
     }),
   );
   return { pool, subscriptionPool };
+}
+
+/** Returns a lookup of transports that skips the socket for the listeners in this process. */
+function preferLocal(pool: RpcPool, lanes: GatewayPorts['localLanes'], buffers: BufferPool): RpcPool['get'] {
+  const local = new Map<string, LaneTransport>();
+  for (const [url, lane] of lanes ?? []) {
+    local.set(url, createLocalTransport(lane, { node: { role: 'gateway' }, buffers, socket: () => pool.get(url) }));
+  }
+  return (url) => local.get(url) ?? pool.get(url);
 }
 
 /** The maximum size of a message between nodes. */

@@ -58,6 +58,7 @@ async function openClientListener(
     limits: serverLimitsOf(config),
     kafka: kafka && ((socket) => kafka.serve(socket, config.kafka.advertise.client)),
     health,
+    streamsCalls: true,
     reflection: config.reflection.enabled,
     logger,
     onCall: observeCalls(metrics),

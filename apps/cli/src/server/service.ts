@@ -1,6 +1,7 @@
 /**
  * The single-node server: a controller, a broker and a gateway in one process. They are the production services, talk to
  * each other over loopback and keep their usual data directories, so separate processes can later take over the data.
+ * Only the gateway's calls to the broker skip the socket.
  * The gateway starts last and stops first, so its readiness is the whole server's.
  */
 import { existsSync } from 'node:fs';
@@ -52,6 +53,7 @@ async function startServer(config: ServerConfig, context: ServiceContext): Promi
   const plan = new FleetPlan({ ports, dataFolder: data.folder, security });
 
   const described: Partial<Record<FleetRole, unknown>> = {};
+  const localLanes: ServiceContext['localLanes'] = new Map();
   async function start<Schema extends ConfigSchema, Service extends AsyncDisposable>(
     definition: ServiceDefinition<Schema, Service>,
     ...flags: string[]
@@ -60,7 +62,9 @@ async function startServer(config: ServerConfig, context: ServiceContext): Promi
     const assigned = [...plan.flagsOf(role, 1), `--listen.ops.host=${listen.ops.host}`, ...flags];
     const own = configFor(definition.schema, config, assigned);
     context.stopping.throwIfAborted();
-    const service = opened.use(await definition.start(own, { ...context, logger: context.logger.child({ role }) }));
+    const service = opened.use(
+      await definition.start(own, { ...context, localLanes, logger: context.logger.child({ role }) }),
+    );
     assert(service !== undefined, 'only quorum.recover starts no service');
     described[role] = definition.describe?.(service, own);
     return service;

@@ -3,11 +3,7 @@
  * without a copy.
  */
 import { fromBinary } from '@bufbuild/protobuf';
-import {
-  type ProduceBatchResponse,
-  ProduceBatchResponseSchema,
-  ProduceResponseSchema,
-} from '@fleetmq/gen/client/producer';
+import { ProduceBatchResponseSchema, ProduceResponseSchema } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import {
   DomainError,
@@ -16,10 +12,12 @@ import {
   type FieldTable,
   property,
   readFields,
+  readMessage,
   readUint32,
   readUint64,
   type TraceHeaders,
   varintSize,
+  visitFields,
   WireReader,
   WireWriter,
   writeText,
@@ -130,8 +128,22 @@ function encodeHead({ clientId, transactionalId = '', acks, timeoutMs }: Produce
     .finish();
 }
 
-export function decodeProduceBatchResponse(bytes: Uint8Array): ProduceBatchResponse {
-  return fromBinary(ProduceBatchResponseSchema, bytes);
+export function decodeProduceBatchResponse(bytes: Uint8Array): WireResult & { readonly partitions: BatchResult[] } {
+  const partitions: BatchResult[] = [];
+  let hasError = false;
+  visitFields(new WireReader(bytes), (field, reader) => {
+    if (field === 1) hasError = true;
+    if (field !== 3) return;
+    const result = { errorCode: 0, errorMessage: '', offset: 0n, logAppendTimeMs: 0n };
+    visitFields(readMessage(reader, 'partitions'), (inner, value) => {
+      if (inner === 2) hasError = true;
+      else if (inner === 4) result.offset = readUint64(value, 'offset');
+      else if (inner === 5) result.logAppendTimeMs = readUint64(value, 'log_append_time_ms');
+    });
+    partitions.push(result);
+  });
+  // The generated decoder is several times slower, so it reads only the responses that have errors.
+  return hasError ? fromBinary(ProduceBatchResponseSchema, bytes) : { errorCode: 0, errorMessage: '', partitions };
 }
 
 /** What a server reports about one batch. */

@@ -8,11 +8,13 @@
  * lost connection never means that the peer did not act; only `unprocessed` does (RFC 9113, sections 6.8 and 8.7), and
  * then the call may be retried.
  */
+
 import { type ClientHttp2Stream, constants, type IncomingHttpHeaders } from 'node:http2';
 import { addAbortSignal } from 'node:stream';
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ConnectionError, DomainError, isDomainError } from '@fleetmq/shared';
 import { AnswerStatus, errorOfAnswer, errorOfReset } from './answer-status.ts';
+import { cancellation, timeout } from './client-errors.ts';
 import { letGoOfStream } from './closed-stream.ts';
 import { endWithFrame, messageLength, type RawMessage, writeFrame } from './frames.ts';
 import { methodPath } from './raw.ts';
@@ -24,6 +26,20 @@ export interface Receiver {
   push(chunk: Uint8Array): void;
   finish(): void;
   fail(error: DomainError): void;
+}
+
+/** A call whose request is a stream. */
+export interface RawBidiCall {
+  /** False: above the high-water mark, await `drained()`. Throws the call's error when it is over, LIMIT_EXCEEDED when full. */
+  send(message: RawMessage): boolean;
+  /** Resolves when `send` has room again; rejects with the call's error when it is over. */
+  drained(): Promise<void>;
+  /** Ends the request; answers still come. */
+  end(): void;
+  /** One consumer. Leaving the loop early cancels the call. */
+  readonly responses: AsyncIterableIterator<Uint8Array>;
+  /** Cancels the call if it is not over. */
+  close(): void;
 }
 
 export interface ClientCallOptions {
@@ -175,10 +191,7 @@ export class ClientCall {
   }
 
   readonly #onAbort = (): void => {
-    const reason: unknown = this.#options.signal?.reason;
-    this.fail(
-      isDomainError(reason) ? reason : new DomainError('CANCELLED', 'the call was cancelled', { cause: reason }),
-    );
+    this.fail(cancellation(this.#options.signal?.reason));
   };
 
   #late(timeoutMs: number): void {
@@ -189,8 +202,7 @@ export class ClientCall {
       );
       return;
     }
-    const text = `${methodPath(method)} got no response within ${Math.ceil(timeoutMs)} ms; its outcome is unknown`;
-    this.fail(new DomainError('TIMEOUT', text, { outcomeUnknown: true }));
+    this.fail(timeout(methodPath(method), timeoutMs));
   }
 
   #assertSendable(): void {

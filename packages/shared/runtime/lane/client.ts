@@ -8,7 +8,8 @@
  *
  * Open calls, buffered bytes and message sizes are limited, and a unary call always has a deadline.
  */
-import type { ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
+
+import type { ClientHttp2Stream } from 'node:http2';
 import {
   create,
   type DescMessage,
@@ -21,14 +22,17 @@ import {
   toBinary,
 } from '@bufbuild/protobuf';
 import type { StreamResponse, Transport, UnaryResponse } from '@connectrpc/connect';
+import { CallService } from '@fleetmq/gen/client/calls';
 import { type BufferPool, DomainError, isDomainError } from '@fleetmq/shared';
 import { BodyTurns, longBodyBytes } from './body-turns.ts';
-import { ClientCall, type Receiver } from './client-call.ts';
+import { CallStreamClient } from './call-stream-client.ts';
+import { ClientCall, type RawBidiCall, type Receiver } from './client-call.ts';
 import { headerSizeError, plainHeaders, pushHeaders, webHeaders } from './client-headers.ts';
 import { messageLength, type RawMessage } from './frames.ts';
 import { Inbound } from './inbound.ts';
 import { methodPath } from './raw.ts';
 import { type ClientTls, LaneSession } from './session.ts';
+import { mayBeStreamed, streamedCallBytesMax } from './streamed-calls.ts';
 import { formatTimeout } from './timeout.ts';
 import { UnaryReceiver } from './unary-receiver.ts';
 
@@ -78,19 +82,7 @@ export interface RawCallOptions {
   readonly onData?: (() => void) | undefined;
 }
 
-/** A call whose request is a stream. */
-export interface RawBidiCall {
-  /** False: above the high-water mark, await `drained()`. Throws the call's error when it is over, LIMIT_EXCEEDED when full. */
-  send(message: RawMessage): boolean;
-  /** Resolves when `send` has room again; rejects with the call's error when it is over. */
-  drained(): Promise<void>;
-  /** Ends the request; answers still come. */
-  end(): void;
-  /** One consumer. Leaving the loop early cancels the call. */
-  readonly responses: AsyncIterableIterator<Uint8Array>;
-  /** Cancels the call if it is not over. */
-  close(): void;
-}
+export type { RawBidiCall };
 
 export interface LaneTransport extends Transport, AsyncDisposable {
   readonly baseUrl: string;
@@ -132,6 +124,11 @@ class LaneClient implements LaneTransport {
   readonly #buffers: BufferPool | undefined;
   readonly #calls = new Set<ClientCall>();
   readonly #bodies = new BodyTurns();
+  readonly #callStream = new CallStreamClient(() =>
+    this.hasRoomForStream && 2 * this.#calls.size < this.#limits.callsMax
+      ? this.rawBidi(CallService.method.streamCalls)
+      : undefined,
+  );
 
   constructor(options: LaneTransportOptions) {
     this.baseUrl = options.baseUrl;
@@ -217,7 +214,7 @@ class LaneClient implements LaneTransport {
     input: MessageInitShape<I>,
   ): Promise<UnaryResponse<I, O>> {
     const request = toBinary(method.input, create(method.input, input));
-    const { message, call, responseHeaders } = await this.#unary(method, request, {
+    const { message, call } = await this.#unary(method, request, {
       signal,
       timeoutMs,
       headers: plainHeaders(header),
@@ -228,10 +225,10 @@ class LaneClient implements LaneTransport {
       method,
       message: fromBinary(method.output, message),
       get header() {
-        return webHeaders(responseHeaders);
+        return webHeaders(call?.headers ?? {});
       },
       get trailer() {
-        return webHeaders(call.trailers);
+        return webHeaders(call?.trailers ?? {});
       },
     };
   }
@@ -273,6 +270,12 @@ class LaneClient implements LaneTransport {
   async #unary(method: DescMethod, message: RawMessage, options: RawCallOptions): Promise<UnaryAnswer> {
     const timeoutMs = options.timeoutMs ?? this.#limits.defaultTimeoutMs;
     const startedAt = performance.now();
+    const path = methodPath(method);
+    if (mayBeStreamed(path) && messageLength(message) < streamedCallBytesMax) {
+      const headers = { ...this.#callHeaders?.(method), ...options.headers };
+      const response = await this.#callStream.send({ path, timeoutMs, headers, message }, options.signal);
+      if (response !== undefined) return { message: response };
+    }
     for (let attempt = 1; ; attempt++) {
       // Node prints a warning for a negative timer delay, which an expired deadline would produce.
       const leftMs = Math.max(0, timeoutMs - (performance.now() - startedAt));
@@ -280,7 +283,7 @@ class LaneClient implements LaneTransport {
       const call = this.#open(method, receiver, { ...options, timeoutMs: leftMs });
       try {
         this.#sendOnly(call, message);
-        return { message: await receiver.answer, call, responseHeaders: call.headers };
+        return { message: await receiver.answer, call };
       } catch (error) {
         if (!call.isOver && isDomainError(error)) call.fail(error);
         if (!call.unprocessed || attempt > 1) throw error;
@@ -365,8 +368,8 @@ class LaneClient implements LaneTransport {
 
 interface UnaryAnswer {
   readonly message: Uint8Array;
-  readonly call: ClientCall;
-  readonly responseHeaders: IncomingHttpHeaders;
+  /** Absent if the call shared a stream. */
+  readonly call?: ClientCall;
 }
 
 /** Encodes and sends a typed request stream, as fast as the peer takes it. */

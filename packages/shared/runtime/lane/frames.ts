@@ -197,7 +197,7 @@ export class FrameReader {
 }
 
 /** A message as its pieces. */
-function piecesOf(message: RawMessage): readonly Uint8Array[] {
+export function piecesOf(message: RawMessage): readonly Uint8Array[] {
   if (message instanceof Uint8Array) return [message];
   return 'pieces' in message ? message.pieces : message;
 }

@@ -71,9 +71,14 @@ export function rawBidi(method: MethodOf<'bidi_streaming'>, handler: RawBidiHand
   return { kind: 'bidi_streaming', method, handler };
 }
 
+/** A new string for each call would be hashed again at each lookup. */
+const paths = new WeakMap<DescMethod, string>();
+
 /** Path of a method in a URL: `/package.Service/Method`. */
 export function methodPath(method: DescMethod): string {
-  return `/${method.parent.typeName}/${method.name}`;
+  const path = paths.get(method) ?? `/${method.parent.typeName}/${method.name}`;
+  paths.set(method, path);
+  return path;
 }
 
 /** What a gate knows about a call. It runs after the headers have arrived, before the handler receives the request. */

@@ -40,6 +40,9 @@ export interface LaneOptions {
 }
 
 export interface Lane {
+  /** What its calls share, including those of local-call.ts. */
+  readonly environment: CallEnvironment;
+  routeAt(path: string): RawRoute | undefined;
   /** The route that serves this request on the lane, if there is one. */
   find(headers: IncomingHttpHeaders): RawRoute | undefined;
   /** Serves a call; never throws. */
@@ -71,6 +74,8 @@ export function createLane(options: LaneOptions): Lane {
     calls,
   };
   return {
+    environment,
+    routeAt: (path) => routes.get(path),
     find(headers) {
       const route = routes.get(headers[':path'] ?? '');
       if (route === undefined || headers[':method'] !== 'POST' || headers['te'] !== 'trailers') return undefined;

@@ -16,6 +16,7 @@ import type { ConfigSchema } from '../config/config-schema.ts';
 import { splitFlags } from '../config/config-sources.ts';
 import { errnoOf } from '../disk/disk-errors.ts';
 import { openFilesWatch } from '../disk/open-files.ts';
+import type { Lane } from '../lane/server.ts';
 import { createLogger, describeError, type LeveledLogger, type LogLevel } from './logger.ts';
 import { onStopSignals } from './stop-signals.ts';
 
@@ -25,6 +26,8 @@ export interface ServiceContext {
   readonly stopping: AbortSignal;
   /** Stops the service from within, with exit code 1: for a failure that it cannot go on with. */
   readonly fail: (reason: string, error?: unknown) => void;
+  /** Shared by the services of one process: their internal listeners by URL, which they call without a socket. */
+  readonly localLanes?: Map<string, Lane> | undefined;
 }
 
 export interface ServiceDefinition<Schema extends ConfigSchema, Service extends AsyncDisposable = AsyncDisposable> {

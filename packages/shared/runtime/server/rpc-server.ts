@@ -5,12 +5,15 @@
  * Shutdown order: send GOAWAY and refuse new connections -> abort `draining`, so that long streams end -> wait up to `drainMs`
  * for open calls -> fail the rest with SHUTTING_DOWN -> destroy the sockets. Closing is idempotent.
  */
+
 import type { AddressInfo } from 'node:net';
 import type { Interceptor } from '@connectrpc/connect';
 import { type BufferPool, DomainError, type Logger, silentLogger } from '@fleetmq/shared';
+import { callStreamRoutes } from '../lane/call-stream-server.ts';
 import type { CallObservation, Gate, LaneLimits } from '../lane/limits.ts';
 import { methodPath, type ServiceRoutes } from '../lane/raw.ts';
 import { createLane, defaultLaneLimits, type Lane } from '../lane/server.ts';
+import { typedUnaryRoutes } from '../lane/typed-unary.ts';
 import { type HealthState, healthRoutes } from './health-service.ts';
 import type { HostGuard } from './host-guard.ts';
 import type { KafkaHandler } from './kafka-socket.ts';
@@ -52,6 +55,10 @@ export interface RpcServerOptions {
   readonly limits?: Partial<RpcServerLimits>;
   /** Run inside the error and deadline interceptors, for typed methods and bridged raw ones; the lane has the gate instead. */
   readonly interceptors?: readonly Interceptor[];
+  /** Whether the lane also serves the typed unary methods of `services`; see typed-unary.ts. Default false. */
+  readonly typedOnLane?: boolean;
+  /** Mounts CallService, which carries small calls on a shared stream. Default false. */
+  readonly streamsCalls?: boolean;
   /** Runs before each call on every path, the lane included: authentication and authorisation by header and certificate. */
   readonly gate?: Gate;
   /** Where the lane puts long request messages together; see `LaneOptions`. */
@@ -69,6 +76,8 @@ export interface RpcServerOptions {
 
 export interface RpcServer extends AsyncDisposable {
   readonly address: { readonly host: string; readonly port: number; readonly url: string };
+  /** For `createLocalTransport`. */
+  readonly lane: Lane;
   /** Calls that are open now. */
   readonly activeCalls: number;
   readonly openConnections: number;
@@ -98,7 +107,7 @@ export function createRpcParts(options: RpcPartsOptions): RpcParts {
   const limits: LaneLimits = { ...defaultLaneLimits, ...options.limits };
   const draining = new AbortController();
   const shutdown = new AbortController();
-  const services = mountedServices(options, draining.signal);
+  const services = mountedServices(options, draining.signal, () => lane);
   const methods = services.flatMap(({ service }) => service.methods);
   const streamPaths = new Set(
     methods
@@ -107,7 +116,9 @@ export function createRpcParts(options: RpcPartsOptions): RpcParts {
   );
   const gate = options.gate ?? services.find((routes) => routes.gate !== undefined)?.gate;
   const shared = { limits, logger, draining: draining.signal, gate, onCall: options.onCall };
-  const lane = createLane({ ...shared, buffers: options.buffers, routes: services.flatMap(({ raw }) => raw) });
+  const typed = options.typedOnLane === true ? options.services.flatMap(typedUnaryRoutes) : [];
+  const routes = [...services.flatMap(({ raw }) => raw), ...typed];
+  const lane: Lane = createLane({ ...shared, buffers: options.buffers, routes });
   const parts = connectParts({
     ...shared,
     services,
@@ -127,8 +138,9 @@ export function createRpcParts(options: RpcPartsOptions): RpcParts {
   };
 }
 
-function mountedServices(options: RpcPartsOptions, draining: AbortSignal): ServiceRoutes[] {
+function mountedServices(options: RpcPartsOptions, draining: AbortSignal, lane: () => Lane): ServiceRoutes[] {
   const services = [...options.services];
+  if (options.streamsCalls === true) services.push(callStreamRoutes(lane));
   if (options.health !== undefined) services.push(healthRoutes(options.health, draining));
   if (options.reflection === true) services.push(...reflectionRoutes(services.map(({ service }) => service)));
   return services;
@@ -155,6 +167,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   const close = (closeOptions: { readonly drainMs?: number } = {}): Promise<void> => server.drain(closeOptions.drainMs);
   return {
     address: { host, port, url: `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}` },
+    lane: parts.lane,
     get activeCalls() {
       return server.activeCalls;
     },

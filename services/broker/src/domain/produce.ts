@@ -6,7 +6,7 @@
  * batch header holds the largest. Malformed records are caught afterwards, when the batch is validated.
  */
 import { attribute, looseRecordTag, recordTag } from '@fleetmq/record';
-import { DomainError, encodeMs, type WireReader, WireWriter } from '@fleetmq/shared';
+import { DomainError, encodeMs, transientBytes, type WireReader, WireWriter } from '@fleetmq/shared';
 
 export interface ProduceBounds {
   /** Applies when a request specifies no timeout. Default 30 s. */
@@ -113,7 +113,7 @@ export function buildLooseBatch(
   nowMs: number,
 ): Uint8Array {
   const header = encodeBatchHeader(records, fields, nowMs);
-  const batch = new Uint8Array(header.length + records.bytes);
+  const batch = transientBytes(header.length + records.bytes);
   batch.set(header);
   copyRetagged(reader, batch, header.length);
   return batch;

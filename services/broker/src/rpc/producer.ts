@@ -39,9 +39,9 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
       },
       produceBatch(request: Uint8Array, call: RawContext) {
         const ask = decodeProduceBatch(request, assertEntryCount);
-        const { entries } = ask;
+        const { entries, acks, customAckCount, timeoutMs, transactionalId } = ask;
         const outcomes = new Array<ProduceOutcome>(entries.length);
-        const rest = { ...ask, callMs: call.deadlineMs, listener, rights: rightsOf(call), span: spanOf(call) };
+        const [callMs, rights, span] = [call.deadlineMs, rightsOf(call), spanOf(call)];
         const lease = buffers.leaseOf(request);
         let missing = entries.length;
         return new Promise<Uint8Array>((resolve) => {
@@ -50,7 +50,18 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
               outcomes[index] = outcome;
               if (--missing === 0) resolve(encodeProduceBatchAnswer(entries, outcomes));
             };
-            producer.appendBatch({ ...rest, target }, batch, tell, lease);
+            const command = {
+              target,
+              acks,
+              customAckCount,
+              timeoutMs,
+              transactionalId,
+              callMs,
+              listener,
+              rights,
+              span,
+            };
+            producer.appendBatch(command, batch, tell, lease);
           });
           // From here on, only the logs use the batches.
           lease?.release();

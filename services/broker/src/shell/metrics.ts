@@ -98,6 +98,7 @@ export interface ObservedParts extends GroupMetricsParts {
   readonly moves: () => readonly MoveProgress[];
   readonly link: ControllerLink;
   readonly pendingBudget: ByteBudget;
+  readonly journal: { readonly backlogBytes: number };
   readonly answers: AnswerMemory;
   readonly inflater: Pick<BatchInflater, 'size'>;
   readonly subscriptions: () => number;
@@ -118,6 +119,11 @@ export function observeBroker(metrics: MetricsRegistry, parts: ObservedParts): v
     parts.moves().reduce((sum, { copiedBytes, totalBytes }) => sum + totalBytes - copiedBytes, 0),
   );
   gauge('pending_bytes', 'Batch bytes that are not yet durable.', () => pendingBudget.bytes);
+  gauge(
+    'journal_bytes',
+    'Bytes that are durable in the journal but not yet in their segments.',
+    () => parts.journal.backlogBytes,
+  );
   observeAnswers(metrics, 'fleetmq_broker', answers);
   gauge('inflations', 'Reads that are being decompressed or are queued for it.', () => inflater.size);
   gauge('subscriptions', 'Open subscriptions.', parts.subscriptions);

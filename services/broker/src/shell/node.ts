@@ -7,6 +7,7 @@
  * earlier incarnation of this broker (P14). Dropping a node at any point is equivalent to killing it.
  */
 
+import type { Journal, JournalOptions } from '@fleetmq/log';
 import type { EndpointImage } from '@fleetmq/metadata';
 import {
   authorityOf,
@@ -38,6 +39,7 @@ import type { BatchInflater } from './fetch/inflater.ts';
 import { PeriodicTask } from './maintenance/periodic-task.ts';
 import { type BrokerMetrics, createBrokerMetrics, observeBroker } from './metrics.ts';
 import { MetricsHistory } from './metrics-history.ts';
+import { openBrokerJournal } from './partitions/broker-journal.ts';
 import { leaveCleanMark, takeCleanMark } from './partitions/clean-marker.ts';
 import { timedDisk } from './partitions/timed-disk.ts';
 import { loadWatermarks, WatermarkFile } from './partitions/watermarks.ts';
@@ -50,7 +52,7 @@ export interface NodeListener {
   onLinkState(state: LinkState): void;
 }
 
-export interface BrokerNodePorts extends Pick<ClientAccessDeps, 'deriveCredential'> {
+export interface BrokerNodePorts extends Pick<ClientAccessDeps, 'deriveCredential'>, Pick<JournalOptions, 'later'> {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -123,11 +125,12 @@ export async function createBrokerNode(
   const links = linkControllers(config, ports, opened);
   const buffers = createBuffers(config, ports, opened);
   const deletionGuard = new DeletionGuard(disk, logger);
+  const { journal, logDisk } = await openBrokerJournal(config, { ...ports, disk }, links.watch.image);
   const core = createCore({
     config,
     ...ports,
     ...links,
-    disk,
+    disk: logDisk,
     watermarks,
     buffers,
     metrics,
@@ -141,7 +144,7 @@ export async function createBrokerNode(
   });
   const file = new WatermarkFile({ disk, checksum, logger, watermarks: () => core.partitions.watermarks() });
   const checkpoint = (): Promise<void> => saveCheckpoint(file, deletionGuard, links.watch, core);
-  const ending = closeInOrder(core, disk, checkpoint, opened, previousBrokerEpoch);
+  const ending = closeInOrder({ ...core, journal }, disk, checkpoint, opened, previousBrokerEpoch);
   if (ports.freeBytes !== undefined) await watchDisk(core, timers, opened);
   const subscriptions = { count: 0 };
   observeBroker(ports.metrics, {
@@ -154,6 +157,7 @@ export async function createBrokerNode(
     inflater,
     subscriptions: () => subscriptions.count,
     deletionGuard,
+    journal,
     watch: links.watch,
   });
   const history = opened.use(new MetricsHistory({ clock, timers, registry: ports.metrics }));
@@ -249,7 +253,7 @@ interface Ending {
 
 /** Registers the final steps of shutdown, which run in reverse order once everything else has stopped. */
 function closeInOrder(
-  core: Core,
+  core: Core & { readonly journal: Journal },
   disk: Disk,
   checkpoint: () => Promise<void>,
   opened: AsyncDisposableStack,
@@ -264,7 +268,8 @@ function closeInOrder(
   });
   opened.defer(async () => {
     const isClean = await core.partitions.close();
-    ending.isClean &&= isClean;
+    const isEmpty = await core.journal.close();
+    ending.isClean &&= isClean && isEmpty;
   });
   opened.defer(checkpoint);
   opened.use(core.replicator);

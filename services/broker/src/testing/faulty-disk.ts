@@ -1,6 +1,5 @@
 /** A disk whose next writes or syncs fail on request, for files with a matching path. */
-import { type Disk, type DiskFile, DomainError } from '@fleetmq/shared';
-import { forwardingTo } from '../shell/partitions/timed-disk.ts';
+import { type Disk, type DiskFile, DomainError, forwardingTo } from '@fleetmq/shared';
 
 export class FaultyDisk {
   /** Matches the paths of segments whose syncs fail. */

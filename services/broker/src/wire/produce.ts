@@ -15,7 +15,6 @@ import {
   readBytes,
   readDurationMs,
   readField,
-  readFields,
   readMessage,
   readTopicPartition,
   readUint32,
@@ -172,16 +171,16 @@ export function decodeProduceBatch(request: Uint8Array, assertCount: (count: num
   return ask;
 }
 
-const entryFields: FieldTable<ProduceBatchEntry> = {
-  1: property('target', 'topic_partition', readTopicPartition),
-  2: property('batch', 'batch', readBytes),
-};
-
 const noBatch: Uint8Array = new Uint8Array(0);
 
 function readEntry(reader: WireReader): ProduceBatchEntry {
-  const entry: ProduceBatchEntry = { target: noTopicPartition, batch: noBatch };
-  return readFields(readMessage(reader, 'partitions'), entryFields, entry);
+  let target = noTopicPartition;
+  let batch = noBatch;
+  visitFields(readMessage(reader, 'partitions'), (field, value) => {
+    if (field === 1) target = readTopicPartition(value);
+    else if (field === 2) batch = readBytes(value, 'batch');
+  });
+  return { target, batch };
 }
 
 /** The result of producing one batch. */

@@ -9,6 +9,9 @@ export interface Leader {
   readonly url: string;
 }
 
+/** Keyed by the broker's immutable image. A new URL for each partition would be hashed again at each lookup. */
+const leaders = new WeakMap<object, Leader>();
+
 export type Location =
   | { readonly kind: 'leader'; readonly leader: Leader }
   /** The partition exists, but it currently has no leader, or the leader has no known address. */
@@ -50,10 +53,15 @@ export function isKnown(image: MetadataImage, { topic, partition }: TopicPartiti
 /** Returns the address of a broker's internal listener, if the broker has registered one. */
 export function leaderOf(image: MetadataImage, brokerId: number): Leader | undefined {
   const broker = image.broker(brokerId as Parameters<MetadataImage['broker']>[0]);
-  const endpoint = broker === undefined ? undefined : endpointOf(broker, 'internal');
+  if (broker === undefined) return undefined;
+  const known = leaders.get(broker);
+  if (known !== undefined) return known;
+  const endpoint = endpointOf(broker, 'internal');
   if (endpoint === undefined) return undefined;
   const host = endpoint.host.includes(':') ? `[${endpoint.host}]` : endpoint.host;
-  return { brokerId, url: `${endpoint.tls ? 'https' : 'http'}://${host}:${endpoint.port}` };
+  const leader = { brokerId, url: `${endpoint.tls ? 'https' : 'http'}://${host}:${endpoint.port}` };
+  leaders.set(broker, leader);
+  return leader;
 }
 
 /**

@@ -91,8 +91,16 @@ export class ProducePipeline implements TopicPartitionName {
   }
 
   add(head: ProduceHead, nowMs: number): void {
-    const plain = { attempt: 0, answer: undefined, failure: undefined, isOpen: false, isWritten: false };
-    this.#requests.push({ head, takenAtMs: nowMs, state: 'waiting', ...plain });
+    this.#requests.push({
+      head,
+      takenAtMs: nowMs,
+      state: 'waiting',
+      attempt: 0,
+      answer: undefined,
+      failure: undefined,
+      isOpen: false,
+      isWritten: false,
+    });
   }
 
   /**

@@ -80,7 +80,8 @@ export function splitRequest(request: Uint8Array, layout: CallLayout, options: S
     else if (field === layout.entries) {
       if (entries.length === entriesMax) throw tooMany(entries.length + 1, entriesMax);
       const content = readBytes(reader, 'partitions');
-      entries.push({ ...targetOf(content), content, field: request.subarray(start, reader.position) });
+      const { topic, partition } = targetOf(content);
+      entries.push({ topic, partition, content, field: request.subarray(start, reader.position) });
       cut(start, reader.position);
     } else if (take !== undefined) {
       const value = reader.position;
@@ -167,5 +168,7 @@ export function fieldHeader(field: number, length: number): Uint8Array {
 
 /** Assembles a response from these results, in this order. */
 export function joinAnswer(results: readonly Uint8Array[], layout: CallLayout): readonly Uint8Array[] {
-  return results.flatMap((content) => [fieldHeader(layout.results, content.length), content]);
+  const pieces: Uint8Array[] = [];
+  for (const content of results) pieces.push(fieldHeader(layout.results, content.length), content);
+  return pieces;
 }

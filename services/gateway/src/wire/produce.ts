@@ -46,7 +46,8 @@ export function readProduce(request: Uint8Array): ProduceHead {
     else if (field === 9) correlationId = readUint64(reader, 'correlation_id');
     else if (field === 10) isSafe = readUint64(reader, 'producer_id') !== 0n || isSafe;
   });
-  return { ...target, request, timeoutMs: boundTimeout(timeoutMs), correlationId, isSafe };
+  const { topic, partition } = target;
+  return { topic, partition, request, timeoutMs: boundTimeout(timeoutMs), correlationId, isSafe };
 }
 
 export interface ProduceBatchParams extends SplitRequest {

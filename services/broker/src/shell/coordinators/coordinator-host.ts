@@ -227,7 +227,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     const { replica, producer, checksum } = this.#options;
     const { topic, partition, config } = replica;
     const { nowMs } = this.#options.moment();
-    const builder = new BatchBuilder({ recordBytesMax: config.maxMessageBytes, initialBytes: 1_024 });
+    const builder = new BatchBuilder({ recordBytesMax: config.maxMessageBytes, initialBytes: 256 });
     for (const { key, value } of records) builder.append(key, value);
     const log = replica.openLog();
     const before = this.#endOffset;

@@ -20,7 +20,7 @@ import {
 } from '@fleetmq/shared';
 import type { RawContext } from '@fleetmq/shared/runtime';
 import { type StreamTrace, streamTraceOf } from '@fleetmq/telemetry';
-import { deniedLocation, type Leader } from '../../domain/locate.ts';
+import { deniedLocation, isKnown, type Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
 import { type PipelinedRequest, ProducePipeline } from '../../domain/produce-pipeline.ts';
 import { type Failure, failureInBody, stepAfter } from '../../domain/retry.ts';
@@ -113,9 +113,11 @@ class ProduceStream {
       while (!this.#isEnding()) {
         const next = await unlessAborted(iterator.next(), draining);
         if (next === undefined || next.done === true) break;
-        await this.#room(next.value.length);
+        while (this.#isFull(next.value.length) && !this.#isStopped) await this.#untilRead();
         const head = readProduce(this.#trace?.forward(next.value) ?? next.value);
-        await this.#upstreams.lookFor(rightsOf(this.#context).allows('WRITE', 'topic', head.topic) ? [head] : []);
+        const mayBeNew = !isKnown(this.#upstreams.image, head);
+        if (mayBeNew && rightsOf(this.#context).allows('WRITE', 'topic', head.topic))
+          await this.#upstreams.lookFor([head]);
         if (!this.#isEnding()) this.#take(head);
       }
       if (draining.aborted)
@@ -193,7 +195,8 @@ class ProduceStream {
     if (pipeline.hasWaiting && pipeline.retryAtMs <= nowMs) this.#send(pipeline, nowMs);
     for (const request of pipeline.answered()) this.#answers.push(request);
     // A late response may belong to a pipeline that was removed long ago, and its partition may have a new one by now.
-    if (pipeline.isEmpty && this.#pipelines.get(keyOf(pipeline)) === pipeline) this.#pipelines.delete(keyOf(pipeline));
+    const key = pipeline.isEmpty ? keyOf(pipeline) : undefined;
+    if (key !== undefined && this.#pipelines.get(key) === pipeline) this.#pipelines.delete(key);
     if (this.#answers.size > 0) this.#wakeWriter?.();
   }
 
@@ -297,16 +300,17 @@ class ProduceStream {
     return this.#upstreams.clock.monotonicMs();
   }
 
-  /** Waits until the window has capacity for a request of this size. */
-  async #room(bytes: number): Promise<void> {
+  /** Whether the window lacks the capacity for a request of this size. */
+  #isFull(bytes: number): boolean {
     const { requestsMax, bytesMax } = this.#window;
-    const isFull = (): boolean =>
-      this.#taken > 0 && (this.#taken >= requestsMax || this.#takenBytes + bytes > bytesMax);
-    while (isFull() && !this.#isStopped) {
-      await new Promise<void>((resolve) => {
-        this.#wakeReader = resolve;
-      });
-    }
+    return this.#taken > 0 && (this.#taken >= requestsMax || this.#takenBytes + bytes > bytesMax);
+  }
+
+  /** Resolves when the caller has read a response, or the stream has stopped. */
+  #untilRead(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wakeReader = resolve;
+    });
   }
 }
 

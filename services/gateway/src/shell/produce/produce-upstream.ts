@@ -4,7 +4,7 @@
  * passes through as bytes. The ID is simply appended, because protobuf uses the last value of a field.
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
-import { DomainError, fieldTag, isDomainError, WireWriter, wireVarint } from '@fleetmq/shared';
+import { DomainError, fieldTag, isDomainError, transientBytes, WireWriter, wireVarint } from '@fleetmq/shared';
 import type { LaneTransport, RawBidiCall } from '@fleetmq/shared/runtime';
 import type { Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
@@ -101,7 +101,7 @@ export class ProduceUpstream<Ticket> {
     if (underWay === undefined) return;
     this.#underWay.delete(number);
     const original = numberField(answerNumberField, underWay.correlationId);
-    const whole = new Uint8Array(answer.length + original.length);
+    const whole = transientBytes(answer.length + original.length);
     whole.set(answer);
     whole.set(original, answer.length);
     this.#options.onAnswer(underWay.ticket, whole);

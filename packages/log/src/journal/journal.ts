@@ -1,0 +1,330 @@
+/**
+ * A redo journal that all logs of a broker share, so that small appends to many partitions cost one sync together. An
+ * append is durable once its entry is. A checkpoint starts a new generation, writes each file's backlog to that file, and
+ * then retires the earlier generations. journaled-disk.ts decides which writes come here.
+ *
+ * Invariants: a generation is retired only after all its entries are durable in their files; its data file is reused only
+ * after that is recorded; and a file's entries are revoked before any byte that they cover can change. Replaying an entry
+ * is therefore always harmless. While the journal is full or failing, it declines writes, which then go to their files.
+ *
+ * Sources: BookKeeper's journal, and the revoke records of ext4's.
+ */
+import {
+  type Checksum,
+  type Disk,
+  type DiskFile,
+  DomainError,
+  isDomainError,
+  type Logger,
+  type Random,
+  Semaphore,
+  type Timer,
+  type Timers,
+} from '@fleetmq/shared';
+import { corruptLog, isOutOfRoom } from '../files.ts';
+import { Serial } from '../gate.ts';
+import { type Backlog, Backlogs, writeDurably } from './backlog.ts';
+import {
+  dataPath,
+  decodeState,
+  type Entry,
+  encodeBlock,
+  encodeState,
+  type JournalState,
+  journalFolder,
+  readEntries,
+  saltBytes,
+  statePath,
+} from './format.ts';
+
+export interface JournalOptions {
+  readonly disk: Disk;
+  readonly checksum: Checksum;
+  readonly timers: Pick<Timers, 'after'>;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** Runs a function after the events that have arrived, so that their writes share a block. Default: a timer of 0 ms. */
+  readonly later?: (run: () => void) => void;
+  /** A checkpoint starts when a generation has this size. At twice the size, the generation takes no more entries. */
+  readonly checkpointBytes: number;
+  /** A checkpoint also starts this long after a generation's first entry, or after one has failed. */
+  readonly checkpointMs: number;
+}
+
+interface QueuedEntry extends Entry {
+  readonly resolve: (isDurable: boolean) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+interface Generation {
+  readonly number: number;
+  size: number;
+  hasFailed: boolean;
+  file: DiskFile | undefined;
+}
+
+/** A block takes no further entry once it has this size. */
+const blockBytes = 256 * 1024;
+/** More concurrent write-backs would keep the journal's own writes waiting for a thread. */
+const writeBacksMax = 3;
+
+/**
+ * Loads what a crash has left in the journal and tries to write it back. On a full disk, the journal opens anyway and
+ * serves it from memory. Throws CORRUPT_LOG, naming the file and the byte.
+ */
+export async function openJournal(options: JournalOptions): Promise<Journal> {
+  const { disk, checksum, random } = options;
+  const names = await disk.list(journalFolder);
+  const backlogs = new Backlogs();
+  if (!names.some((name) => name.endsWith('.journal'))) {
+    return new Journal(options, { salt: random.bytes(saltBytes), firstGeneration: 0, revoked: [] }, backlogs);
+  }
+  // A killed process may have replaced the state without syncing the directory.
+  await disk.syncFolder(journalFolder);
+  const state = decodeState(await disk.readFile(statePath), checksum);
+  if (state === undefined) throw corruptLog(statePath, 0, 'missing or corrupt');
+  const last = state.firstGeneration + 1;
+  for (const path of state.revoked) backlogs.note(path, last).isRevoked = true;
+  for (const generation of [state.firstGeneration, last]) {
+    const bytes = (await disk.readFile(dataPath(generation))) ?? new Uint8Array(0);
+    for (const { path, buffers, position } of readEntries(bytes, { ...state, generation, checksum })) {
+      const backlog = backlogs.note(path, last);
+      if (!backlog.isRevoked) backlog.append(buffers, position);
+    }
+  }
+  const journal = new Journal(options, state, backlogs, last);
+  await journal.checkpoint();
+  return journal;
+}
+
+export class Journal {
+  readonly backlogs: Backlogs;
+  readonly #options: JournalOptions;
+  readonly #salt: Uint8Array;
+  readonly #blocks = new Serial();
+  readonly #saves = new Serial();
+  /** Each log has at most one entry here. */
+  readonly #queue: QueuedEntry[] = [];
+  #memory: Uint8Array | undefined;
+  #current: Generation;
+  /** The first generation that the state on disk does not retire. */
+  #firstGeneration: number;
+  /** All entries of earlier generations are durable in their files. */
+  #writtenBackBelow: number;
+  #hasState: boolean;
+  #isWriting = false;
+  #isClosed = false;
+  #nextSave: Promise<void> | undefined;
+  #checkpointing: Promise<boolean> | undefined;
+  #timer: Timer | undefined;
+
+  /** `recovered` is the last generation that an earlier process may have used. A checkpoint must follow at once. */
+  constructor(options: JournalOptions, state: JournalState, backlogs: Backlogs, recovered?: number) {
+    this.#options = options;
+    this.backlogs = backlogs;
+    this.#salt = state.salt;
+    this.#firstGeneration = state.firstGeneration;
+    this.#writtenBackBelow = state.firstGeneration;
+    this.#hasState = recovered !== undefined;
+    this.#current = newGeneration(recovered ?? state.firstGeneration);
+  }
+
+  /** The bytes that have not reached their files yet. */
+  get backlogBytes(): number {
+    return this.backlogs.all().reduce((sum, { length }) => sum + length, 0);
+  }
+
+  /**
+   * Resolves with true once the entry is durable, or with false if it is certainly not in the journal and the caller must
+   * write the file itself. Rejects with STORAGE_FAILED if neither could be achieved.
+   */
+  append({ path, position, buffers, length }: Entry): Promise<boolean> {
+    if (!this.#hasRoom() || this.backlogs.get(path)?.accepts(position) === false) return Promise.resolve(false);
+    return new Promise((resolve, reject) => {
+      this.#queue.push({ path, position, buffers, length, resolve, reject });
+      if (!this.#isWriting) this.#writeLater();
+    });
+  }
+
+  /**
+   * Makes sure that the file's entries are never replayed. Call it before the file is truncated or replaced. If disk
+   * space or file descriptors run out, it rejects with LIMIT_EXCEEDED, which tells a log that it may retry.
+   */
+  async revoke(backlog: Backlog): Promise<void> {
+    try {
+      await backlog.writeBack(this.#options.disk);
+      backlog.isRevoked = true;
+      await this.#save();
+      backlog.end = 0;
+    } catch (cause) {
+      if (!isDomainError(cause) || !isOutOfRoom(cause)) throw cause;
+      throw new DomainError('LIMIT_EXCEEDED', `cannot update the journal: ${cause.message}`, { cause });
+    }
+  }
+
+  /** Joins the running checkpoint or starts one. Resolves with false if it failed, in which case it is retried. */
+  checkpoint(): Promise<boolean> {
+    this.#checkpointing ??= this.#checkpoint().finally(() => {
+      this.#checkpointing = undefined;
+      if (this.backlogs.all().length > 0 || !this.#hasRoom()) this.#checkpointWhenDue();
+    });
+    return this.#checkpointing;
+  }
+
+  /** Call it after the logs are closed. Returns whether the journal is empty, in which case its files are removed. */
+  async close(): Promise<boolean> {
+    const { disk } = this.#options;
+    this.#isClosed = true;
+    await this.#checkpointing;
+    this.#timer?.cancel();
+    if (!this.#hasState) return true;
+    if (!(await this.checkpoint())) return false;
+    return this.#attempt('the journal could not be removed', async () => {
+      for (const generation of [0, 1]) await disk.remove(dataPath(generation));
+      await disk.syncFolder(journalFolder);
+      await disk.remove(journalFolder);
+    });
+  }
+
+  #hasRoom(): boolean {
+    const { number, size, hasFailed } = this.#current;
+    return !hasFailed && number <= this.#firstGeneration + 1 && size < 2 * this.#options.checkpointBytes;
+  }
+
+  #writeLater(): void {
+    this.#isWriting = true;
+    const { timers, later = (run) => timers.after(0, run) } = this.#options;
+    later(async () => {
+      await this.#blocks.run(() => this.#writeBlock());
+      this.#isWriting = false;
+      if (this.#queue.length > 0) this.#writeLater();
+    });
+  }
+
+  /** Rejects only if there is a bug. */
+  async #writeBlock(): Promise<void> {
+    if (!this.#hasRoom()) {
+      for (const { resolve } of this.#queue.splice(0)) resolve(false);
+      return;
+    }
+    const generation = this.#current;
+    let count = 0;
+    for (let bytes = 0; bytes < blockBytes && count < this.#queue.length; count++) {
+      bytes += (this.#queue[count] as Entry).length;
+    }
+    const entries = this.#queue.splice(0, count);
+    const backlogs = entries.map(({ path }) => this.backlogs.note(path, generation.number));
+    try {
+      generation.file ??= await this.#openFile(generation.number);
+      this.#memory ??= new Uint8Array(2 * blockBytes);
+      const context = { salt: this.#salt, generation: generation.number, checksum: this.#options.checksum };
+      const block = encodeBlock(entries, context, this.#memory);
+      await writeDurably(generation.file, [block], generation.size);
+      generation.size += block.length;
+      for (const [index, { buffers, position, resolve }] of entries.entries()) {
+        (backlogs[index] as Backlog).append(buffers, position);
+        resolve(true);
+      }
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      this.#options.logger.warn({ reason: error.message }, 'a journal write failed; writing to the segments directly');
+      generation.hasFailed = true;
+      await this.#recover(generation, entries, error);
+    }
+    this.#checkpointWhenDue();
+  }
+
+  /** Settles the entries of a block whose write has failed. */
+  async #recover({ file, size, number }: Generation, entries: QueuedEntry[], error: DomainError): Promise<void> {
+    const erase = async (): Promise<void> => {
+      await file?.truncate(size);
+      await file?.sync();
+    };
+    const mayErase = file === undefined || isOutOfRoom(error);
+    if (mayErase && (await this.#attempt('a failed journal write could not be erased', erase))) {
+      for (const { resolve } of entries) resolve(false);
+      return;
+    }
+    // Recovery may find the block, so its entries must not be rolled back. They count once their files have them.
+    for (const { path, buffers, position, resolve, reject } of entries) {
+      const backlog = this.backlogs.note(path, number);
+      backlog.append(buffers, position);
+      backlog.writeBack(this.#options.disk).then(
+        () => resolve(true),
+        (cause: Error) => reject(new DomainError('STORAGE_FAILED', cause.message, { cause })),
+      );
+    }
+  }
+
+  async #openFile(generation: number): Promise<DiskFile> {
+    const { disk } = this.#options;
+    if (!this.#hasState) await this.#save();
+    const file = await disk.open(dataPath(generation), 'create', { durableWrites: true });
+    try {
+      await disk.syncFolder(journalFolder);
+      return file;
+    } catch (error) {
+      await file.close();
+      throw error;
+    }
+  }
+
+  #checkpointWhenDue(): void {
+    const { checkpointBytes, checkpointMs, timers } = this.#options;
+    if (this.#isClosed || this.#checkpointing !== undefined) return;
+    if (this.#current.size >= checkpointBytes) void this.checkpoint();
+    else this.#timer ??= timers.after(checkpointMs, () => void this.checkpoint());
+  }
+
+  #checkpoint(): Promise<boolean> {
+    const previous = this.#current;
+    this.#current = newGeneration(previous.number + 1);
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    return this.#attempt('a journal checkpoint failed and will be retried', async () => {
+      // This waits for the last block of the previous generation.
+      await this.#blocks.run(async () => undefined);
+      await previous.file?.close();
+      const turns = new Semaphore(writeBacksMax);
+      const backlogs = this.backlogs.all().filter(({ length }) => length > 0);
+      const writeBacks = backlogs.map((backlog) => turns.run(() => backlog.writeBack(this.#options.disk)));
+      await Promise.allSettled(writeBacks);
+      await Promise.all(writeBacks);
+      this.#writtenBackBelow = previous.number + 1;
+      await this.#save();
+    });
+  }
+
+  /** Callers share a save that has not started yet. */
+  #save(): Promise<void> {
+    const { disk, checksum } = this.#options;
+    this.#nextSave ??= this.#saves.run(async () => {
+      this.#nextSave = undefined;
+      const firstGeneration = this.#writtenBackBelow;
+      const live = this.backlogs.all().filter(({ generation }) => generation >= firstGeneration);
+      const revoked = live.filter(({ isRevoked }) => isRevoked).map(({ path }) => path);
+      if (!this.#hasState) await disk.makeFolder(journalFolder);
+      await disk.writeFileAtomic(statePath, encodeState({ salt: this.#salt, firstGeneration, revoked }, checksum));
+      this.#hasState = true;
+      this.#firstGeneration = firstGeneration;
+      this.backlogs.retireBelow(firstGeneration);
+    });
+    return this.#nextSave;
+  }
+
+  /** Returns false, and logs the message, if the disk fails. */
+  async #attempt(message: string, steps: () => Promise<void>): Promise<boolean> {
+    try {
+      await steps();
+      return true;
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      this.#options.logger.warn({ reason: error.message }, message);
+      return false;
+    }
+  }
+}
+
+function newGeneration(number: number): Generation {
+  return { number, size: 0, hasFailed: false, file: undefined };
+}

@@ -1,0 +1,110 @@
+/**
+ * A disk whose small durable writes go through the journal. Readers see them at once, as if they were in their files.
+ *
+ * It is made for logs: a file has one writer, and its bytes change only after it was truncated, or replaced by `create`
+ * or `rename`. Those three revoke the file's entries first. A removed file needs nothing, because replay creates no file.
+ */
+import { type Disk, type DiskFile, forwardingTo, isDomainError } from '@fleetmq/shared';
+import { isOutOfRoom } from '../files.ts';
+import { type Extent, folderOf, writeDurably } from './backlog.ts';
+import type { Journal } from './journal.ts';
+
+/** `writeBytesMax` returns the size of the largest write that the journal takes now. Larger ones are not written twice. */
+export function journaledDisk(disk: Disk, journal: Journal, writeBytesMax: () => number): Disk {
+  const revoke = async (path: string): Promise<void> => {
+    for (const backlog of journal.backlogs.at(path)) await journal.revoke(backlog);
+  };
+  const writeBack = async (path: string, mayIgnore: typeof isOutOfRoom): Promise<void> => {
+    for (const backlog of journal.backlogs.at(path)) {
+      await backlog.writeBack(disk).catch((error: unknown) => {
+        if (!isDomainError(error) || !mayIgnore(error)) throw error;
+      });
+    }
+  };
+  return {
+    ...forwardingTo(disk),
+    async open(path, mode, options) {
+      if (mode === 'create') await revoke(path);
+      const file = await disk.open(path, mode, options);
+      return new JournaledFile(file, path, journal, options?.durableWrites === true ? writeBytesMax : undefined);
+    },
+    async rename(source, target) {
+      // A directory must take its backlog along. One whose files fail must still be able to make way for a new log.
+      await writeBack(source, (error) => !isOutOfRoom(error));
+      await revoke(target);
+      await disk.rename(source, target);
+    },
+    async writeFileAtomic(path, bytes) {
+      // This keeps a log's checkpoint from being ahead of its segments, so that it can open even if the journal is lost.
+      await writeBack(folderOf(path), () => true);
+      await disk.writeFileAtomic(path, bytes);
+    },
+  };
+}
+
+class JournaledFile implements DiskFile {
+  readonly path: string;
+  readonly writesAreDurable: boolean;
+  readonly #file: DiskFile;
+  readonly #journal: Journal;
+  readonly #writeBytesMax: (() => number) | undefined;
+
+  /** Without `writeBytesMax`, writes are neither durable nor journaled. */
+  constructor(file: DiskFile, path: string, journal: Journal, writeBytesMax: (() => number) | undefined) {
+    this.path = path;
+    this.writesAreDurable = writeBytesMax !== undefined;
+    this.#file = file;
+    this.#journal = journal;
+    this.#writeBytesMax = writeBytesMax;
+  }
+
+  async write(buffers: readonly Uint8Array[], position: number): Promise<void> {
+    const { path } = this;
+    let length = 0;
+    for (const buffer of buffers) length += buffer.length;
+    const isSmall = length > 0 && length <= (this.#writeBytesMax?.() ?? 0);
+    if (isSmall && (await this.#journal.append({ path, position, buffers, length }))) return;
+    const backlog = this.#journal.backlogs.get(path);
+    if (backlog?.end === position && backlog.length > 0) await backlog.writeThrough(this.#file, buffers);
+    else if (this.writesAreDurable) await writeDurably(this.#file, buffers, position);
+    else await this.#file.write(buffers, position);
+  }
+
+  async read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
+    // A write-back may finish during the read, so the snapshot is taken first.
+    const extent = this.#backlog();
+    const stored = await this.#file.read(position, length, into);
+    if (extent === undefined) return stored;
+    const start = Math.max(position, extent.position);
+    const end = Math.min(position + length, extent.position + extent.bytes.length);
+    if (start >= end) return stored;
+    const bytes = new Uint8Array(Math.max(stored.length, end - position));
+    bytes.set(stored);
+    bytes.set(extent.bytes.subarray(start - extent.position, end - extent.position), start - position);
+    return bytes;
+  }
+
+  async size(): Promise<number> {
+    const extent = this.#backlog();
+    return Math.max(await this.#file.size(), extent === undefined ? 0 : extent.position + extent.bytes.length);
+  }
+
+  async truncate(size: number): Promise<void> {
+    const backlog = this.#journal.backlogs.get(this.path);
+    if (backlog !== undefined && size < backlog.end) await this.#journal.revoke(backlog);
+    await this.#file.truncate(size);
+  }
+
+  sync(): Promise<void> {
+    return this.#file.sync();
+  }
+
+  close(): Promise<void> {
+    return this.#file.close();
+  }
+
+  #backlog(): Extent | undefined {
+    const backlog = this.#journal.backlogs.get(this.path);
+    return backlog === undefined || backlog.length === 0 ? undefined : backlog.extent;
+  }
+}

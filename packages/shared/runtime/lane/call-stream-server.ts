@@ -1,0 +1,108 @@
+/**
+ * Serves CallService.StreamCalls. Each call passes the listener's gate and runs its route, on behalf of the stream's
+ * connection. The stream is not read while `streamedCallsMax` calls are running or have unsent responses.
+ */
+import { CallService } from '@fleetmq/gen/client/calls';
+import { DomainError, Ring, whenAborted } from '@fleetmq/shared';
+import { toDomainError, toErrorResponse } from '../rpc-errors.ts';
+import type { RawMessage } from './frames.ts';
+import { LocalCall } from './local-call.ts';
+import { type RawContext, type ServiceRoutes, serviceRoutes } from './raw.ts';
+import type { Lane } from './server.ts';
+import { decodeCall, encodeResult, mayBeStreamed, type StreamedCall, streamedCallsMax } from './streamed-calls.ts';
+
+/** `lane` returns the lane that these routes are mounted on. */
+export function callStreamRoutes(lane: () => Lane): ServiceRoutes {
+  const streamCalls = (requests: AsyncIterable<Uint8Array>, context: RawContext): AsyncIterable<RawMessage> =>
+    new CallStream(lane(), context).serve(requests);
+  return serviceRoutes(CallService, { streamCalls }, {});
+}
+
+class CallStream {
+  readonly #lane: Lane;
+  readonly #context: RawContext;
+  readonly #results = new Ring<RawMessage>(streamedCallsMax);
+  /** The calls whose responses have not been sent. */
+  #open = 0;
+  #isEnding = false;
+  #failure: unknown;
+  #wakeWriter: (() => void) | undefined;
+  #wakeReader: (() => void) | undefined;
+
+  constructor(lane: Lane, context: RawContext) {
+    this.#lane = lane;
+    this.#context = context;
+  }
+
+  /** Every call that was started gets its response before the stream ends, even if it ends with an error. */
+  async *serve(requests: AsyncIterable<Uint8Array>): AsyncGenerator<RawMessage> {
+    const { draining } = this.#context;
+    const stopListening = whenAborted(draining, () => this.#end());
+    try {
+      if (draining.aborted) return;
+      void this.#read(requests);
+      yield new Uint8Array(0);
+      while (!this.#isEnding || this.#open > 0) {
+        const result = this.#results.shift();
+        if (result === undefined) {
+          await new Promise<void>((resolve) => {
+            this.#wakeWriter = resolve;
+          });
+          continue;
+        }
+        this.#open--;
+        this.#wakeReader?.();
+        yield result;
+      }
+      if (this.#failure !== undefined) throw this.#failure;
+    } finally {
+      stopListening();
+      this.#end();
+    }
+  }
+
+  async #read(requests: AsyncIterable<Uint8Array>): Promise<void> {
+    try {
+      for await (const request of requests) {
+        while (this.#open === streamedCallsMax && !this.#isEnding) {
+          await new Promise<void>((resolve) => {
+            this.#wakeReader = resolve;
+          });
+        }
+        if (this.#isEnding) break;
+        void this.#run(decodeCall(request));
+      }
+    } catch (error) {
+      this.#failure = error;
+    }
+    this.#end();
+  }
+
+  async #run({ id, path, timeoutMs, headers, message }: StreamedCall<Uint8Array>): Promise<void> {
+    const { environment } = this.#lane;
+    const { connection, signal, header } = this.#context;
+    this.#open++;
+    try {
+      const route = mayBeStreamed(path) ? this.#lane.routeAt(path) : undefined;
+      if (route?.kind !== 'unary') throw new DomainError('UNIMPLEMENTED', `${path} cannot be called on this stream`);
+      const caller = {
+        connection,
+        signal,
+        timeoutMs: timeoutMs || undefined,
+        header: (name: string) => header(name) ?? headers[name],
+      };
+      this.#results.push(
+        encodeResult(id, await new LocalCall(route.method, caller, environment).unary(route.handler, message)),
+      );
+    } catch (error) {
+      this.#results.push(encodeResult(id, toErrorResponse(toDomainError(error, environment.logger))));
+    }
+    this.#wakeWriter?.();
+  }
+
+  #end(): void {
+    this.#isEnding = true;
+    this.#wakeWriter?.();
+    this.#wakeReader?.();
+  }
+}

@@ -1,0 +1,31 @@
+/** Opens the broker's journal, and the disk through which its logs use it once the cluster's feature level allows that. */
+import { type Journal, type JournalOptions, journaledDisk, openJournal } from '@fleetmq/log';
+import { levelOf, type MetadataImage } from '@fleetmq/metadata';
+import { type Disk, DomainError, isDomainError } from '@fleetmq/shared';
+import type { BrokerConfig } from '../../config.ts';
+
+type JournalPorts = Omit<JournalOptions, 'checkpointBytes' | 'checkpointMs'>;
+
+/** The metadata.version from which brokers write a journal, which earlier releases would not replay. */
+const journalLevel = 9;
+
+/** Rejects with CORRUPT_LOG if the journal is corrupt. */
+export async function openBrokerJournal(
+  { journal: settings, data }: BrokerConfig,
+  ports: JournalPorts,
+  image: MetadataImage,
+): Promise<{ readonly journal: Journal; readonly logDisk: Disk }> {
+  const { 'write-bytes': writeBytes, 'checkpoint-bytes': checkpointBytes, 'checkpoint-ms': checkpointMs } = settings;
+  const writeBytesMax = (): number =>
+    levelOf(image.cluster.features, 'metadata.version') >= journalLevel ? writeBytes : 0;
+  try {
+    const journal = await openJournal({ ...ports, checkpointBytes, checkpointMs });
+    return { journal, logDisk: journaledDisk(ports.disk, journal, writeBytesMax) };
+  } catch (cause) {
+    if (!isDomainError(cause) || cause.code !== 'CORRUPT_LOG') throw cause;
+    const advice =
+      `To start anyway, move ${data.folder}/journal elsewhere. Partitions with other replicas will copy the records ` +
+      'from them; the others lose those of the last seconds before the crash';
+    throw new DomainError('CORRUPT_LOG', `the journal is corrupt: ${cause.message}. ${advice}`, { cause });
+  }
+}
