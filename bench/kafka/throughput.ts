@@ -4,7 +4,6 @@ import { execFile } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { startTestFleet } from '@fleetmq/testkit';
 import { formatCount, formatNumber, formatSpread } from '../page.ts';
 import type { PartOptions } from '../parts/part.ts';
 import type { PartResult } from '../parts/report.ts';
@@ -12,6 +11,7 @@ import { startKafka } from '../peers/kafka.ts';
 import { kafkaJars, kafkaVersion } from '../peers/provision.ts';
 import { say } from '../say.ts';
 import { median } from '../statistics.ts';
+import { startSingleNode } from '../targets/single-node.ts';
 
 interface System {
   readonly address: string;
@@ -32,7 +32,8 @@ const producers = [
 
 export async function throughput({ folder, runs, scale }: PartOptions): Promise<PartResult> {
   mkdirSync(folder, { recursive: true });
-  await using fleet = await startTestFleet({ controllers: 1, brokers: 1, dataFolder: join(folder, 'fleetmq') });
+  mkdirSync(join(folder, 'fleetmq'));
+  await using fleet = await startSingleNode(join(folder, 'fleetmq'));
   const { server, address } = await startKafka(join(folder, 'kafka'));
   await using _kafka = server;
   const systems = Object.entries({
@@ -65,7 +66,7 @@ export async function throughput({ folder, runs, scale }: PartOptions): Promise<
       formatNumber(median(fleetmq) / median(syncing)),
       formatSpread(unsynced, formatCount),
     ]),
-    note: `One broker and ${partitions} partitions. "Syncing" is \`flush.messages=1\`.`,
+    note: `\`fleetmq server\` and one Kafka node, with ${partitions} partitions. "Syncing" is \`flush.messages=1\`.`,
   };
   return { figures, tables: [table] };
 }

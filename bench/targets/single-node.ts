@@ -8,7 +8,7 @@ import type { Target } from './target.ts';
 const bin = fileURLToPath(new URL('../../apps/cli/bin/fleetmq.mjs', import.meta.url));
 
 /** Its one entrance is `gateway`. */
-export async function startSingleNode(folder: string): Promise<Target> {
+export async function startSingleNode(folder: string): Promise<Target & { readonly url: string }> {
   const [port = 0] = await freePorts(1);
   const server = await Server.start({
     program: process.execPath,
@@ -23,6 +23,7 @@ export async function startSingleNode(folder: string): Promise<Target> {
   });
   const driver = { kind: 'fleetmq', gateway: `http://127.0.0.1:${port}`, brokers: [], topicConfig: {} } as const;
   return {
+    url: driver.gateway,
     version: releaseVersion,
     processes: [{ name: 'fleetmq server', pid: server.pid, isBroker: true }],
     dataFolder: folder,

@@ -165,6 +165,8 @@ class RecordFields {
   readonly headers: number[] = [];
   readonly #reader: WireReader;
   readonly #appendTimeMs: number;
+  /** The last timestamp that was decoded, and where its bytes are. */
+  readonly #last = { start: 0, length: -1, timestampMs: 0 };
 
   constructor({ bytes, start, end, header: { appendTimeMs } }: OpenBatch) {
     this.bytes = bytes;
@@ -186,12 +188,31 @@ class RecordFields {
         continue;
       }
       const fieldEnd = reader.varint() + reader.position;
-      if (tag === 0x12) [this.valueStart, this.valueEnd] = [reader.position, fieldEnd];
-      else if (tag === 0x0a) [this.keyStart, this.keyEnd] = [reader.position, fieldEnd];
-      else if (tag === 0x22) this.timestampMs = readTimestampMs(reader, fieldEnd);
+      if (tag === 0x12) {
+        this.valueStart = reader.position;
+        this.valueEnd = fieldEnd;
+      } else if (tag === 0x0a) {
+        this.keyStart = reader.position;
+        this.keyEnd = fieldEnd;
+      } else if (tag === 0x22) this.timestampMs = this.#readTimestamp(fieldEnd);
       else this.#readHeader(fieldEnd);
       reader.position = fieldEnd;
     }
+  }
+
+  /** Consecutive records usually have the same timestamp, and comparing its bytes is faster than decoding them. */
+  #readTimestamp(end: number): number {
+    const { bytes } = this;
+    const last = this.#last;
+    const start = this.#reader.position;
+    let isSame = last.length === end - start;
+    for (let i = 0; isSame && i < last.length; i++) isSame = bytes[start + i] === bytes[last.start + i];
+    if (!isSame) {
+      last.timestampMs = readTimestampMs(this.#reader, end);
+      last.start = start;
+      last.length = end - start;
+    }
+    return last.timestampMs;
   }
 
   #readHeader(end: number): void {

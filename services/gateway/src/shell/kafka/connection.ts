@@ -129,6 +129,7 @@ export class KafkaConnection {
     };
     if (api !== Produce) {
       await finish(await handle(request, call), 0);
+      if (!this.#options.socket.closed.aborted) this.#session.releaseResponse();
       return false;
     }
 

@@ -113,7 +113,8 @@ async function fetchChunk(
   slots: readonly Slot[],
   budget: Budget,
 ): Promise<number> {
-  const { node, transcoding, image } = session;
+  const { node, image } = session;
+  const transcoding = { ...session.transcoding, allocate: (length: number) => session.allocateForResponse(length) };
   const message = create(FetchRequestSchema, {
     maxWait: durationToProto(budget.waitMs),
     minBytes: Math.max(0, request.minBytes),

@@ -17,7 +17,7 @@ import { fromKafkaIdentity, type Init, type ProducerIdentity, type TranscodingPo
 import type { MetadataImage } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
 import { admitCall, rightsOf } from '@fleetmq/security/gate';
-import { concatBytes, DomainError, errorName, type Logger } from '@fleetmq/shared';
+import { concatBytes, DomainError, errorName, type Lease, type Logger } from '@fleetmq/shared';
 import type { KafkaSocket, RawContext } from '@fleetmq/shared/runtime';
 import type { GatewayNode } from '../node.ts';
 import { callAdmin } from '../routing/admin-calls.ts';
@@ -65,6 +65,8 @@ export class KafkaSession {
   readonly fetchQueue: FetchQueue;
   /** Whether the last fetch was large, or was refused for lack of memory. */
   hasBacklog = false;
+  /** The pooled memory of the response in progress. */
+  readonly #leases: Lease[] = [];
   /** Logs what Kafka's protocol cannot tell the client. */
   readonly warn: Logger['warn'];
 
@@ -76,6 +78,19 @@ export class KafkaSession {
     this.transcoding = transcoding;
     this.fetchQueue = fetchQueue;
     this.warn = warn;
+  }
+
+  /** Returns memory that is reused after `releaseResponse`. Fresh memory would cause a full GC every few responses. */
+  allocateForResponse(length: number): Uint8Array {
+    const lease = this.node.ports.buffers?.take(length);
+    if (lease === undefined) return this.transcoding.allocate(length);
+    this.#leases.push(lease);
+    return lease.bytes;
+  }
+
+  /** Call it once the socket no longer reads the response's memory. */
+  releaseResponse(): void {
+    for (const lease of this.#leases.splice(0)) lease.release();
   }
 
   get image(): MetadataImage {
