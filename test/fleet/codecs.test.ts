@@ -27,7 +27,8 @@ describe('codecs', () => {
   let transport: LaneTransport;
 
   before(async () => {
-    fleet = await startTestFleet({ controllers: 1, brokers: 1 });
+    // The tests read the segments right after writing.
+    fleet = await startTestFleet({ controllers: 1, brokers: 1, settings: { broker: { 'journal.write-bytes': 0 } } });
     transport = createLaneTransport({ baseUrl: fleet.url });
   });
 

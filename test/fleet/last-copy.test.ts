@@ -19,7 +19,9 @@ async function damage(logFolder: string, value: string): Promise<void> {
 test('P11: a replica that is behind does not lead before an operator gives up what it lacks', {
   timeout: 120_000,
 }, async () => {
-  await using fleet = await startTestFleet({ controllers: 1, brokers: 2 });
+  // Replaying a journal would repair the damage.
+  const settings = { broker: { 'journal.write-bytes': 0 } };
+  await using fleet = await startTestFleet({ controllers: 1, brokers: 2, settings });
   const { client, processes } = fleet;
   await client.admin.createTopic(topic, {
     partitions: 1,

@@ -1,4 +1,5 @@
 /** Follows docs/operating/upgrades.md under load, starting from the real code of a release. */
+import { existsSync } from 'node:fs';
 import assert from 'node:assert/strict';
 import { mkdtempDisposable, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -66,6 +67,9 @@ export function testUpgradeFrom(version, commit) {
     await admin.createTopic('created-in-between');
     await roll(mainOf, [...controllers.slice(1), ...brokers, gateway]);
 
+    // The release could not replay a journal.
+    const hasJournal = () => existsSync(join(fleet.dataFolder, 'broker-1', 'journal'));
+    assert.equal(hasJournal(), false);
     await roll(released, [gateway, ...brokers, ...controllers]);
     assert.equal((await admin.describeTopic('created-in-between')).topic.name, 'created-in-between');
 
@@ -89,6 +93,8 @@ export function testUpgradeFrom(version, commit) {
       return (await kafka.fetch(topic)).values.length > 0;
     };
     await waitFor('a Kafka client to read the records', isServed, patiently);
+
+    await waitFor('the journal to be used', hasJournal, patiently);
 
     await load.stop();
     assert.deepEqual({ crashes, failures: load.failures }, { crashes: [], failures: [] });

@@ -9,7 +9,7 @@ import { clients, cutBetween, type NodeName } from '../chaos/links.ts';
 import { PrivateNetwork } from '../chaos/network.ts';
 import type { Slot } from '../chaos/slot.ts';
 import { mainOf } from '../processes.ts';
-import type { TrialFleet } from '../trial/fleet.ts';
+import { type TrialFleet, trialFlags } from '../trial/fleet.ts';
 import { ImageDisk, shareMounts } from './image-disk.ts';
 import { Plug } from './plug.ts';
 import type { PowerCut } from './rounds.ts';
@@ -74,6 +74,7 @@ export class PowerFleet implements TrialFleet {
         dataFolder: slot.folder,
         ports: basePort,
         entryPoint: mainOf,
+ flags: trialFlags,
         hostOf: (role, id) => network.addressOf(nodeOf(role, id)),
         throughOf: (role, id) => network.through(nodeOf(role, id)),
         onUnexpectedEnd: ({ name }, end) =>

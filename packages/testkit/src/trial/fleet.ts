@@ -9,3 +9,6 @@ export interface TrialFleet extends AsyncDisposable {
   /** The data folder of a broker. */
   diskFolder(brokerId: number): string;
 }
+
+/** The audit reads segment files, so it waits for the journal's checkpoint in every round. */
+export const trialFlags = { broker: ['--journal.checkpoint-ms=1s'] };

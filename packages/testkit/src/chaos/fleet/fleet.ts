@@ -11,7 +11,7 @@ import {
   startFleetProcesses,
 } from '@fleetmq/shared/runtime/fleet';
 import { mainOf } from '../../processes.ts';
-import type { TrialFleet } from '../../trial/fleet.ts';
+import { type TrialFleet, trialFlags } from '../../trial/fleet.ts';
 import type { NodeName } from '../links.ts';
 import { PrivateNetwork } from '../network.ts';
 import type { Slot } from '../slot.ts';
@@ -72,6 +72,7 @@ export class ChaosFleet implements TrialFleet {
       dataFolder: slot.folder,
       ports: basePort,
       entryPoint: mainOf,
+ flags: trialFlags,
       hostOf: (role, id) => network.addressOf(memberOf(role, id).node),
       throughOf: (role, id) => {
         const { node, tracing, clock } = memberOf(role, id);
