@@ -7,7 +7,7 @@
  * A length of -1 means null. Source: https://kafka.apache.org/documentation/#recordbatch
  */
 import type { Codecs } from '@fleetmq/record';
-import type { Checksum } from '@fleetmq/shared';
+import { type Checksum, viewOf } from '@fleetmq/shared';
 
 /** The position of each header field. `length` counts the bytes after it, and `crc` covers the bytes after it. */
 export const header = {
@@ -44,6 +44,19 @@ export interface TranscodingPorts {
   readonly allocate: (length: number) => Uint8Array;
 }
 
+/** Remembers the DataView of the latest array, which is the same for all records of a batch. */
+class LatestView {
+  #bytes: Uint8Array = new Uint8Array(0);
+  #view = viewOf(this.#bytes);
+
+  viewOf(bytes: Uint8Array): DataView {
+    if (bytes !== this.#bytes) [this.#bytes, this.#view] = [bytes, viewOf(bytes)];
+    return this.#view;
+  }
+}
+
+const [inputs, outputs] = [new LatestView(), new LatestView()];
+
 /** Copies `source[start, end)` to `target` at `position`, and returns the position after it. */
 export function copyRange(
   source: Uint8Array,
@@ -52,9 +65,19 @@ export function copyRange(
   target: Uint8Array,
   position: number,
 ): number {
-  // Creating a view costs as much as copying a few dozen bytes one by one.
-  if (end - start > 32) target.set(new Uint8Array(source.buffer, source.byteOffset + start, end - start), position);
-  else for (let from = start, to = position; from < end; ) target[to++] = source[from++] as number;
+  // Creating a view costs as much as copying a few hundred bytes in a loop.
+  if (end - start > 256) {
+    target.set(new Uint8Array(source.buffer, source.byteOffset + start, end - start), position);
+    return position + end - start;
+  }
+  let from = start;
+  let to = position;
+  if (end - start > 16) {
+    const input = inputs.viewOf(source);
+    const output = outputs.viewOf(target);
+    for (; from + 4 <= end; from += 4, to += 4) output.setInt32(to, input.getInt32(from, true), true);
+  }
+  while (from < end) target[to++] = source[from++] as number;
   return position + end - start;
 }
 

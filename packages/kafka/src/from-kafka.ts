@@ -249,7 +249,7 @@ class RecordReader {
     for (let scale = 1; scale < 2 ** 70 && this.#position < bytes.length; scale *= 128) {
       const byte = bytes[this.#position++] as number;
       value += (byte & 0x7f) * scale;
-      if (byte < 0x80) return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
+      if (byte < 0x80) return (value & 1) === 0 ? value / 2 : -(value + 1) / 2;
     }
     throw new DomainError('CORRUPT_BATCH', 'the batch ends inside a record');
   }

@@ -196,15 +196,11 @@ export function varintSize(value: number): number {
 export function writeVarint(target: Uint8Array, position: number, value: number): number {
   let rest = value;
   let at = position;
-  if (value < 128) {
-    target[at++] = value;
-    return at;
-  }
-  while (rest >= 128) {
-    target[at++] = (rest % 128) | 0x80;
-    rest = Math.floor(rest / 128);
-  }
-  target[at++] = rest;
+  // A bitwise operator keeps the low bits of any safe integer, and is much faster than `%` on a double.
+  for (; rest > 0x7fff_ffff; rest = Math.floor(rest / 128)) target[at++] = rest | 0x80;
+  let small = rest | 0;
+  for (; small >= 128; small >>= 7) target[at++] = small | 0x80;
+  target[at++] = small;
   return at;
 }
 
