@@ -16,12 +16,19 @@ import {
   streamedCallBytesMax,
   streamedCallsMax,
 } from './streamed-calls.ts';
+import { timerMsMax } from './timeout.ts';
 
 /** Undefined means that the server has certainly not started the call. */
 type Result = Uint8Array | DomainError | undefined;
 
-interface Stream {
+interface OpenedStream {
   readonly call: RawBidiCall;
+  /** The stream's own headers, which take precedence over a call's at the server. */
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+interface Stream extends OpenedStream {
+  /** The calls without a response. One that its caller has abandoned still takes a slot at the server. */
   readonly waiters: Map<number, (result: Result) => void>;
   state: 'opening' | 'ready' | 'ending';
 }
@@ -29,11 +36,11 @@ interface Stream {
 const lifetimeMs = 2_000;
 /** A stream is opened after this many calls within its lifetime. */
 const callsToOpen = 8;
-/** After a stream that never became ready, no other is tried for this long. */
+/** After a stream was refused or never became ready, no other is tried for this long. */
 const refusedMs = 60_000;
 
 export class CallStreamClient {
-  readonly #open: () => RawBidiCall | undefined;
+  readonly #open: () => OpenedStream | undefined;
   #stream: Stream | undefined;
   #nextId = 1;
   #recentCalls = 0;
@@ -41,7 +48,7 @@ export class CallStreamClient {
   #refusedUntilMs = 0;
 
   /** `open` returns undefined if the connection has no capacity for another stream. */
-  constructor(open: () => RawBidiCall | undefined) {
+  constructor(open: () => OpenedStream | undefined) {
     this.#open = open;
   }
 
@@ -53,17 +60,17 @@ export class CallStreamClient {
     const stream = this.#readyStream();
     if (stream === undefined || signal?.aborted === true) return undefined;
     const { path, timeoutMs, headers, message } = call;
+    for (const name in stream.headers) if (headers[name] !== stream.headers[name]) return undefined;
     const id = this.#nextId++;
     const request = encodeCall({ id, path, timeoutMs, headers, message });
     if (messageLength(request) > streamedCallBytesMax || !trySend(stream.call, request)) return undefined;
     const { promise, resolve } = Promise.withResolvers<Result>();
     stream.waiters.set(id, resolve);
-    const timer = setTimeout(() => resolve(timeout(path, timeoutMs)), Math.min(timeoutMs, 2 ** 31 - 1));
+    const timer = setTimeout(() => resolve(timeout(path, timeoutMs)), Math.min(Math.max(0, timeoutMs), timerMsMax));
     const stopListening = signal && whenAborted(signal, () => resolve(cancellation(signal.reason)));
     const result = await promise;
     clearTimeout(timer);
     stopListening?.();
-    stream.waiters.delete(id);
     if (isDomainError(result)) throw result;
     return result;
   }
@@ -75,38 +82,42 @@ export class CallStreamClient {
     }
     const nowMs = performance.now();
     if (nowMs - this.#countedSinceMs > lifetimeMs) [this.#countedSinceMs, this.#recentCalls] = [nowMs, 0];
-    const call = ++this.#recentCalls >= callsToOpen && nowMs >= this.#refusedUntilMs ? this.#open() : undefined;
-    if (call !== undefined) void this.#run({ call, waiters: new Map(), state: 'opening' });
+    const opened = ++this.#recentCalls >= callsToOpen && nowMs >= this.#refusedUntilMs ? this.#open() : undefined;
+    if (opened !== undefined) void this.#run({ ...opened, waiters: new Map(), state: 'opening' });
     return undefined;
   }
 
   /** Rejects only if there is a bug. */
   async #run(stream: Stream): Promise<void> {
     const { call, waiters } = stream;
-    const retire = (): void => {
+    const retire = (pauseMs: number): void => {
       if (stream.state === 'ending') return;
-      if (stream.state === 'opening') this.#refusedUntilMs = performance.now() + refusedMs;
+      if (stream.state === 'opening') this.#refusedUntilMs = performance.now() + pauseMs;
       if (stream.state === 'opening') call.close();
       else call.end();
       stream.state = 'ending';
       this.#stream = undefined;
     };
     this.#stream = stream;
-    const timer = setTimeout(retire, lifetimeMs);
+    const timer = setTimeout(retire, lifetimeMs, refusedMs);
     let result: Result;
+    let isRefused = false;
     try {
       for await (const response of call.responses) {
         const decoded = decodeResult(response);
         if (stream.state === 'opening') stream.state = 'ready';
         waiters.get(decoded.id)?.(decoded.result);
+        waiters.delete(decoded.id);
       }
     } catch (cause) {
+      // A server that is only restarting will soon serve the stream.
+      isRefused = !isDomainError(cause) || !cause.retriable;
       const isCancelled = isDomainError(cause) && cause.code === 'CANCELLED';
       const options = { outcomeUnknown: true, cause };
       result = isCancelled ? cause : new DomainError('NOT_AVAILABLE', (cause as Error).message, options);
     }
     clearTimeout(timer);
-    retire();
+    retire(isRefused ? refusedMs : lifetimeMs);
     for (const resolve of waiters.values()) resolve(result);
   }
 }

@@ -1,6 +1,7 @@
 /**
  * Serves CallService.StreamCalls. Each call passes the listener's gate and runs its route, on behalf of the stream's
  * connection. The stream is not read while `streamedCallsMax` calls are running or have unsent responses.
+ * It needs no credentials, so it takes calls only for `requestTimeoutMs`, which limits how long it can hold memory.
  */
 import { CallService } from '@fleetmq/gen/client/calls';
 import { DomainError, Ring, whenAborted } from '@fleetmq/shared';
@@ -38,6 +39,7 @@ class CallStream {
   async *serve(requests: AsyncIterable<Uint8Array>): AsyncGenerator<RawMessage> {
     const { draining } = this.#context;
     const stopListening = whenAborted(draining, () => this.#end());
+    const lifetime = setTimeout(() => this.#end(), this.#lane.environment.limits.requestTimeoutMs);
     try {
       if (draining.aborted) return;
       void this.#read(requests);
@@ -56,6 +58,7 @@ class CallStream {
       }
       if (this.#failure !== undefined) throw this.#failure;
     } finally {
+      clearTimeout(lifetime);
       stopListening();
       this.#end();
     }

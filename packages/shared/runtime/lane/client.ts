@@ -124,11 +124,11 @@ class LaneClient implements LaneTransport {
   readonly #buffers: BufferPool | undefined;
   readonly #calls = new Set<ClientCall>();
   readonly #bodies = new BodyTurns();
-  readonly #callStream = new CallStreamClient(() =>
-    this.hasRoomForStream && 2 * this.#calls.size < this.#limits.callsMax
-      ? this.rawBidi(CallService.method.streamCalls)
-      : undefined,
-  );
+  readonly #callStream = new CallStreamClient(() => {
+    if (!this.hasRoomForStream || 2 * this.#calls.size >= this.#limits.callsMax) return undefined;
+    const headers = this.#callHeaders?.(CallService.method.streamCalls) ?? {};
+    return { call: this.rawBidi(CallService.method.streamCalls, { headers }), headers };
+  });
 
   constructor(options: LaneTransportOptions) {
     this.baseUrl = options.baseUrl;

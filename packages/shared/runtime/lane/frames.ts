@@ -29,7 +29,7 @@ const headerLength = 5;
 const smallChunk = 1_024;
 const blockLength = 8_192;
 /** A message up to this size is copied behind its header: one write is cheaper than two. */
-const joinedMax = 8_192;
+export const joinedMax = 8_192;
 
 const awaitingHeader = -1;
 

@@ -13,12 +13,15 @@ import type { PeerConnection } from './connection.ts';
 import { messageLength, piecesOf, type RawMessage } from './frames.ts';
 import { methodPath, type RawBidiHandler, type RawContext, type RawUnaryHandler } from './raw.ts';
 import type { CallEnvironment } from './server-call.ts';
+import { timerMsMax } from './timeout.ts';
 
 interface Caller extends Pick<RawContext, 'connection' | 'header'> {
   readonly signal: AbortSignal | undefined;
   readonly timeoutMs: number | undefined;
   /** The pool that large responses are copied into. */
   readonly buffers?: BufferPool | undefined;
+  /** Called once, when the call is over. */
+  readonly onOver?: (call: LocalCall) => void;
 }
 
 const done: IteratorResult<never> = { done: true, value: undefined };
@@ -31,6 +34,7 @@ export class LocalCall implements RawContext {
   readonly header: RawContext['header'];
   readonly #environment: CallEnvironment;
   readonly #buffers: BufferPool | undefined;
+  readonly #onOver: Caller['onOver'];
   readonly #timeoutMs: number | undefined;
   readonly #startedAt = performance.now();
   #controller: AbortController | undefined;
@@ -41,6 +45,7 @@ export class LocalCall implements RawContext {
   /** Fails whatever the caller is waiting for. */
   #reject: ((error: DomainError) => void) | undefined;
   #requests: RequestQueue | undefined;
+  #responses: AsyncIterator<RawMessage> | undefined;
 
   constructor(method: DescMethod, caller: Caller, environment: CallEnvironment) {
     this.method = method;
@@ -49,13 +54,16 @@ export class LocalCall implements RawContext {
     this.header = caller.header;
     this.#environment = environment;
     this.#buffers = caller.buffers;
+    this.#onOver = caller.onOver;
     const { signal } = caller;
     const { defaultTimeoutMs, maxTimeoutMs } = environment.limits;
     const isUnary = method.methodKind === 'unary';
     const timeoutMs = isUnary ? Math.min(caller.timeoutMs ?? defaultTimeoutMs, maxTimeoutMs) : caller.timeoutMs;
     this.#timeoutMs = timeoutMs;
-    if (timeoutMs !== undefined)
-      this.#timer = setTimeout(() => this.#end(timeout(methodPath(method), timeoutMs)), timeoutMs);
+    if (timeoutMs !== undefined) {
+      const delayMs = Math.min(Math.max(0, timeoutMs), timerMsMax);
+      this.#timer = setTimeout(() => this.#end(timeout(methodPath(method), timeoutMs)), delayMs);
+    }
     if (signal?.aborted === true) this.#end(cancellation(signal.reason));
     else if (signal !== undefined)
       this.#stopListening = whenAborted(signal, () => this.#end(cancellation(signal.reason)));
@@ -72,6 +80,10 @@ export class LocalCall implements RawContext {
     return timeoutMs === undefined ? undefined : Math.max(0, timeoutMs - (performance.now() - this.#startedAt));
   }
 
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
   get peer(): string {
     return this.connection.address;
   }
@@ -80,7 +92,8 @@ export class LocalCall implements RawContext {
     return this.#step(async () => {
       const request = this.#copyRequest(message);
       await this.#environment.gate?.(this);
-      const response = copyResponse(await handler(request, this), this.#buffers);
+      if (this.#error !== undefined) throw this.#error;
+      const response = this.#copyResponse(await handler(request, this));
       this.#end(undefined);
       return response;
     });
@@ -91,22 +104,18 @@ export class LocalCall implements RawContext {
     const requests = new RequestQueue(this.#environment.limits.receiveBufferBytes);
     this.#requests = requests;
     if (this.#isOver) requests.fail(this.#overError());
-    let iterator: AsyncIterator<RawMessage> | undefined;
     const pull = async (): Promise<IteratorResult<Uint8Array>> => {
-      if (iterator === undefined) {
+      if (this.#responses === undefined) {
         await this.#environment.gate?.(this);
-        iterator = handler(requests, this)[Symbol.asyncIterator]();
+        if (this.#error !== undefined) throw this.#error;
+        this.#responses = handler(requests, this)[Symbol.asyncIterator]();
       }
-      const next = await iterator.next();
-      if (next.done !== true) return { done: false, value: copyResponse(next.value, this.#buffers) };
+      const next = await this.#responses.next();
+      if (next.done !== true) return { done: false, value: this.#copyResponse(next.value) };
       this.#end(undefined);
       return done;
     };
-    const close = (): void => {
-      this.#end(new DomainError('CANCELLED', 'the call was closed'));
-      // The caller has left, so an error of the handler is of no use.
-      iterator?.return?.().catch(() => undefined);
-    };
+    const close = (): void => this.cancel('the call was closed');
     const responses: AsyncIterableIterator<Uint8Array> = {
       next: () => this.#step(pull),
       async return() {
@@ -117,6 +126,10 @@ export class LocalCall implements RawContext {
     };
     const send = (message: RawMessage): boolean => requests.push(this.#copyRequest(message));
     return { send, drained: () => requests.drained(), end: () => requests.end(), responses, close };
+  }
+
+  cancel(reason: string): void {
+    if (!this.#isOver) this.#end(new DomainError('CANCELLED', reason));
   }
 
   /** Runs a part of the handler, but does not wait for it once the call has failed. */
@@ -139,18 +152,31 @@ export class LocalCall implements RawContext {
     throw new DomainError('REQUEST_TOO_LARGE', text);
   }
 
+  #copyResponse(message: RawMessage): Uint8Array {
+    const { writeMaxBytes } = this.#environment.limits;
+    const length = messageLength(message);
+    const bytes = length <= writeMaxBytes ? copy(message, length, this.#buffers) : undefined;
+    if ('release' in message) message.release();
+    if (bytes !== undefined) return bytes;
+    const text = `the response of ${length} bytes is over the limit of ${writeMaxBytes} bytes`;
+    throw new DomainError('REQUEST_TOO_LARGE', text);
+  }
+
   #end(error: DomainError | undefined): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#error = error;
     clearTimeout(this.#timer);
     this.#stopListening?.();
+    this.#onOver?.(this);
     const durationMs = performance.now() - this.#startedAt;
     this.#environment.onCall?.({ method: this.method, code: error?.code ?? 'OK', durationMs });
     this.#requests?.fail(this.#overError());
     if (error === undefined) return;
     this.#reject?.(error);
     this.#controller?.abort(error);
+    // The call has already failed, so a further error of the handler is of no use.
+    this.#responses?.return?.().catch(() => undefined);
   }
 
   #overError(): DomainError {
@@ -175,6 +201,7 @@ class RequestQueue implements AsyncIterableIterator<Uint8Array> {
   /** See `RawBidiCall.send`. */
   push(message: Uint8Array): boolean {
     if (this.#error !== undefined) throw this.#error;
+    if (this.#hasEnded) throw new DomainError('INVALID_REQUEST', 'a message is sent after the end of the request');
     if (this.#bytes >= this.#bytesMax) {
       throw new DomainError('LIMIT_EXCEEDED', `the send buffer is full (${this.#bytes} bytes): wait for drained()`);
     }
@@ -239,10 +266,4 @@ function copy(message: RawMessage, length: number, buffers: BufferPool | undefin
   for (const piece of piecesOf(message)) writer.raw(piece);
   // A pool finds a lease by the identity of its view.
   return leased ?? writer.finish();
-}
-
-function copyResponse(message: RawMessage, buffers: BufferPool | undefined): Uint8Array {
-  const bytes = copy(message, messageLength(message), buffers);
-  if ('release' in message) message.release();
-  return bytes;
 }

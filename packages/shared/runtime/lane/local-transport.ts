@@ -4,9 +4,10 @@
  * each side reuses its memory.
  *
  * It serves raw unary and bidirectional calls. All others, and all calls once the listener is closing, use the socket.
+ * The listener's drain does not wait for these calls, so the caller must stop first.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
-import type { BufferPool } from '@fleetmq/shared';
+import { type BufferPool, DomainError } from '@fleetmq/shared';
 import type { LaneTransport, RawCallOptions } from './client.ts';
 import type { PeerConnection } from './connection.ts';
 import { LocalCall } from './local-call.ts';
@@ -19,11 +20,14 @@ export interface LocalCaller {
   readonly node: NodeIdentity;
   /** The pool that large responses are copied into. */
   readonly buffers: BufferPool | undefined;
+  /** The limit on open calls, besides those that use the socket. Default 4,096. */
+  readonly callsMax?: number;
   /** Returns the transport to the lane's listener. */
   readonly socket: () => LaneTransport;
 }
 
-export function createLocalTransport(lane: Lane, { node, buffers, socket }: LocalCaller): LaneTransport {
+export function createLocalTransport(lane: Lane, caller: LocalCaller): LaneTransport {
+  const { node, buffers, socket, callsMax = 4_096 } = caller;
   const { environment } = lane;
   const connection: PeerConnection = {
     address: '127.0.0.1:0',
@@ -34,30 +38,41 @@ export function createLocalTransport(lane: Lane, { node, buffers, socket }: Loca
     commonName: undefined,
     certificateExpiresAtMs: undefined,
   };
+  const calls = new Set<LocalCall>();
+  const onOver = (call: LocalCall): void => void calls.delete(call);
   const routeOf = (method: DescMethod) => (environment.draining.aborted ? undefined : lane.routeAt(methodPath(method)));
-  const callOf = (method: DescMethod, { signal, timeoutMs, headers }: RawCallOptions): LocalCall =>
-    new LocalCall(method, { connection, signal, timeoutMs, header: (name) => headers?.[name], buffers }, environment);
+  const callOf = (method: DescMethod, { signal, timeoutMs, headers }: RawCallOptions): LocalCall => {
+    if (calls.size >= callsMax) throw new DomainError('LIMIT_EXCEEDED', `${calls.size} local calls are open`);
+    const header = (name: string): string | undefined => headers?.[name];
+    const call = new LocalCall(method, { connection, signal, timeoutMs, header, buffers, onOver }, environment);
+    if (!call.isOver) calls.add(call);
+    return call;
+  };
+  const close = (): Promise<void> => {
+    for (const call of calls) call.cancel('the transport was closed');
+    return socket().close();
+  };
   return {
     get baseUrl() {
       return socket().baseUrl;
     },
     get openCalls() {
-      return socket().openCalls;
+      return calls.size + socket().openCalls;
     },
     unary: (...args) => socket().unary(...args),
     stream: (...args) => socket().stream(...args),
     rawServerStream: (...args) => socket().rawServerStream(...args),
-    rawUnary(method, message, options = {}) {
+    async rawUnary(method, message, options = {}) {
       const route = routeOf(method);
-      if (route?.kind !== 'unary') return socket().rawUnary(method, message, options);
-      return callOf(method, options).unary(route.handler, message);
+      if (route?.kind !== 'unary') return await socket().rawUnary(method, message, options);
+      return await callOf(method, options).unary(route.handler, message);
     },
     rawBidi(method, options = {}) {
       const route = routeOf(method);
       if (route?.kind !== 'bidi_streaming') return socket().rawBidi(method, options);
       return callOf(method, options).bidi(route.handler);
     },
-    close: () => socket().close(),
-    [Symbol.asyncDispose]: () => socket().close(),
+    close,
+    [Symbol.asyncDispose]: close,
   };
 }

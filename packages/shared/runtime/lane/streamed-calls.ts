@@ -13,7 +13,7 @@ import {
   WireReader,
   WireWriter,
 } from '@fleetmq/shared';
-import { messageLength, piecesOf, type RawMessage } from './frames.ts';
+import { joinedMax, messageLength, piecesOf, type RawMessage } from './frames.ts';
 
 export const streamedCallsMax = 64;
 export const streamedCallBytesMax = 64 * 1024;
@@ -43,7 +43,9 @@ export function encodeCall({ id, path, timeoutMs, headers, message }: StreamedCa
     const entry = WireWriter.transient(name.length + value.length + 32).textField(1, name.toLowerCase());
     writer.bytesField(4, entry.textField(2, value).finish());
   }
-  return [writer.bytesHeader(5, messageLength(message)).finish(), ...piecesOf(message)];
+  const pieces = [writer.bytesHeader(5, messageLength(message)).finish(), ...piecesOf(message)];
+  // A stream does not copy a larger message, and may still be sending it when a caller that gave up reuses its memory.
+  return messageLength(pieces) > joinedMax ? [Buffer.concat(pieces)] : pieces;
 }
 
 /** Throws INVALID_REQUEST or REQUEST_TOO_LARGE. */
@@ -61,6 +63,7 @@ export function decodeCall(bytes: Uint8Array): StreamedCall<Uint8Array> {
     else if (field === 4) readHeader(readMessage(reader, 'headers'), headers);
     else if (field === 5) call.message = readBytes(reader, 'message');
   });
+  if (call.id === 0) throw new DomainError('INVALID_REQUEST', 'the id of a streamed call must not be 0');
   return call;
 }
 
