@@ -20,6 +20,8 @@ export class Backlog {
   end = 0;
   /** Whether recovery must ignore the file's entries. It gets no new ones until they have all been retired. */
   isRevoked = false;
+  /** Whether some of the bytes may not be durable in the journal, because their write or its sync may have failed. */
+  isDoubtful = false;
   #bytes = new WireWriter(0);
   readonly #writes = new Serial();
 
@@ -66,6 +68,11 @@ export class Backlog {
   /** Makes the backlog and the `buffers` that follow it durable, with one write to the open file. */
   writeThrough(file: DiskFile, buffers: readonly Uint8Array[]): Promise<void> {
     return this.#drain(({ position, bytes }) => writeDurably(file, [bytes, ...buffers], position));
+  }
+
+  /** Runs a sync of the file while no write-back is in flight, because only one of them might learn of a failure (P21). */
+  betweenWrites(sync: () => Promise<void>): Promise<void> {
+    return this.#writes.run(sync);
   }
 
   /** Whatever is appended during the write remains. */

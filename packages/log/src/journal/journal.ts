@@ -73,12 +73,10 @@ const writeBacksMax = 3;
  * serves it from memory. Throws CORRUPT_LOG, naming the file and the byte.
  */
 export async function openJournal(options: JournalOptions): Promise<Journal> {
-  const { disk, checksum, random } = options;
+  const { disk, checksum } = options;
   const names = await disk.list(journalFolder);
   const backlogs = new Backlogs();
-  if (!names.some((name) => name.endsWith('.journal'))) {
-    return new Journal(options, { salt: random.bytes(saltBytes), firstGeneration: 0, revoked: [] }, backlogs);
-  }
+  if (!names.some((name) => name.endsWith('.journal'))) return new Journal(options, backlogs);
   // A killed process may have replaced the state without syncing the directory.
   await disk.syncFolder(journalFolder);
   const state = decodeState(await disk.readFile(statePath), checksum);
@@ -92,20 +90,38 @@ export async function openJournal(options: JournalOptions): Promise<Journal> {
       if (!backlog.isRevoked) backlog.append(buffers, position);
     }
   }
-  const journal = new Journal(options, state, backlogs, last);
-  await journal.checkpoint();
+  const journal = new Journal(options, backlogs, state);
+  if (!(await journal.checkpoint()) && !(await rewriteData(disk))) {
+    for (const backlog of backlogs.all()) backlog.isDoubtful = true;
+  }
   return journal;
+}
+
+/** A killed process's last block may exist only in the page cache (P21). Returns whether all blocks are now durable. */
+async function rewriteData(disk: Disk): Promise<boolean> {
+  try {
+    for (const path of [dataPath(0), dataPath(1)]) {
+      const bytes = await disk.readFile(path);
+      if (bytes === undefined) continue;
+      const file = await disk.open(path, 'read-write');
+      await writeDurably(file, [bytes], 0).finally(() => file.close());
+    }
+    return true;
+  } catch (error) {
+    if (!isDomainError(error)) throw error;
+    return false;
+  }
 }
 
 export class Journal {
   readonly backlogs: Backlogs;
   readonly #options: JournalOptions;
-  readonly #salt: Uint8Array;
   readonly #blocks = new Serial();
   readonly #saves = new Serial();
   /** Each log has at most one entry here. */
   readonly #queue: QueuedEntry[] = [];
   #memory: Uint8Array | undefined;
+  #drawnSalt: Uint8Array | undefined;
   #current: Generation;
   /** The first generation that the state on disk does not retire. */
   #firstGeneration: number;
@@ -118,15 +134,15 @@ export class Journal {
   #checkpointing: Promise<boolean> | undefined;
   #timer: Timer | undefined;
 
-  /** `recovered` is the last generation that an earlier process may have used. A checkpoint must follow at once. */
-  constructor(options: JournalOptions, state: JournalState, backlogs: Backlogs, recovered?: number) {
+  /** `recovered` is the state that an earlier process has left. With it, a checkpoint must follow at once. */
+  constructor(options: JournalOptions, backlogs: Backlogs, recovered?: JournalState) {
     this.#options = options;
     this.backlogs = backlogs;
-    this.#salt = state.salt;
-    this.#firstGeneration = state.firstGeneration;
-    this.#writtenBackBelow = state.firstGeneration;
+    this.#drawnSalt = recovered?.salt;
+    this.#firstGeneration = recovered?.firstGeneration ?? 0;
+    this.#writtenBackBelow = this.#firstGeneration;
     this.#hasState = recovered !== undefined;
-    this.#current = newGeneration(recovered ?? state.firstGeneration);
+    this.#current = newGeneration(recovered === undefined ? 0 : recovered.firstGeneration + 1);
   }
 
   /** The bytes that have not reached their files yet. */
@@ -184,6 +200,11 @@ export class Journal {
       await disk.syncFolder(journalFolder);
       await disk.remove(journalFolder);
     });
+  }
+
+  get #salt(): Uint8Array {
+    this.#drawnSalt ??= this.#options.random.bytes(saltBytes);
+    return this.#drawnSalt;
   }
 
   #hasRoom(): boolean {
@@ -248,6 +269,7 @@ export class Journal {
     // Recovery may find the block, so its entries must not be rolled back. They count once their files have them.
     for (const { path, buffers, position, resolve, reject } of entries) {
       const backlog = this.backlogs.note(path, number);
+      backlog.isDoubtful = true;
       backlog.append(buffers, position);
       backlog.writeBack(this.#options.disk).then(
         () => resolve(true),

@@ -4,9 +4,9 @@
  * It is made for logs: a file has one writer, and its bytes change only after it was truncated, or replaced by `create`
  * or `rename`. Those three revoke the file's entries first. A removed file needs nothing, because replay creates no file.
  */
-import { type Disk, type DiskFile, forwardingTo, isDomainError } from '@fleetmq/shared';
+import { concatBytes, type Disk, type DiskFile, forwardingTo, isDomainError } from '@fleetmq/shared';
 import { isOutOfRoom } from '../files.ts';
-import { type Extent, folderOf, writeDurably } from './backlog.ts';
+import { type Backlog, type Extent, folderOf, writeDurably } from './backlog.ts';
 import type { Journal } from './journal.ts';
 
 /** `writeBytesMax` returns the size of the largest write that the journal takes now. Larger ones are not written twice. */
@@ -66,6 +66,7 @@ class JournaledFile implements DiskFile {
     if (isSmall && (await this.#journal.append({ path, position, buffers, length }))) return;
     const backlog = this.#journal.backlogs.get(path);
     if (backlog?.end === position && backlog.length > 0) await backlog.writeThrough(this.#file, buffers);
+    else if (backlog !== undefined && position < backlog.end) await this.#rewrite(backlog, buffers, position);
     else if (this.writesAreDurable) await writeDurably(this.#file, buffers, position);
     else await this.#file.write(buffers, position);
   }
@@ -96,11 +97,25 @@ class JournaledFile implements DiskFile {
   }
 
   sync(): Promise<void> {
-    return this.#file.sync();
+    const sync = (): Promise<void> => this.#file.sync();
+    return this.#journal.backlogs.get(this.path)?.betweenWrites(sync) ?? sync();
   }
 
   close(): Promise<void> {
     return this.#file.close();
+  }
+
+  /**
+   * A log's recovery writes its tail again to be sure that it is durable. What only the journal has is left out, so that
+   * the log can open on a full disk.
+   */
+  #rewrite(backlog: Backlog, buffers: readonly Uint8Array[], position: number): Promise<void> {
+    return backlog.betweenWrites(async () => {
+      const bytes = concatBytes(buffers);
+      const isCovered = !backlog.isDoubtful && position + bytes.length <= backlog.end;
+      const length = isCovered ? backlog.extent.position - position : bytes.length;
+      if (length > 0) await writeDurably(this.#file, [bytes.subarray(0, length)], position);
+    });
   }
 
   #backlog(): Extent | undefined {
