@@ -201,6 +201,7 @@ export class SimBrokers {
       lagTimeMaxMs,
       logSegmentBytes,
       groupSessionMs,
+      journal,
       securityMode = 'open',
     } = this.#world.seed;
     return brokerSchema.parse({
@@ -216,6 +217,11 @@ export class SimBrokers {
         'watermark-checkpoint-ms': 5_000,
         'retention-check-ms': 3_000,
         'compaction-check-ms': 3_000,
+      },
+      journal: {
+        'write-bytes': journal.writeBytes,
+        'checkpoint-bytes': journal.checkpointBytes,
+        'checkpoint-ms': journal.checkpointMs,
       },
       replica: { 'lag-time-max-ms': lagTimeMaxMs },
       groups: { partitions: 1, 'session-timeout-ms': groupSessionMs },

@@ -2,7 +2,7 @@
 import { type CatchOptions, type CatchResult, searchSeeds } from '../mutants/catch.ts';
 import type { FleetMutant } from '../mutants/fleet-mutant.ts';
 import { runFleet } from './run.ts';
-import { type FleetSeedPart, unchanged } from './seed.ts';
+import { type FleetSeedPart, noJournal, unchanged } from './seed.ts';
 
 /** Short runs with frequent faults, so that a mutant shows early or in the next seed. */
 const dense: FleetSeedPart = {
@@ -13,6 +13,8 @@ const dense: FleetSeedPart = {
   transactionalIds: 0,
   groupMembers: 0,
   groupPrograms: 0,
+  // The journal would hide the mutants of a segment's own writes. Its mutants enable it.
+  journal: noJournal,
   ...unchanged,
 };
 

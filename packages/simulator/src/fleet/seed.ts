@@ -90,6 +90,8 @@ export interface FleetSeed extends ControllersSeed {
   readonly streamBytes: number;
   /** Writes of the logs are durable when they are done, as on Linux; else a sync follows. */
   readonly durableWrites: boolean;
+  /** The brokers' `journal.*` settings. */
+  readonly journal: { readonly writeBytes: number; readonly checkpointBytes: number; readonly checkpointMs: number };
   /** Silent peers are found out after this. */
   readonly keepaliveMs: number;
   /** Producers with transactions, each with an id of its own. */
@@ -208,6 +210,21 @@ export function fleetSeed(seed: number): FleetSeed {
     ...memberChanges(seed),
     ...throttledMoves(seed),
     ...groupHabits(seed),
+    journal: journalSettings(seed),
+  };
+}
+
+/** Every append goes straight to its segment. */
+export const noJournal: FleetSeed['journal'] = { writeBytes: 0, checkpointBytes: 4_096, checkpointMs: 5_000 };
+
+/** The smaller write limits mix journaled and direct appends in one segment. The rest of a seed does not depend on this. */
+function journalSettings(seed: number): FleetSeed['journal'] {
+  const random = seededRandom(seed ^ 0x10c4a1);
+  const pick = (...values: readonly number[]): number => values[Math.floor(random.next() * values.length)] as number;
+  return {
+    writeBytes: pick(0, 256, 1_024, 65_536, 65_536),
+    checkpointBytes: pick(4_096, 32_768, 8_388_608),
+    checkpointMs: pick(50, 1_000, 5_000, 30_000),
   };
 }
 

@@ -3,6 +3,7 @@ import { acknowledgmentMutants } from './fleet/acknowledgments.ts';
 import { deletionMutants } from './fleet/deletions.ts';
 import { exactlyOnceMutants } from './fleet/exactly-once.ts';
 import { groupMutants } from './fleet/groups.ts';
+import { journalMutants } from './fleet/journal.ts';
 import { leadershipMutants } from './fleet/leadership.ts';
 import { logMutants } from './fleet/logs.ts';
 import { operationMutants } from './fleet/operations.ts';
@@ -15,6 +16,7 @@ export const fleetMutants: readonly FleetMutant[] = [
   ...acknowledgmentMutants,
   ...leadershipMutants,
   ...logMutants,
+  ...journalMutants,
   ...producerMutants,
   ...deletionMutants,
   ...transactionMutants,

@@ -11,6 +11,7 @@ import { nodeChecksum } from '@fleetmq/shared/runtime';
 import type { Counts } from '../../counts.ts';
 import { wallStartMs } from '../../process.ts';
 import { RememberedBatches } from './remembered.ts';
+import { storedSegment } from './stored-segment.ts';
 
 interface CommittedFrame {
   readonly endOffset: number;
@@ -77,7 +78,7 @@ export class CommittedLog {
         return isDamaged ? compared : `a segment begins at ${startOfSegment(path)}, the one before it ends at ${next}`;
       }
       next = startOfSegment(path);
-      const cursor = new FrameCursor(memory.peek(path) as Uint8Array);
+      const cursor = new FrameCursor(storedSegment(memory, path));
       while (cursor.next() === 'frame') {
         const { baseOffset, endOffset, leaderEpoch, recordCount } = cursor.trailer;
         if (endOffset > highWatermark) return remembered.wrongIn(replica, from, compared) ?? compared;
@@ -139,7 +140,7 @@ export function* recordsOf(
   for (const path of segmentsOf(memory, replica)) {
     // One that takes the place of several is there before the others go.
     if (startOfSegment(path) < next) continue;
-    const cursor = new FrameCursor(memory.peek(path) as Uint8Array);
+    const cursor = new FrameCursor(storedSegment(memory, path));
     while (cursor.next() === 'frame') {
       next = cursor.trailer.endOffset;
       if (cursor.trailer.recordCount === 0) continue;

@@ -6,6 +6,7 @@ import type { Replica } from '@fleetmq/broker/sim';
 import type { BrokerSeat } from '../broker-seat.ts';
 import { type FleetWorld, type PartitionId, partitionName, topicName } from '../world.ts';
 import { type CommittedLog, segmentsOf } from './committed.ts';
+import { storedSegment } from './stored-segment.ts';
 
 /**
  * Ages are those of records, which were made before a leader appended them: at most so long, unless their own times show more.
@@ -80,7 +81,7 @@ export class Deletions {
     const isBounded = cleanup === 'bytes' || (replica.topic === topicName && changes.includes('cleanup'));
     const last = deleted.appended.find(({ end }) => end >= start);
     if (last === undefined || start > deleted.committedEnd) return `it begins at ${start}, which is not committed`;
-    const onDisk = segmentsOf(memory, replica, start).reduce((sum, path) => sum + (memory.peek(path)?.length ?? 0), 0);
+    const onDisk = segmentsOf(memory, replica, start).reduce((sum, path) => sum + storedSegment(memory, path).length, 0);
     // A write that landed elsewhere in its file has not made it longer: the log counts it still, and cannot know better.
     const leftBytes = isDamaged ? Math.max(onDisk, replica.log?.sizeBytes ?? 0) : onDisk;
     const madeAtMs = Math.min(last.atMs - deliveryMaxMs, log.madeAtMs(deleted.allowed, start));

@@ -7,7 +7,7 @@ import {
   type MetadataCommand,
   splitEntryData,
 } from '@fleetmq/controller/sim';
-import { Bookkeeper, EpochCache, LogState, Segment } from '@fleetmq/log/sim';
+import { Bookkeeper, EpochCache, LogState } from '@fleetmq/log/sim';
 import { FrameCursor } from '@fleetmq/record';
 import type { Offset } from '@fleetmq/shared';
 import { SimDisk } from '../../disk.ts';
@@ -66,13 +66,8 @@ export const logMutants: readonly FleetMutant[] = [
     seed: 6,
     fixed: { ...powerLosses, fleetFaults: ['failing-disk', 'power-loss', 'power-loss-of-all'] },
     apply: () =>
-      patch(
-        Segment.prototype,
-        'sync',
-        (real) =>
-          async function sync(this: Segment) {
-            await (real.call(this as never) as Promise<void>).catch(() => undefined);
-          },
+      method(SimDisk.prototype, 'open').withAwaited((file) =>
+        file.path.endsWith('.log') ? { ...file, sync: () => file.sync().catch(() => undefined) } : file,
       ),
   },
   {
