@@ -259,6 +259,17 @@ for (const kind of ['write', 'sync']) {
   });
 }
 
+test('a sync of a segment waits for its write-back, so that it cannot consume the error', async () => {
+  const disk = new MemoryDisk();
+  const { journal, log, logDisk } = await start(disk);
+  await write(log, 'a');
+  const [backlog] = journal.backlogs.all();
+  const file = await logDisk.open(backlog.path, 'read-write');
+  const seen = watchWrites(disk);
+  await Promise.all([backlog.writeBack(disk), file.sync()]);
+  assert.deepEqual(seen, [`write ${backlog.path}`, `sync ${backlog.path}`, `sync ${backlog.path}`]);
+});
+
 test('a corrupt block before an intact one, or a corrupt state, gives CORRUPT_LOG', async () => {
   const disk = new MemoryDisk();
   const { log } = await start(disk);

@@ -101,6 +101,7 @@ export class SmallFleet {
       advertise: { client: {}, internal: {} },
       controllers: 'controller:1',
       broker: {},
+      journal: {},
       replica: {},
       groups: {},
       transactions: {},

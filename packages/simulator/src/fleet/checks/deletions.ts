@@ -81,7 +81,10 @@ export class Deletions {
     const isBounded = cleanup === 'bytes' || (replica.topic === topicName && changes.includes('cleanup'));
     const last = deleted.appended.find(({ end }) => end >= start);
     if (last === undefined || start > deleted.committedEnd) return `it begins at ${start}, which is not committed`;
-    const onDisk = segmentsOf(memory, replica, start).reduce((sum, path) => sum + storedSegment(memory, path).length, 0);
+    const onDisk = segmentsOf(memory, replica, start).reduce(
+      (sum, path) => sum + storedSegment(memory, path).length,
+      0,
+    );
     // A write that landed elsewhere in its file has not made it longer: the log counts it still, and cannot know better.
     const leftBytes = isDamaged ? Math.max(onDisk, replica.log?.sizeBytes ?? 0) : onDisk;
     const madeAtMs = Math.min(last.atMs - deliveryMaxMs, log.madeAtMs(deleted.allowed, start));

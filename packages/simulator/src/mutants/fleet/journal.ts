@@ -40,7 +40,12 @@ export const journalMutants: readonly FleetMutant[] = [
     name: 'journal-not-revoked',
     about: 'a segment is truncated without revoking its entries on disk, so replay brings the removed batches back',
     caughtBy: 'replicas are equal below their watermarks',
-    fixed: { journal, fleetFaults: ['isolate-leader', 'isolate-leader', 'kill'], faultLastsMs: 6_000, sendEveryMs: 150 },
+    fixed: {
+      journal,
+      fleetFaults: ['isolate-leader', 'isolate-leader', 'kill'],
+      faultLastsMs: 6_000,
+      sendEveryMs: 150,
+    },
     apply: () =>
       method(SimDisk.prototype, 'writeFileAtomic').withArguments(([path, bytes]) => {
         const state = path === statePath ? decodeState(bytes, nodeChecksum) : undefined;
