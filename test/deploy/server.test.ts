@@ -24,6 +24,12 @@ async function valuesOf(client) {
   return (await Array.fromAsync(consumer)).map(({ value }) => value);
 }
 
+/** Only a subscription needs a socket between the gateway and the broker. */
+async function assertNoInternalConnection({ listeners }) {
+  const metrics = await (await fetch(`http://127.0.0.1:${listeners.ops.port}/metrics`)).text();
+  assert.match(metrics, /^fleetmq_connections\{listener="internal"\} 0$/m);
+}
+
 test('runs in one process, and takes settings from a file, the environment and flags', async () => {
   const file = join(directory, 'server.yaml');
   writeFileSync(file, 'cors: { origins: [https://app.example] }\nlimits: { topics: 100 }');
@@ -46,6 +52,7 @@ test('runs in one process, and takes settings from a file, the environment and f
   await assert.rejects(client.admin.createTopic('wide', { partitions: 4 }), /\b3\b/);
   await client.admin.createTopic('orders', { partitions: 1 });
   await client.producer().send('orders', 'one coffee');
+  await assertNoInternalConnection(ready.broker);
   await Array.fromAsync(client.consumer({ group: 'baristas', topic: 'orders', from: 'earliest', until: 'end' }));
   assert.equal((await client.admin.describeTopic('__groups')).topic.partitions.length, 2);
   await client.close();
@@ -71,7 +78,7 @@ test('listen.kafka opens a second listener, which advertises its own address', a
 test('keeps its records after SIGKILL, and in secured mode creates certificates and an administrator', async () => {
   const hosts = ['--security.tls.hosts=mq.example.com,10.1.2.3', '--kafka.advertise.client.host=kafka.example'];
   await using running = server(['--security.mode=secured', ...hosts]);
-  const { url, security } = await running.ready();
+  const { url, security, broker } = await running.ready();
   const certificate = new X509Certificate(readFileSync(join(data, 'security/gateway.crt')));
   assert.ok(certificate.checkHost('mq.example.com') && certificate.checkIP('10.1.2.3'));
   assert.ok(certificate.checkHost('kafka.example'));
@@ -80,6 +87,7 @@ test('keeps its records after SIGKILL, and in secured mode creates certificates 
   const auth = { username: security.user, password: readFileSync(security.passwordFile, 'utf8').trim() };
   await using client = await connect({ url, tls, auth });
   await client.producer().send('orders', 'two teas');
+  await assertNoInternalConnection(broker);
   assert.deepEqual(await valuesOf(client), ['one coffee', 'two teas']);
   await assert.rejects(connect({ url, tls }), { code: 'UNAUTHENTICATED' });
   await client.close();

@@ -28,7 +28,7 @@ describe('codecs', () => {
 
   before(async () => {
     // The tests read the segments right after writing.
-    fleet = await startTestFleet({ controllers: 1, brokers: 1, settings: { broker: { 'journal.write-bytes': 0 } } });
+    fleet = await startTestFleet({ controllers: 1, brokers: 1, flags: { broker: ['--journal.write-bytes=0'] } });
     transport = createLaneTransport({ baseUrl: fleet.url });
   });
 

@@ -26,7 +26,7 @@ async function readAll({ client }: TestFleet) {
 }
 
 const start = () =>
-  startTestFleet({ controllers: 1, brokers: 1, settings: { broker: { 'journal.checkpoint-ms': '10min' } } });
+  startTestFleet({ controllers: 1, brokers: 1, flags: { broker: ['--journal.checkpoint-ms=10min'] } });
 
 test('a restart replays the journal, and a clean shutdown removes it', async () => {
   await using fleet = await start();

@@ -20,8 +20,8 @@ test('P11: a replica that is behind does not lead before an operator gives up wh
   timeout: 120_000,
 }, async () => {
   // Replaying a journal would repair the damage.
-  const settings = { broker: { 'journal.write-bytes': 0 } };
-  await using fleet = await startTestFleet({ controllers: 1, brokers: 2, settings });
+  const flags = { broker: ['--journal.write-bytes=0'] };
+  await using fleet = await startTestFleet({ controllers: 1, brokers: 2, flags });
   const { client, processes } = fleet;
   await client.admin.createTopic(topic, {
     partitions: 1,

@@ -132,7 +132,7 @@ export async function createBroker(config: BrokerConfig, overrides: Partial<Brok
 
   const endpoints = advertisedEndpoints(config, listeners);
   const internal = endpoints.find(({ listener }) => listener === 'internal') as EndpointImage;
-  ports.localLanes?.set(`http://${authorityOf(internal)}`, servers.internal.lane);
+  ports.localLanes?.set(`${internal.tls ? 'https' : 'http'}://${authorityOf(internal)}`, servers.internal.lane);
 
   await node.start(endpoints, ports.stopping);
   watching.service.awaitReplicas(node.watch, config.node.id as BrokerId);

@@ -115,7 +115,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
       ...ports,
       evaluator,
       onWrite: countWrites(metrics, 'fleetmq_gateway'),
-      transportAt: preferLocal(pool, ports.localLanes, buffers),
+      transportAt: preferLocal(pool, ports.localLanes, { buffers, callsMax: config.limits['calls-per-broker'] }),
       subscriptionTransportAt: (url) => subscriptionPool.get(url),
       later: setImmediate,
       buffers,
@@ -209,10 +209,14 @@ function openPools(
 }
 
 /** Returns a lookup of transports that skips the socket for the listeners in this process. */
-function preferLocal(pool: RpcPool, lanes: GatewayPorts['localLanes'], buffers: BufferPool): RpcPool['get'] {
+function preferLocal(
+  pool: RpcPool,
+  lanes: GatewayPorts['localLanes'],
+  options: { readonly buffers: BufferPool; readonly callsMax: number },
+): RpcPool['get'] {
   const local = new Map<string, LaneTransport>();
   for (const [url, lane] of lanes ?? []) {
-    local.set(url, createLocalTransport(lane, { node: { role: 'gateway' }, buffers, socket: () => pool.get(url) }));
+    local.set(url, createLocalTransport(lane, { ...options, node: { role: 'gateway' }, socket: () => pool.get(url) }));
   }
   return (url) => local.get(url) ?? pool.get(url);
 }

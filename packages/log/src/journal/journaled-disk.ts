@@ -24,7 +24,11 @@ export function journaledDisk(disk: Disk, journal: Journal, writeBytesMax: () =>
   return {
     ...forwardingTo(disk),
     async open(path, mode, options) {
-      if (mode === 'create') await revoke(path);
+      if (mode === 'create') {
+        // This keeps a sealed segment complete even if the journal is lost.
+        await writeBack(folderOf(path), () => true);
+        await revoke(path);
+      }
       const file = await disk.open(path, mode, options);
       return new JournaledFile(file, path, journal, options?.durableWrites === true ? writeBytesMax : undefined);
     },

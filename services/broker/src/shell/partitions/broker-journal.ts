@@ -2,7 +2,7 @@
 import { type Journal, type JournalOptions, journaledDisk, openJournal } from '@fleetmq/log';
 import { levelOf, type MetadataImage } from '@fleetmq/metadata';
 import { type Disk, DomainError, isDomainError } from '@fleetmq/shared';
-import type { BrokerConfig } from '../../config.ts';
+import { type BrokerConfig, brokerSchema } from '../../config.ts';
 
 type JournalPorts = Omit<JournalOptions, 'checkpointBytes' | 'checkpointMs'>;
 
@@ -11,10 +11,12 @@ const journalLevel = 9;
 
 /** Rejects with CORRUPT_LOG if the journal is corrupt. */
 export async function openBrokerJournal(
-  { journal: settings, data }: BrokerConfig,
+  { journal: given, data }: BrokerConfig,
   ports: JournalPorts,
   image: MetadataImage,
 ): Promise<{ readonly journal: Journal; readonly logDisk: Disk }> {
+  // A configuration object that was written for an earlier release has no such section.
+  const settings = given ?? brokerSchema.shape.journal.parse(undefined);
   const { 'write-bytes': writeBytes, 'checkpoint-bytes': checkpointBytes, 'checkpoint-ms': checkpointMs } = settings;
   const writeBytesMax = (): number =>
     levelOf(image.cluster.features, 'metadata.version') >= journalLevel ? writeBytes : 0;
