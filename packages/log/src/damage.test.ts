@@ -1,6 +1,7 @@
 /** Checks that truncated, modified, missing or misplaced files are always detected, and never yield invented data. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { splitFrames } from '@fleetmq/record';
 import { type DomainError, tableChecksum, toOffset } from '@fleetmq/shared';
 import type { LogConfig, PartitionLog } from './index.ts';
@@ -15,6 +16,9 @@ test('every file cut at every byte: a torn tail is cut, everything else is corru
     append(log, i);
     if (i % 4 === 3) await log.flush();
   }
+  // This lets a checkpoint finish, so that the last batch is above the recovery point.
+  await setImmediate();
+  append(log, 60);
   await log.flush();
   const whole = await contentOf(log);
   const segments = disk.paths().filter((path) => path.endsWith('.log'));

@@ -74,7 +74,7 @@ export class PowerFleet implements TrialFleet {
         dataFolder: slot.folder,
         ports: basePort,
         entryPoint: mainOf,
- flags: trialFlags,
+        flags: trialFlags,
         hostOf: (role, id) => network.addressOf(nodeOf(role, id)),
         throughOf: (role, id) => network.through(nodeOf(role, id)),
         onUnexpectedEnd: ({ name }, end) =>

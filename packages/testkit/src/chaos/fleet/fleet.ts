@@ -72,7 +72,7 @@ export class ChaosFleet implements TrialFleet {
       dataFolder: slot.folder,
       ports: basePort,
       entryPoint: mainOf,
- flags: trialFlags,
+      flags: trialFlags,
       hostOf: (role, id) => network.addressOf(memberOf(role, id).node),
       throughOf: (role, id) => {
         const { node, tracing, clock } = memberOf(role, id);
