@@ -23,7 +23,7 @@ test('the figures of the page are those of bench/results: after a run, npm run b
   assert.equal(replaceFigures(page, figures), page);
 });
 
-for (const suite of ['apps', 'queries', 'load', 'groups', 'moves', 'controllers', 'hostile', 'kafka']) {
+for (const suite of ['apps', 'requests', 'queries', 'load', 'groups', 'moves', 'controllers', 'hostile', 'kafka']) {
   test(`the figures quoted for the ${suite} suite are in its results`, async () => {
     const section = page.split('\n## ').find((text) => text.includes(`--suite ${suite}`));
     const parts = Object.values(await loadReport(fileURLToPath(new URL('./results', import.meta.url)), suite));
