@@ -24,10 +24,10 @@ async function valuesOf(client) {
   return (await Array.fromAsync(consumer)).map(({ value }) => value);
 }
 
-/** Only a subscription needs a socket between the gateway and the broker. */
-async function assertNoInternalConnection({ listeners }) {
+/** Returns the number of connections to a broker's internal listener. */
+async function internalConnections({ listeners }) {
   const metrics = await (await fetch(`http://127.0.0.1:${listeners.ops.port}/metrics`)).text();
-  assert.match(metrics, /^fleetmq_connections\{listener="internal"\} 0$/m);
+  return Number(/^fleetmq_connections\{listener="internal"\} (\d+)$/m.exec(metrics)[1]);
 }
 
 test('runs in one process, and takes settings from a file, the environment and flags', async () => {
@@ -52,7 +52,7 @@ test('runs in one process, and takes settings from a file, the environment and f
   await assert.rejects(client.admin.createTopic('wide', { partitions: 4 }), /\b3\b/);
   await client.admin.createTopic('orders', { partitions: 1 });
   await client.producer().send('orders', 'one coffee');
-  await assertNoInternalConnection(ready.broker);
+  assert.equal(await internalConnections(ready.broker), 0, 'the gateway writes without a socket');
   await Array.fromAsync(client.consumer({ group: 'baristas', topic: 'orders', from: 'earliest', until: 'end' }));
   assert.equal((await client.admin.describeTopic('__groups')).topic.partitions.length, 2);
   await client.close();
@@ -86,8 +86,11 @@ test('keeps its records after SIGKILL, and in secured mode creates certificates 
   const tls = { ca: readFileSync(security.caFile, 'utf8') };
   const auth = { username: security.user, password: readFileSync(security.passwordFile, 'utf8').trim() };
   await using client = await connect({ url, tls, auth });
+  // The group does not read this topic. To measure a lag, the broker would connect to itself.
+  await client.admin.createTopic('receipts');
+  await client.producer().send('receipts', 'paid');
+  assert.equal(await internalConnections(broker), 0, 'the gateway writes without a socket');
   await client.producer().send('orders', 'two teas');
-  await assertNoInternalConnection(broker);
   assert.deepEqual(await valuesOf(client), ['one coffee', 'two teas']);
   await assert.rejects(connect({ url, tls }), { code: 'UNAUTHENTICATED' });
   await client.close();

@@ -1,6 +1,6 @@
 /** Follows docs/operating/upgrades.md under load, starting from the real code of a release. */
-import { existsSync } from 'node:fs';
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { mkdtempDisposable, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
