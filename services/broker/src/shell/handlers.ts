@@ -43,7 +43,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
   const localId = config.node.id;
   const brokers = new BrokerCalls(watch.image, options.transportAt, parts.stopping);
   const peers = new TransactionPeers({ localId, brokers, local: () => handlers });
-  const enlister = new Enlister(brokers, peers);
+  const enlister = new Enlister(brokers, peers, options.latest);
   const producer = new Producer({
     enlister,
     verification: new VerificationQueue({ codecs: nodeCodecs, inflater: options.inflater, timers, logger }),

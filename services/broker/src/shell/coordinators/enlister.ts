@@ -6,8 +6,10 @@
  * The coordinator's rejections are passed on to the producer. An unknown or moved coordinator becomes NOT_AVAILABLE,
  * because its address would be the wrong leader hint for the producer.
  */
+
 import type { EnlistedPartition, EnlistRequest, TransactionCaller } from '@fleetmq/coordinator';
-import { partitionOfId, transactionsTopic } from '@fleetmq/metadata';
+import { partitionOfId, type TopicImage, transactionsTopic } from '@fleetmq/metadata';
+import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import type { Replica } from '../partitions/replica.ts';
@@ -28,14 +30,20 @@ interface Gathering {
 export class Enlister {
   readonly #brokers: Pick<BrokerCalls, 'image' | 'leaderOf'>;
   readonly #peers: Pick<TransactionPeers, 'enlist'>;
+  readonly #latest: Pick<LatestMetadata, 'reach'>;
   readonly #asked = new Map<string, TellRefusal[]>();
   /** The call that is about to be made for each producer. */
   readonly #gathering = new Map<string, Gathering>();
   #waitingBytes = 0;
 
-  constructor(brokers: Pick<BrokerCalls, 'image' | 'leaderOf'>, peers: Pick<TransactionPeers, 'enlist'>) {
+  constructor(
+    brokers: Pick<BrokerCalls, 'image' | 'leaderOf'>,
+    peers: Pick<TransactionPeers, 'enlist'>,
+    latest: Pick<LatestMetadata, 'reach'>,
+  ) {
     this.#brokers = brokers;
     this.#peers = peers;
+    this.#latest = latest;
   }
 
   /** Calls `tell` with undefined once a batch of `bytes` may be appended, or else with the error. */
@@ -99,10 +107,7 @@ export class Enlister {
     caller: TransactionCaller,
     { partitions = [], groups = [] }: Partial<Pick<EnlistRequest, 'partitions' | 'groups'>>,
   ): Promise<void> {
-    const topic = this.#brokers.image.topicByName(transactionsTopic);
-    if (topic === undefined) {
-      throw new DomainError('UNKNOWN_PRODUCER', 'no transactional ID exists yet; call InitTransaction first');
-    }
+    const topic = this.#brokers.image.topicByName(transactionsTopic) ?? (await this.#newTopic());
     const coordinator = partitionOfId(caller.transactionalId, topic.partitionCount);
     try {
       await this.#peers.enlist(this.#brokers.leaderOf(topic.topicId, coordinator), { ...caller, partitions, groups });
@@ -111,6 +116,17 @@ export class Enlister {
       const text = `the transaction coordinator is unavailable: ${error.message}`;
       throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 50, cause: error });
     }
+  }
+
+  /** UNKNOWN_PRODUCER ends a producer, so a broker that has not yet seen the topic's creation must not return it. */
+  async #newTopic(): Promise<TopicImage> {
+    const isCurrent = await this.#latest.reach();
+    const topic = this.#brokers.image.topicByName(transactionsTopic);
+    if (topic !== undefined) return topic;
+    if (isCurrent)
+      throw new DomainError('UNKNOWN_PRODUCER', 'no transactional ID exists yet; call InitTransaction first');
+    const text = 'this broker knows no transaction coordinator and cannot reach the controllers';
+    throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 200 });
   }
 }
 
