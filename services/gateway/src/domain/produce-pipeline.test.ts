@@ -98,18 +98,20 @@ describe('a pipeline of a produce stream', () => {
     );
   });
 
-  test('takes a gap in the sequence behind a failed request for its doing, and any other for an answer', () => {
-    const pipeline = newPipeline();
-    for (let i = 0; i < 2; i++) pipeline.add(headOf(i, true), 0);
-    let sent = sendAll(pipeline, upstream);
-    pipeline.take(sent[0] as PipelinedRequest, answerOf(sent[0] as PipelinedRequest, 'NOT_LEADER'));
-    pipeline.take(sent[1] as PipelinedRequest, answerOf(sent[1] as PipelinedRequest, 'OUT_OF_ORDER_SEQUENCE'));
-    assert.equal(pipeline.recover(), true);
-    sent = sendAll(pipeline, upstream);
-    assert.equal(sent.length, 2);
-    pipeline.take(sent[0] as PipelinedRequest, answerOf(sent[0] as PipelinedRequest, 'OUT_OF_ORDER_SEQUENCE'));
-    assert.deepEqual(outcomes(pipeline), [[0, 'OUT_OF_ORDER_SEQUENCE']]);
-  });
+  for (const code of ['OUT_OF_ORDER_SEQUENCE', 'UNKNOWN_PRODUCER'] as const) {
+    test(`retries ${code} only after an earlier request has failed`, () => {
+      const pipeline = newPipeline();
+      for (let i = 0; i < 2; i++) pipeline.add(headOf(i, true), 0);
+      let sent = sendAll(pipeline, upstream);
+      pipeline.take(sent[0] as PipelinedRequest, answerOf(sent[0] as PipelinedRequest, 'NOT_LEADER'));
+      pipeline.take(sent[1] as PipelinedRequest, answerOf(sent[1] as PipelinedRequest, code));
+      assert.equal(pipeline.recover(), true);
+      sent = sendAll(pipeline, upstream);
+      assert.equal(sent.length, 2);
+      pipeline.take(sent[0] as PipelinedRequest, answerOf(sent[0] as PipelinedRequest, code));
+      assert.deepEqual(outcomes(pipeline), [[0, code]]);
+    });
+  }
 
   test('a lost connection: what may be repeated is sent again, the rest is unknown', () => {
     const pipeline = newPipeline();

@@ -236,10 +236,10 @@ export class ProducePipeline implements TopicPartitionName {
 
   /**
    * OUT_OF_ORDER_SEQUENCE is retried if an earlier request has failed, because that failure caused the sequence gap and
-   * resending the request closes it.
+   * resending the request closes it. If that was the producer's first batch, the gap appears as UNKNOWN_PRODUCER.
    */
   #stepAfter(request: PipelinedRequest, failure: Failure): RetryStep {
-    const isGap = failure.code === 'OUT_OF_ORDER_SEQUENCE' && this.#failed > 0;
+    const isGap = this.#failed > 0 && (failure.code === 'OUT_OF_ORDER_SEQUENCE' || failure.code === 'UNKNOWN_PRODUCER');
     return isGap ? 'retry' : stepAtLeader(failure, request.head.isSafe);
   }
 
