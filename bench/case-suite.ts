@@ -18,6 +18,8 @@ export interface CaseSuite {
   readonly title: string;
   /** One after the other: what need not be up at the same time is in a stage of its own. */
   readonly stages: readonly Stage[];
+  /** Multiplies the length of its runs, for a suite that would otherwise take too long. Default 1. */
+  readonly runLength?: number;
   /** Tables beside those of the cases' sections. */
   readonly tablesOf?: (cases: readonly CaseSummary[]) => readonly Table[];
   /** Pictures by the names of their files. */
@@ -28,7 +30,8 @@ const diskSeconds = 1;
 
 /** The exit code is 1 when a case has failed. */
 export async function runSuite(suite: CaseSuite, options: SuiteOptions): Promise<void> {
-  const { folder, runs, scale, calibrates, only, out } = options;
+  const { folder, runs, calibrates, only, out } = options;
+  const scale = options.scale * (suite.runLength ?? 1);
   const names = new Set(
     selectCases(
       suite.stages.flatMap(({ cases }) => cases),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { formatFigures, replaceFigures } from './docs-page.ts';
+import { figuresByPage, replaceFigures } from './docs-page.ts';
 import { loadReport } from './parts/report.ts';
 import { formatReport, type SuiteReport } from './report.ts';
 
@@ -18,10 +18,14 @@ test('figures go between their marks, and again; the words around them stay', ()
   assert.ok(once.endsWith(page.slice(page.indexOf('<!-- end of figures'))));
 });
 
-test('the figures of the page are those of bench/results: after a run, npm run bench -- --suite plots', () => {
-  const figures = formatFigures({ data: resultsOf('data'), peers: resultsOf('peers') });
-  assert.equal(replaceFigures(page, figures), page);
-});
+for (const path of ['docs/benchmarks.md', 'README.md']) {
+  test(`the figures of ${path} are those of bench/results: after a run, npm run bench -- --suite plots`, () => {
+    const text = readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
+    const figures = figuresByPage({ data: resultsOf('data'), peers: resultsOf('peers') })[path];
+    assert.match(figures, /^\| Keyed sends to 100 partitions/m);
+    assert.equal(replaceFigures(text, figures), text);
+  });
+}
 
 for (const suite of ['apps', 'requests', 'queries', 'load', 'groups', 'moves', 'controllers', 'hostile', 'kafka']) {
   test(`the figures quoted for the ${suite} suite are in its results`, async () => {
@@ -34,14 +38,6 @@ for (const suite of ['apps', 'requests', 'queries', 'load', 'groups', 'moves', '
 test('the figures quoted for the security suite are in its results', () => {
   const section = page.split('\n## ').find((text) => text.startsWith('Security'));
   assertQuotes(section, formatReport(resultsOf('security'), []));
-});
-
-test('the figures in the README are on the page', () => {
-  const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8');
-  assertQuotes(
-    readme.split('\n## ').find((text) => text.startsWith('Performance')),
-    page,
-  );
 });
 
 test('a page without a place for them is refused', () => {

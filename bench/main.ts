@@ -4,7 +4,7 @@
  * `requests` callers that await each record or commit, `security` the cost of TLS and ACLs, `ci` a check of a minute against
  * committed ratios, `controllers` the metadata quorum, `moves` what clients feel while replicas move and brokers restart, `hostile`
  * what they feel beside callers that mean harm, `groups` consumer groups and transactions beside Kafka, `queries` scans at a gateway,
- * `load` bulk loads, `kafka` Kafka clients at a gateway, and `plots` regenerates the charts and figures of docs/benchmarks.md from results.
+ * `load` bulk loads, `kafka` Kafka clients at a gateway, and `plots` regenerates the charts and figures of docs/benchmarks.md and the README from results.
  * Figures are printed and written below `bench/results`, pictures below `docs/img`;
  * those of a run that is not the whole suite below `bench/results/scratch`.
  *
@@ -21,7 +21,7 @@ import { redraw, runSuite } from './case-suite.ts';
 import { checkRatios } from './ci.ts';
 import { controllersSuite } from './controllers/suite.ts';
 import { dataSuite } from './data-path.ts';
-import { writeDocsPage } from './docs-page.ts';
+import { writePages } from './docs-page.ts';
 import { measureFootprint } from './footprint.ts';
 import { groupsSuite } from './groups/suite.ts';
 import { measureHostile } from './hostile/suite.ts';
@@ -54,7 +54,7 @@ const suites: Readonly<Record<string, (options: SuiteOptions) => Promise<void>>>
   queries: (options) => runParts(queriesSuite, options),
   async plots(options) {
     const [data, peers] = [await redraw(dataSuite, options), await redraw(peersSuite, options)];
-    await writeDocsPage(options.page, { data, peers });
+    await writePages(options.pages, { data, peers });
   },
 };
 
@@ -85,7 +85,7 @@ const keepsOthers = keepsParts || flags.suite === 'hostile';
 const isWhole = scale === 1 && (only.length === 0 || keepsOthers);
 const out = flags.out ?? (isWhole || flags.suite === 'controllers' ? whole : join(whole, 'scratch'));
 const plots = flags.plots ?? (out === whole ? 'docs/img' : out);
-const page = join(out === whole ? 'docs' : out, 'benchmarks.md');
+const pages = out === whole ? '.' : out;
 
 mkdirSync(flags.folder, { recursive: true });
 // Beside hostile callers a disk is only one more thing that varies: quiet and besieged spans are compared with each other.
@@ -99,4 +99,4 @@ process.once('exit', () => {
 // It may hear of one signal twice (scripts/run.mjs): without a handler the second one would end it before its children.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130));
 const { quick, update, 'server-node-options': serverNodeOptions } = flags;
-await suite({ folder, runs, scale, calibrates: !quick, out, plots, page, only, update, serverNodeOptions });
+await suite({ folder, runs, scale, calibrates: !quick, out, plots, pages, only, update, serverNodeOptions });

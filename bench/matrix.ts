@@ -1,7 +1,7 @@
 /**
  * Runs cases, target against target. The targets of a stage are all up while it lasts; each round takes every case once, in
  * order (A, B, C, A, B, C ...), so that whatever drifts meets all alike. A round before them, which is not counted, warms the
- * servers, finds out how many records make a run of the wanted length, and which of an entrance's clients is the fastest.
+ * servers, finds out how many records make a run of the wanted length, and which of an entrance's clients write and read fastest.
  *
  * A target that is not available is skipped with its reason, a case that fails is reported as failed; the others go on.
  */
@@ -9,9 +9,9 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BenchCase } from './bench-case.ts';
 import type { DriverSpec } from './client/driver.ts';
-import { type RunFigures, type RunSize, runCase } from './run.ts';
+import { fastestDrivers, type TrialRun } from './fastest-drivers.ts';
+import { type RunDrivers, type RunFigures, type RunSize, runCase } from './run.ts';
 import { say } from './say.ts';
-import { quantile } from './statistics.ts';
 import { NotAvailable, type StartTarget, type Target } from './targets/target.ts';
 
 export interface Stage {
@@ -35,7 +35,9 @@ export interface CaseResult {
   /** Absent when it was skipped or failed before it was known. */
   readonly version: string | undefined;
   readonly durability: string | undefined;
+  /** The client that wrote, and the one that read. */
   readonly driver: DriverSpec['kind'] | undefined;
+  readonly reader: DriverSpec['kind'] | undefined;
   /** Records of a run. */
   readonly count: number;
   readonly runs: readonly RunFigures[];
@@ -44,9 +46,9 @@ export interface CaseResult {
 }
 
 const produceSeconds = 1.5;
-const latencySeconds = 6;
-const callSeconds = 4;
-/** Of writing, when a client is chosen. */
+/** The length of runs that do not end after a number of records: at scale 1, and at the least. */
+const runSeconds = { throughput: [0, 0], latency: [6, 2], calls: [4, 2], keyed: [2, 0.5] } as const;
+/** The length of a run that chooses a client. */
 const trialSeconds = 0.5;
 /** Bytes and records of the longest run at scale 1. */
 const bytesMax = 800e6;
@@ -102,7 +104,7 @@ class Trial {
   readonly #bench: BenchCase;
   readonly #target: Target | undefined;
   readonly #runs: RunFigures[] = [];
-  #driver: DriverSpec | undefined;
+  #drivers: Required<RunDrivers> | undefined;
   #size: RunSize = { count: 0, warmUp: 0, seconds: 0 };
   #problem: CaseResult['problem'];
 
@@ -112,7 +114,7 @@ class Trial {
     else this.#target = target;
   }
 
-  /** Chooses the client, and how long a run is. */
+  /** Chooses the clients, and how long a run is. */
   async prepare({ scale, calibrates }: MatrixOptions): Promise<void> {
     const { measure, entrance, workload } = this.#bench;
     const most = Math.ceil(Math.min(countMax, bytesMax / workload.size) * scale);
@@ -122,14 +124,18 @@ class Trial {
       this.#problem = { kind: 'skipped', reason: `the target has no entrance ${entrance} here` };
     }
     let count = most;
-    if (drivers.length > 1 || calibrates) {
-      const perSecond = await this.#findFastest(drivers, { least, most, turns: calibrates ? 2 : 1 });
+    const findsCount = calibrates && measure.kind === 'throughput';
+    if (drivers.length > 1 || findsCount) {
+      const turns = findsCount ? 2 : 1;
+      const perSecond = await this.#findFastest(drivers, { least, most, turns });
       count = Math.min(most, perSecond * produceSeconds * scale);
     } else {
-      this.#driver = drivers[0];
+      const [only] = drivers;
+      this.#drivers = only && { writer: only, reader: only };
     }
     count = Math.ceil(Math.max(least, count));
-    const seconds = Math.max(2, (measure.kind === 'calls' ? callSeconds : latencySeconds) * scale);
+    const [fullSeconds, secondsMin] = runSeconds[measure.kind];
+    const seconds = Math.max(secondsMin, fullSeconds * scale);
     // Half as much again, so that the code is compiled and the memory in use that a program which runs for long has.
     this.#size = { count, warmUp: Math.min(count, Math.max(least, Math.ceil(count / 2))), seconds };
   }
@@ -140,33 +146,33 @@ class Trial {
    */
   async #findFastest(drivers: readonly DriverSpec[], { least, most, turns }: TrialBounds): Promise<number> {
     const rates = new Map<DriverSpec, number>();
-    let best = Number.NEGATIVE_INFINITY;
-    let perSecond = 0;
+    const runs: TrialRun[] = [];
     for (const driver of Array.from({ length: turns }, () => drivers).flat()) {
       const known = rates.get(driver);
       const wanted = known === undefined ? most / 100 : Math.min(known * trialSeconds, most / 10);
       const count = Math.ceil(Math.max(least, wanted));
       const warmUp = known === undefined ? 0 : Math.ceil(Math.max(least, count / 2));
       await this.#attempt(async (target) => {
-        const figures = await runCase(this.#bench, target, driver, { count, warmUp, seconds: 1 });
-        const rate = figures.phases.produce?.perSecond ?? 0;
-        rates.set(driver, rate);
-        const score = scoreOf(figures);
-        if (score <= best) return;
-        best = score;
-        perSecond = rate;
-        this.#driver = driver;
+        const figures = await runCase(
+          this.#bench,
+          target,
+          { writer: driver },
+          { count, warmUp, seconds: trialSeconds },
+        );
+        rates.set(driver, figures.phases.produce?.perSecond ?? 0);
+        runs.push({ driver, figures });
       });
     }
-    if (this.#driver !== undefined) this.#problem = undefined;
-    return perSecond;
+    this.#drivers = fastestDrivers(runs);
+    if (this.#drivers !== undefined) this.#problem = undefined;
+    return Math.max(0, ...runs.map(({ figures }) => figures.phases.produce?.perSecond ?? 0));
   }
 
   async run(): Promise<void> {
-    const driver = this.#driver;
-    if (driver === undefined || this.#problem !== undefined) return;
+    const drivers = this.#drivers;
+    if (drivers === undefined || this.#problem !== undefined) return;
     await this.#attempt(async (target) => {
-      this.#runs.push(await runCase(this.#bench, target, driver, this.#size));
+      this.#runs.push(await runCase(this.#bench, target, drivers, this.#size));
     });
   }
 
@@ -176,7 +182,8 @@ class Trial {
       bench: this.#bench,
       version: this.#target?.version,
       durability: this.#target?.entrances[entrance]?.durability,
-      driver: this.#driver?.kind,
+      driver: this.#drivers?.writer.kind,
+      reader: this.#drivers?.reader.kind,
       count: measure.kind === 'throughput' ? this.#size.count : 0,
       runs: this.#runs,
       problem: this.#problem,
@@ -195,12 +202,4 @@ class Trial {
       this.#problem = { kind: 'failed', reason: reason.split('\n', 1)[0] ?? '' };
     }
   }
-}
-
-/** By which the better of two clients is known. */
-function scoreOf({ phases, latenciesUs }: RunFigures): number {
-  if (phases.latency !== undefined) return -quantile(latenciesUs, 0.5);
-  if (phases.calls !== undefined) return phases.calls.perSecond;
-  // Records per second of writing and reading, one after the other.
-  return 1 / (1 / (phases.produce?.perSecond ?? 0) + 1 / (phases.consume?.perSecond ?? 0));
 }

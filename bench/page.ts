@@ -9,9 +9,13 @@ export interface Table {
   readonly note: string;
 }
 
-export function formatTable({ title, columns, rows, note }: Table): string {
-  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
-  return [`### ${title}`, '', line(columns), line(columns.map(() => '---')), ...rows.map(line), '', note].join('\n');
+export function formatTable(table: Table): string {
+  return [`### ${table.title}`, formatRows(table), table.note].join('\n\n');
+}
+
+/** A table without its heading and note. */
+export function formatRows({ columns, rows }: Pick<Table, 'columns' | 'rows'>): string {
+  return [columns, columns.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }
 
 const whole = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });

@@ -25,7 +25,7 @@ export interface SuiteReport {
 }
 
 /** The order of their tables. */
-const kinds: readonly Measure['kind'][] = ['throughput', 'calls', 'latency'];
+const kinds: readonly Measure['kind'][] = ['throughput', 'keyed', 'calls', 'latency'];
 
 /** Kept as they are in JSON, where they are numbers of some digits. */
 function digits(_: string, value: unknown): unknown {
@@ -113,6 +113,7 @@ function throughputTable(cases: readonly CaseSummary[]): Shape {
 
 const shapes: Readonly<Record<Measure['kind'], (cases: readonly CaseSummary[]) => Shape>> = {
   throughput: throughputTable,
+  keyed: () => callsTable,
   calls: () => callsTable,
   latency: () => latencyTable,
 };
@@ -172,7 +173,7 @@ function noteOf(cases: readonly CaseSummary[]): string {
   if (measure?.kind === 'latency') {
     return `Records of ${workload?.size} B, sent in an open loop; each latency counts from when the record was due. p99 of all records, and of the best and the worst run.`;
   }
-  if (measure?.kind === 'calls') {
+  if (measure?.kind === 'calls' || measure?.kind === 'keyed') {
     return `One record of ${workload?.size} B per call, ${measure.callers} callers that each wait for their answer.`;
   }
   const isCold = cases.some(({ phases }) => phases.cold !== undefined);

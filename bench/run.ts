@@ -5,6 +5,7 @@
 import { unreachable } from '@fleetmq/shared';
 import type { BenchCase, PhaseName } from './bench-case.ts';
 import type { DriverSpec } from './client/driver.ts';
+import { type KeyedJob, recordsToCover } from './client/keyed.ts';
 import type { LatencyJob } from './client/latency.ts';
 import type { CallsJob } from './client/main.ts';
 import type { ThroughputJob } from './client/throughput.ts';
@@ -34,7 +35,7 @@ export interface RunSize {
   readonly count: number;
   /** Records before it that are not counted; 0: none. */
   readonly warmUp: number;
-  /** Length of a run for latency or calls. */
+  /** Length of a run for latency, calls or keyed records. */
   readonly seconds: number;
 }
 
@@ -44,25 +45,43 @@ interface PhaseOutcome {
   readonly records: number;
 }
 
+/** The clients of a run. Only a throughput run can read with another client than it writes with. */
+export interface RunDrivers {
+  readonly writer: DriverSpec;
+  /** Default: the writer, in the same process. */
+  readonly reader?: DriverSpec;
+}
+
+interface Clients {
+  readonly writer: ClientProcess;
+  readonly reader: ClientProcess;
+}
+
+const keyedWarmUpSeconds = 1;
+
 let topics = 0;
 
 export async function runCase(
   bench: BenchCase,
   target: Target,
-  driver: DriverSpec,
+  drivers: RunDrivers,
   size: RunSize,
 ): Promise<RunFigures> {
-  await using client = await ClientProcess.open(driver);
-  if (bench.measure.kind !== 'calls' && size.warmUp > 0) {
-    await withTopic(client, bench, async (topic) => {
+  await using stack = new AsyncDisposableStack();
+  const specs = [...new Set([drivers.writer, drivers.reader ?? drivers.writer])];
+  const clients = await Promise.all(specs.map(async (spec) => stack.use(await ClientProcess.open(spec))));
+  const [writer, reader = writer] = clients as [ClientProcess, ClientProcess?];
+  // The other kinds warm up with their own load.
+  if (['throughput', 'latency'].includes(bench.measure.kind) && size.warmUp > 0) {
+    await withTopic(writer, bench, async (topic) => {
       const job = { topic, workload: bench.workload, count: size.warmUp };
-      await client.produce(job);
-      await client.consume(job);
+      await writer.produce(job);
+      await reader.consume(job);
     });
   }
-  const run = new Run(bench, target, client);
-  await withTopic(client, bench, (topic) => run.measure(topic, size));
-  await client.close();
+  const run = new Run(bench, target, { writer, reader });
+  await withTopic(writer, bench, (topic) => run.measure(topic, size));
+  for (const client of clients) await client.close();
   await settleDisk(target.dataFolder);
   return run.figures();
 }
@@ -81,14 +100,16 @@ async function withTopic(
 class Run {
   readonly #bench: BenchCase;
   readonly #target: Target;
-  readonly #client: ClientProcess;
+  readonly #writer: ClientProcess;
+  readonly #reader: ClientProcess;
   readonly #phases: Partial<Record<PhaseName, PhaseFigures>> = {};
   #latenciesUs: readonly number[] = [];
 
-  constructor(bench: BenchCase, target: Target, client: ClientProcess) {
+  constructor(bench: BenchCase, target: Target, { writer, reader }: Clients) {
     this.#bench = bench;
     this.#target = target;
-    this.#client = client;
+    this.#writer = writer;
+    this.#reader = reader;
     for (const server of target.processes) forgetPeak(server);
   }
 
@@ -103,9 +124,11 @@ class Run {
       case 'throughput':
         return await this.#throughput({ topic, workload, count: size.count }, measure.cold);
       case 'latency':
-        return await this.#latency({ topic, workload, perSecond: measure.perSecond, seconds: size.seconds });
+        return await this.#latency({ ...measure, topic, workload, seconds: size.seconds });
       case 'calls':
         return await this.#calls({ topic, workload, callers: measure.callers, seconds: size.seconds });
+      case 'keyed':
+        return await this.#keyed({ topics: [topic], workload, callers: measure.callers, clients: 1 }, size.seconds);
       default:
         return unreachable(measure);
     }
@@ -114,24 +137,33 @@ class Run {
   async #throughput(job: ThroughputJob, isCold: boolean): Promise<void> {
     const records = job.count;
     const rated = (seconds: number): PhaseOutcome => ({ perSecond: records / seconds, records });
-    await this.#phase('produce', async () => rated(await this.#client.produce(job)));
-    await this.#phase('consume', async () => rated(await this.#client.consume(job)));
+    await this.#phase('produce', async () => rated(await this.#writer.produce(job)));
+    await this.#phase('consume', async () => rated(await this.#reader.consume(job)));
     if (isCold && (await evict(this.#target.dataFolder))) {
-      await this.#phase('cold', async () => rated(await this.#client.consume(job)));
+      await this.#phase('cold', async () => rated(await this.#reader.consume(job)));
     }
   }
 
   async #latency(job: LatencyJob): Promise<void> {
     await this.#phase('latency', async () => {
-      this.#latenciesUs = await this.#client.latency(job);
+      this.#latenciesUs = await this.#writer.latency(job);
       return { perSecond: job.perSecond, records: this.#latenciesUs.length };
     });
   }
 
   async #calls(job: CallsJob): Promise<void> {
     await this.#phase('calls', async () => {
-      const { perSecond } = await this.#client.calls(job);
+      const { perSecond } = await this.#writer.calls(job);
       return { perSecond, records: perSecond * job.seconds };
+    });
+  }
+
+  async #keyed(job: KeyedJob, seconds: number): Promise<void> {
+    await this.#writer.openKeyed(job);
+    await this.#writer.keyed({ seconds: keyedWarmUpSeconds, records: recordsToCover(job) });
+    await this.#phase('calls', async () => {
+      const burst = await this.#writer.keyed({ seconds, records: 1 });
+      return { perSecond: burst.records / burst.seconds, records: burst.records };
     });
   }
 
@@ -153,7 +185,7 @@ class Run {
     return {
       machine: machineTime(),
       server: totalCpuSeconds(this.#target.processes),
-      client: cpuSeconds(this.#client),
+      client: totalCpuSeconds([...new Set([this.#writer, this.#reader])]),
       harness: cpuSeconds(process),
     };
   }

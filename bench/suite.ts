@@ -11,8 +11,8 @@ export interface SuiteOptions {
   readonly out: string;
   /** Where the pictures go. */
   readonly plots: string;
-  /** Of the suite `plots`: the page whose figures are made anew. */
-  readonly page: string;
+  /** The directory below which the `plots` suite writes README.md and docs/benchmarks.md. */
+  readonly pages: string;
   /** Parts or cases of the suite to run; empty: all of them. */
   readonly only: readonly string[];
   /** In the `apps` and `requests` suites, added to NODE_OPTIONS for FleetMQ's servers only. */

@@ -14,7 +14,16 @@ function caseOf(name: string, measure: BenchCase['measure'] = throughput): Bench
 }
 
 function resultOf(bench: BenchCase, runs: readonly RunFigures[]): CaseResult {
-  return { bench, version: '1', durability: '', driver: 'fleetmq', count: 10, runs, problem: undefined };
+  return {
+    bench,
+    version: '1',
+    durability: '',
+    driver: 'fleetmq',
+    reader: 'fleetmq',
+    count: 10,
+    runs,
+    problem: undefined,
+  };
 }
 
 function runOf(perSecond: number, others = 0): RunFigures {

@@ -40,6 +40,8 @@ export interface CaseSummary extends BenchCase {
   readonly version?: string;
   readonly durability?: string;
   readonly driver?: string;
+  /** The client that read, if it was not `driver`. */
+  readonly reader?: string;
   readonly count?: number;
   readonly phases: Partial<Readonly<Record<PhaseName, PhaseSummary>>>;
   readonly latency?: LatencySummary;
@@ -62,7 +64,7 @@ export function ratioOf(ours: readonly number[] = [], theirs: readonly number[] 
 export function summarise(results: readonly CaseResult[]): CaseSummary[] {
   const byName = new Map(results.map((result) => [result.bench.name, result]));
   return results.map((result) => {
-    const { bench, version, durability, driver, count, runs, problem } = result;
+    const { bench, version, durability, driver, reader, count, runs, problem } = result;
     const baseline = byName.get(bench.baseline ?? '');
     const peaks = runs.map(({ peakMb }) => peakMb);
     return {
@@ -70,6 +72,7 @@ export function summarise(results: readonly CaseResult[]): CaseSummary[] {
       ...(version !== undefined && { version }),
       ...(durability !== undefined && { durability }),
       ...(driver !== undefined && { driver }),
+      ...(reader !== undefined && reader !== driver && { reader }),
       ...(count > 0 && { count }),
       phases: summarisePhases(result, baseline),
       ...(bench.measure.kind === 'latency' && runs.length > 0 && { latency: summariseLatency(result, baseline) }),

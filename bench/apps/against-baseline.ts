@@ -61,5 +61,5 @@ export const liveLatency: AppCase = {
 
 function runDirect(target: Target, workload: Workload, measure: Measure, size: RunSize): Promise<RunFigures> {
   const bench = { name: measure.kind, section: '', title: '', target: '', entrance: 'direct', workload, measure };
-  return runCase(bench, target, target.entrances['direct']?.drivers[0] as DriverSpec, size);
+  return runCase(bench, target, { writer: target.entrances['direct']?.drivers[0] as DriverSpec }, size);
 }

@@ -72,14 +72,14 @@ export async function openConfluentKafka(spec: KafkaSpec): Promise<Driver> {
     async consume({ topic, workload, count, begin }, see) {
       await using reader = await openReader(kafka, servers, topic, workload);
       begin();
-      for (let seen = 0; seen < count; ) seen += await reader.next(see);
+      for (let seen = 0; seen < count; ) seen += await reader.next(see, count - seen);
     },
     publish: async (topic, workload) => publish(await openProducer(workload, 0), topic),
     async subscribe(topic, workload, see) {
       const reader = await openReader(kafka, servers, topic, workload);
       let isClosed = false;
       const reading = (async () => {
-        while (!isClosed) await reader.next(see);
+        while (!isClosed) await reader.next(see, 1);
       })();
       return {
         async [Symbol.asyncDispose]() {
@@ -168,21 +168,28 @@ function senderOf(producer: Producer): Sender {
 }
 
 interface Reader extends AsyncDisposable {
-  /** Hands over what is there, waiting for some of it; how many records it was. */
-  next(see: See): Promise<number>;
+  /** Delivers up to `wanted` records and returns their number. The client waits for its timeout if there are fewer. */
+  next(see: See, wanted: number): Promise<number>;
 }
 
 /** Reads its partitions from their beginnings, in no group. */
 async function openReader(kafka: Kafka, servers: object, topic: string, { partitions }: Workload): Promise<Reader> {
   const fetches = { 'fetch.wait.max.ms': 500, 'fetch.message.max.bytes': 4 << 20, 'queued.min.messages': 100_000 };
+  // By default, it stops fetching for a second whenever its queue is full.
+  const backoff = { 'fetch.queue.backoff.ms': 10 };
   const group = { 'group.id': `read-${topic}`, 'enable.auto.commit': false };
-  const consumer = new kafka.KafkaConsumer({ ...servers, ...fetches, ...group }, { 'auto.offset.reset': 'earliest' });
+  const consumer = new kafka.KafkaConsumer(
+    { ...servers, ...fetches, ...backoff, ...group },
+    { 'auto.offset.reset': 'earliest' },
+  );
   await settled((done) => consumer.connect({}, done));
   consumer.setDefaultConsumeTimeout(100);
   consumer.assign(Array.from({ length: partitions }, (_, partition) => ({ topic, partition, offset: 0 })));
   return {
-    async next(see) {
-      const messages = await settled<readonly { readonly value: Buffer }[]>((done) => consumer.consume(1_000, done));
+    async next(see, wanted) {
+      const messages = await settled<readonly { readonly value: Buffer }[]>((done) =>
+        consumer.consume(Math.min(wanted, 1_000), done),
+      );
       for (const { value } of messages) see(value);
       return messages.length;
     },

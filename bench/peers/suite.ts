@@ -1,40 +1,42 @@
 /**
- * The suite `peers`: the same work done by other systems, each through the fastest of its Node clients, on the same disk, in
- * turn with FleetMQ and the baseline. What an acknowledgment is worth differs, and with it the price: each row says it, and
- * ratios are those of systems that promise the same. One partition (stream, subject), uncompressed; one node, and three.
+ * The `peers` suite gives Kafka, NATS and Redis the same uncompressed loads as FleetMQ, on the same disk and in the same rounds.
+ * Each system writes and reads with the fastest of its Node clients, both with and without a sync before each acknowledgment.
  */
 import type { BenchCase } from '../bench-case.ts';
 import type { CaseSuite } from '../case-suite.ts';
 import { peerCharts } from '../plot/peer-charts.ts';
 import { startBareLoop } from '../targets/bare.ts';
 import { fleetOf } from '../targets/fleet.ts';
+import { startSingleNode } from '../targets/single-node.ts';
 import { plainWorkload } from '../workload.ts';
 import { kafkaOf } from './kafka.ts';
 import { natsWith } from './nats.ts';
 import { redisWith } from './redis.ts';
-import { oneNode, type System, threeNodes } from './systems.ts';
+import { baseline, oneNode, type System, threeNodes } from './systems.ts';
 import { peerTables } from './tables.ts';
 import { works } from './works.ts';
 
+/** The baseline has no partitions, and the `requests` suite measures the keyed load on three nodes. */
 function casesOf(systems: readonly System[], replication: 1 | 3): BenchCase[] {
-  const nodes = replication === 1 ? 'one node' : 'three nodes';
-  const bare: System = { name: `bare-r${replication}`, title: 'Baseline', target: 'bare', entrance: 'direct' };
-  return works.flatMap((work) =>
-    [bare, ...systems].map(({ name, title, target, entrance }) => ({
-      name: `${name}-${work.name}`,
-      title,
-      target,
-      entrance,
-      section: `${work.title}, ${nodes}`,
-      workload: { ...plainWorkload, size: work.size, replication: target === 'bare' ? 1 : replication },
-      measure: work.measure,
-      baseline: `bare-r${replication}-${work.name}`,
-    })),
+  return works.flatMap(({ name, title, size, partitions, measure }) =>
+    systems
+      .filter((system) => measure.kind !== 'keyed' || (replication === 1 && system !== baseline))
+      .map((system) => ({
+        name: `${system.name}-${name}`,
+        title: system.title,
+        target: system.target,
+        entrance: system.entrance,
+        section: `${title}, ${replication === 1 ? 'one node' : 'three nodes'}`,
+        workload: { ...plainWorkload, size, partitions, replication },
+        measure,
+        ...(replication === 1 && measure.kind !== 'keyed' && { baseline: `${baseline.name}-${name}` }),
+      })),
   );
 }
 
 const oneNodeTargets = {
   bare: startBareLoop,
+  'fleet-server': startSingleNode,
   'fleet-1': fleetOf(1),
   redis: redisWith('everysec'),
   'redis-always': redisWith('always'),
@@ -42,7 +44,7 @@ const oneNodeTargets = {
   'nats-always': natsWith('always'),
   'kafka-1': kafkaOf(1),
 };
-const threeNodeTargets = { bare: startBareLoop, 'fleet-3': fleetOf(3), 'kafka-3': kafkaOf(3) };
+const threeNodeTargets = { 'fleet-3': fleetOf(3), 'kafka-3': kafkaOf(3) };
 
 export const peersSuite: CaseSuite = {
   name: 'peers',
@@ -51,6 +53,7 @@ export const peersSuite: CaseSuite = {
     { targets: oneNodeTargets, cases: casesOf(oneNode, 1) },
     { targets: threeNodeTargets, cases: casesOf(threeNodes, 3) },
   ],
+  runLength: 0.5,
   tablesOf: peerTables,
   chartsOf: peerCharts,
 };

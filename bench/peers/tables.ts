@@ -1,128 +1,107 @@
-/** Summary tables of the `peers` suite: FleetMQ against every system, ratios at equal durability, and each system's durability. */
+/** The summary tables of the `peers` suite, for its own output, docs/benchmarks.md and the README. */
 import type { PhaseName } from '../bench-case.ts';
 import { formatCount, formatNumber, type Table } from '../page.ts';
 import { formatProblem } from '../report.ts';
 import { median } from '../statistics.ts';
 import { type CaseSummary, ratioOf } from '../summary.ts';
 import { oneNode, type System, threeNodes } from './systems.ts';
-import { works } from './works.ts';
+import { type Work, works } from './works.ts';
 
-type Summaries = ReadonlyMap<string, CaseSummary>;
+/** One row of a table: a figure that is taken from each system's case for the same work. */
+interface Figure {
+  readonly label: string;
+  readonly isHeadline: boolean;
+  readonly textOf: (summary: CaseSummary) => string | undefined;
+  /** Above 1 if `ours` is better. */
+  readonly advantageOf?: (ours: CaseSummary, theirs: CaseSummary) => number | undefined;
+}
+
+const headlineSystems = ['fleetmq-url', 'kafka-fsync', 'nats-always', 'redis-always', 'kafka'];
 
 export function peerTables(cases: readonly CaseSummary[]): readonly Table[] {
-  return [...comparisonTables(cases), equals(indexByName(cases)), promises(cases)];
+  return [...comparisonTables(cases), clientsTable(cases)];
 }
 
 export function comparisonTables(cases: readonly CaseSummary[]): readonly Table[] {
-  const byName = indexByName(cases);
+  const note = 'Ratios to the first column are in parentheses, and a ratio above 1 favors FleetMQ.';
   return [
-    compare('One node', oneNode, 'bare-r1', byName),
-    compare('Three nodes, three replicas', threeNodes, 'bare-r3', byName),
+    { title: 'One node', note, ...compare(oneNode, cases, 'full') },
+    { title: 'Three nodes, three replicas', note, ...compare(threeNodes, cases, 'full') },
   ].filter(({ rows }) => rows.length > 0);
 }
 
-function indexByName(cases: readonly CaseSummary[]): Summaries {
-  return new Map(cases.map((each) => [each.name, each]));
+/** The README's table: `fleetmq server` by URL, the other systems when they sync, and Kafka's default. */
+export function headlineTable(cases: readonly CaseSummary[]): Pick<Table, 'columns' | 'rows'> {
+  const systems = oneNode.filter(({ name }) => headlineSystems.includes(name));
+  return compare(systems, cases, 'headline');
 }
 
-/** FleetMQ at its strictest durability against every other system, none of which is stricter. */
-function compare(heading: string, systems: readonly System[], bare: string, byName: Summaries): Table {
-  const [ours, ...others] = systems as readonly [System, ...System[]];
-  const columns = [{ name: bare, title: 'Baseline' }, ...others.filter(({ target }) => target !== ours.target)];
-  const rows = works.flatMap(({ name, title, measure }) => {
-    const own = byName.get(`${ours.name}-${name}`);
-    if (own === undefined || own.problem !== undefined) return [];
-    const rowOf = (head: string, cellOf: (theirs: CaseSummary | undefined) => string): string[] => [
-      head,
-      cellOf(own),
-      ...columns.map((each) => cellOf(byName.get(`${each.name}-${name}`))),
-    ];
-    if (measure.kind === 'latency') {
-      return (['p50', 'p99', 'p999'] as const).map((quantile) =>
-        rowOf(`Latency ${heads[quantile]} (${title}), ms`, (theirs) => latencyCell(own, theirs, quantile)),
-      );
-    }
-    const rates = (['produce', 'consume'] as const).map((phase) =>
-      rowOf(`${heads[phase]} ${title}, records/s`, (theirs) => rateCell(own, theirs, phase)),
-    );
-    return [...rates, rowOf(`Memory at ${title}, MB`, (theirs) => memoryCell(theirs))];
+function compare(
+  systems: readonly System[],
+  cases: readonly CaseSummary[],
+  detail: 'full' | 'headline',
+): Pick<Table, 'columns' | 'rows'> {
+  const rows = works.flatMap((work) => {
+    const summaries = systems.map(({ name }) => cases.find((each) => each.name === `${name}-${work.name}`));
+    const [ours] = summaries;
+    if (ours === undefined || ours.problem !== undefined) return [];
+    return figuresOf(work)
+      .filter(({ isHeadline }) => isHeadline || detail === 'full')
+      .map(({ label, textOf, advantageOf }) => [
+        label,
+        ...summaries.map((theirs) => {
+          const text = theirs && textOf(theirs);
+          if (theirs === undefined || text === undefined) return '-';
+          const ratio = detail === 'full' && theirs !== ours ? advantageOf?.(ours, theirs) : undefined;
+          return ratio === undefined ? text : `${text} (${ratio.toFixed(2)})`;
+        }),
+      ]);
   });
+  return { columns: ['', ...systems.map(({ title }) => title)], rows };
+}
+
+function figuresOf({ title, measure }: Work): Figure[] {
+  if (measure.kind === 'latency') return [latency('p50', 'p50'), latency('p99', 'p99'), latency('p99.9', 'p999')];
+  if (measure.kind === 'keyed') return [rate(`Keyed sends to ${title}`, 'calls')];
+  const memory: Figure = {
+    label: `Memory at ${title}, MB`,
+    isHeadline: false,
+    textOf: ({ peakMb }) => (peakMb === undefined ? undefined : formatCount(peakMb)),
+  };
+  return [rate(`Produce ${title}`, 'produce'), rate(`Consume ${title}`, 'consume'), memory];
+}
+
+function rate(label: string, phase: PhaseName): Figure {
   return {
-    title: heading,
-    columns: ['', ours.title, ...columns.map(({ title }) => title)],
-    rows,
-    note: 'Ratios are in parentheses, and a ratio above 1 favors FleetMQ.',
+    label: `${label}, records/s`,
+    isHeadline: true,
+    textOf: ({ phases }) => phases[phase] && formatCount(median(phases[phase].perSecond)),
+    advantageOf: (ours, theirs) => ratioOf(ours.phases[phase]?.perSecond, theirs.phases[phase]?.perSecond)?.median,
   };
 }
 
-const heads = { p50: 'p50', p99: 'p99', p999: 'p99.9', produce: 'Produce', consume: 'Consume' } as const;
-
-function rateCell(ours: CaseSummary, theirs: CaseSummary | undefined, phase: PhaseName): string {
-  const rates = theirs?.phases[phase]?.perSecond ?? [];
-  if (rates.length === 0) return '-';
-  const ratio = ours === theirs ? undefined : ratioOf(ours.phases[phase]?.perSecond, rates);
-  return `${formatCount(median(rates))}${ratio === undefined ? '' : ` (${ratio.median.toFixed(2)})`}`;
-}
-
-function latencyCell(ours: CaseSummary, theirs: CaseSummary | undefined, quantile: 'p50' | 'p99' | 'p999'): string {
-  if (ours.latency === undefined || theirs?.latency === undefined) return '-';
-  const ratio = ours === theirs ? '' : ` (${(theirs.latency[quantile] / ours.latency[quantile]).toFixed(2)})`;
-  return `${formatNumber(theirs.latency[quantile])}${ratio}`;
-}
-
-function memoryCell(summary: CaseSummary | undefined): string {
-  return summary?.peakMb === undefined ? '-' : formatCount(summary.peakMb);
-}
-
-/** FleetMQ against each system with the same durability. */
-function equals(byName: Summaries): Table {
-  const rows = [...oneNode, ...threeNodes].flatMap(({ name, title, peerOf }) => {
-    if (peerOf === undefined || !works.some((work) => byName.has(`${name}-${work.name}`))) return [];
-    const cells = works.flatMap((work) => {
-      const ours = byName.get(`${peerOf}-${work.name}`);
-      const theirs = byName.get(`${name}-${work.name}`);
-      if (work.measure.kind === 'latency') return [latencyRatio(ours, theirs)];
-      return [rateRatio(ours, theirs, 'produce'), rateRatio(ours, theirs, 'consume')];
-    });
-    return [[`\`${peerOf}\``, `\`${name}\``, title, ...cells]];
-  });
-  const columns = works.flatMap(({ title, measure }) =>
-    measure.kind === 'latency' ? [`p99 at ${title}`] : [`produce ${title}`, `consume ${title}`],
-  );
+function latency(label: string, quantile: 'p50' | 'p99' | 'p999'): Figure {
   return {
-    title: 'Ratios at equal durability',
-    columns: ['ours', 'theirs', '', ...columns],
-    rows,
-    note: 'Median and range across rounds. A ratio above 1 favors FleetMQ.',
+    label: `End-to-end latency, ${label}, ms`,
+    isHeadline: quantile !== 'p999',
+    textOf: (summary) => summary.latency && formatNumber(summary.latency[quantile]),
+    advantageOf: (ours, theirs) => ours.latency && theirs.latency && theirs.latency[quantile] / ours.latency[quantile],
   };
 }
 
-function rateRatio(ours: CaseSummary | undefined, theirs: CaseSummary | undefined, phase: PhaseName): string {
-  const ratio = ratioOf(ours?.phases[phase]?.perSecond, theirs?.phases[phase]?.perSecond);
-  if (ratio === undefined) return '-';
-  const [middle, least, most] = [ratio.median, ratio.min, ratio.max].map((value) => value.toFixed(2));
-  return `${middle} (${least} to ${most})`;
-}
-
-function latencyRatio(ours: CaseSummary | undefined, theirs: CaseSummary | undefined): string {
-  if (ours?.latency === undefined || theirs?.latency === undefined) return '-';
-  return (theirs.latency.p99 / ours.latency.p99).toFixed(2);
-}
-
-function promises(cases: readonly CaseSummary[]): Table {
-  const rows = [...oneNode, ...threeNodes].flatMap(({ name, title, target, entrance }) => {
-    const own = cases.filter((each) => each.target === target && each.entrance === entrance);
-    const [first] = own;
+function clientsTable(cases: readonly CaseSummary[]): Table {
+  const rows = [...oneNode, ...threeNodes].flatMap(({ name }) => {
+    const own = works.map((work) => cases.find((each) => each.name === `${name}-${work.name}`));
+    const first = own.find((each) => each !== undefined);
     if (first === undefined) return [];
-    const clients = [...new Set(own.flatMap(({ driver }) => driver ?? []))].join(', ');
-    const isSkipped = first.problem?.kind === 'skipped';
-    const known = isSkipped ? formatProblem(first.problem) : first.durability;
-    return [[`\`${name}\``, title, first.version ?? '-', known ?? '-', clients === '' ? '-' : clients]];
+    const durability = first.problem?.kind === 'skipped' ? formatProblem(first.problem) : first.durability;
+    const clients = own.map((each) => [each?.driver ?? '-', each?.reader ?? []].flat().join(', '));
+    return [[`\`${name}\``, first.version ?? '-', durability ?? '-', ...clients]];
   });
   return {
-    title: 'Durability of an acknowledgment',
-    columns: ['system', '', 'version', 'durability', 'client'],
+    title: 'Durability and clients',
+    columns: ['system', 'version', 'durability', ...works.map(({ title }) => title)],
     rows,
-    note: 'Redis keeps all records in memory and reads them from there. Where a system has several clients, the one that was faster in the warm-up counts.',
+    note: 'These clients were the fastest in the warm-up. Where there are two, the first wrote and the second read.',
   };
 }

@@ -1,6 +1,6 @@
 /** Figures of cases as bars. */
 import type { PhaseName } from '../bench-case.ts';
-import { formatNumber } from '../page.ts';
+import { formatCount, formatNumber } from '../page.ts';
 import { median } from '../statistics.ts';
 import type { CaseSummary } from '../summary.ts';
 import type { Bar, BarColumn, BarRow } from './bar-chart.ts';
@@ -29,6 +29,11 @@ function rateBar({ phases, workload }: CaseSummary, phase: PhaseName): Bar | und
   if (Number.isNaN(rate)) return undefined;
   const megabytes = (rate * workload.size) / 1e6;
   return { value: megabytes, text: `${formatNumber(megabytes)}, ${compact.format(rate)}/s` };
+}
+
+export function callsBar(summary: CaseSummary | undefined): Bar | undefined {
+  const value = median(summary?.phases.calls?.perSecond ?? []);
+  return Number.isNaN(value) ? undefined : { value, text: formatCount(value) };
 }
 
 function latencyBars({ latency }: CaseSummary): (Bar | undefined)[] {

@@ -1,51 +1,57 @@
-/** The pictures of the suite `peers`: systems in groups of those that promise the same. */
-import { oneNode, type System, threeNodes } from '../peers/systems.ts';
+/** The charts of the `peers` suite, in which systems are grouped by durability. */
+import { baseline, oneNode, type System, threeNodes } from '../peers/systems.ts';
+import { keyedWorks } from '../peers/works.ts';
 import type { CaseSummary } from '../summary.ts';
-import type { BarChart, BarGroup } from './bar-chart.ts';
-import { latencyColumns, rowOf, throughputColumns } from './bars.ts';
+import type { BarChart, BarGroup, BarRow } from './bar-chart.ts';
+import { callsBar, latencyColumns, rowOf, throughputColumns } from './bars.ts';
 
 const clusters = [
-  { systems: oneNode, where: 'one node', bare: 'bare-r1' },
-  { systems: threeNodes, where: 'three nodes', bare: undefined },
+  { systems: oneNode, where: 'One node' },
+  { systems: threeNodes, where: 'Three nodes' },
 ] as const;
 
 export function peerCharts(cases: readonly CaseSummary[]): Readonly<Record<string, BarChart>> {
-  const byName = new Map(cases.map((each) => [each.name, each]));
-  const groupsOf = (work: string, title: string): BarGroup[] =>
-    clusters.flatMap(({ systems, where, bare }) =>
-      systems
-        .filter(({ peerOf }) => peerOf === undefined)
-        .map((ours, index) => ({
-          title: `${title}${where}, ${index === 0 ? 'synced to disk before acknowledging' : 'acknowledged from the page cache'}`,
-          rows: [
-            ...(index === 0 && bare !== undefined ? rowOf('Baseline', 'ceiling', byName.get(`${bare}-${work}`)) : []),
-            ...[ours, ...peersOf(systems, ours)].flatMap((system) =>
-              rowOf(system.title, system === ours ? 'ours' : 'other', byName.get(`${system.name}-${work}`)),
-            ),
-          ],
-        }))
-        .filter(({ rows }) => rows.length > 0),
-    );
+  const caseOf = (system: System, work: string): CaseSummary | undefined =>
+    cases.find(({ name }) => name === `${system.name}-${work}`);
+  const rowsFor = (work: string) => (system: System) => rowOf(system.title, toneOf(system), caseOf(system, work));
+  const keyedRows = (system: System): BarRow[] => {
+    const bars = keyedWorks.map(({ name }) => callsBar(caseOf(system, name)));
+    return bars.some((bar) => bar !== undefined) ? [{ label: system.title, tone: toneOf(system), bars }] : [];
+  };
   return {
     'bench-peers': {
       title: 'FleetMQ and its peers: one Node client, one partition',
-      subtitle: 'Each system with its fastest Node client, on the same disk, in the same rounds',
+      subtitle: 'Each system with its fastest Node clients, on the same disk, in the same rounds',
       columns: throughputColumns,
-      groups: [...groupsOf('1k', '1 KiB, '), ...groupsOf('100b', '100 B, ')],
+      groups: [...groupsOf(', 1 KiB', rowsFor('1k')), ...groupsOf(', 100 B', rowsFor('100b'))],
+    },
+    'bench-peers-keyed': {
+      title: 'FleetMQ and its peers: keyed sends',
+      subtitle: '64 callers each await one keyed record of 100 B. Each column has its own scale',
+      columns: keyedWorks.map(({ title }) => ({ title, hint: 'records/s' })),
+      groups: groupsOf('', keyedRows),
     },
     'bench-peers-latency': {
       title: 'FleetMQ and its peers: end-to-end latency',
       subtitle: 'Records of 100 B, 500 per second, timed from when each was due',
       columns: latencyColumns,
-      groups: groupsOf('latency', '').map((group) => ({ ...group, title: capital(group.title) })),
+      groups: groupsOf('', rowsFor('latency')),
     },
   };
 }
 
-function peersOf(systems: readonly System[], { name }: System): readonly System[] {
-  return systems.filter(({ peerOf }) => peerOf === name);
+function groupsOf(size: string, rowsOf: (system: System) => BarRow[]): BarGroup[] {
+  return clusters
+    .flatMap(({ systems, where }) =>
+      [true, false].map((syncs) => ({
+        title: `${where}${size}, ${syncs ? 'synced to disk before acknowledging' : 'acknowledged from the page cache'}`,
+        rows: systems.filter((system) => system.syncs === syncs).flatMap(rowsOf),
+      })),
+    )
+    .filter(({ rows }) => rows.length > 0);
 }
 
-function capital(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
+function toneOf(system: System): BarRow['tone'] {
+  if (system === baseline) return 'ceiling';
+  return system.name.startsWith('fleetmq') ? 'ours' : 'other';
 }
