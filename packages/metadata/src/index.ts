@@ -58,4 +58,5 @@ export {
   replicationFactorOf,
   type TopicImage,
   type UncleanElection,
+  urlOfEndpoint,
 } from './values.ts';

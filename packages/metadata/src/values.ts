@@ -197,6 +197,11 @@ export function endpointOf(broker: BrokerImage, listener: ListenerName): Endpoin
   return broker.endpoints.find((endpoint) => endpoint.listener === listener);
 }
 
+/** Returns `http(s)://host:port`. A gateway finds a listener in its own process by this exact string. */
+export function urlOfEndpoint({ tls, host, port }: EndpointImage): string {
+  return `${tls ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
 /** Compares strings by UTF-16 code units, so the order is the same on every node, whatever its locale. */
 export function compareText(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;

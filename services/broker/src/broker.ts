@@ -7,8 +7,7 @@
  * until the metadata has caught up with the registration. Apart from the OTEL_* variables of its telemetry, the broker
  * reads no environment variables and keeps no global state.
  */
-import type { EndpointImage } from '@fleetmq/metadata';
-import { authorityOf } from '@fleetmq/metadata/link';
+import { type EndpointImage, urlOfEndpoint } from '@fleetmq/metadata';
 import { defaultInflationLimits } from '@fleetmq/record';
 import {
   type BrokerId,
@@ -132,7 +131,7 @@ export async function createBroker(config: BrokerConfig, overrides: Partial<Brok
 
   const endpoints = advertisedEndpoints(config, listeners);
   const internal = endpoints.find(({ listener }) => listener === 'internal') as EndpointImage;
-  ports.localLanes?.set(`${internal.tls ? 'https' : 'http'}://${authorityOf(internal)}`, servers.internal.lane);
+  ports.localLanes?.set(urlOfEndpoint(internal), servers.internal.lane);
 
   await node.start(endpoints, ports.stopping);
   watching.service.awaitReplicas(node.watch, config.node.id as BrokerId);

@@ -1,5 +1,5 @@
 /** Looks up where to send a partition's calls: its leader's internal listener, according to the metadata. */
-import { type BrokerState, endpointOf, type MetadataImage } from '@fleetmq/metadata';
+import { type BrokerState, endpointOf, type MetadataImage, urlOfEndpoint } from '@fleetmq/metadata';
 import { DomainError, isReplaced, isTopicName, type TopicPartitionName, topicReplaced } from '@fleetmq/shared';
 
 /** A broker and the address at which the gateway calls it. */
@@ -58,8 +58,7 @@ export function leaderOf(image: MetadataImage, brokerId: number): Leader | undef
   if (known !== undefined) return known;
   const endpoint = endpointOf(broker, 'internal');
   if (endpoint === undefined) return undefined;
-  const host = endpoint.host.includes(':') ? `[${endpoint.host}]` : endpoint.host;
-  const leader = { brokerId, url: `${endpoint.tls ? 'https' : 'http'}://${host}:${endpoint.port}` };
+  const leader = { brokerId, url: urlOfEndpoint(endpoint) };
   leaders.set(broker, leader);
   return leader;
 }
