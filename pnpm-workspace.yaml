@@ -20,6 +20,7 @@ allowBuilds:
   protobufjs: false
 
 catalog:
+  "@aws-sdk/client-s3": 3.1194.0
   "@bufbuild/protobuf": 2.17.0
   "@connectrpc/connect": 2.2.0
   "@connectrpc/connect-node": 2.2.0

@@ -19,7 +19,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/metadata_log.proto.
  */
 export const file_controller_metadata_log: GenFile = /*@__PURE__*/
-  fileDesc("Ch1jb250cm9sbGVyL21ldGFkYXRhX2xvZy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIi0AoKD01ldGFkYXRhQ29tbWFuZBJDCg9yZWdpc3Rlcl9icm9rZXIYASABKAsyKC5ydXN0bXEuY29udHJvbGxlci5SZWdpc3RlckJyb2tlckNvbW1hbmRIABI9CgxmZW5jZV9icm9rZXIYAiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GZW5jZUJyb2tlckNvbW1hbmRIABJBCg51bmZlbmNlX2Jyb2tlchgDIAEoCzInLnJ1c3RtcS5jb250cm9sbGVyLlVuZmVuY2VCcm9rZXJDb21tYW5kSAASRwoRdW5yZWdpc3Rlcl9icm9rZXIYBCABKAsyKi5ydXN0bXEuY29udHJvbGxlci5VbnJlZ2lzdGVyQnJva2VyQ29tbWFuZEgAEj0KDGRyYWluX2Jyb2tlchgFIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRyYWluQnJva2VyQ29tbWFuZEgAEj0KDGNyZWF0ZV90b3BpYxgGIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkNyZWF0ZVRvcGljQ29tbWFuZEgAEj0KDGRlbGV0ZV90b3BpYxgHIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRlbGV0ZVRvcGljQ29tbWFuZEgAEkEKDmFkZF9wYXJ0aXRpb25zGAggASgLMicucnVzdG1xLmNvbnRyb2xsZXIuQWRkUGFydGl0aW9uc0NvbW1hbmRIABI9CgxhbHRlcl9jb25maWcYCSABKAsyJS5ydXN0bXEuY29udHJvbGxlci5BbHRlckNvbmZpZ0NvbW1hbmRIABI5CgpjaGFuZ2VfaXNyGAogASgLMiMucnVzdG1xLmNvbnRyb2xsZXIuQ2hhbmdlSXNyQ29tbWFuZEgAEj0KDGVsZWN0X2xlYWRlchgLIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkVsZWN0TGVhZGVyQ29tbWFuZEgAEk4KFWFsbG9jYXRlX3Byb2R1Y2VyX2lkcxgMIAEoCzItLnJ1c3RtcS5jb250cm9sbGVyLkFsbG9jYXRlUHJvZHVjZXJJZHNDb21tYW5kSAASQAoOc2V0X2NsdXN0ZXJfaWQYDSABKAsyJi5ydXN0bXEuY29udHJvbGxlci5TZXRDbHVzdGVySWRDb21tYW5kSAASSQoSc3RhcnRfcmVhc3NpZ25tZW50GA4gASgLMisucnVzdG1xLmNvbnRyb2xsZXIuU3RhcnRSZWFzc2lnbm1lbnRDb21tYW5kSAASSwoTY2FuY2VsX3JlYXNzaWdubWVudBgPIAEoCzIsLnJ1c3RtcS5jb250cm9sbGVyLkNhbmNlbFJlYXNzaWdubWVudENvbW1hbmRIABI9CgxzZXRfZmVhdHVyZXMYECABKAsyJS5ydXN0bXEuY29udHJvbGxlci5TZXRGZWF0dXJlc0NvbW1hbmRIABI9CgxlbGVjdF9wcm92ZW4YESABKAsyJS5ydXN0bXEuY29udHJvbGxlci5FbGVjdFByb3ZlbkNvbW1hbmRIABI9CgxmYWlsX3JlcGxpY2EYEiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GYWlsUmVwbGljYUNvbW1hbmRIABI/Cg1lbGVjdF91bmNsZWFuGBMgASgLMiYucnVzdG1xLmNvbnRyb2xsZXIuRWxlY3RVbmNsZWFuQ29tbWFuZEgAEkEKDmFsdGVyX3NlY3VyaXR5GBQgASgLMicucnVzdG1xLmNvbnRyb2xsZXIuQWx0ZXJTZWN1cml0eUNvbW1hbmRIAEIJCgdjb21tYW5kIsICChVSZWdpc3RlckJyb2tlckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhYKDmluY2FybmF0aW9uX2lkGAIgASgJEg8KB3JhY2tfaWQYAyABKAkSKgoJZW5kcG9pbnRzGAQgAygLMhcucnVzdG1xLmNvbW1vbi5FbmRwb2ludBIPCgdkaXNrX2lkGAUgASgJEhYKDmNsZWFuX3NodXRkb3duGAYgASgIEkgKCGZlYXR1cmVzGAcgAygLMjYucnVzdG1xLmNvbnRyb2xsZXIuUmVnaXN0ZXJCcm9rZXJDb21tYW5kLkZlYXR1cmVzRW50cnkSHQoVcHJldmlvdXNfYnJva2VyX2Vwb2NoGAggASgEGi8KDUZlYXR1cmVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASI9ChJGZW5jZUJyb2tlckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBCJVChRVbmZlbmNlQnJva2VyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhQKDGNhbmNlbF9kcmFpbhgDIAEoCCIsChdVbnJlZ2lzdGVyQnJva2VyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0iXQoSRHJhaW5Ccm9rZXJDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQSEAoIc3RvcHBpbmcYAyABKAgSDAoEa2VlcBgEIAEoCCLzAQoSQ3JlYXRlVG9waWNDb21tYW5kEgwKBG5hbWUYASABKAkSEAoIdG9waWNfaWQYAiABKAkSOQoLYXNzaWdubWVudHMYAyADKAsyJC5ydXN0bXEuY29udHJvbGxlci5SZXBsaWNhQXNzaWdubWVudBJBCgZjb25maWcYBCADKAsyMS5ydXN0bXEuY29udHJvbGxlci5DcmVhdGVUb3BpY0NvbW1hbmQuQ29uZmlnRW50cnkSEAoIaW50ZXJuYWwYBSABKAgaLQoLQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASIlChFSZXBsaWNhQXNzaWdubWVudBIQCghyZXBsaWNhcxgBIAMoDSImChJEZWxldGVUb3BpY0NvbW1hbmQSEAoIdG9waWNfaWQYASABKAkiegoUQWRkUGFydGl0aW9uc0NvbW1hbmQSEAoIdG9waWNfaWQYASABKAkSFQoNY3VycmVudF9jb3VudBgCIAEoDRI5Cgthc3NpZ25tZW50cxgDIAMoCzIkLnJ1c3RtcS5jb250cm9sbGVyLlJlcGxpY2FBc3NpZ25tZW50IrkBChJBbHRlckNvbmZpZ0NvbW1hbmQSEAoIdG9waWNfaWQYASABKAkSOwoDc2V0GAIgAygLMi4ucnVzdG1xLmNvbnRyb2xsZXIuQWx0ZXJDb25maWdDb21tYW5kLlNldEVudHJ5Eg4KBnJlbW92ZRgDIAMoCRIYChBleHBlY3RlZF92ZXJzaW9uGAQgASgEGioKCFNldEVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEizAEKEENoYW5nZUlzckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBBIQCgh0b3BpY19pZBgDIAEoCRIRCglwYXJ0aXRpb24YBCABKA0SFAoMbGVhZGVyX2Vwb2NoGAUgASgNEhcKD3BhcnRpdGlvbl9lcG9jaBgGIAEoDRI7ChBpbl9zeW5jX3JlcGxpY2FzGAcgAygLMiEucnVzdG1xLmNvbnRyb2xsZXIuSXNyTWVtYmVyU3RhdGUiOQoOSXNyTWVtYmVyU3RhdGUSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBCJiChJFbGVjdExlYWRlckNvbW1hbmQSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhEKCXRhcmdldF9pZBgDIAEoDRIUCgxsZWFkZXJfZXBvY2gYBCABKA0iVAoaQWxsb2NhdGVQcm9kdWNlcklkc0NvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBBINCgVjb3VudBgDIAEoDSK9AQoTU2V0Q2x1c3RlcklkQ29tbWFuZBISCgpjbHVzdGVyX2lkGAEgASgJEkYKCGZlYXR1cmVzGAIgAygLMjQucnVzdG1xLmNvbnRyb2xsZXIuU2V0Q2x1c3RlcklkQ29tbWFuZC5GZWF0dXJlc0VudHJ5EhkKEWZpcnN0X3Byb2R1Y2VyX2lkGAMgASgEGi8KDUZlYXR1cmVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASKAAQoYU3RhcnRSZWFzc2lnbm1lbnRDb21tYW5kEhcKD3JlYXNzaWdubWVudF9pZBgBIAEoCRItCgVtb3ZlcxgCIAMoCzIeLnJ1c3RtcS5jb250cm9sbGVyLlJlcGxpY2FNb3ZlEhwKFGJ5dGVzX3Blcl9zZWNvbmRfbWF4GAMgASgEImQKC1JlcGxpY2FNb3ZlEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIXCg90YXJnZXRfcmVwbGljYXMYAyADKA0SFwoPc291cmNlX3JlcGxpY2FzGAQgAygNIjQKGUNhbmNlbFJlYXNzaWdubWVudENvbW1hbmQSFwoPcmVhc3NpZ25tZW50X2lkGAEgASgJIoYBChJTZXRGZWF0dXJlc0NvbW1hbmQSQQoGbGV2ZWxzGAEgAygLMjEucnVzdG1xLmNvbnRyb2xsZXIuU2V0RmVhdHVyZXNDb21tYW5kLkxldmVsc0VudHJ5Gi0KC0xldmVsc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEiSAoSRWxlY3RQcm92ZW5Db21tYW5kEjIKCHJlcGxpY2FzGAEgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuUHJvdmVuUmVwbGljYSJzCg1Qcm92ZW5SZXBsaWNhEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIUCgxsZWFkZXJfZXBvY2gYAyABKA0SEQoJYnJva2VyX2lkGAQgASgNEhQKDGJyb2tlcl9lcG9jaBgFIAEoBCKQAQoSRmFpbFJlcGxpY2FDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQSEAoIdG9waWNfaWQYAyABKAkSEQoJcGFydGl0aW9uGAQgASgNEhcKD25lZWRzX25ld19lcG9jaBgFIAEoCBITCgthbHNvX2ZhaWxlZBgGIAMoDSJmChNFbGVjdFVuY2xlYW5Db21tYW5kEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIRCgl0YXJnZXRfaWQYAyABKA0SFwoPcGFydGl0aW9uX2Vwb2NoGAQgASgNIvkDCg1NZXRhZGF0YUV2ZW50EjgKDmJyb2tlcl9jaGFuZ2VkGAEgASgLMh4ucnVzdG1xLmNvbnRyb2xsZXIuQnJva2VyU3RhdGVIABIYCg5icm9rZXJfcmVtb3ZlZBgCIAEoDUgAEjYKDXRvcGljX2NoYW5nZWQYAyABKAsyHS5ydXN0bXEuY29udHJvbGxlci5Ub3BpY1N0YXRlSAASFwoNdG9waWNfcmVtb3ZlZBgEIAEoCUgAEj4KEXBhcnRpdGlvbl9jaGFuZ2VkGAUgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUGFydGl0aW9uU3RhdGVIABI6Cg9jbHVzdGVyX2NoYW5nZWQYBiABKAsyHy5ydXN0bXEuY29udHJvbGxlci5DbHVzdGVyU3RhdGVIABJEChRyZWFzc2lnbm1lbnRfY2hhbmdlZBgHIAEoCzIkLnJ1c3RtcS5jb250cm9sbGVyLlJlYXNzaWdubWVudFN0YXRlSAASHgoUcmVhc3NpZ25tZW50X3JlbW92ZWQYCCABKAlIABI8ChBzZWN1cml0eV9jaGFuZ2VkGAkgASgLMiAucnVzdG1xLmNvbnRyb2xsZXIuU2VjdXJpdHlFbnRyeUgAEhoKEHNlY3VyaXR5X3JlbW92ZWQYCiABKAlIAEIHCgVldmVudCLwAgoLQnJva2VyU3RhdGUSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBBIWCg5pbmNhcm5hdGlvbl9pZBgDIAEoCRIPCgdyYWNrX2lkGAQgASgJEioKCWVuZHBvaW50cxgFIAMoCzIXLnJ1c3RtcS5jb21tb24uRW5kcG9pbnQSKQoFc3RhdGUYBiABKA4yGi5ydXN0bXEuY29tbW9uLkJyb2tlclN0YXRlEg8KB2Rpc2tfaWQYByABKAkSPgoIZmVhdHVyZXMYCCADKAsyLC5ydXN0bXEuY29udHJvbGxlci5Ccm9rZXJTdGF0ZS5GZWF0dXJlc0VudHJ5EhMKC2NsZWFuX3N0YXJ0GAkgASgIEg8KB2RyYWluZWQYCiABKAgSEAoIc3RvcHBpbmcYCyABKAgaLwoNRmVhdHVyZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKA06AjgBIsEBCgpUb3BpY1N0YXRlEhAKCHRvcGljX2lkGAEgASgJEgwKBG5hbWUYAiABKAkSOQoGY29uZmlnGAMgAygLMikucnVzdG1xLmNvbnRyb2xsZXIuVG9waWNTdGF0ZS5Db25maWdFbnRyeRIQCghpbnRlcm5hbBgEIAEoCBIXCg9wYXJ0aXRpb25fY291bnQYBSABKA0aLQoLQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKHAQoOUGFydGl0aW9uU3RhdGUSEAoIdG9waWNfaWQYASABKAkSMwoJcGFydGl0aW9uGAIgASgLMiAucnVzdG1xLmNvbW1vbi5QYXJ0aXRpb25NZXRhZGF0YRIuCgRtb3ZlGAMgASgLMiAucnVzdG1xLmNvbnRyb2xsZXIuUGFydGl0aW9uTW92ZSJaCg1QYXJ0aXRpb25Nb3ZlEhcKD3JlYXNzaWdubWVudF9pZBgBIAEoCRIXCg9zb3VyY2VfcmVwbGljYXMYAiADKA0SFwoPdGFyZ2V0X3JlcGxpY2FzGAMgAygNIscBChFSZWFzc2lnbm1lbnRTdGF0ZRIXCg9yZWFzc2lnbm1lbnRfaWQYASABKAkSFQoNc3RhcnRlZF9hdF9tcxgCIAEoBBIYChB0b3RhbF9wYXJ0aXRpb25zGAMgASgNEhcKD2RvbmVfcGFydGl0aW9ucxgEIAEoDRIcChRjYW5jZWxsZWRfcGFydGl0aW9ucxgFIAEoDRITCgtlbmRlZF9hdF9tcxgGIAEoBBIcChRieXRlc19wZXJfc2Vjb25kX21heBgHIAEoBCKyAgoMQ2x1c3RlclN0YXRlEhIKCmNsdXN0ZXJfaWQYASABKAkSOwoGY29uZmlnGAIgAygLMisucnVzdG1xLmNvbnRyb2xsZXIuQ2x1c3RlclN0YXRlLkNvbmZpZ0VudHJ5EhgKEG5leHRfcHJvZHVjZXJfaWQYAyABKAQSPwoIZmVhdHVyZXMYBCADKAsyLS5ydXN0bXEuY29udHJvbGxlci5DbHVzdGVyU3RhdGUuRmVhdHVyZXNFbnRyeRIWCg5jb25maWdfdmVyc2lvbhgFIAEoBBotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBGi8KDUZlYXR1cmVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASKUAwoQTWV0YWRhdGFTbmFwc2hvdBIPCgd2ZXJzaW9uGAEgASgEEjAKB2NsdXN0ZXIYAiABKAsyHy5ydXN0bXEuY29udHJvbGxlci5DbHVzdGVyU3RhdGUSLwoHYnJva2VycxgDIAMoCzIeLnJ1c3RtcS5jb250cm9sbGVyLkJyb2tlclN0YXRlEi0KBnRvcGljcxgEIAMoCzIdLnJ1c3RtcS5jb250cm9sbGVyLlRvcGljU3RhdGUSNQoKcGFydGl0aW9ucxgFIAMoCzIhLnJ1c3RtcS5jb250cm9sbGVyLlBhcnRpdGlvblN0YXRlEjUKCm1lbWJlcnNoaXAYBiABKAsyIS5ydXN0bXEuY29udHJvbGxlci5SYWZ0TWVtYmVyc2hpcBI7Cg1yZWFzc2lnbm1lbnRzGAcgAygLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVhc3NpZ25tZW50U3RhdGUSMgoIc2VjdXJpdHkYCCADKAsyIC5ydXN0bXEuY29udHJvbGxlci5TZWN1cml0eUVudHJ5YgZwcm90bzM", [file_common_metadata, file_controller_raft, file_controller_security_state]);
+  fileDesc("Ch1jb250cm9sbGVyL21ldGFkYXRhX2xvZy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIikwsKD01ldGFkYXRhQ29tbWFuZBJDCg9yZWdpc3Rlcl9icm9rZXIYASABKAsyKC5ydXN0bXEuY29udHJvbGxlci5SZWdpc3RlckJyb2tlckNvbW1hbmRIABI9CgxmZW5jZV9icm9rZXIYAiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GZW5jZUJyb2tlckNvbW1hbmRIABJBCg51bmZlbmNlX2Jyb2tlchgDIAEoCzInLnJ1c3RtcS5jb250cm9sbGVyLlVuZmVuY2VCcm9rZXJDb21tYW5kSAASRwoRdW5yZWdpc3Rlcl9icm9rZXIYBCABKAsyKi5ydXN0bXEuY29udHJvbGxlci5VbnJlZ2lzdGVyQnJva2VyQ29tbWFuZEgAEj0KDGRyYWluX2Jyb2tlchgFIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRyYWluQnJva2VyQ29tbWFuZEgAEj0KDGNyZWF0ZV90b3BpYxgGIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkNyZWF0ZVRvcGljQ29tbWFuZEgAEj0KDGRlbGV0ZV90b3BpYxgHIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRlbGV0ZVRvcGljQ29tbWFuZEgAEkEKDmFkZF9wYXJ0aXRpb25zGAggASgLMicucnVzdG1xLmNvbnRyb2xsZXIuQWRkUGFydGl0aW9uc0NvbW1hbmRIABI9CgxhbHRlcl9jb25maWcYCSABKAsyJS5ydXN0bXEuY29udHJvbGxlci5BbHRlckNvbmZpZ0NvbW1hbmRIABI5CgpjaGFuZ2VfaXNyGAogASgLMiMucnVzdG1xLmNvbnRyb2xsZXIuQ2hhbmdlSXNyQ29tbWFuZEgAEj0KDGVsZWN0X2xlYWRlchgLIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkVsZWN0TGVhZGVyQ29tbWFuZEgAEk4KFWFsbG9jYXRlX3Byb2R1Y2VyX2lkcxgMIAEoCzItLnJ1c3RtcS5jb250cm9sbGVyLkFsbG9jYXRlUHJvZHVjZXJJZHNDb21tYW5kSAASQAoOc2V0X2NsdXN0ZXJfaWQYDSABKAsyJi5ydXN0bXEuY29udHJvbGxlci5TZXRDbHVzdGVySWRDb21tYW5kSAASSQoSc3RhcnRfcmVhc3NpZ25tZW50GA4gASgLMisucnVzdG1xLmNvbnRyb2xsZXIuU3RhcnRSZWFzc2lnbm1lbnRDb21tYW5kSAASSwoTY2FuY2VsX3JlYXNzaWdubWVudBgPIAEoCzIsLnJ1c3RtcS5jb250cm9sbGVyLkNhbmNlbFJlYXNzaWdubWVudENvbW1hbmRIABI9CgxzZXRfZmVhdHVyZXMYECABKAsyJS5ydXN0bXEuY29udHJvbGxlci5TZXRGZWF0dXJlc0NvbW1hbmRIABI9CgxlbGVjdF9wcm92ZW4YESABKAsyJS5ydXN0bXEuY29udHJvbGxlci5FbGVjdFByb3ZlbkNvbW1hbmRIABI9CgxmYWlsX3JlcGxpY2EYEiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GYWlsUmVwbGljYUNvbW1hbmRIABI/Cg1lbGVjdF91bmNsZWFuGBMgASgLMiYucnVzdG1xLmNvbnRyb2xsZXIuRWxlY3RVbmNsZWFuQ29tbWFuZEgAEkEKDmFsdGVyX3NlY3VyaXR5GBQgASgLMicucnVzdG1xLmNvbnRyb2xsZXIuQWx0ZXJTZWN1cml0eUNvbW1hbmRIABJBCg5maW5pc2hfcmVzdG9yZRgVIAEoCzInLnJ1c3RtcS5jb250cm9sbGVyLkZpbmlzaFJlc3RvcmVDb21tYW5kSABCCQoHY29tbWFuZCLCAgoVUmVnaXN0ZXJCcm9rZXJDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIWCg5pbmNhcm5hdGlvbl9pZBgCIAEoCRIPCgdyYWNrX2lkGAMgASgJEioKCWVuZHBvaW50cxgEIAMoCzIXLnJ1c3RtcS5jb21tb24uRW5kcG9pbnQSDwoHZGlza19pZBgFIAEoCRIWCg5jbGVhbl9zaHV0ZG93bhgGIAEoCBJICghmZWF0dXJlcxgHIAMoCzI2LnJ1c3RtcS5jb250cm9sbGVyLlJlZ2lzdGVyQnJva2VyQ29tbWFuZC5GZWF0dXJlc0VudHJ5Eh0KFXByZXZpb3VzX2Jyb2tlcl9lcG9jaBgIIAEoBBovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEiPQoSRmVuY2VCcm9rZXJDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQiVQoUVW5mZW5jZUJyb2tlckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBBIUCgxjYW5jZWxfZHJhaW4YAyABKAgiLAoXVW5yZWdpc3RlckJyb2tlckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNIl0KEkRyYWluQnJva2VyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhAKCHN0b3BwaW5nGAMgASgIEgwKBGtlZXAYBCABKAgihwIKEkNyZWF0ZVRvcGljQ29tbWFuZBIMCgRuYW1lGAEgASgJEhAKCHRvcGljX2lkGAIgASgJEjkKC2Fzc2lnbm1lbnRzGAMgAygLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVwbGljYUFzc2lnbm1lbnQSQQoGY29uZmlnGAQgAygLMjEucnVzdG1xLmNvbnRyb2xsZXIuQ3JlYXRlVG9waWNDb21tYW5kLkNvbmZpZ0VudHJ5EhAKCGludGVybmFsGAUgASgIEhIKCnJlc3RvcmVfaWQYBiABKAkaLQoLQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASIqChRGaW5pc2hSZXN0b3JlQ29tbWFuZBISCgpyZXN0b3JlX2lkGAEgASgJIiUKEVJlcGxpY2FBc3NpZ25tZW50EhAKCHJlcGxpY2FzGAEgAygNIiYKEkRlbGV0ZVRvcGljQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCSJ6ChRBZGRQYXJ0aXRpb25zQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCRIVCg1jdXJyZW50X2NvdW50GAIgASgNEjkKC2Fzc2lnbm1lbnRzGAMgAygLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVwbGljYUFzc2lnbm1lbnQiuQEKEkFsdGVyQ29uZmlnQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCRI7CgNzZXQYAiADKAsyLi5ydXN0bXEuY29udHJvbGxlci5BbHRlckNvbmZpZ0NvbW1hbmQuU2V0RW50cnkSDgoGcmVtb3ZlGAMgAygJEhgKEGV4cGVjdGVkX3ZlcnNpb24YBCABKAQaKgoIU2V0RW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASLMAQoQQ2hhbmdlSXNyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhAKCHRvcGljX2lkGAMgASgJEhEKCXBhcnRpdGlvbhgEIAEoDRIUCgxsZWFkZXJfZXBvY2gYBSABKA0SFwoPcGFydGl0aW9uX2Vwb2NoGAYgASgNEjsKEGluX3N5bmNfcmVwbGljYXMYByADKAsyIS5ydXN0bXEuY29udHJvbGxlci5Jc3JNZW1iZXJTdGF0ZSI5Cg5Jc3JNZW1iZXJTdGF0ZRIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEImIKEkVsZWN0TGVhZGVyQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SEQoJdGFyZ2V0X2lkGAMgASgNEhQKDGxlYWRlcl9lcG9jaBgEIAEoDSJUChpBbGxvY2F0ZVByb2R1Y2VySWRzQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEg0KBWNvdW50GAMgASgNIr0BChNTZXRDbHVzdGVySWRDb21tYW5kEhIKCmNsdXN0ZXJfaWQYASABKAkSRgoIZmVhdHVyZXMYAiADKAsyNC5ydXN0bXEuY29udHJvbGxlci5TZXRDbHVzdGVySWRDb21tYW5kLkZlYXR1cmVzRW50cnkSGQoRZmlyc3RfcHJvZHVjZXJfaWQYAyABKAQaLwoNRmVhdHVyZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKA06AjgBIoABChhTdGFydFJlYXNzaWdubWVudENvbW1hbmQSFwoPcmVhc3NpZ25tZW50X2lkGAEgASgJEi0KBW1vdmVzGAIgAygLMh4ucnVzdG1xLmNvbnRyb2xsZXIuUmVwbGljYU1vdmUSHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYAyABKAQiZAoLUmVwbGljYU1vdmUSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhcKD3RhcmdldF9yZXBsaWNhcxgDIAMoDRIXCg9zb3VyY2VfcmVwbGljYXMYBCADKA0iNAoZQ2FuY2VsUmVhc3NpZ25tZW50Q29tbWFuZBIXCg9yZWFzc2lnbm1lbnRfaWQYASABKAkihgEKElNldEZlYXR1cmVzQ29tbWFuZBJBCgZsZXZlbHMYASADKAsyMS5ydXN0bXEuY29udHJvbGxlci5TZXRGZWF0dXJlc0NvbW1hbmQuTGV2ZWxzRW50cnkaLQoLTGV2ZWxzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASJIChJFbGVjdFByb3ZlbkNvbW1hbmQSMgoIcmVwbGljYXMYASADKAsyIC5ydXN0bXEuY29udHJvbGxlci5Qcm92ZW5SZXBsaWNhInMKDVByb3ZlblJlcGxpY2ESEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhQKDGxlYWRlcl9lcG9jaBgDIAEoDRIRCglicm9rZXJfaWQYBCABKA0SFAoMYnJva2VyX2Vwb2NoGAUgASgEIpABChJGYWlsUmVwbGljYUNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBBIQCgh0b3BpY19pZBgDIAEoCRIRCglwYXJ0aXRpb24YBCABKA0SFwoPbmVlZHNfbmV3X2Vwb2NoGAUgASgIEhMKC2Fsc29fZmFpbGVkGAYgAygNImYKE0VsZWN0VW5jbGVhbkNvbW1hbmQSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhEKCXRhcmdldF9pZBgDIAEoDRIXCg9wYXJ0aXRpb25fZXBvY2gYBCABKA0i+QMKDU1ldGFkYXRhRXZlbnQSOAoOYnJva2VyX2NoYW5nZWQYASABKAsyHi5ydXN0bXEuY29udHJvbGxlci5Ccm9rZXJTdGF0ZUgAEhgKDmJyb2tlcl9yZW1vdmVkGAIgASgNSAASNgoNdG9waWNfY2hhbmdlZBgDIAEoCzIdLnJ1c3RtcS5jb250cm9sbGVyLlRvcGljU3RhdGVIABIXCg10b3BpY19yZW1vdmVkGAQgASgJSAASPgoRcGFydGl0aW9uX2NoYW5nZWQYBSABKAsyIS5ydXN0bXEuY29udHJvbGxlci5QYXJ0aXRpb25TdGF0ZUgAEjoKD2NsdXN0ZXJfY2hhbmdlZBgGIAEoCzIfLnJ1c3RtcS5jb250cm9sbGVyLkNsdXN0ZXJTdGF0ZUgAEkQKFHJlYXNzaWdubWVudF9jaGFuZ2VkGAcgASgLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVhc3NpZ25tZW50U3RhdGVIABIeChRyZWFzc2lnbm1lbnRfcmVtb3ZlZBgIIAEoCUgAEjwKEHNlY3VyaXR5X2NoYW5nZWQYCSABKAsyIC5ydXN0bXEuY29udHJvbGxlci5TZWN1cml0eUVudHJ5SAASGgoQc2VjdXJpdHlfcmVtb3ZlZBgKIAEoCUgAQgcKBWV2ZW50IvACCgtCcm9rZXJTdGF0ZRIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhYKDmluY2FybmF0aW9uX2lkGAMgASgJEg8KB3JhY2tfaWQYBCABKAkSKgoJZW5kcG9pbnRzGAUgAygLMhcucnVzdG1xLmNvbW1vbi5FbmRwb2ludBIpCgVzdGF0ZRgGIAEoDjIaLnJ1c3RtcS5jb21tb24uQnJva2VyU3RhdGUSDwoHZGlza19pZBgHIAEoCRI+CghmZWF0dXJlcxgIIAMoCzIsLnJ1c3RtcS5jb250cm9sbGVyLkJyb2tlclN0YXRlLkZlYXR1cmVzRW50cnkSEwoLY2xlYW5fc3RhcnQYCSABKAgSDwoHZHJhaW5lZBgKIAEoCBIQCghzdG9wcGluZxgLIAEoCBovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEi1QEKClRvcGljU3RhdGUSEAoIdG9waWNfaWQYASABKAkSDAoEbmFtZRgCIAEoCRI5CgZjb25maWcYAyADKAsyKS5ydXN0bXEuY29udHJvbGxlci5Ub3BpY1N0YXRlLkNvbmZpZ0VudHJ5EhAKCGludGVybmFsGAQgASgIEhcKD3BhcnRpdGlvbl9jb3VudBgFIAEoDRISCgpyZXN0b3JlX2lkGAYgASgJGi0KC0NvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEihwEKDlBhcnRpdGlvblN0YXRlEhAKCHRvcGljX2lkGAEgASgJEjMKCXBhcnRpdGlvbhgCIAEoCzIgLnJ1c3RtcS5jb21tb24uUGFydGl0aW9uTWV0YWRhdGESLgoEbW92ZRgDIAEoCzIgLnJ1c3RtcS5jb250cm9sbGVyLlBhcnRpdGlvbk1vdmUiWgoNUGFydGl0aW9uTW92ZRIXCg9yZWFzc2lnbm1lbnRfaWQYASABKAkSFwoPc291cmNlX3JlcGxpY2FzGAIgAygNEhcKD3RhcmdldF9yZXBsaWNhcxgDIAMoDSLHAQoRUmVhc3NpZ25tZW50U3RhdGUSFwoPcmVhc3NpZ25tZW50X2lkGAEgASgJEhUKDXN0YXJ0ZWRfYXRfbXMYAiABKAQSGAoQdG90YWxfcGFydGl0aW9ucxgDIAEoDRIXCg9kb25lX3BhcnRpdGlvbnMYBCABKA0SHAoUY2FuY2VsbGVkX3BhcnRpdGlvbnMYBSABKA0SEwoLZW5kZWRfYXRfbXMYBiABKAQSHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYByABKAQisgIKDENsdXN0ZXJTdGF0ZRISCgpjbHVzdGVyX2lkGAEgASgJEjsKBmNvbmZpZxgCIAMoCzIrLnJ1c3RtcS5jb250cm9sbGVyLkNsdXN0ZXJTdGF0ZS5Db25maWdFbnRyeRIYChBuZXh0X3Byb2R1Y2VyX2lkGAMgASgEEj8KCGZlYXR1cmVzGAQgAygLMi0ucnVzdG1xLmNvbnRyb2xsZXIuQ2x1c3RlclN0YXRlLkZlYXR1cmVzRW50cnkSFgoOY29uZmlnX3ZlcnNpb24YBSABKAQaLQoLQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ARovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEilAMKEE1ldGFkYXRhU25hcHNob3QSDwoHdmVyc2lvbhgBIAEoBBIwCgdjbHVzdGVyGAIgASgLMh8ucnVzdG1xLmNvbnRyb2xsZXIuQ2x1c3RlclN0YXRlEi8KB2Jyb2tlcnMYAyADKAsyHi5ydXN0bXEuY29udHJvbGxlci5Ccm9rZXJTdGF0ZRItCgZ0b3BpY3MYBCADKAsyHS5ydXN0bXEuY29udHJvbGxlci5Ub3BpY1N0YXRlEjUKCnBhcnRpdGlvbnMYBSADKAsyIS5ydXN0bXEuY29udHJvbGxlci5QYXJ0aXRpb25TdGF0ZRI1CgptZW1iZXJzaGlwGAYgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUmFmdE1lbWJlcnNoaXASOwoNcmVhc3NpZ25tZW50cxgHIAMoCzIkLnJ1c3RtcS5jb250cm9sbGVyLlJlYXNzaWdubWVudFN0YXRlEjIKCHNlY3VyaXR5GAggAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuU2VjdXJpdHlFbnRyeWIGcHJvdG8z", [file_common_metadata, file_controller_raft, file_controller_security_state]);
 
 /**
  * A command for the metadata state machine, whose only clock is LogEntry.timestamp.
@@ -191,6 +191,14 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
      */
     value: AlterSecurityCommand;
     case: "alterSecurity";
+  } | {
+    /**
+     * Opens a restore's topics to clients. Requires metadata.version 10.
+     *
+     * @generated from field: rustmq.controller.FinishRestoreCommand finish_restore = 21;
+     */
+    value: FinishRestoreCommand;
+    case: "finishRestore";
   } | { case: undefined; value?: undefined };
 };
 
@@ -438,6 +446,13 @@ export type CreateTopicCommand = Message<"rustmq.controller.CreateTopicCommand">
    * @generated from field: bool internal = 5;
    */
   internal: boolean;
+
+  /**
+   * The restore that fills the topic, if any. Requires metadata.version 10.
+   *
+   * @generated from field: string restore_id = 6;
+   */
+  restoreId: string;
 };
 
 /**
@@ -446,6 +461,27 @@ export type CreateTopicCommand = Message<"rustmq.controller.CreateTopicCommand">
  */
 export const CreateTopicCommandSchema: GenMessage<CreateTopicCommand> = /*@__PURE__*/
   messageDesc(file_controller_metadata_log, 6);
+
+/**
+ * Opens a restore's topics to clients.
+ *
+ * @generated from message rustmq.controller.FinishRestoreCommand
+ */
+export type FinishRestoreCommand = Message<"rustmq.controller.FinishRestoreCommand"> & {
+  /**
+   * The restore's ID.
+   *
+   * @generated from field: string restore_id = 1;
+   */
+  restoreId: string;
+};
+
+/**
+ * Describes the message rustmq.controller.FinishRestoreCommand.
+ * Use `create(FinishRestoreCommandSchema)` to create a new message.
+ */
+export const FinishRestoreCommandSchema: GenMessage<FinishRestoreCommand> = /*@__PURE__*/
+  messageDesc(file_controller_metadata_log, 7);
 
 /**
  * The replicas of one partition.
@@ -466,7 +502,7 @@ export type ReplicaAssignment = Message<"rustmq.controller.ReplicaAssignment"> &
  * Use `create(ReplicaAssignmentSchema)` to create a new message.
  */
 export const ReplicaAssignmentSchema: GenMessage<ReplicaAssignment> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 7);
+  messageDesc(file_controller_metadata_log, 8);
 
 /**
  * Deletes a topic.
@@ -487,7 +523,7 @@ export type DeleteTopicCommand = Message<"rustmq.controller.DeleteTopicCommand">
  * Use `create(DeleteTopicCommandSchema)` to create a new message.
  */
 export const DeleteTopicCommandSchema: GenMessage<DeleteTopicCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 8);
+  messageDesc(file_controller_metadata_log, 9);
 
 /**
  * Adds partitions to a topic.
@@ -522,7 +558,7 @@ export type AddPartitionsCommand = Message<"rustmq.controller.AddPartitionsComma
  * Use `create(AddPartitionsCommandSchema)` to create a new message.
  */
 export const AddPartitionsCommandSchema: GenMessage<AddPartitionsCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 9);
+  messageDesc(file_controller_metadata_log, 10);
 
 /**
  * Changes settings.
@@ -565,7 +601,7 @@ export type AlterConfigCommand = Message<"rustmq.controller.AlterConfigCommand">
  * Use `create(AlterConfigCommandSchema)` to create a new message.
  */
 export const AlterConfigCommandSchema: GenMessage<AlterConfigCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 10);
+  messageDesc(file_controller_metadata_log, 11);
 
 /**
  * Changes an ISR.
@@ -628,7 +664,7 @@ export type ChangeIsrCommand = Message<"rustmq.controller.ChangeIsrCommand"> & {
  * Use `create(ChangeIsrCommandSchema)` to create a new message.
  */
 export const ChangeIsrCommandSchema: GenMessage<ChangeIsrCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 11);
+  messageDesc(file_controller_metadata_log, 12);
 
 /**
  * A member of an ISR.
@@ -656,7 +692,7 @@ export type IsrMemberState = Message<"rustmq.controller.IsrMemberState"> & {
  * Use `create(IsrMemberStateSchema)` to create a new message.
  */
 export const IsrMemberStateSchema: GenMessage<IsrMemberState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 12);
+  messageDesc(file_controller_metadata_log, 13);
 
 /**
  * Transfers a partition's leadership.
@@ -698,7 +734,7 @@ export type ElectLeaderCommand = Message<"rustmq.controller.ElectLeaderCommand">
  * Use `create(ElectLeaderCommandSchema)` to create a new message.
  */
 export const ElectLeaderCommandSchema: GenMessage<ElectLeaderCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 13);
+  messageDesc(file_controller_metadata_log, 14);
 
 /**
  * Reserves a block of producer IDs.
@@ -733,7 +769,7 @@ export type AllocateProducerIdsCommand = Message<"rustmq.controller.AllocateProd
  * Use `create(AllocateProducerIdsCommandSchema)` to create a new message.
  */
 export const AllocateProducerIdsCommandSchema: GenMessage<AllocateProducerIdsCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 14);
+  messageDesc(file_controller_metadata_log, 15);
 
 /**
  * Initializes the cluster.
@@ -769,7 +805,7 @@ export type SetClusterIdCommand = Message<"rustmq.controller.SetClusterIdCommand
  * Use `create(SetClusterIdCommandSchema)` to create a new message.
  */
 export const SetClusterIdCommandSchema: GenMessage<SetClusterIdCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 15);
+  messageDesc(file_controller_metadata_log, 16);
 
 /**
  * Starts a reassignment.
@@ -804,7 +840,7 @@ export type StartReassignmentCommand = Message<"rustmq.controller.StartReassignm
  * Use `create(StartReassignmentCommandSchema)` to create a new message.
  */
 export const StartReassignmentCommandSchema: GenMessage<StartReassignmentCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 16);
+  messageDesc(file_controller_metadata_log, 17);
 
 /**
  * The new replicas of one partition.
@@ -846,7 +882,7 @@ export type ReplicaMove = Message<"rustmq.controller.ReplicaMove"> & {
  * Use `create(ReplicaMoveSchema)` to create a new message.
  */
 export const ReplicaMoveSchema: GenMessage<ReplicaMove> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 17);
+  messageDesc(file_controller_metadata_log, 18);
 
 /**
  * Cancels a reassignment.
@@ -867,7 +903,7 @@ export type CancelReassignmentCommand = Message<"rustmq.controller.CancelReassig
  * Use `create(CancelReassignmentCommandSchema)` to create a new message.
  */
 export const CancelReassignmentCommandSchema: GenMessage<CancelReassignmentCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 18);
+  messageDesc(file_controller_metadata_log, 19);
 
 /**
  * Raises feature levels.
@@ -888,7 +924,7 @@ export type SetFeaturesCommand = Message<"rustmq.controller.SetFeaturesCommand">
  * Use `create(SetFeaturesCommandSchema)` to create a new message.
  */
 export const SetFeaturesCommandSchema: GenMessage<SetFeaturesCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 19);
+  messageDesc(file_controller_metadata_log, 20);
 
 /**
  * Elects leaders for partitions that have none.
@@ -909,7 +945,7 @@ export type ElectProvenCommand = Message<"rustmq.controller.ElectProvenCommand">
  * Use `create(ElectProvenCommandSchema)` to create a new message.
  */
 export const ElectProvenCommandSchema: GenMessage<ElectProvenCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 20);
+  messageDesc(file_controller_metadata_log, 21);
 
 /**
  * An in-sync or eligible replica whose log was found to be intact.
@@ -958,7 +994,7 @@ export type ProvenReplica = Message<"rustmq.controller.ProvenReplica"> & {
  * Use `create(ProvenReplicaSchema)` to create a new message.
  */
 export const ProvenReplicaSchema: GenMessage<ProvenReplica> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 21);
+  messageDesc(file_controller_metadata_log, 22);
 
 /**
  * Marks a replica as failed. It stops leading if another replica can take over, and is not eligible while the partition
@@ -1015,7 +1051,7 @@ export type FailReplicaCommand = Message<"rustmq.controller.FailReplicaCommand">
  * Use `create(FailReplicaCommandSchema)` to create a new message.
  */
 export const FailReplicaCommandSchema: GenMessage<FailReplicaCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 22);
+  messageDesc(file_controller_metadata_log, 23);
 
 /**
  * Performs an unclean election.
@@ -1057,7 +1093,7 @@ export type ElectUncleanCommand = Message<"rustmq.controller.ElectUncleanCommand
  * Use `create(ElectUncleanCommandSchema)` to create a new message.
  */
 export const ElectUncleanCommandSchema: GenMessage<ElectUncleanCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 23);
+  messageDesc(file_controller_metadata_log, 24);
 
 /**
  * A metadata change, which carries the complete new value of one entity.
@@ -1156,7 +1192,7 @@ export type MetadataEvent = Message<"rustmq.controller.MetadataEvent"> & {
  * Use `create(MetadataEventSchema)` to create a new message.
  */
 export const MetadataEventSchema: GenMessage<MetadataEvent> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 24);
+  messageDesc(file_controller_metadata_log, 25);
 
 /**
  * A broker's metadata.
@@ -1248,7 +1284,7 @@ export type BrokerState = Message<"rustmq.controller.BrokerState"> & {
  * Use `create(BrokerStateSchema)` to create a new message.
  */
 export const BrokerStateSchema: GenMessage<BrokerState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 25);
+  messageDesc(file_controller_metadata_log, 26);
 
 /**
  * A topic's metadata.
@@ -1290,6 +1326,13 @@ export type TopicState = Message<"rustmq.controller.TopicState"> & {
    * @generated from field: uint32 partition_count = 5;
    */
   partitionCount: number;
+
+  /**
+   * Set while a restore fills the topic, which clients can neither read nor write. Requires metadata.version 10.
+   *
+   * @generated from field: string restore_id = 6;
+   */
+  restoreId: string;
 };
 
 /**
@@ -1297,7 +1340,7 @@ export type TopicState = Message<"rustmq.controller.TopicState"> & {
  * Use `create(TopicStateSchema)` to create a new message.
  */
 export const TopicStateSchema: GenMessage<TopicState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 26);
+  messageDesc(file_controller_metadata_log, 27);
 
 /**
  * A partition's metadata.
@@ -1332,7 +1375,7 @@ export type PartitionState = Message<"rustmq.controller.PartitionState"> & {
  * Use `create(PartitionStateSchema)` to create a new message.
  */
 export const PartitionStateSchema: GenMessage<PartitionState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 27);
+  messageDesc(file_controller_metadata_log, 28);
 
 /**
  * A partition's running reassignment. Meanwhile, its replicas are the new ones followed by the old ones.
@@ -1367,7 +1410,7 @@ export type PartitionMove = Message<"rustmq.controller.PartitionMove"> & {
  * Use `create(PartitionMoveSchema)` to create a new message.
  */
 export const PartitionMoveSchema: GenMessage<PartitionMove> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 28);
+  messageDesc(file_controller_metadata_log, 29);
 
 /**
  * A set of replica moves that were requested together.
@@ -1431,7 +1474,7 @@ export type ReassignmentState = Message<"rustmq.controller.ReassignmentState"> &
  * Use `create(ReassignmentStateSchema)` to create a new message.
  */
 export const ReassignmentStateSchema: GenMessage<ReassignmentState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 29);
+  messageDesc(file_controller_metadata_log, 30);
 
 /**
  * Cluster-wide values.
@@ -1480,7 +1523,7 @@ export type ClusterState = Message<"rustmq.controller.ClusterState"> & {
  * Use `create(ClusterStateSchema)` to create a new message.
  */
 export const ClusterStateSchema: GenMessage<ClusterState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 30);
+  messageDesc(file_controller_metadata_log, 31);
 
 /**
  * All metadata as of one version.
@@ -1550,5 +1593,5 @@ export type MetadataSnapshot = Message<"rustmq.controller.MetadataSnapshot"> & {
  * Use `create(MetadataSnapshotSchema)` to create a new message.
  */
 export const MetadataSnapshotSchema: GenMessage<MetadataSnapshot> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 31);
+  messageDesc(file_controller_metadata_log, 32);
 

@@ -3,6 +3,7 @@
  * controller leader; a client connected only to brokers gets UNIMPLEMENTED for those. `admin/calls.ts` describes
  * retries.
  */
+import { Backup } from './admin/backup.ts';
 import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata';
 import type { BrokerMetadata, ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { AdminService, type ControllerStatus, type DescribeTopicResponse } from '@fleetmq/gen/controller/admin';
@@ -93,6 +94,8 @@ export class Admin {
   readonly quotas: Quotas;
   /** Reports recent throughput, and the size and rates of topics. */
   readonly metrics: Metrics;
+  /** Reports on the backup, verifies it and restores from it. */
+  readonly backup: Backup;
 
   constructor(deps: AdminDeps) {
     this.#metadata = deps.metadata;
@@ -108,6 +111,7 @@ export class Admin {
     this.acls = new Acls(this.#calls);
     this.quotas = new Quotas(this.#calls);
     this.metrics = new Metrics(this.#calls);
+    this.backup = new Backup(this.#calls);
   }
 
   /**

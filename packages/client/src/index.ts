@@ -17,6 +17,8 @@ export type {
   ClusterConfig,
   ClusterConfigDescription,
 } from './admin/cluster-config.ts';
+export type { Backup } from './admin/backup.ts';
+export type { BackupProblem, BackupStatus, BackupTopic, ClusterBackup, PlanRestoreOptions, RestoredTopic, RestoreOptions, RestorePlan, RestoreProgress, VerifyOptions, VerifyProgress } from './admin/backup-types.ts';
 export type { Features, UpdateFeaturesOptions } from './admin/features.ts';
 export type { GroupDescription, Groups, ListGroupsOptions, ResetOptions } from './admin/groups.ts';
 export type { Leaders, WantedLeader } from './admin/leaders.ts';

@@ -18,6 +18,7 @@ import {
   committedOffsets,
   decideCommit,
   decideDeletion,
+  decideRestore,
   outdatedOffsets,
   renewedOffsets,
   withoutOffsets,
@@ -226,6 +227,12 @@ export class GroupCoordinator {
       moment,
       this.#roomOf(group),
     );
+  }
+
+  /** See `decideRestore`. Throws LIMIT_EXCEEDED. */
+  restore(groupId: string, offsets: Parameters<typeof decideRestore>[1], moment: CallMoment): Decision<void> {
+    const group = this.#groupToJoin(groupId);
+    return decideRestore(group, offsets, moment, this.#roomOf(group));
   }
 
   /** Returns one page of groups, sorted by ID. */

@@ -66,6 +66,35 @@ export function decideCommit(
   return { answer, records };
 }
 
+/**
+ * Stores offsets from a backup, even if the group has members. Only the topics that are still being restored count,
+ * because nobody can have read those.
+ */
+export function decideRestore(
+  { groupId, offsets }: Group,
+  restored: readonly Omit<OffsetToCommit, 'topicId' | 'leaderEpoch'>[],
+  { topics, wallMs }: Pick<CallMoment, 'topics' | 'wallMs'>,
+  room: OffsetRoom,
+): Decision<void> {
+  const records = restored.flatMap(({ topic, partition, offset, metadata }): GroupRecord[] => {
+    const view = topics(topic);
+    if (view?.restoreId === undefined) return [];
+    const target = { topic, partition };
+    const value = {
+      ...target,
+      offset,
+      metadata,
+      topicId: view.topicId,
+      leaderEpoch: 0,
+      memberEpoch: 0,
+      committedAtMs: wallMs,
+    };
+    room.take(value, offsets.get(formatTopicPartition(topic, partition)));
+    return [{ kind: 'offset', groupId, target, value }];
+  });
+  return { answer: undefined, records };
+}
+
 /** Returns the offset that the same transaction has already staged for this partition. */
 function stagedBefore({ staged }: Group, wanted: StagedOffset): StagedOffset | undefined {
   const before = staged.get(stagedKey(wanted));
@@ -85,6 +114,10 @@ export function committedOffsets(
     return current.map((known) => ({ ...answerOf(known), isUnsubscribed: hasLeftTopic(group, known.topic) }));
   }
   return partitions.map(({ topic, partition }) => {
+    // A member that found no offset now would later ignore the restored one.
+    if (topics(topic)?.restoreId !== undefined) {
+      throw new DomainError('NOT_AVAILABLE', `topic ${topic} is being restored from a backup`, { retryAfterMs: 500 });
+    }
     const known = group?.offsets.get(formatTopicPartition(topic, partition));
     if (known !== undefined && isCurrent(known)) return answerOf(known);
     const target = { topic, partition };

@@ -163,6 +163,8 @@ export type GroupRecord =
 export interface TopicView {
   readonly topicId: string;
   readonly partitionCount: number;
+  /** Set while a restore fills the topic. */
+  readonly restoreId?: string;
 }
 
 /** Looks up a topic in the metadata of the coordinator's node. Returns undefined if the topic does not exist. */

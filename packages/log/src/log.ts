@@ -70,6 +70,10 @@ export class Log implements PartitionLog {
     return this.#state.durable;
   }
 
+  get compactedOffset(): Offset {
+    return this.#state.parts.books.compaction.cleanedTo;
+  }
+
   get lastEpoch(): LeaderEpoch {
     return this.#state.parts.epochs.last;
   }

@@ -97,6 +97,8 @@ export interface PartitionLog {
   readonly endOffset: Offset;
   /** The offset after the last durable record. */
   readonly durableEndOffset: Offset;
+  /** This log's own compaction has changed nothing from this offset on. */
+  readonly compactedOffset: Offset;
   /** The leader epoch of the last frame, or 0 if the log is empty. */
   readonly lastEpoch: LeaderEpoch;
   /**

@@ -18,7 +18,7 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 9,
+    level: 10,
     brings: [
       'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
       'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
@@ -28,6 +28,7 @@ export const features = {
       'consumer groups remember which topics and partitions were created after they subscribed',
       'Kafka clients can connect, with classic groups and transactions that keep one epoch',
       'brokers sync the small writes of all partitions together, in a journal',
+      'continuous backup, and restoring from it',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -39,6 +40,9 @@ const lowestLevel = 1;
 
 /** The level that Kafka's protocol needs, in the form that `requireLevel` takes. */
 export const kafkaLevel = { name: 'metadata.version', level: 8, what: "Kafka's protocol" } as const;
+
+/** The level that backups and restores need. */
+export const backupLevel = { name: 'metadata.version', level: 10, what: 'backup' } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

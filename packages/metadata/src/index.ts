@@ -3,6 +3,7 @@ export { CursorEncoder, type CursorEntry, cursorEntriesMax, decodeCursor, encode
 export { equalValues } from './equal.ts';
 export { differenceOf, type MetadataEvent, partitionKey } from './events.ts';
 export {
+  backupLevel,
   type FeatureLevels,
   type FeatureName,
   features,
@@ -38,8 +39,10 @@ export {
 } from './settings.ts';
 export {
   addingReplicas,
+  assertRestored,
   type BrokerImage,
   type BrokerState,
+  backupCoordinatorOf,
   type ClusterImage,
   comparePartitions,
   compareReassignments,

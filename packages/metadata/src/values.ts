@@ -9,14 +9,15 @@
  * - During a reassignment, `replicas` lists the target replicas, followed by the source replicas that will be removed
  *   (KIP-455).
  */
-import type {
-  BrokerEpoch,
-  BrokerId,
-  LeaderEpoch,
-  MetadataVersion,
-  PartitionEpoch,
-  PartitionId,
-  TopicId,
+import {
+  type BrokerEpoch,
+  type BrokerId,
+  DomainError,
+  type LeaderEpoch,
+  type MetadataVersion,
+  type PartitionEpoch,
+  type PartitionId,
+  type TopicId,
 } from '@fleetmq/shared';
 import type { SecurityEntry } from './security.ts';
 
@@ -75,6 +76,8 @@ export interface TopicImage {
   /** Whether the cluster itself creates and writes the topic. */
   readonly internal: boolean;
   readonly partitionCount: number;
+  /** Set while a restore fills the topic, which clients can neither read nor write. Requires metadata.version 10. */
+  readonly restoreId?: string;
 }
 
 export interface PartitionImage {
@@ -190,6 +193,17 @@ export function removingReplicas({ move }: PartitionImage): readonly BrokerId[] 
 /** Whether a leader may add the broker to its ISR. */
 export function mayJoinIsr({ state, drained, stopping }: BrokerImage): boolean {
   return state === 'active' || (state === 'draining' && drained === true && stopping !== true);
+}
+
+/** Returns the broker that coordinates the backup. `brokers` must be ordered by ID. */
+export function backupCoordinatorOf(brokers: readonly BrokerImage[]): BrokerImage | undefined {
+  return brokers.find(({ state }) => state !== 'fenced');
+}
+
+/** Throws NOT_AVAILABLE while a restore fills the topic. */
+export function assertRestored(name: string, topic: Pick<TopicImage, 'restoreId'> | undefined): void {
+  if (topic?.restoreId === undefined) return;
+  throw new DomainError('NOT_AVAILABLE', `topic ${name} is being restored from a backup`, { retryAfterMs: 500 });
 }
 
 /** Returns the broker's endpoint for this listener, if it has one. */

@@ -138,6 +138,7 @@ export function topicFromMessage(message: TopicState): TopicImage {
     config: new Map(Object.entries(message.config)),
     internal: message.internal,
     partitionCount: message.partitionCount,
+    ...(message.restoreId !== '' && { restoreId: message.restoreId }),
   };
 }
 

@@ -44,7 +44,15 @@ export {
   recordBytesField,
   viewRecords,
 } from './record-view.ts';
-export { frameSize, joinFrame, type LeaderFields, type SealableBatch, type SealedFrame, sealFrame } from './seal.ts';
+export {
+  frameEnds,
+  frameSize,
+  joinFrame,
+  type LeaderFields,
+  type SealableBatch,
+  type SealedFrame,
+  sealFrame,
+} from './seal.ts';
 export { readTimestampMs, timestampBytesMax, writeTimestamp } from './timestamp.ts';
 export { type ValidatedBatch, validateProduced } from './validate.ts';
 export { type CompressedRecords, inspectCompressed, verifyCompressed } from './verify.ts';

@@ -4,12 +4,14 @@
  */
 
 import type { DescMethod } from '@bufbuild/protobuf';
+import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { HealthService } from '@fleetmq/gen/broker/health';
 import { KafkaGroupService, KafkaTransactionService } from '@fleetmq/gen/broker/kafka';
 import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import { TransactionService } from '@fleetmq/gen/broker/transaction';
 import { AuthService } from '@fleetmq/gen/client/auth';
+import { BackupService } from '@fleetmq/gen/client/backup';
 import { CallService } from '@fleetmq/gen/client/calls';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
@@ -64,6 +66,8 @@ const deleteOffsets = needs<{ groupId: string; topic: string }>(
   ['DELETE', 'group', (r) => r.groupId],
   ['READ', 'topic', (r) => r.topic],
 );
+
+const administrator: Rule = needs(['ALTER', 'cluster']);
 
 const clientRules = [
   ...rulesOf(AuthService, {
@@ -137,6 +141,15 @@ const clientRules = [
   ...rulesOf(MonitoringService, {
     getThroughput: needs(['DESCRIBE', 'cluster']),
     listTopicUsage: { ...authenticated, filters: describeTopics },
+  }),
+  ...rulesOf(BackupService, {
+    getBackupStatus: needs(['DESCRIBE', 'cluster']),
+    syncBackup: administrator,
+    listBackups: administrator,
+    verifyBackup: administrator,
+    planRestore: administrator,
+    startRestore: { ...administrator, isAudited: true },
+    getRestore: administrator,
   }),
   ...rulesOf(StreamingService, {
     interactiveQuery: {
@@ -243,10 +256,18 @@ const nodeRules = [
     watchMetadata: anyNode,
     getClusterConfig: anyNode,
     revokeSession: { nodes: ['broker', 'gateway'] },
+    restoreMetadata: brokers,
+    finishRestore: brokers,
     createPartitions: controllerChange,
     deletePartitions: controllerChange,
     reassignPartitions: controllerChange,
     updateClusterConfig: controllerChange,
+  }),
+  ...rulesOf(BackupPeerService, {
+    readWatermarks: brokers,
+    uploadPartitions: fromBroker,
+    restorePartitions: brokers,
+    restoreOffsets: brokers,
   }),
   ...rulesOf(BrokerReplicationService, {
     replicateData: fromLeader,

@@ -195,6 +195,19 @@ export const errorCatalogue = {
     'use the same kind of client and an assignor that all members support, or another group',
   ),
   TRANSACTION_NOT_OPEN: entry(50, 'failed_precondition', false, 'add the partition or group to a transaction first'),
+  BACKUP_STORE_FAILED: entry(
+    51,
+    'failed_precondition',
+    false,
+    'check the backup store, its address and its credentials',
+  ),
+  BACKUP_NOT_FOUND: entry(52, 'not_found', false, 'list the backups to see what can be restored'),
+  BACKUP_CORRUPT: entry(
+    53,
+    'data_loss',
+    false,
+    'restore an earlier time, or skip what is missing with a partial restore',
+  ),
 } as const satisfies Record<string, ErrorEntry>;
 
 export type ErrorName = keyof typeof errorCatalogue;

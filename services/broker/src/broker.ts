@@ -7,6 +7,7 @@
  * until the metadata has caught up with the registration. Apart from the OTEL_* variables of its telemetry, the broker
  * reads no environment variables and keeps no global state.
  */
+import { openStore } from './stores/open-store.ts';
 import { type EndpointImage, urlOfEndpoint } from '@fleetmq/metadata';
 import { defaultInflationLimits } from '@fleetmq/record';
 import {
@@ -113,12 +114,15 @@ export async function createBroker(config: BrokerConfig, overrides: Partial<Brok
   const pool = opened.use(security.createPool({ keepalive }));
   const waitingMax = config.limits['inflations-waiting'];
   const inflater = opened.use(new Inflater({ limits: defaultInflationLimits, waitingMax, logger }));
+  const { url } = config.backup;
+  const backupStore = url === undefined ? undefined : opened.use(openStore({ ...config.backup, url }, config.data.folder));
   const node = opened.use(
     await createBrokerNode(config, folder, {
       ...ports,
       checksum: nodeChecksum,
       transportAt: (url) => pool.get(url),
       inflater,
+      backupStore,
       later: setImmediate,
       metrics: watching.registry,
       allocate,

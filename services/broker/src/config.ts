@@ -61,6 +61,28 @@ export const brokerSchema = z.strictObject({
       'checkpoint-ms': duration({ default: '5s', min: '10ms', max: '10min' }),
     })
     .prefault({}),
+  backup: z
+    .strictObject({
+      /** Turns on continuous backup to `s3://bucket/prefix` or `file:///path`. It must be the same on all brokers. */
+      url: z.string().min(1).optional(),
+      /** How often newly committed records are uploaded. */
+      'interval-ms': duration({ default: '10s', min: '100ms', max: '1h' }),
+      /** How long deleted records and topics, and earlier points in time, can be restored. */
+      'retention-ms': duration({ default: '7d', min: '1s' }),
+      /** A partition's records are gathered into objects of this size. */
+      'chunk-bytes': size({ default: '16 MiB', min: '4 KiB', max: '64 MiB' }),
+      /** They are also gathered once they are this old. */
+      'chunk-ms': duration({ default: '1h', min: '1s', max: '24h' }),
+      s3: z
+        .strictObject({
+          /** The URL of an S3-compatible store. By default, the AWS SDK chooses it. */
+          endpoint: z.url({ protocol: /^https?$/ }).optional(),
+          /** By default, the AWS SDK's usual sources decide, and otherwise it is `us-east-1`. */
+          region: z.string().min(1).optional(),
+        })
+        .prefault({}),
+    })
+    .prefault({}),
   replica: z.strictObject({
     /** A follower that has not caught up for this long leaves the ISR. */
     'lag-time-max-ms': duration({ default: '5s', min: '100ms', max: '10min' }),

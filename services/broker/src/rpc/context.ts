@@ -2,8 +2,10 @@
 
 import type { ListenerName, MetadataImage } from '@fleetmq/metadata';
 import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
-import type { BufferPool, Checksum, Clock, Timers } from '@fleetmq/shared';
+import type { BufferPool, Checksum, Clock, Random, Timers } from '@fleetmq/shared';
+import type { BrokerConfig } from '../config.ts';
 import type { FetchBounds } from '../domain/fetch.ts';
+import type { Backup } from '../shell/backup/backup.ts';
 import type { ControllerLink } from '../shell/cluster/controller-link.ts';
 import type { DeletionGuard } from '../shell/cluster/deletion-guard.ts';
 import type { Migrations } from '../shell/cluster/migrations.ts';
@@ -68,6 +70,9 @@ export interface RpcContext {
   readonly receiver: ReplicationReceiver;
   readonly replicator: Replicator;
   readonly migrations: Migrations;
+  readonly backup: Backup;
+  readonly config: BrokerConfig;
+  readonly random: Random;
   readonly metrics: BrokerMetrics;
   readonly history: MetricsHistory;
   readonly fetchBounds: FetchBounds;

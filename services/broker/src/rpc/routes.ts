@@ -11,6 +11,7 @@ import { DomainError, releaseVersion } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { clientFetchBounds, internalFetchBounds } from '../domain/fetch.ts';
 import type { BrokerNode } from '../shell/node.ts';
+import { backupPeerRoutes, backupRoutes } from './backup.ts';
 import { consumerRoutes } from './consumer.ts';
 import type { RpcContext } from './context.ts';
 import { healthRoutes } from './health.ts';
@@ -66,6 +67,8 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
     kafkaTransactionRoutes(context),
     healthRoutes(context),
     monitoringRoutes(context),
+    backupRoutes(context),
+    backupPeerRoutes(context),
   ];
 }
 

@@ -3,9 +3,11 @@
 import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
 import type { AccessGate } from '@fleetmq/security/gate';
 import type { AnswerMemory, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
-import type { LaneTransport } from '@fleetmq/shared/runtime';
+import type { LaneTransport, MetricsRegistry } from '@fleetmq/shared/runtime';
 import type { BrokerConfig } from '../config.ts';
 import type { Alarm } from './alarm.ts';
+import type { Backup } from './backup/backup.ts';
+import type { ObjectStore } from './backup/object-store.ts';
 import type { ByteBudget } from './byte-budget.ts';
 import type { ControllerLink, ControllerLinkOptions } from './cluster/controller-link.ts';
 import type { Migrations } from './cluster/migrations.ts';
@@ -51,6 +53,8 @@ export interface CoreOptions {
   readonly latest: LatestMetadata;
   readonly transportAt: (url: string) => LaneTransport;
   readonly metrics: BrokerMetrics;
+  readonly registry: MetricsRegistry;
+  readonly backupStore?: ObjectStore | undefined;
   readonly watermarks: ReadonlyMap<string, number>;
   readonly link: Pick<ControllerLinkOptions, 'diskId' | 'previousBrokerEpoch' | 'onEnded' | 'onStateChange'>;
 }
@@ -64,6 +68,7 @@ export interface Core extends Handlers, Maintenance, ServingChecks {
   readonly partitions: Partitions;
   readonly budgets: Budgets;
   readonly migrations: Migrations;
+  readonly backup: Backup;
   /** Returns the progress of the reassignments of the partitions that this broker leads. */
   readonly moves: () => MoveProgress[];
   /** Opens this broker's replicas, and applies metadata changes from then on. */

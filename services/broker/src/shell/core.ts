@@ -3,11 +3,13 @@
  * fetch and the link to the controllers. Nothing is opened or called until `follow` runs with metadata that has caught
  * up.
  */
+
 import { endpointOf, type MetadataEvent, type MetadataImage, transactionsTopic } from '@fleetmq/metadata';
 import { authorityOf } from '@fleetmq/metadata/link';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { AnswerMemory, type BrokerId, DomainError } from '@fleetmq/shared';
 import { Alarm } from './alarm.ts';
+import { Backup } from './backup/backup.ts';
 import { ByteBudget } from './byte-budget.ts';
 import { ControllerLink, type ControllerLinkOptions } from './cluster/controller-link.ts';
 import type { DeletionGuard } from './cluster/deletion-guard.ts';
@@ -17,6 +19,7 @@ import type { Budgets, Core, CoreOptions, Maintenance, ServingChecks } from './c
 import { DiskHeadroom } from './disk-headroom.ts';
 import { createHandlers, type HandlerDependencies } from './handlers.ts';
 import { Compactor } from './maintenance/compactor.ts';
+import type { RemovableEnd } from './maintenance/log-ages.ts';
 import { Retention } from './maintenance/retention.ts';
 import { Scrubber } from './maintenance/scrubber.ts';
 import { Partitions } from './partitions/partitions.ts';
@@ -82,7 +85,10 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     clusterId,
     stopping: life.ending.signal,
   });
-  const maintenance = createMaintenance(options, { partitions, brokerEpoch });
+  const backup = new Backup({ ...options, partitions, groups: handlers.groups, headroom: budgets.disk });
+  const maintenance = createMaintenance(options, { partitions, brokerEpoch }, (replica) =>
+    backup.removableEnd(replica),
+  );
   return {
     link,
     replicator,
@@ -90,6 +96,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     budgets,
     migrations: new Migrations({ ...options, localId, partitions, replicator, transportOf: options.transportAt }),
     moves,
+    backup,
     ...maintenance,
     ...handlers,
     ...serving,
@@ -172,6 +179,7 @@ const rebuildCheckMs = 1_000;
 function createMaintenance(
   { config, clock, timers, random, logger, calls, watch, metrics }: CoreOptions,
   { partitions, brokerEpoch }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch'>,
+  removableEnd: RemovableEnd,
 ): Maintenance {
   const localId = config.node.id;
   const { image } = watch;
@@ -189,7 +197,7 @@ function createMaintenance(
     periodMs: 250,
     onChange: (kind) => metrics.isrChanges.series(kind).add(),
   });
-  const retention = new Retention({ partitions, clock, logger });
+  const retention = new Retention({ partitions, clock, logger, removableEnd });
   const scrubber = new Scrubber({
     partitions,
     clock,
@@ -206,7 +214,16 @@ function createMaintenance(
     timers,
     onRing: (nowMs) => (partitions.rebuildFailed() ? nowMs + rebuildCheckMs : Number.POSITIVE_INFINITY),
   });
-  const compactor = new Compactor({ config, partitions, clock, timers, logger, metrics, codecs: nodeCodecs });
+  const compactor = new Compactor({
+    config,
+    partitions,
+    clock,
+    timers,
+    logger,
+    metrics,
+    codecs: nodeCodecs,
+    removableEnd,
+  });
   return { isrProposer, retention, compactor, scrubber, purgatory, rebuilding };
 }
 

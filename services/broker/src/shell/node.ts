@@ -31,6 +31,7 @@ import {
 import type { DataFolder, LaneTransport, MetricsRegistry } from '@fleetmq/shared/runtime';
 import type { BrokerConfig } from '../config.ts';
 import { Alarm } from './alarm.ts';
+import type { ObjectStore } from './backup/object-store.ts';
 import type { LinkState } from './cluster/controller-link.ts';
 import { DeletionGuard } from './cluster/deletion-guard.ts';
 import { createCore } from './core.ts';
@@ -61,6 +62,8 @@ export interface BrokerNodePorts extends Pick<ClientAccessDeps, 'deriveCredentia
   /** Returns the transport to the controller or broker at `http://host:port`. It is called again for each operation. */
   readonly transportAt: (url: string) => LaneTransport;
   readonly inflater: BatchInflater;
+  /** The store that `backup.url` names. */
+  readonly backupStore?: ObjectStore | undefined;
   /** Measures the data directory's file system. Without it, as for an in-memory disk, no headroom is kept. */
   readonly freeBytes?: (() => Promise<number>) | undefined;
   /** The registry for the node's metrics. */
@@ -79,6 +82,7 @@ export interface BrokerNode extends Omit<Core, 'follow' | 'beginStop'>, ClientAc
   readonly config: BrokerConfig;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly random: Random;
   readonly checksum: Checksum;
   /** The pool that holds large requests. */
   readonly buffers: BufferPool;
@@ -115,7 +119,7 @@ export async function createBrokerNode(
   folder: DataFolder,
   ports: BrokerNodePorts,
 ): Promise<BrokerNode> {
-  const { clock, timers, checksum, logger, listener, inflater } = ports;
+  const { clock, timers, random, checksum, logger, listener, inflater } = ports;
   await using opened = new AsyncDisposableStack();
   const seriesMax = config.limits['metric-series'];
   const metrics = createBrokerMetrics(ports.metrics, clock, seriesMax);
@@ -134,6 +138,7 @@ export async function createBrokerNode(
     watermarks,
     buffers,
     metrics,
+    registry: ports.metrics,
     deletionGuard,
     link: {
       diskId: folder.diskId,
@@ -161,12 +166,12 @@ export async function createBrokerNode(
     watch: links.watch,
   });
   const history = opened.use(new MetricsHistory({ clock, timers, registry: ports.metrics }));
-
   const parts = opened.move();
   return {
     config,
     clock,
     timers,
+    random,
     checksum,
     buffers,
     metrics,
@@ -186,13 +191,18 @@ export async function createBrokerNode(
       await core.link.untilInService(signal);
     },
     async beginStop({ handOver = true } = {}) {
-      const end = handOver ? await core.link.drain(config.broker['drain-ms']) : 'handed over';
-      if (end !== 'handed over') logger.warn({ reason: end }, 'controlled shutdown could not transfer all leaderships');
+      if (handOver) await handOverAll(config, core, logger);
       ending.isClean = handOver && ending.hasWholeLogs;
       core.beginStop();
     },
     [Symbol.asyncDispose]: () => parts.disposeAsync(),
   };
+}
+
+async function handOverAll({ broker }: BrokerConfig, { backup, link }: Core, logger: Logger): Promise<void> {
+  await backup.lastRound();
+  const end = await link.drain(broker['drain-ms']);
+  if (end !== 'handed over') logger.warn({ reason: end }, 'controlled shutdown could not transfer all leaderships');
 }
 
 async function saveCheckpoint(
@@ -324,6 +334,7 @@ function startMaintenance(
   parts.defer(() => scrubber.stop());
   parts.use(core.groups);
   parts.use(core.transactions);
+  parts.use(core.backup).start();
   const every = (periodMs: number, run: () => void): void => {
     const timer = timers.every(periodMs, run);
     parts.defer(() => timer.cancel());

@@ -45,7 +45,9 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
     case 'set-features':
       return [];
     case 'create-topic':
-      return settingRequirements(command.config);
+      return [...settingRequirements(command.config), ...when(command.restoreId !== undefined, 10, 'a restore')];
+    case 'finish-restore':
+      return [{ level: 10, what: 'a restore' }];
     case 'alter-config':
       return [
         ...settingRequirements(command.set),

@@ -73,6 +73,14 @@ export interface CreateTopic {
   readonly assignments: readonly Assignment[];
   readonly config: ReadonlyMap<string, string>;
   readonly internal: boolean;
+  /** The restore that fills the topic. */
+  readonly restoreId?: string;
+}
+
+/** Opens a restore's topics to clients, all at once. */
+export interface FinishRestore {
+  readonly kind: 'finish-restore';
+  readonly restoreId: string;
 }
 
 export interface DeleteTopic {
@@ -221,7 +229,8 @@ export type MetadataCommand =
   | ElectProven
   | ElectUnclean
   | FailReplica
-  | AlterSecurity;
+  | AlterSecurity
+  | FinishRestore;
 
 export interface ProducerIdBlock {
   readonly first: bigint;

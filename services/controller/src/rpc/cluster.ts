@@ -1,4 +1,5 @@
 /** ControllerBrokerService: the calls that brokers make to controllers, and the metadata watch. */
+
 import { create, fromBinary } from '@bufbuild/protobuf';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import {
@@ -42,6 +43,7 @@ import {
 import { lifeFromProto, throttleFromProto } from '../wire/commands.ts';
 import { movesOf, plannedMoveToProto, reassignProgress, wishFromProto } from '../wire/reassignments.ts';
 import { decodeRequest } from './on-lane.ts';
+import { restoreCalls } from './restore.ts';
 import { type WatchMetadataOptions, watchMetadata } from './watch-metadata.ts';
 
 export interface ClusterRoutesOptions extends WatchMetadataOptions {
@@ -135,6 +137,7 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
       );
       return create(AllocateProducerIdsResponseSchema, { firstProducerId: block.first, count: block.count });
     },
+    ...restoreCalls(options),
     async revokeSession(request, { signal }) {
       const put = [revocationFromProto(request)];
       await proposals.propose({ kind: 'alter-security', put, remove: [], onlyIfNoUsers: false }, signal);

@@ -73,10 +73,15 @@ function commandCase(command: MetadataCommand): CommandCase {
     case 'drain-broker':
       return { case: 'drainBroker', value: drainToProto(command) };
     case 'create-topic': {
-      const { name, topicId, config, internal } = command;
+      const { name, topicId, config, internal, restoreId = '' } = command;
       const assignments = command.assignments.map(assignmentToProto);
-      return { case: 'createTopic', value: { name, topicId, assignments, config: toObject(config), internal } };
+      return {
+        case: 'createTopic',
+        value: { name, topicId, assignments, config: toObject(config), internal, restoreId },
+      };
     }
+    case 'finish-restore':
+      return { case: 'finishRestore', value: { restoreId: command.restoreId } };
     case 'delete-topic':
       return { case: 'deleteTopic', value: { topicId: command.topicId } };
     case 'add-partitions': {
@@ -163,11 +168,21 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
         ...(command.value.keep ? { keep: true } : {}),
       };
     case 'createTopic': {
-      const { name, assignments, config, internal } = command.value;
+      const { name, assignments, config, internal, restoreId } = command.value;
       const topicId = topicIdFromProto(command.value.topicId);
       const replicas = assignments.map(assignmentFromProto);
-      return { kind: 'create-topic', name, topicId, assignments: replicas, config: toMap(config), internal };
+      return {
+        kind: 'create-topic',
+        name,
+        topicId,
+        assignments: replicas,
+        config: toMap(config),
+        internal,
+        ...(restoreId !== '' && { restoreId }),
+      };
     }
+    case 'finishRestore':
+      return { kind: 'finish-restore', restoreId: command.value.restoreId };
     case 'deleteTopic':
       return { kind: 'delete-topic', topicId: topicIdFromProto(command.value.topicId) };
     case 'addPartitions': {

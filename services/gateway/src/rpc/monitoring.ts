@@ -2,9 +2,8 @@
  * MonitoringService: queries every broker on the caller's behalf and sums the results. A broker that does not respond
  * is listed as missing instead of failing the call, because these figures are needed most while something is broken.
  */
-import { create, type DescMessage, type DescMethodUnary, type MessageShape } from '@bufbuild/protobuf';
+import { create } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
-import type { HandlerContext } from '@connectrpc/connect';
 import {
   GetThroughputResponseSchema,
   ListTopicUsageResponseSchema,
@@ -12,13 +11,10 @@ import {
   type Rates,
   type TopicUsage,
 } from '@fleetmq/gen/client/monitoring';
-import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
-import { DomainError, isDomainError } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
-import { leaderOf } from '../domain/locate.ts';
+import { askBrokers } from '../shell/routing/broker-calls.ts';
 import type { Upstreams } from '../shell/routing/upstreams.ts';
 
-const brokerTimeoutMs = 2_000;
 /** This matches the brokers' default. */
 const pageSizeDefault = 1_000;
 const pageSizeMax = 10_000;
@@ -43,38 +39,6 @@ export function monitoringRoutes(upstreams: Upstreams): ServiceRoutes {
       return create(ListTopicUsageResponseSchema, { topics, nextPageToken, missingBrokerIds });
     },
   });
-}
-
-/** Throws INVALID_REQUEST if a broker returns it, and NOT_AVAILABLE if no broker responds. */
-async function askBrokers<Input extends DescMessage, Output extends DescMessage>(
-  upstreams: Upstreams,
-  method: DescMethodUnary<Input, Output>,
-  request: MessageShape<Input>,
-  call: HandlerContext,
-): Promise<{ responses: MessageShape<Output>[]; missingBrokerIds: number[] }> {
-  const { image } = upstreams;
-  const headers = callerHeaders(rightsOf(call));
-  const brokers = image.brokers();
-  let lastFailure = 'none is in service';
-  const asked = brokers.map(async ({ brokerId, state }) => {
-    const broker = leaderOf(image, brokerId);
-    if (broker === undefined || state === 'fenced') return undefined;
-    try {
-      return (await upstreams.transportTo(broker).unary(method, call.signal, brokerTimeoutMs, headers, request))
-        .message;
-    } catch (error) {
-      if (!isDomainError(error) || error.code === 'INVALID_REQUEST' || call.signal.aborted) throw error;
-      lastFailure = error.message;
-      return undefined;
-    }
-  });
-  const results = await Promise.all(asked);
-  const responses = results.filter((response) => response !== undefined) as MessageShape<Output>[];
-  if (responses.length === 0) {
-    throw new DomainError('NOT_AVAILABLE', `no broker responded: ${lastFailure}`, { retryAfterMs: 500 });
-  }
-  const missing = brokers.filter((_, index) => results[index] === undefined);
-  return { responses, missingBrokerIds: missing.map(({ brokerId }) => brokerId) };
 }
 
 function mergeByTopic(shares: readonly TopicUsage[]): TopicUsage[] {

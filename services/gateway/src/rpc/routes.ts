@@ -8,6 +8,7 @@ import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import type { GatewayNode } from '../shell/node.ts';
 import { fetchBounds } from '../wire/fetch.ts';
 import { adminRoutes } from './admin.ts';
+import { backupRoutes } from './backup.ts';
 import { consumerRoutes } from './consumer.ts';
 import { monitoringRoutes } from './monitoring.ts';
 import { producerRoutes } from './producer.ts';
@@ -33,6 +34,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     consumerRoutes({ ...ports, ...node, bounds, http1MemberMs: limits['http1-member-ms'] }),
     typedRoutes(MetadataService, metadataRoutes(metadata)),
     monitoringRoutes(node.upstreams),
+    backupRoutes(node.upstreams),
     adminRoutes(node),
     streamingRoutes(node),
     node.logins.routes,

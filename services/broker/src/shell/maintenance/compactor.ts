@@ -10,7 +10,7 @@ import type { BrokerConfig } from '../../config.ts';
 import type { BrokerMetrics } from '../metrics.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
-import { LogAges } from './log-ages.ts';
+import { LogAges, type RemovableEnd } from './log-ages.ts';
 import { PeriodicTask } from './periodic-task.ts';
 
 export interface CompactorOptions {
@@ -21,6 +21,7 @@ export interface CompactorOptions {
   readonly logger: Logger;
   readonly metrics: BrokerMetrics;
   readonly codecs: Codecs;
+  readonly removableEnd?: RemovableEnd;
 }
 
 export class Compactor {
@@ -32,7 +33,7 @@ export class Compactor {
 
   constructor(options: CompactorOptions) {
     this.#options = options;
-    this.#ages = new LogAges(options.clock);
+    this.#ages = new LogAges(options.clock, options.removableEnd);
   }
 
   /** Call this periodically. */

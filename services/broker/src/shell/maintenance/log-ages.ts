@@ -12,23 +12,30 @@ export interface LogAge {
   readonly agedOffset: Offset;
 }
 
+/** Returns the offset from which a replica's records must be left, because they are not backed up yet. */
+export type RemovableEnd = (replica: Replica) => number;
+
 export class LogAges {
+  readonly #removableEnd: RemovableEnd | undefined;
   readonly #clock: Clock;
   readonly #wall: BoundedWall;
   readonly #histories = new WeakMap<PartitionLog, CommitHistory>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, removableEnd?: RemovableEnd) {
+    this.#removableEnd = removableEnd;
     this.#clock = clock;
     this.#wall = new BoundedWall(clock);
   }
 
   /** The records below `agedOffset` are older than `ageMs`. A negative `ageMs` is unlimited. */
-  of({ state }: Replica, log: PartitionLog, ageMs: number): LogAge {
+  of(replica: Replica, log: PartitionLog, ageMs: number): LogAge {
+    const { state } = replica;
     const highWatermark = Math.min(state.highWatermark, log.endOffset) as Offset;
     const history = this.#histories.get(log) ?? new CommitHistory();
     this.#histories.set(log, history);
     const sample = { monotonicMs: this.#clock.monotonicMs(), leaderEpoch: state.leaderEpoch, highWatermark };
     const agedOffset = history.olderThan(ageMs < 0 ? Number.POSITIVE_INFINITY : ageMs, sample);
-    return { nowMs: this.#wall.earliestMs(), latestMs: this.#wall.latestMs(), highWatermark, agedOffset };
+    const end = Math.min(highWatermark, this.#removableEnd?.(replica) ?? highWatermark) as Offset;
+    return { nowMs: this.#wall.earliestMs(), latestMs: this.#wall.latestMs(), highWatermark: end, agedOffset };
   }
 }

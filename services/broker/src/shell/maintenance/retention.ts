@@ -1,17 +1,18 @@
 /**
  * Deletes old segments, one partition at a time, so that retention has at most one disk request in flight. Nothing at
- * or above the high watermark is deleted.
+ * or above the high watermark is deleted, and nothing that a backup still needs to upload.
  */
 import { type Clock, isDomainError, type Logger } from '@fleetmq/shared';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
-import { LogAges } from './log-ages.ts';
+import { LogAges, type RemovableEnd } from './log-ages.ts';
 import { PeriodicTask } from './periodic-task.ts';
 
 export interface RetentionOptions {
   readonly partitions: Partitions;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly removableEnd?: RemovableEnd;
 }
 
 export class Retention {
@@ -21,7 +22,7 @@ export class Retention {
 
   constructor(options: RetentionOptions) {
     this.#options = options;
-    this.#ages = new LogAges(options.clock);
+    this.#ages = new LogAges(options.clock, options.removableEnd);
   }
 
   /** Call this periodically. */

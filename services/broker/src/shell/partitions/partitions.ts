@@ -12,6 +12,7 @@
  */
 import { isOutOfRoom } from '@fleetmq/log';
 import {
+  assertRestored,
   type ClusterImage,
   effectiveTopicConfig,
   equalValues,
@@ -122,6 +123,7 @@ export class Partitions {
   leading(topic: string, partition: number, listener: ListenerName): Replica {
     const { image, localId } = this.#options;
     const assigned = locatePartition(image, topic, partition);
+    assertRestored(topic, image.topicById(assigned.topicId));
     const replica = this.find(assigned.topicId, partition);
     if (replica?.state.leader !== undefined) return replica;
     if (assigned.leaderId !== localId) throw notLeader(image, topic, assigned, listener);

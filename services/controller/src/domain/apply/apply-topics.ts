@@ -24,7 +24,7 @@ import {
   type PartitionId,
   type TopicId,
 } from '@fleetmq/shared';
-import type { AddPartitions, AlterConfig, Assignment, CreateTopic, DeleteTopic } from '../commands.ts';
+import type { AddPartitions, AlterConfig, Assignment, CreateTopic, DeleteTopic, FinishRestore } from '../commands.ts';
 import { chooseLeader, membersOf } from '../elect.ts';
 import { MoveTally } from '../moves.ts';
 import type { Applied, ApplyContext, MetadataView } from '../view.ts';
@@ -50,11 +50,19 @@ export function applyCreateTopic(view: MetadataView, command: CreateTopic): Appl
     config: sortedMap(command.config),
     internal: command.internal,
     partitionCount: assignments.length,
+    ...(command.restoreId !== undefined && { restoreId: command.restoreId }),
   };
   return {
     events: [{ kind: 'topic-changed', topic }, ...newPartitions(view, topicId, 0, assignments)],
     result: undefined,
   };
+}
+
+export function applyFinishRestore(view: MetadataView, command: FinishRestore): Applied<undefined> {
+  const events = view.topics().flatMap(({ restoreId, ...topic }): MetadataEvent[] => {
+    return restoreId === command.restoreId ? [{ kind: 'topic-changed', topic }] : [];
+  });
+  return { events, result: undefined };
 }
 
 /** Any partitions of the topic that are being reassigned count as canceled. */

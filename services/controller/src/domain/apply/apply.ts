@@ -26,7 +26,13 @@ import { applyChangeIsr, applyElectLeader, applyFailReplica } from './apply-part
 import { applyElectProven } from './apply-proven.ts';
 import { applyCancelReassignment, applyStartReassignment } from './apply-reassignments.ts';
 import { applyAlterSecurity } from './apply-security.ts';
-import { applyAddPartitions, applyAlterConfig, applyCreateTopic, applyDeleteTopic } from './apply-topics.ts';
+import {
+  applyAddPartitions,
+  applyAlterConfig,
+  applyCreateTopic,
+  applyDeleteTopic,
+  applyFinishRestore,
+} from './apply-topics.ts';
 
 export type Outcome<Result> =
   | { readonly events: readonly MetadataEvent[]; readonly result: Result }
@@ -72,6 +78,8 @@ function decide(view: MetadataView, command: MetadataCommand, context: ApplyCont
       return applyDrainBroker(view, command, context);
     case 'create-topic':
       return applyCreateTopic(view, command);
+    case 'finish-restore':
+      return applyFinishRestore(view, command);
     case 'delete-topic':
       return applyDeleteTopic(view, command, context);
     case 'add-partitions':

@@ -53,10 +53,11 @@ export interface CreateTopicPlan {
   readonly assignments: readonly Assignment[];
   /** 32 random hexadecimal digits. */
   readonly topicId: TopicId;
+  readonly restoreId?: string;
 }
 
 export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limits: PlanLimits): CreateTopic {
-  const { name, topicId } = plan;
+  const { name, topicId, restoreId } = plan;
   if (!isTopicName(name)) {
     throw new DomainError(
       'INVALID_REQUEST',
@@ -74,7 +75,15 @@ export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limit
   const assignments = chooseAssignments(view, plan, partitionCount, limits);
   const config = normalizeTopicConfig(plan.config);
   validateTopicConfig(config, assignments[0]?.length ?? 0);
-  return { kind: 'create-topic', name, topicId, assignments, config, internal: isInternalTopic(name) };
+  return {
+    kind: 'create-topic',
+    name,
+    topicId,
+    assignments,
+    config,
+    internal: isInternalTopic(name),
+    ...(restoreId !== undefined && { restoreId }),
+  };
 }
 
 export interface AddPartitionsPlan {

@@ -2,15 +2,19 @@
  * Forwards a unary call to one broker as bytes, and retries it until the caller's deadline. It retries even after an
  * attempt with an unknown outcome, so the call must be idempotent.
  */
-import type { DescMethod } from '@bufbuild/protobuf';
-import { type ErrorName, isDomainError } from '@fleetmq/shared';
+
+import type { DescMessage, DescMethod, DescMethodUnary, MessageShape } from '@bufbuild/protobuf';
+import type { HandlerContext } from '@connectrpc/connect';
+import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
+import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
 import type { RawContext } from '@fleetmq/shared/runtime';
-import { brokersInService, type Leader } from '../../domain/locate.ts';
+import { brokersInService, type Leader, leaderOf } from '../../domain/locate.ts';
 import { isOpen, stepAfter, unansweredError } from '../../domain/retry.ts';
 import { budgetMs, untilLeft } from './leader-calls.ts';
 import { forwardedHeaders, type Upstreams } from './upstreams.ts';
 
 const deadlineDefaultMs = 30_000;
+const brokerTimeoutMs = 2_000;
 /** Encodes a successful response with no fields set. */
 const emptyResponse = new Uint8Array(0);
 
@@ -77,4 +81,39 @@ export function callAnyBroker(
     noBrokerText: 'no broker is in service',
   };
   return callBroker(upstreams, call, context);
+}
+
+/**
+ * Calls every broker in service on the caller's behalf. Throws INVALID_REQUEST if a broker returns it, and NOT_AVAILABLE
+ * if no broker responds.
+ */
+export async function askBrokers<Input extends DescMessage, Output extends DescMessage>(
+  upstreams: Upstreams,
+  method: DescMethodUnary<Input, Output>,
+  request: MessageShape<Input>,
+  call: HandlerContext,
+): Promise<{ responses: MessageShape<Output>[]; missingBrokerIds: number[] }> {
+  const { image } = upstreams;
+  const headers = callerHeaders(rightsOf(call));
+  const brokers = image.brokers();
+  let lastFailure = 'none is in service';
+  const asked = brokers.map(async ({ brokerId, state }) => {
+    const broker = leaderOf(image, brokerId);
+    if (broker === undefined || state === 'fenced') return undefined;
+    try {
+      return (await upstreams.transportTo(broker).unary(method, call.signal, brokerTimeoutMs, headers, request))
+        .message;
+    } catch (error) {
+      if (!isDomainError(error) || error.code === 'INVALID_REQUEST' || call.signal.aborted) throw error;
+      lastFailure = error.message;
+      return undefined;
+    }
+  });
+  const results = await Promise.all(asked);
+  const responses = results.filter((response) => response !== undefined) as MessageShape<Output>[];
+  if (responses.length === 0) {
+    throw new DomainError('NOT_AVAILABLE', `no broker responded: ${lastFailure}`, { retryAfterMs: 500 });
+  }
+  const missing = brokers.filter((_, index) => results[index] === undefined);
+  return { responses, missingBrokerIds: missing.map(({ brokerId }) => brokerId) };
 }

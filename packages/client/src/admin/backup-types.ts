@@ -1,0 +1,149 @@
+/** The options and results of `admin.backup`. All times are milliseconds since the Unix epoch. */
+import type { CallBounds } from '../metadata.ts';
+
+/** Something that is missing from a backup, or cannot be read. */
+export interface BackupProblem {
+  /** The topic's name in the backup. Empty if the problem is not specific to a partition. */
+  readonly topic: string;
+  readonly partition: number;
+  /** The first affected offset. */
+  readonly startOffset: number;
+  /** The offset after the last affected one. It equals `startOffset` if the offsets are unknown. */
+  readonly endOffset: number;
+  readonly reason: string;
+}
+
+/** How far behind the backup is. */
+export interface BackupStatus {
+  /** The brokers' `backup.url`. */
+  readonly url: string;
+  /** The broker that coordinates the backup. */
+  readonly coordinatorId: number;
+  /** Everything that was committed before this time is in the store. Undefined until the first backup is complete. */
+  readonly backupTimeMs: number | undefined;
+  /** The time since `backupTimeMs` or, without that, since the coordinator started. */
+  readonly lagMs: number;
+  /** The lag of a healthy backup stays near or below this. */
+  readonly intervalMs: number;
+  /** How long deleted data can be restored. */
+  readonly retentionMs: number;
+  /** Why the backup as a whole cannot make progress. */
+  readonly problem: string | undefined;
+  /** The number of partitions that the last round could not back up completely. */
+  readonly laggingPartitionCount: number;
+  /** Up to 20 of them. */
+  readonly laggingPartitions: readonly BackupProblem[];
+  /** The restores that have not finished. */
+  readonly restoreIds: readonly string[];
+}
+
+/** A topic in a backup. */
+export interface BackupTopic {
+  readonly name: string;
+  readonly partitionCount: number;
+  /** Transactions and compaction leave fewer records than offsets. */
+  readonly offsetCount: number;
+  /** Set if the topic was deleted: the latest time to which it can be restored. */
+  readonly deletedTimeMs: number | undefined;
+}
+
+/** One cluster's backup. */
+export interface ClusterBackup {
+  readonly clusterId: string;
+  /** Whether it is that of the cluster that the client is connected to. */
+  readonly isOwn: boolean;
+  /** The earliest time to which it can be restored. */
+  readonly earliestTimeMs: number;
+  /** The latest time at which it is complete, or undefined if it never was. */
+  readonly latestTimeMs: number | undefined;
+  /** Ordered by name, including the deleted ones that can still be restored. */
+  readonly topics: readonly BackupTopic[];
+  /** Why the topics cannot be listed. */
+  readonly problem: string | undefined;
+}
+
+/** The options of `admin.backup.verify`. `timeoutMs` limits only the retries. */
+export interface VerifyOptions extends CallBounds {
+  /** Default: this cluster if its backup has topics, and otherwise the only other one that has. */
+  readonly clusterId?: string | undefined;
+  readonly onProgress?: ((progress: VerifyProgress) => void) | undefined;
+}
+
+/** How far a verification has come. */
+export interface VerifyProgress {
+  readonly clusterId: string;
+  readonly checkedObjects: number;
+  readonly totalObjects: number;
+  readonly checkedBytes: number;
+  readonly totalBytes: number;
+  /** All problems so far, up to 1,000. */
+  readonly problems: readonly BackupProblem[];
+}
+
+/** The options of `admin.backup.plan`. */
+export interface PlanRestoreOptions extends CallBounds {
+  /** The cluster whose backup to restore. It is needed only if several have what is requested. */
+  readonly clusterId?: string | undefined;
+  /** The topic to restore, with its groups' offsets. Default: everything, which needs a cluster without topics. */
+  readonly topic?: string | undefined;
+  /** The name to give that topic. Default: its name in the backup. */
+  readonly as?: string | undefined;
+  /** The time to restore to. Default: the latest in the backup. */
+  readonly at?: Date | number | undefined;
+  /** Default: the original one, capped at the number of brokers. A single node's topics get up to three replicas. */
+  readonly replicationFactor?: number | undefined;
+  /** Topic settings that override those in the backup. */
+  readonly config?: Readonly<Record<string, string>> | undefined;
+}
+
+/** A topic that a restore creates. */
+export interface RestoredTopic {
+  readonly name: string;
+  /** Its name in the backup. */
+  readonly sourceName: string;
+  readonly partitionCount: number;
+  readonly replicationFactor: number;
+  readonly offsetCount: number;
+}
+
+/** What a restore does. */
+export interface RestorePlan {
+  readonly restoreId: string;
+  /** The cluster whose backup is restored. */
+  readonly clusterId: string;
+  /** Everything that was committed before this time is restored, apart from the problems. */
+  readonly timeMs: number;
+  readonly topics: readonly RestoredTopic[];
+  readonly groupCount: number;
+  /** The users, ACLs and quotas that the cluster already has are kept, and not counted. */
+  readonly userCount: number;
+  readonly aclCount: number;
+  readonly quotaCount: number;
+  /** Sentences that describe what was adjusted, and what else to know first. */
+  readonly notes: readonly string[];
+  /** What is known to be missing. Corrupt records are found only when they are read. */
+  readonly problems: readonly BackupProblem[];
+}
+
+/** The options of `admin.backup.restore`. */
+export interface RestoreOptions extends CallBounds {
+  /** Skips whatever is missing or corrupt, and leaves those offsets without records. Default false. */
+  readonly partial?: boolean | undefined;
+  readonly onProgress?: ((progress: RestoreProgress) => void) | undefined;
+}
+
+/** How far a restore has come. */
+export interface RestoreProgress {
+  readonly plan: RestorePlan;
+  /**
+   * `inactive` means that it was never started, or that all its topics were deleted. While it is `running` or `blocked`,
+   * its topics exist but cannot be read or written.
+   */
+  readonly state: 'inactive' | 'running' | 'blocked' | 'done';
+  readonly restoredOffsets: number;
+  readonly totalOffsets: number;
+  /** What blocks the restore or, if it is partial, what it has skipped. */
+  readonly problems: readonly BackupProblem[];
+  /** The latest failure that the cluster is retrying, such as an unreachable store. */
+  readonly retrying: string | undefined;
+}

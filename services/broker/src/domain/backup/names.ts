@@ -1,0 +1,84 @@
+/**
+ * The names of a backup's objects, which are part of its stored format (docs/internals/backup.md). A name holds enough to
+ * choose objects and to expire them from a listing alone. The parsers return undefined for any other name.
+ */
+
+/** Says who wrote an object and when: a coordinator's term, and the round within the backup's history. */
+export interface Stamp {
+  readonly term: number;
+  readonly round: number;
+}
+
+export interface PointName extends Stamp {
+  /** The term and the round of the point that this term continues from. Both are 0 if there is none. */
+  readonly parentTerm: number;
+  readonly parentRound: number;
+  /** The round that wrote the point's metadata. */
+  readonly edition: number;
+  readonly timeMs: number;
+  /** Whether everything that was committed before `timeMs` is in the store. */
+  readonly isComplete: boolean;
+}
+
+export interface ChunkName extends Stamp {
+  readonly topicId: string;
+  readonly partition: number;
+  readonly series: number;
+  readonly startOffset: number;
+  readonly endOffset: number;
+  /** The object's size when it was written. */
+  readonly size: number;
+}
+
+const counterMax = 999_999_999_999;
+const counter = (value: number): string => String(value).padStart(12, '0');
+const offset = (value: number): string => String(value).padStart(16, '0');
+
+/** The newest point sorts first, so one short listing finds it. */
+export function formatPoint(point: PointName): string {
+  const { term, round, parentTerm, parentRound, edition, timeMs, isComplete } = point;
+  const order = `${counter(counterMax - term)}-${counter(counterMax - round)}`;
+  return `${order}-${parentTerm}-${parentRound}-${edition}-${timeMs}.${isComplete ? 'complete' : 'partial'}`;
+}
+
+export function parsePoint(name: string): PointName | undefined {
+  const match = /^(\d{12})-(\d{12})-(\d+)-(\d+)-(\d+)-(\d+)\.(complete|partial)$/.exec(name);
+  if (match === null) return undefined;
+  const [, term = 0, round = 0, parentTerm = 0, parentRound = 0, edition = 0, timeMs = 0] = match.map(Number);
+  const isComplete = match[7] === 'complete';
+  return { term: counterMax - term, round: counterMax - round, parentTerm, parentRound, edition, timeMs, isComplete };
+}
+
+export function formatChunk(chunk: ChunkName): string {
+  const { topicId, partition, series, startOffset, endOffset, round, term, size } = chunk;
+  return `${topicId}-${partition}-${series}-${offset(startOffset)}-${offset(endOffset)}-${round}-${term}-${size}`;
+}
+
+export function parseChunk(name: string): ChunkName | undefined {
+  const match = /^([0-9a-f]{32})-(\d+)-(\d+)-(\d{16})-(\d{16})-(\d+)-(\d+)-(\d+)$/.exec(name);
+  if (match === null) return undefined;
+  const [, , partition = 0, series = 0, startOffset = 0, endOffset = 0, round = 0, term = 0, size = 0] =
+    match.map(Number);
+  return { topicId: match[1] as string, partition, series, startOffset, endOffset, round, term, size };
+}
+
+/** Names a metadata object, or with `suffix` a tail. These sort by round. */
+export function formatStamp({ round, term }: Stamp, ...suffix: readonly number[]): string {
+  return [counter(round), term, ...suffix].join('-');
+}
+
+export function parseStamp(name: string): Stamp | undefined {
+  const match = /^(\d{12})-(\d+)(-\d+)*$/.exec(name);
+  return match === null ? undefined : { round: Number(match[1]), term: Number(match[2]) };
+}
+
+/** Returns a string that sorts just before the names of this round's tails. */
+export function beforeRound(round: number): string {
+  return counter(round);
+}
+
+/** A restore's ID starts with the time of its plan. Returns undefined for an invalid ID. */
+export function timeOfRestore(restoreId: string): number | undefined {
+  const match = /^(\d{1,15})-[0-9a-f]{8}$/.exec(restoreId);
+  return match === null ? undefined : Number(match[1]);
+}

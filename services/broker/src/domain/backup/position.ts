@@ -1,0 +1,140 @@
+/**
+ * How far a partition is backed up, and when its leader writes a chunk or a new base. `ArchivePosition` and
+ * `ArchiveRange` in `proto/broker/archive.proto` describe the fields.
+ *
+ * Invariants: `startOffset <= endOffset`, `chunkEndOffset <= endOffset`, and a base never ends after `chunkEndOffset`.
+ */
+import type { TopicConfig } from '@fleetmq/metadata';
+
+export interface PartitionRef {
+  readonly topicId: string;
+  readonly partition: number;
+}
+
+export interface Position extends PartitionRef {
+  readonly series: number;
+  readonly startOffset: number;
+  readonly cutOffset: number;
+  readonly endOffset: number;
+  readonly chunkEndOffset: number;
+  readonly lastChecksum: number;
+  readonly uncleanEpoch: number;
+  readonly tailBytes: number;
+  readonly tailRound: number;
+  readonly tailTimeMs: number;
+  readonly chunkBytes: number;
+  readonly baseSeries: number;
+  readonly baseEndOffset: number;
+  readonly nextBaseSeries: number;
+  readonly nextBaseOffset: number;
+  readonly nextBaseEndOffset: number;
+  readonly nextChunkBytes: number;
+  readonly behindSinceMs: number;
+}
+
+export interface Range extends PartitionRef {
+  readonly series: number;
+  readonly startOffset: number;
+  readonly endOffset: number;
+  readonly baseSeries: number;
+  readonly baseEndOffset: number;
+  readonly chunkEndOffset: number;
+  readonly firstRound: number;
+  readonly lastRound: number;
+}
+
+/** Consecutive frames that have been uploaded. */
+export interface Uploaded {
+  readonly endOffset: number;
+  readonly bytes: number;
+  readonly lastChecksum: number;
+}
+
+export interface ChunkLimits {
+  readonly bytes: number;
+  readonly ageMs: number;
+}
+
+/** The value of `behindSinceMs` for a series that has never been complete. */
+export const neverComplete = 1;
+
+const noTail = { tailBytes: 0, tailRound: 0, tailTimeMs: 0 };
+export const noNextBase = { nextBaseSeries: 0, nextBaseOffset: 0, nextBaseEndOffset: 0, nextChunkBytes: 0 };
+
+export function keyOf({ topicId, partition }: PartitionRef): string {
+  return `${topicId}:${partition}`;
+}
+
+/** Returns the position of a series that has nothing yet. */
+export function emptyPosition({ topicId, partition }: PartitionRef, series = 0, startOffset = 0): Position {
+  return {
+    topicId,
+    partition,
+    series,
+    startOffset,
+    cutOffset: startOffset,
+    endOffset: startOffset,
+    chunkEndOffset: startOffset,
+    lastChecksum: 0,
+    uncleanEpoch: 0,
+    chunkBytes: 0,
+    baseSeries: 0,
+    baseEndOffset: 0,
+    behindSinceMs: neverComplete,
+    ...noTail,
+    ...noNextBase,
+  };
+}
+
+/** Retention and compaction wait for chunks, so a topic's own limits apply if they are lower than the broker's. */
+export function chunkLimitsOf(limits: ChunkLimits, topic: TopicConfig): ChunkLimits {
+  const retentionMs = (topic.deletes ? topic.retentionMs : undefined) ?? Number.POSITIVE_INFINITY;
+  return {
+    bytes: Math.min(limits.bytes, topic.segmentBytes),
+    ageMs: Math.min(limits.ageMs, topic.segmentMs, retentionMs),
+  };
+}
+
+export function afterTail(position: Position, tail: Uploaded, round: number, nowMs: number): Position {
+  const { endOffset, lastChecksum } = tail;
+  const since = position.tailBytes === 0 && { tailRound: round, tailTimeMs: nowMs };
+  return { ...position, ...since, endOffset, lastChecksum, tailBytes: position.tailBytes + tail.bytes };
+}
+
+/** The chunk must include everything that was only in tails. */
+export function afterChunk(position: Position, { endOffset, bytes, lastChecksum }: Uploaded): Position {
+  return {
+    ...position,
+    ...noTail,
+    endOffset,
+    lastChecksum,
+    chunkEndOffset: endOffset,
+    chunkBytes: position.chunkBytes + bytes,
+    nextChunkBytes: position.nextBaseSeries === 0 ? 0 : position.nextChunkBytes + bytes,
+  };
+}
+
+/** Whether the chunks of a compacted partition have grown to twice the size of its log. */
+export function needsBase({ chunkBytes }: Position, logBytes: number, limits: ChunkLimits): boolean {
+  return chunkBytes >= Math.max(2 * logBytes, limits.bytes);
+}
+
+export function withNextBase(position: Position, nextBaseSeries: number): Position {
+  const { startOffset: nextBaseOffset, chunkEndOffset: nextBaseEndOffset } = position;
+  return { ...position, nextBaseSeries, nextBaseOffset, nextBaseEndOffset, nextChunkBytes: 0 };
+}
+
+/** The next base takes effect only once it is whole. */
+export function afterBaseChunk(position: Position, { endOffset, bytes }: Omit<Uploaded, 'lastChecksum'>): Position {
+  const { nextBaseSeries: baseSeries, nextBaseEndOffset: baseEndOffset } = position;
+  const chunkBytes = position.nextChunkBytes + bytes;
+  if (endOffset < baseEndOffset) return { ...position, nextBaseOffset: endOffset, nextChunkBytes: chunkBytes };
+  return { ...position, ...noNextBase, baseSeries, baseEndOffset, chunkBytes };
+}
+
+/** Returns all that the store held of a partition at a point in this round. */
+export function rangeOf(position: Position, round: number): Range {
+  const { topicId, partition, series, startOffset, endOffset, baseSeries, baseEndOffset, chunkEndOffset } = position;
+  const rounds = { firstRound: position.tailRound || round + 1, lastRound: round };
+  return { topicId, partition, series, startOffset, endOffset, baseSeries, baseEndOffset, chunkEndOffset, ...rounds };
+}

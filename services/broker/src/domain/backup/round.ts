@@ -1,0 +1,83 @@
+/**
+ * Decides what a round of the backup uploads, and whether its restore point is complete.
+ *
+ * A round reads every leader's high watermark twice. The second readings all start after the first have all ended, so
+ * whatever caused a record below a first reading is below a second one. `cut.ts` relies on that.
+ *
+ * A deposed leader's high watermark is committed but stale. A reading therefore counts only if every broker in service
+ * has responded, and none of them knows a newer leader. That needs no controller, so the backup continues without them.
+ */
+import type { MetadataSnapshotImage } from '@fleetmq/metadata';
+import { emptyPosition, keyOf, type Position } from './position.ts';
+
+export interface Watermark {
+  readonly leaderEpoch: number;
+  readonly highWatermark: number;
+}
+
+export interface Reading {
+  /** The metadata version of each broker that responded. */
+  readonly versions: ReadonlyMap<number, number>;
+  /** Keyed by `keyOf`. If two brokers claim a partition, it has the newer leader's. */
+  readonly watermarks: ReadonlyMap<string, Watermark>;
+}
+
+/** One partition's part in a round. */
+export interface Task {
+  readonly position: Position;
+  readonly leaderId: number;
+  readonly leaderEpoch: number;
+  readonly cutOffset: number;
+  /** Undefined if the leader's high watermark is unknown, and nothing can be uploaded. */
+  readonly targetOffset: number | undefined;
+  /** Why the partition cannot be complete in this round. */
+  readonly problem: string | undefined;
+}
+
+/** Returns a task for each partition, except those that are known to be empty and those that are being restored. */
+export function planRound(
+  metadata: MetadataSnapshotImage,
+  positions: ReadonlyMap<string, Position>,
+  first: Reading,
+  second: Reading,
+): Task[] {
+  const doubt = doubtAbout(metadata, first) ?? doubtAbout(metadata, second);
+  const restoring = new Set(metadata.topics.flatMap(({ topicId, restoreId }) => (restoreId ? [topicId] : [])));
+  return metadata.partitions.flatMap((partition): Task[] => {
+    if (restoring.has(partition.topicId)) return [];
+    const { leaderId, leaderEpoch } = partition;
+    const key = keyOf(partition);
+    const [cut, target] = [first, second].map(({ watermarks }) => {
+      const watermark = watermarks.get(key);
+      return watermark?.leaderEpoch === leaderEpoch && leaderId !== 0 ? watermark.highWatermark : undefined;
+    });
+    const problem = cut === undefined || target === undefined ? 'it has no leader that can serve it' : doubt;
+    const known = positions.get(key);
+    if (problem === undefined && target === 0 && (known?.endOffset ?? 0) === 0) return [];
+    const position = known ?? emptyPosition(partition);
+    return [{ position, leaderId, leaderEpoch, cutOffset: cut ?? position.cutOffset, targetOffset: target, problem }];
+  });
+}
+
+function doubtAbout({ brokers, version }: MetadataSnapshotImage, { versions }: Reading): string | undefined {
+  for (const { brokerId, state } of brokers) {
+    const known = versions.get(brokerId);
+    if (known === undefined && state !== 'fenced') return `broker ${brokerId} does not respond`;
+    if (known !== undefined && known > version) return `broker ${brokerId} has newer metadata than the coordinator`;
+  }
+  return undefined;
+}
+
+/**
+ * Returns the position to store after the leader has reached `uploaded`. `previousMs` is the time of the previous round,
+ * at which a partition that was not behind was last complete.
+ */
+export function settle(task: Task, uploaded: Position, hasFailed: boolean, previousMs: number): Position {
+  const { startOffset, endOffset, behindSinceMs } = uploaded;
+  const isComplete = !hasFailed && task.problem === undefined && endOffset >= (task.targetOffset ?? 0);
+  return {
+    ...uploaded,
+    cutOffset: Math.min(Math.max(task.cutOffset, startOffset), endOffset),
+    behindSinceMs: isComplete ? 0 : behindSinceMs || previousMs,
+  };
+}

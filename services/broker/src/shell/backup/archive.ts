@@ -1,0 +1,137 @@
+/** Reads, writes and lists one cluster's objects in the store. docs/internals/backup.md describes them. */
+import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
+import {
+  ArchiveIndexSchema,
+  type ArchiveMetadata,
+  ArchiveMetadataSchema,
+  type ArchivePart,
+  ArchivePartSchema,
+  ArchivePointSchema,
+} from '@fleetmq/gen/broker/archive';
+import type { Checksum } from '@fleetmq/shared';
+import { History } from '../../domain/backup/history.ts';
+import { formatPoint, formatStamp, type PointName, parsePoint } from '../../domain/backup/names.ts';
+import { keyOf, type Position } from '../../domain/backup/position.ts';
+import { envelopeLength, openEnvelope, sealEnvelope } from '../../wire/backup/envelope.ts';
+import { fromPlain, type Plain, toPlain } from '../../wire/backup/numbers.ts';
+import type { ListOptions, ObjectStore, StoredObject } from './object-store.ts';
+
+export type Directory = 'points' | 'metadata' | 'chunks' | 'tails' | 'restores';
+
+export interface Point extends PointName {
+  readonly coordinatorId: number;
+  readonly metadataVersion: number;
+  /** Keyed by `keyOf`. */
+  readonly positions: ReadonlyMap<string, Position>;
+}
+
+/** Consecutive frames of one partition. */
+export type Part = Omit<Plain<ArchivePart>, 'length'> & { readonly frames: Uint8Array };
+
+/** A part, and the position of its frames in a chunk or a tail. */
+export type IndexEntry = Plain<ArchivePart> & { readonly position: number };
+
+/** The index of a tail with several hundred partitions fits. */
+const indexGuessBytes = 64 * 1024;
+
+export class Archive {
+  readonly store: ObjectStore;
+  readonly clusterId: string;
+  readonly checksum: Checksum;
+
+  constructor(store: ObjectStore, clusterId: string, checksum: Checksum) {
+    this.store = store;
+    this.clusterId = clusterId;
+    this.checksum = checksum;
+  }
+
+  keyOf(directory: Directory, name: string): string {
+    return `${this.clusterId}/${directory}/${name}`;
+  }
+
+  /** This object holds the current term, which shows the other brokers that they see the coordinator's store. */
+  get termKey(): string {
+    return `${this.clusterId}/term`;
+  }
+
+  /** Lists the objects whose names `parse` accepts. The options refer to names, not keys. */
+  async list<Name extends object>(
+    directory: Directory,
+    parse: (name: string) => Name | undefined,
+    signal: AbortSignal,
+    { prefix = '', after, limit }: ListOptions & { readonly prefix?: string } = {},
+  ): Promise<(Name & { readonly object: StoredObject })[]> {
+    const base = this.keyOf(directory, '');
+    const options = { ...(after !== undefined && { after: base + after }), ...(limit !== undefined && { limit }) };
+    return (await this.store.list(base + prefix, signal, options)).flatMap((object) => {
+      const name = parse(object.key.slice(base.length));
+      return name === undefined ? [] : [{ ...name, object }];
+    });
+  }
+
+  async history(signal: AbortSignal): Promise<History> {
+    return new History(await this.list('points', parsePoint, signal));
+  }
+
+  /** Rejects with BACKUP_CORRUPT if the object is missing or corrupt. */
+  async read<Schema extends DescMessage>(
+    schema: Schema,
+    key: string,
+    signal: AbortSignal,
+  ): Promise<MessageShape<Schema>> {
+    return openEnvelope(schema, key, await this.store.get(key, signal), this.checksum);
+  }
+
+  write<Schema extends DescMessage>(
+    schema: Schema,
+    key: string,
+    message: MessageInitShape<Schema>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    return this.store.put(key, [sealEnvelope(schema, message, this.checksum)], signal);
+  }
+
+  async readPoint(name: PointName, signal: AbortSignal): Promise<Point> {
+    const point = await this.read(ArchivePointSchema, this.keyOf('points', formatPoint(name)), signal);
+    const positions = new Map(point.positions.map((position) => [keyOf(position), toPlain(position)]));
+    return { ...name, coordinatorId: point.coordinatorId, metadataVersion: Number(point.metadataVersion), positions };
+  }
+
+  metadataKey({ term, edition }: Pick<PointName, 'term' | 'edition'>): string {
+    return this.keyOf('metadata', formatStamp({ term, round: edition }));
+  }
+
+  readMetadata(point: PointName, signal: AbortSignal): Promise<ArchiveMetadata> {
+    return this.read(ArchiveMetadataSchema, this.metadataKey(point), signal);
+  }
+
+  /** Writes a chunk or a tail. `keyFor` receives the object's size. */
+  writeParts(keyFor: (size: number) => string, parts: readonly Part[], signal: AbortSignal): Promise<void> {
+    const entries = parts.map((part) => fromPlain(ArchivePartSchema, { ...part, length: part.frames.length }));
+    const pieces = [
+      sealEnvelope(ArchiveIndexSchema, { parts: entries }, this.checksum),
+      ...parts.map(({ frames }) => frames),
+    ];
+    return this.store.put(keyFor(pieces.reduce((sum, { length }) => sum + length, 0)), pieces, signal);
+  }
+
+  /** Reads only the index of a chunk or a tail. Rejects like `read`. */
+  async readIndex(key: string, signal: AbortSignal): Promise<IndexEntry[]> {
+    const first = await this.store.get(key, signal, { start: 0, length: indexGuessBytes });
+    const length = first?.length === indexGuessBytes ? envelopeLength(first) : 0;
+    return this.indexOf(
+      key,
+      length > indexGuessBytes ? await this.store.get(key, signal, { start: 0, length }) : first,
+    );
+  }
+
+  /** Decodes the index at the start of a chunk or a tail. Throws like `read`. */
+  indexOf(key: string, bytes: Uint8Array | undefined): IndexEntry[] {
+    const { parts } = openEnvelope(ArchiveIndexSchema, key, bytes, this.checksum);
+    let end = envelopeLength(bytes as Uint8Array);
+    return parts.map((part) => {
+      end += part.length;
+      return { ...toPlain(part), position: end - part.length };
+    });
+  }
+}

@@ -1,0 +1,186 @@
+/**
+ * Reads what a restore's cut depends on, and finds it (`domain/backup/cut.ts`): the transactional frames in each
+ * partition's window, the transaction coordinators' decisions, and the groups' offsets. It reads frame headers, and
+ * decodes only the records of the internal topics.
+ */
+import {
+  decodeGroupRecord,
+  decodeTransactionRecord,
+  defaultGroupLimits,
+  GroupCoordinator,
+  type GroupRecord,
+  type StoredRecord,
+} from '@fleetmq/coordinator';
+import { groupsTopic, transactionsTopic } from '@fleetmq/metadata';
+import { attribute, FrameCursor, openBatch, readBatchHeader, viewRecords } from '@fleetmq/record';
+import { Cut, transactionId } from '../../domain/backup/cut.ts';
+import { keyOf } from '../../domain/backup/position.ts';
+import type { Source } from '../../domain/backup/window.ts';
+import type { Problems } from './problems.ts';
+import { type ReaderOptions, readRanges } from './range-reader.ts';
+
+export interface NamedSource extends Source {
+  readonly topic: string;
+  /** For `__transactions`: the decisions before this offset count, whatever their time. */
+  readonly decidedOffset: number;
+}
+
+export interface FoundCut {
+  readonly cut: Cut;
+  /** The number of transactions for which records after the time are restored. */
+  readonly completedCount: number;
+  /** The groups at the cut, with the offsets of open transactions committed or discarded. */
+  readonly groups: GroupCoordinator;
+}
+
+/** Receives one log's frames in order, after its tentative cut has been updated. */
+interface Scanner {
+  onFrame(cursor: FrameCursor): void;
+  /** Called when all logs have been read. */
+  onEnd?(): void;
+  /** Called when the cut is final. */
+  onCut?(): void;
+}
+
+/** Whatever is missing from the internal topics is added to `problems`. */
+export async function findCut(
+  sources: readonly NamedSource[],
+  timeMs: number,
+  problems: Problems,
+  reader: ReaderOptions,
+): Promise<FoundCut> {
+  const cut = new Cut();
+  const groups = new GroupCoordinator(defaultGroupLimits);
+  const logs = new Map(
+    sources.map((source) => {
+      const key = keyOf(source.range);
+      cut.set(key, source.cutOffset);
+      if (source.topic === groupsTopic)
+        return [key, { source, isWhole: true, scanner: groupScanner(key, cut, groups) }];
+      if (source.topic === transactionsTopic)
+        return [key, { source, isWhole: true, scanner: decisionScanner(key, cut, source) }];
+      return [key, { source, isWhole: false, scanner: recordScanner(key, cut) }];
+    }),
+  );
+  const ranges = Array.from(logs.values(), ({ source: { range, windowOffset }, isWhole }) => {
+    return isWhole ? range : { ...range, startOffset: windowOffset };
+  });
+  for await (const event of readRanges(ranges, reader)) {
+    const key = keyOf(event.range);
+    const { source, isWhole, scanner } = logs.get(key) as NonNullable<ReturnType<typeof logs.get>>;
+    if (event.missing !== undefined) {
+      if (isWhole) problems.add({ topic: source.topic, partition: event.range.partition, ...event.missing });
+      continue;
+    }
+    const cursor = new FrameCursor(event.frames);
+    while (cursor.next() === 'frame') {
+      const { baseOffset, appendTimeMs } = cursor.trailer;
+      const start = Math.max(baseOffset, source.range.startOffset);
+      if (appendTimeMs > timeMs && start >= source.windowOffset && start < cut.offsetOf(key)) cut.set(key, start);
+      scanner.onFrame(cursor);
+    }
+  }
+  for (const { scanner } of logs.values()) scanner.onEnd?.();
+  const completedCount = cut.close();
+  for (const { scanner } of logs.values()) scanner.onCut?.();
+  endTransactions(groups, cut);
+  return { cut, completedCount, groups };
+}
+
+function recordScanner(key: string, cut: Cut): Scanner {
+  return {
+    onFrame({ bytes, batchStart, end, trailer }) {
+      const { attributes, producerId, producerEpoch } = readBatchHeader(bytes, batchStart, end);
+      if (attributes === attribute.transactional)
+        cut.onWrite(key, transactionId(producerId, producerEpoch), trailer.endOffset);
+      // A marker has the epoch of the producer's next transaction.
+      if (attributes === (attribute.transactional | attribute.control)) {
+        cut.onCommit(key, transactionId(producerId, producerEpoch - 1), trailer.endOffset);
+      }
+    },
+  };
+}
+
+/** A transaction may have been committed before the window, and some partition may still have been waiting for its marker. */
+function decisionScanner(key: string, cut: Cut, { windowOffset, decidedOffset }: NamedSource): Scanner {
+  const committing = new Map<string, string>();
+  return {
+    onFrame(cursor) {
+      const { endOffset } = cursor.trailer;
+      for (const record of recordsOf(cursor, decodeTransactionRecord)) {
+        const { transactionalId, value } = record;
+        const transaction = value?.phase === 'committing' && transactionId(value.producerId, value.producerEpoch);
+        if (endOffset > windowOffset) {
+          if (transaction) cut.onCommit(key, transaction, endOffset <= decidedOffset ? 0 : endOffset);
+        } else if (transaction) committing.set(transactionalId, transaction);
+        else committing.delete(transactionalId);
+      }
+    },
+    onEnd() {
+      for (const transaction of committing.values()) cut.committed.add(transaction);
+    },
+  };
+}
+
+/** Staging an offset is a transaction's write. Replacing the staged offset with a committed one shows its commit. */
+function groupScanner(key: string, cut: Cut, groups: GroupCoordinator): Scanner {
+  const later: { readonly record: GroupRecord; readonly endOffset: number }[] = [];
+  const staged = new Map<string, string>();
+  let previous: GroupRecord | undefined;
+  const noteStaged = (record: GroupRecord & { kind: 'staged' }, endOffset: number): void => {
+    const { groupId, producerId, target, value } = record;
+    const name = JSON.stringify([groupId, String(producerId), target.topic, target.partition]);
+    const transaction = value === undefined ? staged.get(name) : transactionId(producerId, value.producerEpoch);
+    if (transaction === undefined) return;
+    if (value !== undefined) {
+      staged.set(name, transaction);
+      cut.onWrite(key, transaction, endOffset);
+      return;
+    }
+    staged.delete(name);
+    const isPaired =
+      previous?.kind === 'offset' &&
+      previous.groupId === groupId &&
+      previous.target.topic === target.topic &&
+      previous.target.partition === target.partition;
+    if (isPaired) cut.onCommit(key, transaction, endOffset);
+  };
+  return {
+    onFrame(cursor) {
+      const { endOffset } = cursor.trailer;
+      previous = undefined;
+      for (const record of recordsOf(cursor, decodeGroupRecord)) {
+        if (record.kind === 'staged') noteStaged(record, endOffset);
+        previous = record;
+        if (endOffset <= cut.offsetOf(key)) groups.apply(record);
+        else later.push({ record, endOffset });
+      }
+    },
+    onCut() {
+      for (const { record, endOffset } of later) if (endOffset <= cut.offsetOf(key)) groups.apply(record);
+    },
+  };
+}
+
+function endTransactions(groups: GroupCoordinator, { committed }: Cut): void {
+  for (const { groupId, staged } of [...groups.groups.values()]) {
+    for (const { producerId, producerEpoch } of [...staged.values()].sort(
+      (a, b) => a.producerEpoch - b.producerEpoch,
+    )) {
+      const isCommitted = committed.has(transactionId(producerId, producerEpoch));
+      const { records } = groups.endTransaction(groupId, { producerId, nextEpoch: producerEpoch + 1, isCommitted });
+      for (const record of records) groups.apply(record);
+    }
+  }
+}
+
+function* recordsOf<Record>(
+  { bytes, batchStart, end, trailer }: FrameCursor,
+  decode: (stored: StoredRecord) => Record | undefined,
+): Generator<Record> {
+  if (trailer.recordCount === 0) return;
+  for (const { key, value } of viewRecords(openBatch(bytes.subarray(batchStart, end)))) {
+    const record = key && decode({ key, value });
+    if (record !== undefined) yield record;
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * The port through which backups reach their store. `stores/` implements it for S3 and for a directory.
+ *
+ * Every method ends in bounded time, and promptly once its signal aborts. Other failures are BACKUP_STORE_FAILED, with a
+ * message that names the store and the cause, and never a credential.
+ */
+
+export interface StoredObject {
+  /** The full key. It ends with `/` for a directory, whose size is 0. */
+  readonly key: string;
+  readonly size: number;
+}
+
+export interface ListOptions {
+  /** Lists only the keys that sort after this one. */
+  readonly after?: string;
+  /** Default: all. */
+  readonly limit?: number;
+}
+
+export interface ByteRange {
+  readonly start: number;
+  readonly length: number;
+}
+
+/** Keys are relative to the store's URL, and consist of ASCII names that are separated by `/`. */
+export interface ObjectStore {
+  /** Stores the pieces as one object, durably and atomically. They must stay unchanged until the promise settles. */
+  put(key: string, pieces: readonly Uint8Array[], signal: AbortSignal): Promise<void>;
+  /** Returns undefined if there is no such object, and fewer bytes than the range, or none, if the object ends earlier. */
+  get(key: string, signal: AbortSignal, range?: ByteRange): Promise<Uint8Array | undefined>;
+  /** Lists the objects and directories whose keys start with `prefix`, in ascending order. It does not descend. */
+  list(prefix: string, signal: AbortSignal, options?: ListOptions): Promise<StoredObject[]>;
+  /** Keys that do not exist are ignored. */
+  delete(keys: readonly string[], signal: AbortSignal): Promise<void>;
+}

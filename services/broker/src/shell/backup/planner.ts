@@ -1,0 +1,276 @@
+/**
+ * Plans a restore: which topics it creates, where each partition ends, which transactions it commits, and which offsets
+ * and security entries it sets. It only reads, and it refuses a plan that would overwrite anything.
+ */
+import { create } from '@bufbuild/protobuf';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
+import type { GroupCoordinator } from '@fleetmq/coordinator';
+import { ArchiveRangeSchema, type ArchiveTopic, type PlannedOffset, PlannedOffsetSchema, type RestorePlan, RestorePlanSchema, type ArchiveMetadata } from '@fleetmq/gen/broker/archive';
+import {
+  compareText,
+  effectiveTopicConfig,
+  isInternalTopic,
+  type MetadataImage,
+  normalizeTopicConfig,
+  securityKey,
+  type TopicImage,
+  validateTopicConfig,
+} from '@fleetmq/metadata';
+import { securityEntryFromProto, topicFromMessage, topicStateMessage } from '@fleetmq/metadata/wire';
+import { DomainError, isTopicName, type Random, randomId } from '@fleetmq/shared';
+import { keyOf, neverComplete, type Range } from '../../domain/backup/position.ts';
+import { sourceOf } from '../../domain/backup/window.ts';
+import { fromPlain } from '../../wire/backup/numbers.ts';
+import type { Archive } from './archive.ts';
+import { chooseBackup, formatTime } from './catalog.ts';
+import { findCut, type NamedSource } from './cut-finder.ts';
+import { Problems } from './problems.ts';
+import { readRanges, type ReaderOptions } from './range-reader.ts';
+import { type ChosenPoints, choosePoints } from './restore-points.ts';
+
+export interface RestoreRequest {
+  readonly clusterId: string;
+  /** Empty for the whole cluster. */
+  readonly topic: string;
+  readonly newName: string;
+  readonly timeMs: number | undefined;
+  /** 0 for the default. */
+  readonly replicationFactor: number;
+  readonly config: ReadonlyMap<string, string>;
+}
+
+export interface PlannerOptions {
+  readonly own: Archive;
+  readonly image: MetadataImage;
+  readonly random: Random;
+  readonly nowMs: number;
+  readonly signal: AbortSignal;
+}
+
+interface Restored {
+  /** The topic in the backup. */
+  readonly source: TopicImage;
+  readonly name: string;
+  readonly config: ReadonlyMap<string, string>;
+  readonly replicationFactor: number;
+  readonly ranges: readonly Range[];
+}
+
+/** A restore that is this much later than its time warns about retention. */
+const staleMs = 3_600_000;
+
+export async function planRestore(request: RestoreRequest, options: PlannerOptions): Promise<RestorePlan> {
+  const { own, image, random, nowMs, signal } = options;
+  const isWhole = request.topic === '';
+  checkRequest(request, image);
+  const backup = await chooseBackup(own, { ...request, isOwnWanted: !isWhole }, signal);
+  const notes: string[] = [];
+  const points = await choosePoints(backup, request, notes, signal);
+  const archived = [...points.metadata.topics, ...points.newTopics].filter(({ state }) => isWhole || state?.internal || state?.name === request.topic);
+  const sources = archived.flatMap((topic) => sourcesOf(imageOf(topic), points));
+  const problems = new Problems();
+  const reader = { ...backup, signal };
+  const { cut, completedCount, groups } = await findCut(sources, points.timeMs, problems, reader);
+  if (completedCount > 0) notes.push(`Records from just after that time are included to complete ${completedCount} transactions.`);
+
+  const byTopic = Map.groupBy(sources, ({ range }) => range.topicId);
+  const topics = archived.flatMap((topic): Restored[] => {
+    const source = imageOf(topic);
+    const ranges = (byTopic.get(source.topicId) ?? []).map(({ range }) => ({ ...range, endOffset: cut.offsetOf(keyOf(range)) })).filter(({ endOffset }) => endOffset > 0);
+    if (source.internal || (points.newTopics.includes(topic) && ranges.length === 0 && isWhole)) return [];
+    return [{ source, ranges, name: request.newName || source.name, ...settingsOf(topic, request, points, image, notes) }];
+  }).sort((a, b) => compareText(a.name, b.name));
+  await addMissing(topics, problems, reader);
+  const complete = backup.history.points.findLast(({ isComplete, round }) => isComplete && round < points.after.round);
+  if (addLagging(sources, problems) && complete !== undefined) {
+    notes.push(`Some partitions were not fully backed up at that time, so transactions that wrote to them may be incomplete. The backup was last complete at ${formatTime(complete.timeMs)}.`);
+  }
+  const offsets = offsetsOf(groups, topics, notes);
+  const { security, clusterConfig } = isWhole ? clusterEntriesOf(points.metadata, image, notes) : { security: [], clusterConfig: {} };
+  const timeMs = Math.min(points.timeMs, points.after.timeMs);
+  warnOfRetention(topics, new Map([...Object.entries(clusterConfig), ...image.cluster.config]), nowMs - timeMs, notes);
+  const countOf = (kind: string): number => security.filter(({ entry }) => entry.case === kind).length;
+  return create(RestorePlanSchema, {
+    summary: {
+      restoreId: `${Math.floor(nowMs)}-${randomId(random, 4)}`,
+      clusterId: backup.archive.clusterId,
+      time: timestampFromMs(timeMs),
+      topics: topics.map(summaryOf),
+      groupCount: new Set(offsets.map(({ groupId }) => groupId)).size,
+      userCount: countOf('user'),
+      aclCount: countOf('acl'),
+      quotaCount: countOf('quota'),
+      notes,
+      problems: problems.toMessages(),
+    },
+    topics: topics.map(({ source, name, config, replicationFactor, ranges }) => ({
+      topic: { state: topicStateMessage({ ...source, name, config }), replicationFactor },
+      ranges: ranges.map((range) => fromPlain(ArchiveRangeSchema, range)),
+    })),
+    offsets,
+    committed: [...cut.committed],
+    producerIdShift: BigInt(`0x${randomId(random, 7)}`),
+    security,
+    clusterConfig,
+  });
+}
+
+function summaryOf({ name, source, replicationFactor, ranges }: Restored) {
+  const offsetCount = BigInt(ranges.reduce((sum, { startOffset, endOffset }) => sum + endOffset - startOffset, 0));
+  return { name, sourceName: source.name, partitionCount: source.partitionCount, replicationFactor, offsetCount };
+}
+
+async function addMissing(topics: readonly Restored[], problems: Problems, reader: ReaderOptions): Promise<void> {
+  const names = new Map<string, string>(topics.map(({ source }) => [source.topicId, source.name]));
+  const all = topics.flatMap(({ ranges }) => ranges);
+  for await (const { range, missing } of readRanges(all, { ...reader, checkOnly: true })) {
+    if (missing) problems.add({ topic: names.get(range.topicId) ?? '', partition: range.partition, ...missing });
+  }
+}
+
+/** Returns the backup's security entries and cluster settings, without those that this cluster has. */
+function clusterEntriesOf(metadata: ArchiveMetadata, image: MetadataImage, notes: string[]): Pick<RestorePlan, 'security' | 'clusterConfig'> {
+  const { kept = [], security = [] } = Object.groupBy(metadata.security, (entry) =>
+    image.security.has(securityKey(securityEntryFromProto(entry))) ? 'kept' : 'security',
+  );
+  const users = kept.flatMap(({ entry }) => (entry.case === 'user' ? [entry.value.name] : []));
+  if (users.length > 0) notes.push(`These users already exist and keep their passwords: ${listed(users)}.`);
+  const settings = Object.entries(metadata.clusterConfig).filter(([name]) => !image.cluster.config.has(name));
+  return { security, clusterConfig: Object.fromEntries(settings) };
+}
+
+function warnOfRetention(topics: readonly Restored[], config: ReadonlyMap<string, string>, ageMs: number, notes: string[]): void {
+  const expiring = topics.filter((topic) => {
+    const { deletes, retentionMs } = effectiveTopicConfig(topic, { config }, topic.replicationFactor);
+    return deletes && retentionMs !== undefined && ageMs > Math.min(staleMs, retentionMs / 10);
+  });
+  if (expiring.length === 0) return;
+  const names = listed(expiring.map(({ name }) => name));
+  notes.push(`Retention applies as soon as the restore ends, and may delete the oldest records of ${names}. To keep them, restore with retention.ms=-1.`);
+}
+
+function checkRequest({ topic, newName, config, replicationFactor }: RestoreRequest, image: MetadataImage): void {
+  normalizeTopicConfig(config);
+  for (const name of [topic, newName]) {
+    if (name === '' || (isTopicName(name) && !isInternalTopic(name))) continue;
+    throw new DomainError(
+      'INVALID_REQUEST',
+      `${JSON.stringify(name.slice(0, 260))} is not a valid name for a topic to restore`,
+    );
+  }
+  if (topic === '' && newName !== '') throw new DomainError('INVALID_REQUEST', 'a new name needs the topic to restore');
+  if (replicationFactor > activeBrokers(image)) {
+    const text = `the replication factor ${replicationFactor} exceeds the ${activeBrokers(image)} active brokers`;
+    throw new DomainError('INVALID_REPLICATION_FACTOR', text);
+  }
+  const existing = image
+    .topics()
+    .filter(({ name, internal }) => (topic === '' ? !internal : name === (newName || topic)));
+  if (existing.length === 0) return;
+  const text =
+    topic === ''
+      ? `restoring a whole cluster needs one without topics, but this one has ${listed(existing.map(({ name }) => name))}: delete them, or restore single topics`
+      : `topic ${newName || topic} already exists, and a restore never overwrites it: restore under another name, or delete it first`;
+  throw new DomainError('TOPIC_ALREADY_EXISTS', text);
+}
+
+function sourcesOf(
+  { topicId, name: topic, partitionCount }: TopicImage,
+  { before, after, timeMs }: ChosenPoints,
+): NamedSource[] {
+  return Array.from({ length: partitionCount }, (_, partition) => keyOf({ topicId, partition })).flatMap((key) => {
+    const earlier = { position: before?.positions.get(key), round: before?.round ?? 0 };
+    const source = sourceOf(
+      earlier,
+      { position: after.positions.get(key), round: after.round },
+      timeMs === Number.POSITIVE_INFINITY,
+    );
+    return source === undefined ? [] : [{ ...source, topic, decidedOffset: earlier.position?.endOffset ?? 0 }];
+  });
+}
+
+/** Returns whether there were any. */
+function addLagging(sources: readonly NamedSource[], problems: Problems): boolean {
+  const lagging = sources.filter(({ position }) => position.behindSinceMs !== 0);
+  for (const {
+    topic,
+    position: { partition, endOffset, behindSinceMs },
+  } of lagging) {
+    const reason =
+      behindSinceMs === neverComplete
+        ? 'its first upload had not finished'
+        : `it was last fully backed up at ${formatTime(behindSinceMs)}`;
+    problems.add({ topic, partition, startOffset: endOffset, endOffset, reason });
+  }
+  return lagging.length > 0;
+}
+
+function settingsOf(
+  topic: ArchiveTopic,
+  request: RestoreRequest,
+  { metadata }: ChosenPoints,
+  image: MetadataImage,
+  notes: string[],
+): Pick<Restored, 'config' | 'replicationFactor'> {
+  const { name, config: own } = imageOf(topic);
+  const wasLimited = topic.replicationFactor >= metadata.brokerCount;
+  const wanted = wasLimited ? Math.max(3, topic.replicationFactor) : topic.replicationFactor;
+  const replicationFactor = request.replicationFactor || Math.max(1, Math.min(wanted, activeBrokers(image)));
+  // A single topic keeps the settings that it had from its old cluster's defaults, if this cluster's differ.
+  const inherited = Object.entries(metadata.clusterConfig).filter(([setting, value]) => {
+    const here = image.cluster.config.get(setting);
+    return here !== value && (request.topic !== '' || here !== undefined);
+  });
+  const config = new Map([...inherited, ...own]);
+  if (Number(config.get('min.insync.replicas') ?? 1) > replicationFactor) {
+    config.set('min.insync.replicas', String(replicationFactor));
+    notes.push(`min.insync.replicas of ${name} is lowered to ${replicationFactor}.`);
+  }
+  for (const [setting, value] of normalizeTopicConfig(request.config)) config.set(setting, value);
+  validateTopicConfig(config, replicationFactor);
+  return { config, replicationFactor };
+}
+
+/** A partition that a group would have read from its beginning gets that as its offset. */
+function offsetsOf(groups: GroupCoordinator, topics: readonly Restored[], notes: string[]): PlannedOffset[] {
+  const byName = new Map(
+    topics.map((topic) => [
+      topic.source.name,
+      { ...topic, byPartition: new Map(topic.ranges.map((range) => [range.partition, range])) },
+    ]),
+  );
+  const lowered = new Set<string>();
+  const offsets = [...groups.groups.keys()].flatMap((groupId) =>
+    groups
+      .progress(groupId, (name) => byName.get(name)?.source)
+      .map(({ target: { topic, partition }, offset, metadata = '' }) => {
+        const restored = byName.get(topic);
+        const { startOffset = 0, endOffset = 0 } = restored?.byPartition.get(partition) ?? {};
+        if (offset !== undefined && offset > endOffset) lowered.add(groupId);
+        const clamped = BigInt(Math.min(offset ?? startOffset, endOffset));
+        return create(PlannedOffsetSchema, {
+          groupId,
+          topic: restored?.name ?? topic,
+          partition,
+          offset: clamped,
+          metadata,
+        });
+      }),
+  );
+  if (lowered.size > 0)
+    notes.push(`Offsets past the restored records are lowered to their end in these groups: ${listed([...lowered])}.`);
+  return offsets;
+}
+
+function imageOf({ state }: ArchiveTopic): TopicImage {
+  if (state === undefined) throw new DomainError('BACKUP_CORRUPT', "the backup's metadata has a topic without a name");
+  return topicFromMessage(state);
+}
+
+function activeBrokers(image: MetadataImage): number {
+  return image.brokers().filter(({ state }) => state === 'active').length;
+}
+
+function listed(names: readonly string[]): string {
+  return names.length > 10 ? `${names.slice(0, 10).join(', ')} and ${names.length - 10} more` : names.join(', ');
+}

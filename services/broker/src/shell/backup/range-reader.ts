@@ -1,0 +1,248 @@
+/**
+ * Reads ranges of offsets from a backup: first from chunks, and then from the tails, each of which is read once for all
+ * ranges. Every offset of a range is reported exactly once and in order, as verified frames or as missing. Different
+ * ranges are interleaved.
+ */
+import { FrameCursor } from '@fleetmq/record';
+import { type Checksum, isDomainError } from '@fleetmq/shared';
+import { type Span, spansOf } from '../../domain/backup/coverage.ts';
+import type { History } from '../../domain/backup/history.ts';
+import { beforeRound, type ChunkName, parseChunk, parseStamp } from '../../domain/backup/names.ts';
+import { keyOf, type Range } from '../../domain/backup/position.ts';
+import type { Archive, IndexEntry } from './archive.ts';
+import type { StoredObject } from './object-store.ts';
+import { prefetch } from './prefetch.ts';
+
+export interface Missing {
+  readonly startOffset: number;
+  readonly endOffset: number;
+  readonly reason: string;
+}
+
+/** The first frames of a range may start before it. */
+export type RangeEvent =
+  | { readonly range: Range; readonly frames: Uint8Array; readonly missing?: undefined }
+  | { readonly range: Range; readonly missing: Missing };
+
+export interface ReaderOptions {
+  readonly archive: Archive;
+  readonly history: History;
+  readonly signal: AbortSignal;
+  /** Reports only what listings and indexes show to be missing or truncated, and reads no frames. Default false. */
+  readonly checkOnly?: boolean;
+  /** Nothing more is read for a range once this returns false. */
+  readonly isWanted?: (range: Range) => boolean;
+}
+
+type Chunk = ChunkName & { readonly object: StoredObject };
+
+interface Progress {
+  readonly range: Range;
+  /** The next offset to report. */
+  next: number;
+  /** The spans from the first one that may be in tails. */
+  readonly rest: Span<Chunk>[];
+}
+
+export async function* readRanges(ranges: readonly Range[], options: ReaderOptions): AsyncGenerator<RangeEvent> {
+  const wanted = ranges.filter(({ startOffset, endOffset }) => startOffset < endOffset);
+  if (wanted.length > 0) yield* new RangeReader(options).read(wanted);
+}
+
+/** Returns the end of the frames at the start of `bytes` that are intact and continue each other from `entry`'s start. */
+export function intactPrefix(
+  bytes: Uint8Array,
+  entry: Pick<IndexEntry, 'startOffset'>,
+  checksum: Checksum,
+): { readonly length: number; readonly endOffset: number } {
+  const cursor = new FrameCursor(bytes);
+  let [length, endOffset] = [0, entry.startOffset];
+  while (cursor.next() === 'frame' && cursor.trailer.baseOffset === endOffset && cursor.hasValidChecksum(checksum)) {
+    [length, endOffset] = [cursor.end, cursor.trailer.endOffset];
+  }
+  return { length, endOffset };
+}
+
+class RangeReader {
+  readonly #options: ReaderOptions;
+  /** Why a tail was skipped. It probably held whatever turns out to be missing. */
+  #unreadableTail: string | undefined;
+
+  constructor(options: ReaderOptions) {
+    this.#options = options;
+  }
+
+  async *read(ranges: readonly Range[]): AsyncGenerator<RangeEvent> {
+    const chunks = Map.groupBy(await this.#listChunks(ranges), keyOf);
+    const first: [Progress, Span<Chunk>][] = [];
+    const all = ranges.map((range): Progress => {
+      const spans = spansOf(range, chunks.get(keyOf(range)) ?? []);
+      const index = spans.findIndex(({ chunk, endOffset }) => chunk === undefined && endOffset > range.chunkEndOffset);
+      const progress = { range, next: range.startOffset, rest: index < 0 ? [] : spans.splice(index) };
+      for (const span of spans) first.push([progress, span]);
+      return progress;
+    });
+    yield* this.#readSpans(first);
+    const open = all.filter(({ rest }) => rest.length > 0);
+    if (open.length > 0) yield* this.#readTails(open);
+    for (const progress of open) yield* this.#advanceTo(progress, progress.range.endOffset);
+  }
+
+  async #listChunks(ranges: readonly Range[]): Promise<Chunk[]> {
+    const { archive, history, signal } = this.#options;
+    const topicIds = new Set(ranges.map(({ topicId }) => topicId));
+    // A few topics are listed singly, because the others may have far more chunks.
+    const prefixes = topicIds.size <= 3 ? [...topicIds] : [''];
+    const lists = await Promise.all(prefixes.map((prefix) => archive.list('chunks', parseChunk, signal, { prefix })));
+    return lists.flat().filter((chunk) => topicIds.has(chunk.topicId) && history.includes(chunk));
+  }
+
+  async *#readSpans(spans: readonly [Progress, Span<Chunk>][]): AsyncGenerator<RangeEvent> {
+    const { archive, signal, checkOnly, isWanted = () => true } = this.#options;
+    function* wanted(): Generator<[Progress, Span<Chunk>]> {
+      for (const span of spans) if (isWanted(span[0].range)) yield span;
+    }
+    const fetched = prefetch(
+      wanted(),
+      ([, { chunk }]) => (checkOnly ? 0 : (chunk?.size ?? 0)),
+      async ([, { chunk }]) =>
+        checkOnly || chunk === undefined ? undefined : archive.store.get(chunk.object.key, signal),
+    );
+    for await (const [[progress, { chunk, endOffset }], bytes] of fetched) {
+      if (chunk === undefined) yield* miss(progress, endOffset, this.#absence(progress));
+      else if (!checkOnly) yield* this.#readChunk(progress, chunk.object.key, bytes, endOffset);
+      else if (chunk.object.size === chunk.size) progress.next = Math.max(progress.next, endOffset);
+      else
+        yield* miss(progress, endOffset, `${chunk.object.key} has ${chunk.object.size} bytes instead of ${chunk.size}`);
+    }
+  }
+
+  *#readChunk(
+    progress: Progress,
+    key: string,
+    bytes: Uint8Array | undefined,
+    endOffset: number,
+  ): Generator<RangeEvent> {
+    try {
+      for (const entry of this.#options.archive.indexOf(key, bytes)) {
+        yield* this.#readPart(
+          progress,
+          key,
+          entry,
+          bytes?.subarray(entry.position, entry.position + entry.length),
+          endOffset,
+        );
+      }
+      yield* miss(progress, endOffset, `${key} does not hold the offsets that its name says`);
+    } catch (error) {
+      if (!isDomainError(error) || error.code !== 'BACKUP_CORRUPT') throw error;
+      yield* miss(progress, endOffset, error.message);
+    }
+  }
+
+  /** Reports the part's frames from the range's next offset up to `limit`. */
+  *#readPart(
+    progress: Progress,
+    key: string,
+    entry: IndexEntry,
+    bytes: Uint8Array = new Uint8Array(0),
+    limit: number = progress.range.endOffset,
+  ): Generator<RangeEvent> {
+    if (entry.endOffset <= progress.next || entry.startOffset > progress.next || progress.next >= limit) return;
+    const cursor = new FrameCursor(bytes, 0, intactPrefix(bytes, entry, this.#options.archive.checksum).length);
+    let [start, end] = [0, 0];
+    while (cursor.next() === 'frame' && cursor.trailer.endOffset <= limit) {
+      if (cursor.trailer.endOffset <= progress.next) start = cursor.end;
+      else [end, progress.next] = [cursor.end, cursor.trailer.endOffset];
+    }
+    if (end > start) yield { range: progress.range, frames: bytes.subarray(start, end) };
+    const reason = `${key} is ${bytes.length < entry.length ? 'truncated' : 'corrupt'}`;
+    yield* miss(progress, Math.min(entry.endOffset, limit), reason);
+  }
+
+  async *#readTails(open: readonly Progress[]): AsyncGenerator<RangeEvent> {
+    const { archive, signal, checkOnly } = this.#options;
+    const fetched = prefetch(
+      this.#tailsFor(open),
+      ({ length }) => (checkOnly ? 0 : length),
+      async ({ object, start, length }) =>
+        checkOnly ? undefined : archive.store.get(object.key, signal, { start, length }),
+    );
+    for await (const [{ object, start, entries }, bytes] of fetched) {
+      for (const [progress, entry] of entries) {
+        const { position, length, startOffset, endOffset } = entry;
+        yield* this.#advanceTo(progress, startOffset);
+        const limit = Math.min(endOffset, progress.range.endOffset);
+        if (!checkOnly)
+          yield* this.#readPart(
+            progress,
+            object.key,
+            entry,
+            bytes?.subarray(position - start, position - start + length),
+          );
+        else if (position + length > object.size) yield* miss(progress, limit, `${object.key} is truncated`);
+        else progress.next = Math.max(progress.next, limit);
+      }
+    }
+  }
+
+  /** Yields, in the order of their rounds, the tails that have parts of these ranges, and where those parts are. */
+  async *#tailsFor(open: readonly Progress[]) {
+    const { archive, history, signal, isWanted = () => true } = this.#options;
+    const byKey = new Map(open.map((progress) => [keyOf(progress.range), progress]));
+    const firstRound = open.reduce((least, { range }) => Math.min(least, range.firstRound), Number.MAX_SAFE_INTEGER);
+    const lastRound = open.reduce((most, { range }) => Math.max(most, range.lastRound), 0);
+    const listed = await archive.list('tails', parseStamp, signal, { after: beforeRound(firstRound) });
+    const tails = listed.filter((tail) => tail.round <= lastRound && history.includes(tail));
+    for await (const [{ object }, index] of prefetch(
+      tails,
+      () => 0,
+      ({ object }) => this.#indexOf(object.key),
+    )) {
+      const entries = index.flatMap((entry): [Progress, IndexEntry][] => {
+        const progress = byKey.get(keyOf(entry));
+        if (progress === undefined || !isWanted(progress.range) || entry.series !== progress.range.series) return [];
+        return entry.endOffset > progress.next && entry.startOffset < progress.range.endOffset
+          ? [[progress, entry]]
+          : [];
+      });
+      const [first, last] = [entries[0]?.[1], entries.at(-1)?.[1]];
+      if (first === undefined || last === undefined) continue;
+      yield { object, entries, start: first.position, length: last.position + last.length - first.position };
+    }
+  }
+
+  async #indexOf(key: string): Promise<IndexEntry[]> {
+    try {
+      return await this.#options.archive.readIndex(key, this.#options.signal);
+    } catch (error) {
+      if (!isDomainError(error) || error.code !== 'BACKUP_CORRUPT') throw error;
+      this.#unreadableTail ??= error.message;
+      return [];
+    }
+  }
+
+  /** Reports the offsets before `offset` that no tail had, from later chunks if there are any. */
+  async *#advanceTo(progress: Progress, offset: number): AsyncGenerator<RangeEvent> {
+    if (progress.next >= offset) return;
+    const spans = progress.rest
+      .filter(({ startOffset, endOffset }) => endOffset > progress.next && startOffset < offset)
+      .map((span): [Progress, Span<Chunk>] => [
+        progress,
+        span.chunk ? span : { ...span, endOffset: Math.min(span.endOffset, offset) },
+      ]);
+    yield* this.#readSpans(spans);
+  }
+
+  #absence({ next, range }: Progress): string {
+    if (next < range.chunkEndOffset) return 'the chunk that held them is missing';
+    return this.#unreadableTail ?? 'the tail that held them is missing';
+  }
+}
+
+function* miss(progress: Progress, endOffset: number, reason: string): Generator<RangeEvent> {
+  const startOffset = progress.next;
+  if (startOffset >= endOffset) return;
+  progress.next = endOffset;
+  yield { range: progress.range, missing: { startOffset, endOffset, reason } };
+}

@@ -1,0 +1,102 @@
+/** Chooses the two restore points that a restore uses, and the topics that existed at its time. */
+import type { ArchiveMetadata, ArchiveTopic } from '@fleetmq/gen/broker/archive';
+import { DomainError, isDomainError } from '@fleetmq/shared';
+import type { PointName } from '../../domain/backup/names.ts';
+import type { Point } from './archive.ts';
+import { type ClusterBackup, formatTime } from './catalog.ts';
+
+export interface ChosenPoints {
+  /** Undefined if `after` is the first point. */
+  readonly before: Point | undefined;
+  readonly after: Point;
+  /** The time to cut at. It is infinite if the restore goes up to `after`. */
+  readonly timeMs: number;
+  /** The metadata of the last point that is not after the time. */
+  readonly metadata: ArchiveMetadata;
+  /** The topics that only `after` has. They existed at the time if they have records from before it. */
+  readonly newTopics: readonly ArchiveTopic[];
+}
+
+/** An empty `topic` stands for all. Remarks for the operator are added to `notes`. */
+export async function choosePoints(
+  backup: ClusterBackup,
+  { topic, timeMs }: { readonly topic: string; readonly timeMs: number | undefined },
+  notes: string[],
+  signal: AbortSignal,
+): Promise<ChosenPoints> {
+  const { archive, history, newest } = backup;
+  const first = history.points[0] as PointName;
+  if (timeMs !== undefined && timeMs < first.timeMs) {
+    const text = `the backup of cluster ${archive.clusterId} starts at ${formatTime(first.timeMs)}, after ${formatTime(timeMs)}`;
+    throw new DomainError('BACKUP_NOT_FOUND', text);
+  }
+  if (timeMs !== undefined && timeMs > newest.timeMs)
+    notes.push(`The backup ends at ${formatTime(newest.timeMs)}, before the requested time.`);
+  const chosen = await load(
+    backup,
+    history.points.find((point) => point.timeMs >= (timeMs ?? Number.POSITIVE_INFINITY)) ?? newest,
+    timeMs,
+    signal,
+  );
+  if (topic === '') return chosen;
+
+  const { deletions, topics } = await archive.readMetadata(chosen.after, signal);
+  const deleted = deletions.findLast(({ name }) => name === topic);
+  const existed = chosen.metadata.topics.find(({ state }) => state?.name === topic);
+  const isLive = topics.some(({ state }) =>
+    existed ? state?.topicId === existed.state?.topicId : state?.name === topic,
+  );
+  if (isLive) {
+    if (deleted !== undefined) {
+      notes.push(
+        `An earlier topic named ${topic} was deleted. To restore that one instead, restore to ${formatTime(Number(deleted.timeMs))}.`,
+      );
+    }
+    return chosen;
+  }
+  const last = deleted && history.points.find(({ round }) => round === Number(deleted.round));
+  if (last === undefined) {
+    throw new DomainError(
+      'BACKUP_NOT_FOUND',
+      `the backup of cluster ${archive.clusterId} has no topic ${topic} at that time`,
+    );
+  }
+  notes.push(`Topic ${topic} was deleted soon after ${formatTime(last.timeMs)}.`);
+  return await load(backup, last, undefined, signal);
+}
+
+async function load(
+  { archive, history }: ClusterBackup,
+  name: PointName,
+  wantedMs: number | undefined,
+  signal: AbortSignal,
+): Promise<ChosenPoints> {
+  /** `usable` tells which points do not depend on the object. */
+  const advise =
+    (usable: (point: PointName) => boolean) =>
+    (error: unknown): never => {
+      const earlier = history.points.findLast(usable);
+      if (!isDomainError(error) || error.code !== 'BACKUP_CORRUPT' || earlier === undefined) throw error;
+      throw new DomainError('BACKUP_CORRUPT', `${error.message}: restore to ${formatTime(earlier.timeMs)} or earlier`);
+    };
+  const readPoint = (point: PointName): Promise<Point> =>
+    archive.readPoint(point, signal).catch(advise(({ round }) => round < point.round));
+  const readMetadata = (point: PointName): Promise<ArchiveMetadata> =>
+    archive.readMetadata(point, signal).catch(advise(({ round }) => round < point.edition));
+  const previous = history.previous(name);
+  const after = await readPoint(name);
+  const before = previous && (await readPoint(previous));
+  const later = await readMetadata(name);
+  if (before === undefined || wantedMs === undefined || wantedMs >= after.timeMs) {
+    return { before, after, timeMs: Number.POSITIVE_INFINITY, metadata: later, newTopics: [] };
+  }
+  const metadata = await readMetadata(before);
+  const names = new Set(metadata.topics.map(({ state }) => state?.name));
+  return {
+    before,
+    after,
+    timeMs: wantedMs,
+    metadata,
+    newTopics: later.topics.filter(({ state }) => !names.has(state?.name)),
+  };
+}

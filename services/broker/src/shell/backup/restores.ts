@@ -1,0 +1,334 @@
+/**
+ * The coordinator's part in a restore. It creates the topics, polls their leaders until all records are committed,
+ * stores the groups' offsets, and then opens all topics at once.
+ *
+ * The plan and a record of the finished steps are in the store, and the topics name their restore, so any later
+ * coordinator continues it. Every step is safe to repeat.
+ */
+import { create, type MessageInitShape } from '@bufbuild/protobuf';
+import {
+  type PlannedOffset,
+  type RestorePlan,
+  RestorePlanSchema,
+  type RestoreRecord,
+  RestoreRecordSchema,
+} from '@fleetmq/gen/broker/archive';
+import { BackupPeerService } from '@fleetmq/gen/broker/backup';
+import { type GetRestoreResponseSchema, RestoreState } from '@fleetmq/gen/client/backup';
+import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
+import { groupsTopic, partitionOfId, type TopicImage } from '@fleetmq/metadata';
+import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
+import { apiVersion, chunksOf, DomainError, isDomainError, type Logger, pause, type Timers } from '@fleetmq/shared';
+import { timeOfRestore } from '../../domain/backup/names.ts';
+import { keyOf } from '../../domain/backup/position.ts';
+import { openEnvelope } from '../../wire/backup/envelope.ts';
+import { toPlain } from '../../wire/backup/numbers.ts';
+import type { BrokerCalls } from '../cluster/broker-calls.ts';
+import type { Groups } from '../coordinators/groups.ts';
+import type { Archive } from './archive.ts';
+import { Problems } from './problems.ts';
+
+export interface RestoresOptions {
+  readonly archive: () => Archive;
+  readonly watch: MetadataWatch;
+  readonly calls: ControllerCalls;
+  readonly brokers: BrokerCalls;
+  readonly groups: Pick<Groups, 'hostOf'>;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  readonly isCoordinator: () => boolean;
+  readonly signal: AbortSignal;
+}
+
+interface Restore {
+  readonly restoreId: string;
+  readonly plan: RestorePlan;
+  record: RestoreRecord;
+  /** The restored offsets of each partition, and those that are done. */
+  readonly progress: Map<string, number>;
+  readonly done: Set<string>;
+  problems: Problems;
+  retrying: string;
+  /** Whether the leaders should read the missing objects again. */
+  isResumed: boolean;
+}
+
+const pollMs = 200;
+const retryMs = 1_000;
+const callTimeoutMs = 30_000;
+
+export class Restores {
+  readonly #options: RestoresOptions;
+  readonly #running = new Map<string, { readonly restore: Promise<Restore>; readonly ended: Promise<void> }>();
+
+  constructor(options: RestoresOptions) {
+    this.#options = options;
+  }
+
+  /** The restores that have topics in the metadata. */
+  get unfinished(): string[] {
+    return [...new Set(this.#options.watch.image.topics().flatMap(({ restoreId }) => restoreId ?? []))];
+  }
+
+  /** Continues the unfinished restores, if this broker is the coordinator. Call it whenever that may be needed. */
+  attend(): void {
+    if (!this.#options.isCoordinator() || this.#options.signal.aborted) return;
+    for (const restoreId of this.unfinished) {
+      if (this.#running.has(restoreId)) continue;
+      const restore = this.#load(restoreId, this.#options.signal);
+      const ended = this.#run(restore).finally(() => {
+        this.#running.delete(restoreId);
+        this.attend();
+      });
+      this.#running.set(restoreId, { restore, ended });
+    }
+  }
+
+  async idle(): Promise<void> {
+    await Promise.all(Array.from(this.#running.values(), ({ ended }) => ended));
+  }
+
+  async savePlan(plan: RestorePlan, signal: AbortSignal): Promise<void> {
+    await this.#options
+      .archive()
+      .write(RestorePlanSchema, this.#keyOf(plan.summary?.restoreId ?? '', 'plan'), plan, signal);
+  }
+
+  /** Rejects with BACKUP_NOT_FOUND for an unknown ID. */
+  async readPlan(restoreId: string, signal: AbortSignal): Promise<RestorePlan> {
+    const { store, checksum } = this.#options.archive();
+    const key = this.#keyOf(restoreId, 'plan');
+    const bytes = timeOfRestore(restoreId) === undefined ? undefined : await store.get(key, signal);
+    if (bytes !== undefined) return openEnvelope(RestorePlanSchema, key, bytes, checksum);
+    throw new DomainError(
+      'BACKUP_NOT_FOUND',
+      `the store has no plan for restore ${JSON.stringify(restoreId.slice(0, 40))}`,
+    );
+  }
+
+  /** Resolves once the restore's first topics exist, after which it continues without the caller. */
+  async start(restoreId: string, partial: boolean, signal: AbortSignal): Promise<void> {
+    const { image } = this.#options.watch;
+    const restore = await this.#find(restoreId, signal);
+    const { plan, record } = restore;
+    const isRunning = this.#topicsOf(restoreId).length > 0;
+    if (record.copied && !isRunning) return;
+    const [problem] = plan.summary?.problems ?? [];
+    if (problem !== undefined && !partial && !record.partial) {
+      const text = `the backup is incomplete (${problem.topic}-${problem.partition}: ${problem.reason}), so only a partial restore is possible`;
+      throw new DomainError('BACKUP_CORRUPT', text);
+    }
+    const taken = isRunning
+      ? undefined
+      : plan.summary?.topics.find(({ name }) => image.topicByName(name) !== undefined);
+    if (taken !== undefined)
+      throw new DomainError(
+        'TOPIC_ALREADY_EXISTS',
+        `topic ${taken.name} has been created since the restore was planned`,
+      );
+    await this.#save(
+      restore,
+      { partial: partial || record.partial, ...(!isRunning && { createdVersion: 0n }) },
+      signal,
+    );
+    [restore.isResumed, restore.problems] = [true, record.partial ? restore.problems : new Problems()];
+    if (isRunning) return;
+    await this.#restoreMetadata(restore, plan.topics.slice(0, 1), true, signal);
+    if (plan.topics.length === 0) await this.#save(restore, { copied: true }, signal);
+    this.attend();
+  }
+
+  async describe(restoreId: string, signal: AbortSignal): Promise<MessageInitShape<typeof GetRestoreResponseSchema>> {
+    const isRunning = this.#topicsOf(restoreId).length > 0;
+    const metadataVersion = BigInt(this.#options.watch.version);
+    const {
+      plan: { summary },
+      record,
+      progress,
+      problems,
+      retrying,
+    } = await this.#find(restoreId, signal);
+    const totalOffsets = summary?.topics.reduce((sum, { offsetCount }) => sum + offsetCount, 0n) ?? 0n;
+    const restoredOffsets = record.copied
+      ? totalOffsets
+      : BigInt([...progress.values()].reduce((sum, each) => sum + each, 0));
+    let state: RestoreState = record.copied ? RestoreState.DONE : RestoreState.INACTIVE;
+    if (isRunning) state = problems.size > 0 && !record.partial ? RestoreState.BLOCKED : RestoreState.RUNNING;
+    return {
+      ...(summary && { summary }),
+      state,
+      restoredOffsets,
+      totalOffsets,
+      problems: problems.toMessages(),
+      retrying,
+      metadataVersion,
+    };
+  }
+
+  #find(restoreId: string, signal: AbortSignal): Promise<Restore> {
+    return this.#running.get(restoreId)?.restore ?? this.#load(restoreId, signal);
+  }
+
+  async #load(restoreId: string, signal: AbortSignal): Promise<Restore> {
+    const { store, checksum } = this.#options.archive();
+    const plan = await this.readPlan(restoreId, signal);
+    const key = this.#keyOf(restoreId, 'record');
+    const bytes = await store.get(key, signal);
+    const record =
+      bytes === undefined ? create(RestoreRecordSchema) : openEnvelope(RestoreRecordSchema, key, bytes, checksum);
+    const problems = new Problems();
+    for (const problem of record.skipped) problems.add(toPlain(problem));
+    return { restoreId, plan, record, progress: new Map(), done: new Set(), problems, retrying: '', isResumed: false };
+  }
+
+  async #run(loading: Promise<Restore>): Promise<void> {
+    const { isCoordinator, timers, logger, signal } = this.#options;
+    let restore: Restore | undefined;
+    do {
+      try {
+        restore = await loading;
+        await this.#step(restore);
+        await pause(timers, pollMs, signal);
+      } catch (error) {
+        if (!isDomainError(error)) throw error;
+        if (error.message !== restore?.retrying && !signal.aborted)
+          logger.warn({ reason: error.message }, 'a restore step failed and will be retried');
+        if (restore !== undefined) restore.retrying = error.message;
+        await pause(timers, retryMs, signal);
+      }
+    } while (
+      restore !== undefined &&
+      this.#topicsOf(restore.restoreId).length > 0 &&
+      isCoordinator() &&
+      !signal.aborted
+    );
+  }
+
+  async #step(restore: Restore): Promise<void> {
+    const { watch, calls, logger, signal } = this.#options;
+    const { restoreId, plan } = restore;
+    if (restore.record.createdVersion === 0n) {
+      for (const topics of chunksOf(plan.topics, 50)) await this.#restoreMetadata(restore, topics, false, signal);
+      await this.#save(restore, { createdVersion: BigInt(watch.version) }, signal);
+    }
+    // Older metadata could lack some of the topics, which would then be opened unfinished.
+    if (watch.version < restore.record.createdVersion) return;
+    if (!restore.record.copied) {
+      if (!(await this.#poll(restore))) return;
+      await this.#save(restore, { copied: true }, signal);
+    }
+    await this.#restoreOffsets(plan.offsets);
+    const options = { signal, timeoutMs: callTimeoutMs, idempotent: true };
+    const { metadataVersion } = await calls.unary(
+      ControllerBrokerService.method.finishRestore,
+      { version: apiVersion, restoreId },
+      options,
+    );
+    await watch.waitForVersion(Number(metadataVersion), signal);
+    logger.info({ restoreId, topics: plan.topics.length, skipped: restore.problems.size }, 'the restore has finished');
+  }
+
+  /** The cluster's settings and security entries come first, so that no topic exists without its defaults and ACLs. */
+  async #restoreMetadata(
+    { restoreId, plan }: Restore,
+    planned: RestorePlan['topics'],
+    isFirst: boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { calls, watch } = this.#options;
+    const topics = planned.map(({ topic }) => {
+      const { name = '', partitionCount = 0, config = {} } = topic?.state ?? {};
+      return { name, partitionCount, config, replicationFactor: topic?.replicationFactor ?? 1 };
+    });
+    const entries = isFirst ? chunksOf(plan.security, 1_000).map((security) => ({ security })) : [];
+    for (const part of [...entries, { topics, ...(isFirst && { clusterConfig: plan.clusterConfig }) }]) {
+      const options = { signal, timeoutMs: callTimeoutMs, idempotent: true };
+      const { metadataVersion } = await calls.unary(
+        ControllerBrokerService.method.restoreMetadata,
+        { version: apiVersion, restoreId, ...part },
+        options,
+      );
+      await watch.waitForVersion(Number(metadataVersion), signal);
+    }
+  }
+
+  /** Returns whether all partitions are done. */
+  async #poll(restore: Restore): Promise<boolean> {
+    const {
+      watch: { image },
+      brokers,
+      signal,
+    } = this.#options;
+    const { restoreId, record, isResumed: retry, progress, done } = restore;
+    const request = { version: apiVersion, restoreId, partial: record.partial, retry };
+    const failures: string[] = [];
+    const problems = record.partial ? restore.problems : new Problems();
+    const skippedBefore = problems.size;
+    const poll = async ({ brokerId }: { readonly brokerId: Parameters<BrokerCalls['call']>[0] }): Promise<void> => {
+      try {
+        const response = await brokers.call(
+          brokerId,
+          BackupPeerService.method.restorePartitions,
+          request,
+          callTimeoutMs,
+        );
+        for (const partition of response.partitions.map(toPlain)) {
+          progress.set(keyOf(partition), partition.restoredOffsets);
+          if (partition.done) done.add(keyOf(partition));
+        }
+        for (const problem of response.problems) problems.add(toPlain(problem));
+        if (response.retrying !== '') failures.push(response.retrying);
+      } catch (error) {
+        if (!isDomainError(error)) throw error;
+        failures.push(`broker ${brokerId}: ${error.message}`);
+      }
+    };
+    await Promise.all(
+      image
+        .brokers()
+        .filter(({ state }) => state !== 'fenced')
+        .map(poll),
+    );
+    // A call to `start` in the meantime has made these problems obsolete.
+    if (restore.record !== record) return false;
+    [restore.problems, restore.retrying, restore.isResumed] = [problems, failures[0] ?? '', false];
+    if (record.partial && problems.size > skippedBefore)
+      await this.#save(restore, { skipped: problems.toMessages() }, signal);
+    const topics = this.#topicsOf(restoreId);
+    return (
+      topics.length > 0 &&
+      topics.every(({ topicId }) => image.partitions(topicId).every((each) => done.has(keyOf(each))))
+    );
+  }
+
+  async #restoreOffsets(offsets: readonly PlannedOffset[]): Promise<void> {
+    const { watch, brokers, groups } = this.#options;
+    if (offsets[0] === undefined) return;
+    // This creates the topic. If another broker then coordinates the group, the step is retried.
+    if (watch.image.topicByName(groupsTopic) === undefined) await groups.hostOf(offsets[0].groupId, 'internal');
+    const { topicId, partitionCount } = watch.image.topicByName(groupsTopic) as TopicImage;
+    for (const [brokerId, all] of Map.groupBy(offsets, ({ groupId }) =>
+      brokers.leaderOf(topicId, partitionOfId(groupId, partitionCount)),
+    )) {
+      for (const some of chunksOf(all, 1_000)) {
+        const request = { version: apiVersion, offsets: some, metadataVersion: BigInt(watch.version) };
+        await brokers.call(brokerId, BackupPeerService.method.restoreOffsets, request, callTimeoutMs);
+      }
+    }
+  }
+
+  async #save(restore: Restore, change: Partial<RestoreRecord>, signal: AbortSignal): Promise<void> {
+    await this.#options
+      .archive()
+      .write(RestoreRecordSchema, this.#keyOf(restore.restoreId, 'record'), { ...restore.record, ...change }, signal);
+    restore.record = { ...restore.record, ...change };
+  }
+
+  #topicsOf(restoreId: string): TopicImage[] {
+    return this.#options.watch.image.topics().filter((topic) => topic.restoreId === restoreId);
+  }
+
+  #keyOf(restoreId: string, kind: 'plan' | 'record'): string {
+    return this.#options.archive().keyOf('restores', `${restoreId}.${kind}`);
+  }
+}

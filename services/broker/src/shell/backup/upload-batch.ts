@@ -1,0 +1,180 @@
+/**
+ * The objects that one broker writes in one round. Full chunks are objects of their own, and the remainders of all
+ * partitions share a tail, so requests grow with bytes and not with partitions. A position advances only once the
+ * object is in the store.
+ */
+import type { PartitionLog } from '@fleetmq/log';
+import { readTrailer } from '@fleetmq/record';
+import { type Clock, DomainError, isDomainError, type Lease, type Offset } from '@fleetmq/shared';
+import { formatChunk, formatStamp, type Stamp } from '../../domain/backup/names.ts';
+import {
+  afterBaseChunk,
+  afterChunk,
+  afterTail,
+  type ChunkLimits,
+  type Position,
+  type Uploaded,
+} from '../../domain/backup/position.ts';
+import type { Replica } from '../partitions/replica.ts';
+import type { Archive, Part } from './archive.ts';
+
+export interface UploadResult {
+  position: Position;
+  problem: string;
+  diverged: boolean;
+}
+
+/** A partition that is being uploaded. `result.position` covers only what is in the store. */
+export interface Job {
+  readonly replica: Replica;
+  readonly log: PartitionLog;
+  readonly leaderEpoch: number;
+  readonly limits: ChunkLimits;
+  readonly result: UploadResult;
+}
+
+interface Run {
+  readonly parts: Part[];
+  readonly leases: (Lease | undefined)[];
+  bytes: number;
+}
+
+const partBytes = 1024 * 1024;
+
+interface BatchOptions {
+  readonly archive: Archive;
+  readonly stamp: Stamp;
+  readonly localId: number;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  readonly objectBytes: number;
+}
+
+export class UploadBatch {
+  readonly #options: BatchOptions;
+  #tail: { readonly result: UploadResult; readonly run: Run }[] = [];
+  #tailBytes = 0;
+  #tails = 0;
+  /** After a failure of the store, the other partitions do not each wait for their own. */
+  #storeFailure: DomainError | undefined;
+
+  constructor(options: BatchOptions) {
+    this.#options = options;
+  }
+
+  /** Runs a step, and records its failure in the result. */
+  async attempt(result: UploadResult, step: () => Promise<void>): Promise<void> {
+    try {
+      if (this.#storeFailure !== undefined) throw this.#storeFailure;
+      await step();
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      if (error.code === 'BACKUP_STORE_FAILED' || this.#options.signal.aborted) this.#storeFailure = error;
+      result.problem = error.message;
+    }
+  }
+
+  async catchUp(job: Job, targetOffset: number, hasTime: () => boolean): Promise<void> {
+    const { log, limits, result } = job;
+    while (hasTime()) {
+      const { series, endOffset, chunkEndOffset, tailBytes, tailTimeMs } = result.position;
+      const isOld = tailBytes > 0 && this.#options.clock.wallMs() - tailTimeMs >= limits.ageMs;
+      if (endOffset >= targetOffset && !isOld) return;
+      const room = Math.max(1, limits.bytes - tailBytes);
+      const run = await readRun(job, series, endOffset, targetOffset, room);
+      if (run.bytes < room && !isOld && log.compactedOffset <= chunkEndOffset)
+        return await this.#addToTail(result, run);
+      const earlier = await readRun(job, series, Math.max(chunkEndOffset, log.startOffset), endOffset);
+      const uploaded = await this.#writeChunk(earlier, run);
+      const { lastChecksum } = result.position;
+      result.position = afterChunk(result.position, uploaded ?? { endOffset, bytes: 0, lastChecksum });
+    }
+  }
+
+  async writeBaseChunk(job: Job): Promise<void> {
+    const { result } = job;
+    const { nextBaseSeries, nextBaseOffset, nextBaseEndOffset, startOffset } = result.position;
+    const from = Math.max(nextBaseOffset, startOffset);
+    const run = await readRun(job, nextBaseSeries, from, nextBaseEndOffset, this.#options.objectBytes);
+    const uploaded = await this.#writeChunk(run);
+    result.position = afterBaseChunk(result.position, uploaded ?? { endOffset: nextBaseEndOffset, bytes: 0 });
+  }
+
+  async flushTail(): Promise<void> {
+    const { archive, stamp, localId, clock, signal } = this.#options;
+    const entries = this.#tail;
+    [this.#tail, this.#tailBytes] = [[], 0];
+    if (entries.length === 0) return;
+    const key = archive.keyOf('tails', formatStamp(stamp, localId, this.#tails++));
+    const parts = entries.flatMap(({ run }) => run.parts);
+    const written = this.#storeFailure === undefined ? archive.writeParts(() => key, parts, signal) : undefined;
+    await Promise.all(
+      entries.map(({ result, run }) =>
+        this.attempt(result, async () => {
+          await written;
+          result.position = afterTail(result.position, release(run), stamp.round, Math.floor(clock.wallMs()));
+        }),
+      ),
+    );
+  }
+
+  async #addToTail(result: UploadResult, run: Run): Promise<void> {
+    this.#tail.push({ result, run });
+    this.#tailBytes += run.bytes;
+    if (this.#tailBytes >= this.#options.objectBytes) await this.flushTail();
+  }
+
+  /** Returns undefined if the runs are empty, because their records have been deleted. */
+  async #writeChunk(...runs: Run[]): Promise<Uploaded | undefined> {
+    const { archive, stamp, signal } = this.#options;
+    const parts = runs.flatMap((run) => run.parts);
+    const [first, last] = [parts[0], parts.at(-1)];
+    if (first === undefined || last === undefined) return undefined;
+    const name = { ...first, ...stamp, endOffset: last.endOffset };
+    await archive.writeParts((size) => archive.keyOf('chunks', formatChunk({ ...name, size })), parts, signal);
+    return release({
+      parts,
+      leases: runs.flatMap((run) => run.leases),
+      bytes: runs.reduce((sum, run) => sum + run.bytes, 0),
+    });
+  }
+}
+
+/** Reads from `from` until it has reached `upTo` or has at least `bytesMin`. */
+async function readRun(
+  { replica, log }: Job,
+  series: number,
+  from: number,
+  upTo: number,
+  bytesMin = Number.POSITIVE_INFINITY,
+): Promise<Run> {
+  const { topicId, partition } = replica;
+  const run: Run = { parts: [], leases: [], bytes: 0 };
+  for (let next = from; next < upTo && run.bytes < bytesMin; ) {
+    const maxBytes = Math.min(partBytes, bytesMin - run.bytes);
+    const read = await log.read({ from: next as Offset, upTo: upTo as Offset, maxBytes }).catch((error: unknown) => {
+      if (isDomainError(error)) replica.onReadFailure(error);
+      throw error;
+    });
+    if (read.nextOffset <= next) throw new DomainError('NOT_AVAILABLE', `its log has no frame at offset ${next}`);
+    run.parts.push({
+      topicId,
+      partition,
+      series,
+      startOffset: read.baseOffset,
+      endOffset: read.nextOffset,
+      frames: read.bytes,
+    });
+    run.leases.push(read.lease);
+    run.bytes += read.bytes.length;
+    next = read.nextOffset;
+  }
+  return run;
+}
+
+/** Frees the memory of a run that has been uploaded, which must not be empty. */
+function release({ parts, leases, bytes }: Run): Uploaded {
+  const { endOffset, batchChecksum: lastChecksum } = readTrailer((parts.at(-1) as Part).frames);
+  for (const lease of leases) lease?.release();
+  return { endOffset, bytes, lastChecksum };
+}

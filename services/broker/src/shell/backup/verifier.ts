@@ -1,0 +1,151 @@
+/**
+ * Verifies a backup. It reads every object and checks its checksums, and then checks that no offset is missing from the
+ * oldest restore point, the newest, or the last one of a deleted topic. An object that expires meanwhile is not a problem.
+ */
+import { ArchiveMetadataSchema, ArchivePointSchema } from '@fleetmq/gen/broker/archive';
+import { isDomainError } from '@fleetmq/shared';
+import {
+  type ChunkName,
+  type PointName,
+  parseChunk,
+  parsePoint,
+  parseStamp,
+  type Stamp,
+} from '../../domain/backup/names.ts';
+import { rangeOf } from '../../domain/backup/position.ts';
+import { openEnvelope } from '../../wire/backup/envelope.ts';
+import type { Archive, Directory } from './archive.ts';
+import type { ClusterBackup } from './catalog.ts';
+import type { StoredObject } from './object-store.ts';
+import { prefetch } from './prefetch.ts';
+import { generalProblem, type Problem, Problems } from './problems.ts';
+import { intactPrefix, readRanges } from './range-reader.ts';
+
+export interface VerifyProgress {
+  readonly checkedObjects: number;
+  readonly totalObjects: number;
+  readonly checkedBytes: number;
+  readonly totalBytes: number;
+  /** The problems found since the previous report. */
+  readonly problems: readonly Problem[];
+}
+
+type Listed = Partial<ChunkName> & { readonly directory: Directory; readonly object: StoredObject };
+
+const parsers: readonly (readonly [Directory, (name: string) => Stamp | undefined])[] = [
+  ['points', parsePoint],
+  ['metadata', parseStamp],
+  ['chunks', parseChunk],
+  ['tails', parseStamp],
+];
+
+/** Yields after each object, and once at the end. */
+export async function* verifyBackup(backup: ClusterBackup, signal: AbortSignal): AsyncGenerator<VerifyProgress> {
+  const { archive, history, metadata } = backup;
+  const known = isDomainError(metadata)
+    ? []
+    : [...metadata.topics.flatMap(({ state }) => state ?? []), ...metadata.deletions];
+  const names = new Map(known.map(({ topicId, name }) => [topicId, name]));
+  const nameOf = (topicId: string): string => names.get(topicId) ?? topicId;
+  const objects: Listed[] = [];
+  for (const [directory, parse] of parsers) {
+    for (const name of await archive.list(directory, parse, signal))
+      if (history.includes(name)) objects.push({ ...name, directory });
+  }
+  const seen = new Problems();
+  const totals = {
+    totalObjects: objects.length,
+    totalBytes: objects.reduce((sum, { object }) => sum + object.size, 0),
+  };
+  const checked = { checkedObjects: 0, checkedBytes: 0 };
+  yield { ...totals, ...checked, problems: [] };
+  for await (const [listed, bytes] of prefetch(
+    objects,
+    ({ object }) => object.size,
+    ({ object }) => archive.store.get(object.key, signal),
+  )) {
+    checked.checkedObjects++;
+    checked.checkedBytes += listed.object.size;
+    const problems = bytes === undefined ? [] : checkObject(archive, listed, bytes, nameOf);
+    yield { ...totals, ...checked, problems: problems.filter((problem) => seen.add(problem)) };
+  }
+  let problems = await checkContinuity(archive, nameOf, signal);
+  // Objects may have expired during the first check, after it had chosen its points.
+  if (problems.length > 0) problems = await checkContinuity(archive, nameOf, signal);
+  yield { ...totals, ...checked, problems: problems.filter((problem) => seen.add(problem)) };
+}
+
+function checkObject(
+  archive: Archive,
+  listed: Listed,
+  bytes: Uint8Array,
+  nameOf: (topicId: string) => string,
+): Problem[] {
+  const {
+    directory,
+    object: { key },
+    topicId,
+    partition = 0,
+    startOffset = 0,
+    endOffset = 0,
+  } = listed;
+  try {
+    if (directory === 'points' || directory === 'metadata') {
+      openEnvelope(directory === 'points' ? ArchivePointSchema : ArchiveMetadataSchema, key, bytes, archive.checksum);
+      return [];
+    }
+    return archive.indexOf(key, bytes).flatMap((entry) => {
+      const frames = bytes.subarray(entry.position, entry.position + entry.length);
+      const intactOffset = intactPrefix(frames, entry, archive.checksum).endOffset;
+      if (intactOffset === entry.endOffset) return [];
+      const reason = `${key} is ${frames.length < entry.length ? 'truncated' : 'corrupt'}`;
+      return [
+        {
+          topic: nameOf(entry.topicId),
+          partition: entry.partition,
+          startOffset: intactOffset,
+          endOffset: entry.endOffset,
+          reason,
+        },
+      ];
+    });
+  } catch (error) {
+    if (!isDomainError(error) || error.code !== 'BACKUP_CORRUPT') throw error;
+    return [
+      { topic: topicId === undefined ? '' : nameOf(topicId), partition, startOffset, endOffset, reason: error.message },
+    ];
+  }
+}
+
+async function checkContinuity(
+  archive: Archive,
+  nameOf: (topicId: string) => string,
+  signal: AbortSignal,
+): Promise<Problem[]> {
+  const history = await archive.history(signal);
+  const problems: Problem[] = [];
+  const check = async (name: PointName | undefined, topicId?: string): Promise<void> => {
+    if (name === undefined) return;
+    try {
+      const { positions, round } = await archive.readPoint(name, signal);
+      const ranges = [...positions.values()]
+        .filter((each) => (topicId ?? each.topicId) === each.topicId)
+        .map((each) => rangeOf(each, round));
+      for await (const { range, missing } of readRanges(ranges, { archive, history, signal, checkOnly: true })) {
+        if (missing) problems.push({ topic: nameOf(range.topicId), partition: range.partition, ...missing });
+      }
+      const { deletions } = await archive.readMetadata(name, signal);
+      if (name !== history.newest || topicId !== undefined) return;
+      for (const deleted of deletions)
+        await check(
+          history.points.find((point) => point.round === Number(deleted.round)),
+          deleted.topicId,
+        );
+    } catch (error) {
+      if (!isDomainError(error) || error.code !== 'BACKUP_CORRUPT') throw error;
+      problems.push(generalProblem(error.message));
+    }
+  };
+  for (const name of new Set([history.newest, history.points[0]])) await check(name);
+  return problems;
+}

@@ -1,0 +1,73 @@
+/** Chooses the store that `backup.url` names. Messages never repeat a URL, because a mistyped one may hold a secret. */
+import { isAbsolute, relative, resolve, sep } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { DomainError } from '@fleetmq/shared';
+import type { BrokerConfig } from '../config.ts';
+import type { ObjectStore } from '../shell/backup/object-store.ts';
+import { DirectoryStore } from './directory-store.ts';
+import { S3Store } from './s3-store.ts';
+
+const credentialsAdvice = 'must not contain credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY instead';
+
+/** Does no I/O. Throws INVALID_CONFIG for a URL that cannot work. */
+export function openStore(
+  config: BrokerConfig['backup'] & { readonly url: string },
+  dataFolder: string,
+): ObjectStore & AsyncDisposable {
+  const { url } = config;
+  // `new URL` would silently resolve `..` segments.
+  const [, scheme, host = '', path = ''] = /^(s3|file):\/\/([^/]*)(.*)$/is.exec(url) ?? [];
+  if (scheme === undefined) {
+    const isPath = /^[^:@?~]+$/.test(url);
+    const example = isPath ? `; for this directory, write ${pathToFileURL(url)}` : '';
+    throw invalid(`must have the form s3://bucket/prefix or file:///absolute/path${example}`);
+  }
+  const isS3 = scheme.toLowerCase() === 's3';
+  if (host.includes('@') || (host.includes(':') && path.includes('@'))) throw invalid(credentialsAdvice);
+  if (/[?#]/.test(url)) throw invalid('must not have a query or a fragment; in a name, write ? as %3F and # as %23');
+  const names = namesOf(path);
+  if (!isS3) return new DirectoryStore(directoryOf(host, names, dataFolder));
+
+  if (!/^[a-z0-9][\w.-]*$/i.test(host)) {
+    throw invalid(
+      "must start with a bucket name, as in s3://bucket/prefix; a server's address goes in backup.s3.endpoint",
+    );
+  }
+  const { endpoint, region } = config.s3;
+  if (endpoint !== undefined) checkEndpoint(endpoint);
+  return new S3Store({ bucket: host, prefix: names.map((name) => `${name}/`).join(''), endpoint, region });
+}
+
+function namesOf(path: string): string[] {
+  let names: string[];
+  try {
+    names = decodeURIComponent(path).split('/');
+  } catch {
+    throw invalid('has invalid percent-encoding; write a percent sign as %25');
+  }
+  if (names.includes('.') || names.includes('..'))
+    throw invalid('must not have "." or ".." segments; write the full path');
+  if (names.some((name) => /\p{Cc}/u.test(name))) throw invalid('must not contain control characters');
+  return names.filter((name) => name !== '');
+}
+
+function directoryOf(host: string, names: readonly string[], dataFolder: string): string {
+  if ((host !== '' && host.toLowerCase() !== 'localhost') || names.length === 0) {
+    throw invalid('must name a directory by its absolute path, with three slashes, as in file:///mnt/backup');
+  }
+  const directory = fileURLToPath(`file:///${names.map(encodeURIComponent).join('/')}`);
+  const fromData = relative(dataFolder, directory);
+  if (fromData.split(sep)[0] !== '..' && !isAbsolute(fromData)) {
+    throw invalid(`is inside the data directory ${resolve(dataFolder)} and would be lost with it; choose another disk`);
+  }
+  return directory;
+}
+
+function checkEndpoint(endpoint: string): void {
+  if (endpoint.includes('@')) throw invalid(credentialsAdvice, 'backup.s3.endpoint');
+  if (/[?#]/.test(endpoint)) throw invalid('must not have a query or a fragment', 'backup.s3.endpoint');
+}
+
+function invalid(problem: string, setting = 'backup.url'): DomainError {
+  return new DomainError('INVALID_CONFIG', `${setting} ${problem}`);
+}

@@ -1,0 +1,119 @@
+/**
+ * Stores objects in an S3 bucket. The AWS SDK is slow to load and hashes every upload, so it runs on a worker thread,
+ * which starts with the first call. If the thread dies, its calls fail and the next call starts a new one.
+ */
+import { Worker } from 'node:worker_threads';
+import { chunksOf } from '@fleetmq/shared';
+import type { ByteRange, ListOptions, ObjectStore, StoredObject } from '../shell/backup/object-store.ts';
+import { checkedKey, StoreCalls } from './store-calls.ts';
+
+export interface S3Options {
+  readonly bucket: string;
+  /** Empty, or ends with `/`. */
+  readonly prefix: string;
+  readonly endpoint: string | undefined;
+  readonly region: string | undefined;
+  /** An attempt fails if it cannot connect, or transfers nothing, for this long. */
+  readonly idleMs?: number;
+}
+
+export type S3Job =
+  | { readonly kind: 'put'; readonly key: string; readonly bytes: Uint8Array<ArrayBuffer> }
+  | { readonly kind: 'get'; readonly key: string; readonly range: ByteRange | undefined }
+  | ({ readonly kind: 'list'; readonly prefix: string } & ListOptions)
+  | { readonly kind: 'delete'; readonly keys: readonly string[] };
+
+/** A request without a job aborts the earlier one with the same ID. */
+export interface S3Request {
+  readonly id: number;
+  readonly job?: S3Job;
+}
+
+export interface S3Response {
+  readonly id: number;
+  readonly result?: unknown;
+  readonly failure?: string;
+}
+
+/** The idle timeout detects a dead store. `runMs` only ends a transfer that trickles, or a credential source that hangs. */
+const limits = { runningMax: 32, waitMs: 60_000, runMs: 30 * 60_000 };
+/** S3 accepts 1,000, but a slow store must delete them all within the idle timeout. */
+const keysPerDelete = 250;
+
+export class S3Store implements ObjectStore, AsyncDisposable {
+  readonly #options: S3Options;
+  readonly #calls: StoreCalls;
+  readonly #inFlight = new Map<number, (response: S3Response) => void>();
+  #worker: Worker | undefined;
+  #nextId = 0;
+
+  constructor(options: S3Options) {
+    this.#options = options;
+    this.#calls = new StoreCalls(`s3://${options.bucket}/${options.prefix}`.slice(0, -1), limits);
+  }
+
+  put(key: string, pieces: readonly Uint8Array[], signal: AbortSignal): Promise<void> {
+    return this.#call(`write ${key}`, signal, () => ({ kind: 'put', key: checkedKey(key), bytes: joinPieces(pieces) }));
+  }
+
+  get(key: string, signal: AbortSignal, range?: ByteRange): Promise<Uint8Array | undefined> {
+    return this.#call(`read ${key}`, signal, () => ({ kind: 'get', key: checkedKey(key), range }));
+  }
+
+  list(prefix: string, signal: AbortSignal, options?: ListOptions): Promise<StoredObject[]> {
+    const action = `list ${prefix || 'its contents'}`;
+    return this.#call(action, signal, () => ({ ...options, kind: 'list', prefix: checkedKey(prefix) }));
+  }
+
+  async delete(keys: readonly string[], signal: AbortSignal): Promise<void> {
+    for (const batch of chunksOf(keys, keysPerDelete)) {
+      await this.#call('delete objects', signal, () => ({ kind: 'delete', keys: batch.map(checkedKey) }));
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#calls.close();
+    await this.#worker?.terminate();
+  }
+
+  /** The job is built only once the call has a slot, so a waiting put holds no copy. */
+  #call<Result>(action: string, signal: AbortSignal, buildJob: () => S3Job): Promise<Result> {
+    return this.#calls.run(action, signal, async (abandoned) => {
+      const job = buildJob();
+      const id = this.#nextId++;
+      this.#worker ??= this.#start();
+      const worker = this.#worker;
+      worker.postMessage({ id, job } satisfies S3Request, job.kind === 'put' ? [job.bytes.buffer] : []);
+      abandoned.addEventListener('abort', () => worker.postMessage({ id } satisfies S3Request));
+      const { result, failure } = await new Promise<S3Response>((resolve) => this.#inFlight.set(id, resolve));
+      this.#inFlight.delete(id);
+      if (failure !== undefined) throw new Error(failure);
+      return result as Result;
+    });
+  }
+
+  #start(): Worker {
+    const worker = new Worker(new URL('./s3-thread.ts', import.meta.url), { workerData: this.#options });
+    worker.on('message', (response: S3Response) => this.#inFlight.get(response.id)?.(response));
+    const onEnd = (reason: unknown): void => {
+      if (this.#worker !== worker) return;
+      this.#worker = undefined;
+      for (const [id, settle] of this.#inFlight) settle({ id, failure: `the S3 client's thread exited (${reason})` });
+    };
+    worker.on('error', onEnd);
+    worker.on('exit', onEnd);
+    worker.unref();
+    return worker;
+  }
+}
+
+/** Unlike `Buffer.concat`, this never uses Node's shared pool, so the result can be transferred to another thread. */
+export function joinPieces(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+  const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
+  let filled = 0;
+  for (const piece of pieces) {
+    bytes.set(piece, filled);
+    filled += piece.length;
+  }
+  return bytes;
+}

@@ -1,0 +1,84 @@
+/**
+ * Limits the number and duration of a store's calls, and words their failures. A call that times out or is aborted
+ * rejects at once, but keeps its slot until its work really ends, so work that cannot be cancelled never piles up.
+ */
+import { DomainError, whenAborted } from '@fleetmq/shared';
+
+export interface CallLimits {
+  readonly runningMax: number;
+  /** How long a call may wait for a slot. */
+  readonly waitMs: number;
+  /** How long it may then run. */
+  readonly runMs: number;
+}
+
+export class StoreCalls {
+  readonly #store: string;
+  readonly #limits: CallLimits;
+  readonly #closing = new AbortController();
+  /** Unlike in a `Semaphore`, a call that is abandoned leaves the queue, which releases its buffers. */
+  readonly #waiting = new Set<() => void>();
+  #running = 0;
+
+  constructor(store: string, limits: CallLimits) {
+    this.#store = store;
+    this.#limits = limits;
+  }
+
+  /** `action` completes "cannot ...". The signal of `work` aborts when the call is abandoned. */
+  async run<Result>(
+    action: string,
+    signal: AbortSignal,
+    work: (signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    const signals = [signal, this.#closing.signal];
+    for (const each of signals) each.throwIfAborted();
+    const { runningMax, waitMs, runMs } = this.#limits;
+    const { promise, resolve, reject } = Promise.withResolvers<Result>();
+    const abandoned = new AbortController();
+    const abandon = (reason: unknown): void => {
+      this.#waiting.delete(start);
+      reject(reason);
+      abandoned.abort(reason);
+    };
+    const expire = (ms: number, problem: string): NodeJS.Timeout =>
+      setTimeout(() => abandon(this.#failure(action, `${problem} within ${ms / 1000} s`)), ms);
+    let timer = expire(waitMs, 'earlier operations did not finish');
+    const start = (): void => {
+      this.#waiting.delete(start);
+      this.#running++;
+      clearTimeout(timer);
+      timer = expire(runMs, 'the operation did not finish');
+      void work(abandoned.signal)
+        .then(resolve, (error: Error) => reject(this.#failure(action, error.message)))
+        .finally(() => {
+          this.#running--;
+          const [next] = this.#waiting;
+          next?.();
+        });
+    };
+    const subscriptions = signals.map((each) => whenAborted(each, () => abandon(each.reason)));
+    if (this.#running < runningMax) start();
+    else this.#waiting.add(start);
+    try {
+      return await promise;
+    } finally {
+      clearTimeout(timer);
+      for (const unsubscribe of subscriptions) unsubscribe();
+    }
+  }
+
+  close(): void {
+    this.#closing.abort(this.#failure('be used', 'it is closed'));
+  }
+
+  #failure(action: string, cause: string): DomainError {
+    return new DomainError('BACKUP_STORE_FAILED', `backup store ${this.#store}: cannot ${action}: ${cause}`);
+  }
+}
+
+/** Returns a key or prefix, unless it could reach outside the store or into its hidden files. */
+export function checkedKey(key: string): string {
+  if (/(^|\/)[./]|[^ -~]|\\/.test(key)) throw new Error('the key is not valid');
+  return key;
+}

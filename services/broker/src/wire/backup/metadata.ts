@@ -1,0 +1,22 @@
+/** Converts the cluster's metadata to the form in which a backup stores it. */
+import { create } from '@bufbuild/protobuf';
+import { type ArchiveDeletion, type ArchiveMetadata, ArchiveMetadataSchema } from '@fleetmq/gen/broker/archive';
+import { type MetadataSnapshotImage, replicationFactorOf, type SecurityKind } from '@fleetmq/metadata';
+import { securityEntryToProto, topicStateMessage } from '@fleetmq/metadata/wire';
+
+/** A token key would let a reader of the store forge tokens, and revocations mean nothing without the keys. */
+const archivedKinds: ReadonlySet<SecurityKind> = new Set(['user', 'acl', 'quota']);
+
+export function archiveMetadata(metadata: MetadataSnapshotImage, deletions: ArchiveDeletion[]): ArchiveMetadata {
+  const firsts = metadata.partitions.filter(({ partition }) => partition === 0);
+  const factors = new Map(firsts.map((partition) => [partition.topicId, replicationFactorOf(partition)]));
+  return create(ArchiveMetadataSchema, {
+    topics: metadata.topics
+      .filter(({ restoreId }) => restoreId === undefined)
+      .map((topic) => ({ state: topicStateMessage(topic), replicationFactor: factors.get(topic.topicId) ?? 1 })),
+    clusterConfig: Object.fromEntries(metadata.cluster.config),
+    security: (metadata.security ?? []).filter(({ kind }) => archivedKinds.has(kind)).map(securityEntryToProto),
+    brokerCount: metadata.brokers.length,
+    deletions,
+  });
+}

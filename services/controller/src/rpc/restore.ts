@@ -1,0 +1,48 @@
+/** The calls of ControllerBrokerService with which the backup coordinator restores metadata. */
+import type { ServiceImpl } from '@connectrpc/connect';
+import type { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
+import { type MetadataImage, securityKey } from '@fleetmq/metadata';
+import { securityEntryFromProto } from '@fleetmq/metadata/wire';
+import { DomainError } from '@fleetmq/shared';
+import type { TopicAdmin } from '../shell/metadata/topic-admin.ts';
+import type { Proposals } from '../shell/raft/propose.ts';
+
+export interface RestoreCallsOptions {
+  readonly image: () => MetadataImage;
+  readonly proposals: Proposals;
+  readonly topics: TopicAdmin;
+}
+
+type RestoreCalls = Pick<ServiceImpl<typeof ControllerBrokerService>, 'restoreMetadata' | 'finishRestore'>;
+
+export function restoreCalls({ image, proposals, topics }: RestoreCallsOptions): RestoreCalls {
+  return {
+    async restoreMetadata(request, { signal }) {
+      const { restoreId } = request;
+      const call = { signal, validateOnly: false };
+      if (restoreId === '') throw new DomainError('INVALID_REQUEST', 'restore_id is required');
+      const put = request.security
+        .map(securityEntryFromProto)
+        .filter((each) => !image().security.has(securityKey(each)));
+      const other = put.find(({ kind }) => kind !== 'user' && kind !== 'acl' && kind !== 'quota');
+      if (other !== undefined) throw new DomainError('INVALID_REQUEST', `a restore cannot add a ${other.kind} entry`);
+      if (put.length > 0)
+        await proposals.propose({ kind: 'alter-security', put, remove: [], onlyIfNoUsers: false }, signal);
+      const set = new Map(Object.entries(request.clusterConfig));
+      if (set.size > 0) await topics.alterClusterConfig({ set, remove: [] }, call);
+      for (const { name, partitionCount, replicationFactor, config } of request.topics) {
+        if (image().topicByName(name)?.restoreId === restoreId) continue;
+        const settings = new Map(Object.entries(config));
+        await topics.create(
+          { name, partitionCount, replicationFactor, config: settings, assignments: [], requestId: '', restoreId },
+          call,
+        );
+      }
+      return { metadataVersion: BigInt(image().version) };
+    },
+    async finishRestore({ restoreId }, { signal }) {
+      await proposals.propose({ kind: 'finish-restore', restoreId }, signal);
+      return { metadataVersion: BigInt(image().version) };
+    },
+  };
+}
