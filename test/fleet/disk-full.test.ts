@@ -134,3 +134,24 @@ describe('a full disk', { skip: disk === undefined ? 'a tmpfs cannot be mounted 
     await waitFor('the report to end', async () => (await client.admin.describeCluster()).fullDisks.length === 0);
   });
 });
+
+test("after a crash on a full disk, the journal leaves the controller's reserve, so reads work", async (t) => {
+  const shared = mountSmallDisk();
+  if (shared === undefined) return t.skip('a tmpfs cannot be mounted here');
+  using _ = { [Symbol.dispose]: shared.unmount };
+  const folderOf = (role: string) => `--data.folder=${join(shared.folder, role)}`;
+  const flags = {
+    controller: [folderOf('controller')],
+    broker: [folderOf('broker'), '--journal.checkpoint-ms=10min'],
+  };
+  await using fleet = await startTestFleet({ controllers: 1, brokers: 1, flags });
+  await fleet.client.admin.createTopic(topic, { partitions: 20 });
+  await using producer = fleet.client.producer();
+  for (let i = 0; i < 100; i++) await producer.send({ topic, partition: i % 20, value: new Uint8Array(20_000) });
+  for (const role of ['broker', 'controller'] as const) await fleet.processes.kill(role, 1);
+  assert.throws(() => writeFileSync(join(shared.folder, 'ballast'), new Uint8Array(sizeMb * 2 ** 20)), /ENOSPC/);
+
+  for (const role of ['controller', 'broker'] as const) await fleet.processes.restart(role, 1);
+  const records = await Array.fromAsync(fleet.client.consumer({ topic, from: 'earliest', until: 'end' }));
+  assert.equal(records.length, 100);
+});

@@ -7,7 +7,7 @@
  * until the metadata has caught up with the registration. Apart from the OTEL_* variables of its telemetry, the broker
  * reads no environment variables and keeps no global state.
  */
-import { openStore } from './stores/open-store.ts';
+
 import { type EndpointImage, urlOfEndpoint } from '@fleetmq/metadata';
 import { defaultInflationLimits } from '@fleetmq/record';
 import {
@@ -45,12 +45,13 @@ import {
   type TransportSecurity,
 } from '@fleetmq/shared/runtime';
 import { openTelemetry } from '@fleetmq/telemetry';
-import type { BrokerConfig } from './config.ts';
+import { type BrokerConfig, brokerSchema } from './config.ts';
 import { brokerRoutes } from './rpc/routes.ts';
 import { condition, ServiceState } from './shell/cluster/service-state.ts';
 import { Inflater } from './shell/fetch/inflater.ts';
 import { type BrokerNode, createBrokerNode } from './shell/node.ts';
 import type { Partitions } from './shell/partitions/partitions.ts';
+import { openStore } from './stores/open-store.ts';
 
 export interface BrokerPorts {
   readonly clock: Clock;
@@ -99,7 +100,8 @@ export interface Broker extends AsyncDisposable {
 const keepalive = { intervalMs: 2_000, timeoutMs: 2_000 };
 
 /** Resolves when the broker is in service. Rejects with INVALID_CONFIG, WRONG_CLUSTER, DUPLICATE_REQUEST ... */
-export async function createBroker(config: BrokerConfig, overrides: Partial<BrokerPorts> = {}): Promise<Broker> {
+export async function createBroker(given: BrokerConfig, overrides: Partial<BrokerPorts> = {}): Promise<Broker> {
+  const config = withNewSections(given);
   checkConfig(config);
   const ports: BrokerPorts = { ...nodePorts(), ...overrides };
   const { logger } = ports;
@@ -115,7 +117,8 @@ export async function createBroker(config: BrokerConfig, overrides: Partial<Brok
   const waitingMax = config.limits['inflations-waiting'];
   const inflater = opened.use(new Inflater({ limits: defaultInflationLimits, waitingMax, logger }));
   const { url } = config.backup;
-  const backupStore = url === undefined ? undefined : opened.use(openStore({ ...config.backup, url }, config.data.folder));
+  const backupStore =
+    url === undefined ? undefined : opened.use(openStore({ ...config.backup, url }, config.data.folder));
   const node = opened.use(
     await createBrokerNode(config, folder, {
       ...ports,
@@ -242,6 +245,16 @@ async function openListeners(
 
 function placeOf({ address: { host, port } }: RpcServer): ListenerAddress {
   return { host, port };
+}
+
+/** A configuration object that was written for an earlier release lacks these sections. */
+function withNewSections(config: BrokerConfig): BrokerConfig {
+  const { journal, backup } = brokerSchema.shape;
+  return {
+    ...config,
+    journal: config.journal ?? journal.parse(undefined),
+    backup: config.backup ?? backup.parse(undefined),
+  };
 }
 
 function checkConfig(config: BrokerConfig): void {

@@ -19,6 +19,8 @@ export interface JournalState {
   readonly salt: Uint8Array;
   /** Only this generation and the next can have entries that their files lack. */
   readonly firstGeneration: number;
+  /** The data files that are known to exist, as bit 0 and bit 1. A file that was created since is not listed. */
+  readonly files: number;
   /** The paths whose entries must be ignored, because their files have since been truncated or replaced. */
   readonly revoked: readonly string[];
 }
@@ -46,8 +48,8 @@ export function dataPath(generation: number): string {
   return `${journalFolder}/${generation % 2}.journal`;
 }
 
-export function encodeState({ salt, firstGeneration, revoked }: JournalState, checksum: Checksum): Uint8Array {
-  const writer = newEnvelope(magic).varint(salt.length).raw(salt).varint(firstGeneration);
+export function encodeState({ salt, firstGeneration, files, revoked }: JournalState, checksum: Checksum): Uint8Array {
+  const writer = newEnvelope(magic).varint(salt.length).raw(salt).varint(firstGeneration).varint(files);
   for (const path of revoked) writer.textField(1, path);
   return sealEnvelope(writer, checksum);
 }
@@ -55,7 +57,12 @@ export function encodeState({ salt, firstGeneration, revoked }: JournalState, ch
 /** Returns undefined if the file is missing or corrupt. */
 export function decodeState(bytes: Uint8Array | undefined, checksum: Checksum): JournalState | undefined {
   return openEnvelope(bytes, magic, checksum, (reader) => {
-    const state = { salt: reader.view(), firstGeneration: reader.varint(), revoked: [] as string[] };
+    const state = {
+      salt: reader.view(),
+      firstGeneration: reader.varint(),
+      files: reader.varint(),
+      revoked: [] as string[],
+    };
     while (!reader.done) state.revoked.push(readPath(reader));
     return state;
   });

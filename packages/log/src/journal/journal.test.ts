@@ -14,10 +14,10 @@ const large = '.'.repeat(writeBytesMax);
 const loseAll = () => false;
 
 /** Opens the journal and these logs. Timers never fire, so a checkpoint starts only by size or on request. */
-async function start(disk, folders = ['a'], { checkpointBytes = 1 << 20, seed = 1, ...config } = {}) {
+async function start(disk, folders = ['a'], { checkpointBytes = 1 << 20, seed = 1, admit, ...config } = {}) {
   const timers = { after: () => ({ cancel: () => undefined }) };
   const ports = { disk, timers, checksum: tableChecksum, random: seededRandom(seed), logger: silentLogger };
-  const journal = await openJournal({ ...ports, later: setImmediate, checkpointBytes, checkpointMs: 1 });
+  const journal = await openJournal({ ...ports, later: setImmediate, checkpointBytes, checkpointMs: 1, admit });
   const logDisk = journaledDisk(disk, journal, () => writeBytesMax);
   const open = (folder) => openTestLog(logDisk, config, { folder });
   const logs = [];
@@ -294,4 +294,23 @@ test('a clean close leaves no journal, and the log opens without one', async () 
   assert.deepEqual(await disk.list(''), ['a']);
   const plain = await openTestLog(disk.afterPowerLoss(loseAll), {}, { folder: 'a' });
   assert.deepEqual(await contentOf(plain), ['0:a', '1:b']);
+});
+
+test('a data file that was deleted is reported, and a checkpoint waits until the disk has room', async () => {
+  const disk = new MemoryDisk();
+  let hasRoom = false;
+  const admit = async () => {
+    if (!hasRoom) throw new DomainError('DISK_FULL', 'full');
+  };
+  const { journal, log } = await start(disk, ['a'], { admit });
+  await write(log, 'one');
+  const writes = watchWrites(disk);
+  assert.equal(await journal.checkpoint(), false);
+  assert.deepEqual(writes, []);
+  hasRoom = true;
+  assert.equal(await journal.checkpoint(), true);
+
+  await write(log, 'two');
+  await disk.remove(dataPath(0));
+  await assert.rejects(start(disk), { code: 'CORRUPT_LOG', message: /0.journal at byte 0: missing/ });
 });

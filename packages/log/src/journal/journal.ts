@@ -49,6 +49,8 @@ export interface JournalOptions {
   readonly checkpointBytes: number;
   /** A checkpoint also starts this long after a generation's first entry, or after one has failed. */
   readonly checkpointMs: number;
+  /** Throws DISK_FULL if a checkpoint must not use this much disk space. By default, it may use all. */
+  readonly admit?: ((bytes: number) => Promise<void>) | undefined;
 }
 
 interface QueuedEntry extends Entry {
@@ -73,13 +75,22 @@ const writeBacksMax = 3;
  * serves it from memory. Throws CORRUPT_LOG, naming the file and the byte.
  */
 export async function openJournal(options: JournalOptions): Promise<Journal> {
-  const { disk, checksum } = options;
+  const { disk, checksum, logger } = options;
   const names = await disk.list(journalFolder);
   const backlogs = new Backlogs();
-  if (!names.some((name) => name.endsWith('.journal'))) return new Journal(options, backlogs);
+  if (names.length === 0) return new Journal(options, backlogs);
   // A killed process may have replaced the state without syncing the directory.
   await disk.syncFolder(journalFolder);
   const state = decodeState(await disk.readFile(statePath), checksum);
+  const exists = (generation: number): boolean => names.some((name) => dataPath(generation).endsWith(`/${name}`));
+  const missing = [0, 1].find((generation) => ((state?.files ?? 0) >> generation) & 1 && !exists(generation));
+  if (missing !== undefined) throw corruptLog(dataPath(missing), 0, 'missing');
+  if (!exists(0) && !exists(1)) {
+    // A crash just after the journal was created, or while it was being removed, looks the same.
+    if (state !== undefined)
+      logger.warn({}, 'the journal has no data files; if they were deleted, recent records are lost');
+    return new Journal(options, backlogs);
+  }
   if (state === undefined) throw corruptLog(statePath, 0, 'missing or corrupt');
   const last = state.firstGeneration + 1;
   for (const path of state.revoked) backlogs.note(path, last).isRevoked = true;
@@ -128,6 +139,8 @@ export class Journal {
   /** All entries of earlier generations are durable in their files. */
   #writtenBackBelow: number;
   #hasState: boolean;
+  /** See `JournalState`. */
+  #files: number;
   #isWriting = false;
   #isClosed = false;
   #nextSave: Promise<void> | undefined;
@@ -142,6 +155,7 @@ export class Journal {
     this.#firstGeneration = recovered?.firstGeneration ?? 0;
     this.#writtenBackBelow = this.#firstGeneration;
     this.#hasState = recovered !== undefined;
+    this.#files = recovered?.files ?? 0;
     this.#current = newGeneration(recovered === undefined ? 0 : recovered.firstGeneration + 1);
   }
 
@@ -194,6 +208,8 @@ export class Journal {
     await this.#checkpointing;
     this.#timer?.cancel();
     if (!this.#hasState) return true;
+    // The last state must not list the files that are about to be removed.
+    this.#files = 0;
     if (!(await this.checkpoint())) return false;
     return this.#attempt('the journal could not be removed', async () => {
       for (const generation of [0, 1]) await disk.remove(dataPath(generation));
@@ -284,6 +300,7 @@ export class Journal {
     const file = await disk.open(dataPath(generation), 'create', { durableWrites: true });
     try {
       await disk.syncFolder(journalFolder);
+      this.#files |= 1 << (generation % 2);
       return file;
     } catch (error) {
       await file.close();
@@ -307,8 +324,12 @@ export class Journal {
       // This waits for the last block of the previous generation.
       await this.#blocks.run(async () => undefined);
       await previous.file?.close();
+      const { admit } = this.#options;
       const turns = new Semaphore(writeBacksMax);
       const backlogs = this.backlogs.all().filter(({ length }) => length > 0);
+      // A write may start a new block of the file system.
+      if (admit !== undefined && backlogs.length > 0)
+        await admit(backlogs.reduce((sum, { length }) => sum + length + 4_096, 0));
       const writeBacks = backlogs.map((backlog) => turns.run(() => backlog.writeBack(this.#options.disk)));
       await Promise.allSettled(writeBacks);
       await Promise.all(writeBacks);
@@ -326,7 +347,10 @@ export class Journal {
       const live = this.backlogs.all().filter(({ generation }) => generation >= firstGeneration);
       const revoked = live.filter(({ isRevoked }) => isRevoked).map(({ path }) => path);
       if (!this.#hasState) await disk.makeFolder(journalFolder);
-      await disk.writeFileAtomic(statePath, encodeState({ salt: this.#salt, firstGeneration, revoked }, checksum));
+      await disk.writeFileAtomic(
+        statePath,
+        encodeState({ salt: this.#salt, firstGeneration, files: this.#files, revoked }, checksum),
+      );
       this.#hasState = true;
       this.#firstGeneration = firstGeneration;
       this.backlogs.retireBelow(firstGeneration);

@@ -44,6 +44,7 @@ export interface CoreOptions {
   readonly logger: Logger;
   readonly disk: Disk;
   readonly freeBytes?: (() => Promise<number>) | undefined;
+  readonly journal: { readonly backlogBytes: number };
   readonly checksum: Checksum;
   readonly buffers: BufferPool;
   readonly inflater: BatchInflater;

@@ -227,13 +227,13 @@ function createMaintenance(
   return { isrProposer, retention, compactor, scrubber, purgatory, rebuilding };
 }
 
-function createBudgets({ config: { limits }, clock, logger, freeBytes }: CoreOptions): Budgets {
+function createBudgets({ config: { limits }, clock, logger, freeBytes, journal }: CoreOptions): Budgets {
   const pending = new ByteBudget('batches waiting for the disk', limits['pending-bytes']);
   return {
     pending,
     disk: new DiskHeadroom({
       freeBytes: freeBytes ?? (async () => Number.POSITIVE_INFINITY),
-      pendingBytes: () => pending.bytes,
+      pendingBytes: () => pending.bytes + journal.backlogBytes,
       headroomBytes: limits['disk-headroom-bytes'],
       logger,
     }),

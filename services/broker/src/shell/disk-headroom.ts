@@ -21,6 +21,12 @@ export interface DiskHeadroomOptions {
  */
 const shares = { producer: 1, follower: 1 / 2, internal: 1 / 16 };
 
+/** Throws DISK_FULL if the journal would use the space that a controller on the same disk has released for itself. */
+export function admitWriteBack(freeBytes: number, bytes: number, headroomBytes: number): void {
+  if (headroomBytes === 0 || freeBytes - bytes >= headroomBytes / 4) return;
+  throw new DomainError('DISK_FULL', `the broker's disk is full (${freeBytes} bytes free, and ${bytes} to write)`);
+}
+
 export class DiskHeadroom {
   readonly #options: DiskHeadroomOptions;
   /** The last measurement, less what was pending then and what has been admitted since. */

@@ -130,22 +130,19 @@ export async function createBrokerNode(
   const buffers = createBuffers(config, ports, opened);
   const deletionGuard = new DeletionGuard(disk, logger);
   const { journal, logDisk } = await openBrokerJournal(config, { ...ports, disk }, links.watch.image);
+  const onStateChange = (state: LinkState): void => listener?.onLinkState(state);
   const core = createCore({
     config,
     ...ports,
     ...links,
     disk: logDisk,
+    journal,
     watermarks,
     buffers,
     metrics,
     registry: ports.metrics,
     deletionGuard,
-    link: {
-      diskId: folder.diskId,
-      previousBrokerEpoch,
-      onEnded: (error) => ports.onFatal(error),
-      onStateChange: (state) => listener?.onLinkState(state),
-    },
+    link: { diskId: folder.diskId, previousBrokerEpoch, onEnded: ports.onFatal, onStateChange },
   });
   const file = new WatermarkFile({ disk, checksum, logger, watermarks: () => core.partitions.watermarks() });
   const checkpoint = (): Promise<void> => saveCheckpoint(file, deletionGuard, links.watch, core);

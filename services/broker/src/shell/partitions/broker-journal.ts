@@ -1,27 +1,32 @@
 /** Opens the broker's journal, and the disk through which its logs use it once the cluster's feature level allows that. */
+
 import { type Journal, type JournalOptions, journaledDisk, openJournal } from '@fleetmq/log';
 import { levelOf, type MetadataImage } from '@fleetmq/metadata';
 import { type Disk, DomainError, isDomainError } from '@fleetmq/shared';
-import { type BrokerConfig, brokerSchema } from '../../config.ts';
+import type { BrokerConfig } from '../../config.ts';
+import { admitWriteBack } from '../disk-headroom.ts';
 
-type JournalPorts = Omit<JournalOptions, 'checkpointBytes' | 'checkpointMs'>;
+type JournalPorts = Omit<JournalOptions, 'checkpointBytes' | 'checkpointMs' | 'admit'> & {
+  readonly freeBytes?: (() => Promise<number>) | undefined;
+};
 
 /** The metadata.version from which brokers write a journal, which earlier releases would not replay. */
 const journalLevel = 9;
 
 /** Rejects with CORRUPT_LOG if the journal is corrupt. */
 export async function openBrokerJournal(
-  { journal: given, data }: BrokerConfig,
+  { journal: settings, data, limits }: BrokerConfig,
   ports: JournalPorts,
   image: MetadataImage,
 ): Promise<{ readonly journal: Journal; readonly logDisk: Disk }> {
-  // A configuration object that was written for an earlier release has no such section.
-  const settings = given ?? brokerSchema.shape.journal.parse(undefined);
   const { 'write-bytes': writeBytes, 'checkpoint-bytes': checkpointBytes, 'checkpoint-ms': checkpointMs } = settings;
   const writeBytesMax = (): number =>
     levelOf(image.cluster.features, 'metadata.version') >= journalLevel ? writeBytes : 0;
+  const { freeBytes } = ports;
+  const admit =
+    freeBytes && (async (bytes: number) => admitWriteBack(await freeBytes(), bytes, limits['disk-headroom-bytes']));
   try {
-    const journal = await openJournal({ ...ports, checkpointBytes, checkpointMs });
+    const journal = await openJournal({ ...ports, checkpointBytes, checkpointMs, admit });
     return { journal, logDisk: journaledDisk(ports.disk, journal, writeBytesMax) };
   } catch (cause) {
     if (!isDomainError(cause) || cause.code !== 'CORRUPT_LOG') throw cause;
