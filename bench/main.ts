@@ -1,22 +1,24 @@
 /**
  * `npm run bench`: measures the product on this machine, with real processes on a real disk. The suites: `data` is what one
  * client gets out of brokers and gateway, `peers` the same for other systems beside it, `apps` the loads of typical applications,
- * `requests` callers that await each record or commit, `security` the cost of TLS and ACLs, `ci` a check of a minute against
+ * `requests` callers that await each record or commit, `backup` backing up and restoring, `security` the cost of TLS and ACLs, `ci` a check of a minute against
  * committed ratios, `controllers` the metadata quorum, `moves` what clients feel while replicas move and brokers restart, `hostile`
  * what they feel beside callers that mean harm, `groups` consumer groups and transactions beside Kafka, `queries` scans at a gateway,
  * `load` bulk loads, `kafka` Kafka clients at a gateway, and `plots` regenerates the charts and figures of docs/benchmarks.md and the README from results.
  * Figures are printed and written below `bench/results`, pictures below `docs/img`;
  * those of a run that is not the whole suite below `bench/results/scratch`.
  *
- *   npm run bench -- [--suite data|peers|apps|requests|security|ci|controllers|moves|hostile|groups|queries|load|kafka|footprint|plots] [--only CASE,...] [--quick] [--runs 3] [--scale 1]
+ *   npm run bench -- [--suite data|peers|apps|requests|backup|security|ci|controllers|moves|hostile|groups|queries|load|kafka|footprint|plots] [--only CASE,...] [--quick] [--runs 3] [--scale 1]
  *                    [--out DIR] [--plots DIR] [--folder DIR] [--update] [--server-node-options=OPTIONS]
  */
+
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { runCases } from './apps/run-cases.ts';
 import { appsSuite } from './apps/suite.ts';
+import { backupSuite } from './backup.ts';
 import { redraw, runSuite } from './case-suite.ts';
 import { checkRatios } from './ci.ts';
 import { controllersSuite } from './controllers/suite.ts';
@@ -43,6 +45,7 @@ const suites: Readonly<Record<string, (options: SuiteOptions) => Promise<void>>>
   security: (options) => runSuite(securitySuite, options),
   apps: (options) => runCases(appsSuite, options),
   requests: (options) => runCases(requestsSuite, options),
+  backup: (options) => runCases(backupSuite, options),
   ci: checkRatios,
   controllers: (options) => runParts(controllersSuite, options),
   moves: (options) => runParts(movesSuite, options),

@@ -8,11 +8,14 @@ import type { Target } from './target.ts';
 const bin = fileURLToPath(new URL('../../apps/cli/bin/fleetmq.mjs', import.meta.url));
 
 /** Its one entrance is `gateway`. */
-export async function startSingleNode(folder: string): Promise<Target & { readonly url: string }> {
+export async function startSingleNode(
+  folder: string,
+  flags: readonly string[] = [],
+): Promise<Target & { readonly url: string }> {
   const [port = 0] = await freePorts(1);
   const server = await Server.start({
     program: process.execPath,
-    parameters: [bin, 'server', `--listen.client.port=${port}`, '--data.folder', join(folder, 'data')],
+    parameters: [bin, 'server', `--listen.client.port=${port}`, '--data.folder', join(folder, 'data'), ...flags],
     cwd: folder,
     logFile: join(folder, 'server.log'),
     port,

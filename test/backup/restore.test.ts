@@ -43,6 +43,7 @@ test('a secured single node is restored into a cluster, with records, settings, 
     });
     orders = await readAll(client, 'orders');
     // The last records reach the store only because the node shuts down.
+    await old.broker(1).stop();
   }
 
   await using fresh = await startBackedUp(store.path, { secure: true, brokers: 3 });
@@ -166,6 +167,7 @@ test('a restore survives the loss of its coordinator, and a waiting group resume
     await using old = await startBackedUp(store.path, { topics: { orders: {} } });
     await write(old.client, 'orders', values);
     await old.client.admin.groups.reset('billing', 398, { partitions: [{ topic: 'orders', partition: 0 }] });
+    await old.client.admin.backup.sync();
   }
   await using fresh = await startBackedUp(store.path, { brokers: 3 });
   const { backup } = fresh.client.admin;

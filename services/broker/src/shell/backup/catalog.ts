@@ -4,7 +4,7 @@ import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type { ArchiveMetadata } from '@fleetmq/gen/broker/archive';
 import type { ClusterBackupSchema } from '@fleetmq/gen/client/backup';
 import type { TopicState } from '@fleetmq/gen/controller/metadata_log';
-import { compareText } from '@fleetmq/metadata';
+import { compareText, isInternalTopic } from '@fleetmq/metadata';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { History } from '../../domain/backup/history.ts';
 import type { PointName } from '../../domain/backup/names.ts';
@@ -92,9 +92,11 @@ export async function describeBackup(
     ...userTopics(metadata).map(({ name, topicId, partitionCount }) => {
       return { name, partitionCount, offsetCount: BigInt(counts.get(topicId) ?? 0) };
     }),
-    ...metadata.deletions.map(({ name, partitionCount, offsetCount, timeMs }) => {
-      return { name, partitionCount, offsetCount, deletedTime: timestampFromMs(Number(timeMs)) };
-    }),
+    ...metadata.deletions
+      .filter(({ name }) => !isInternalTopic(name))
+      .map(({ name, partitionCount, offsetCount, timeMs }) => {
+        return { name, partitionCount, offsetCount, deletedTime: timestampFromMs(Number(timeMs)) };
+      }),
   ];
   return { ...head, topics: topics.sort((a, b) => compareText(a.name, b.name)) };
 }

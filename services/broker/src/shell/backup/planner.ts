@@ -5,7 +5,15 @@
 import { create } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type { GroupCoordinator } from '@fleetmq/coordinator';
-import { ArchiveRangeSchema, type ArchiveTopic, type PlannedOffset, PlannedOffsetSchema, type RestorePlan, RestorePlanSchema, type ArchiveMetadata } from '@fleetmq/gen/broker/archive';
+import {
+  type ArchiveMetadata,
+  ArchiveRangeSchema,
+  type ArchiveTopic,
+  type PlannedOffset,
+  PlannedOffsetSchema,
+  type RestorePlan,
+  RestorePlanSchema,
+} from '@fleetmq/gen/broker/archive';
 import {
   compareText,
   effectiveTopicConfig,
@@ -17,7 +25,7 @@ import {
   validateTopicConfig,
 } from '@fleetmq/metadata';
 import { securityEntryFromProto, topicFromMessage, topicStateMessage } from '@fleetmq/metadata/wire';
-import { DomainError, isTopicName, type Random, randomId } from '@fleetmq/shared';
+import { DomainError, isTopicName, loadGroupPrefix, type Random, randomId } from '@fleetmq/shared';
 import { keyOf, neverComplete, type Range } from '../../domain/backup/position.ts';
 import { sourceOf } from '../../domain/backup/window.ts';
 import { fromPlain } from '../../wire/backup/numbers.ts';
@@ -25,7 +33,7 @@ import type { Archive } from './archive.ts';
 import { chooseBackup, formatTime } from './catalog.ts';
 import { findCut, type NamedSource } from './cut-finder.ts';
 import { Problems } from './problems.ts';
-import { readRanges, type ReaderOptions } from './range-reader.ts';
+import { type ReaderOptions, readRanges } from './range-reader.ts';
 import { type ChosenPoints, choosePoints } from './restore-points.ts';
 
 export interface RestoreRequest {
@@ -66,27 +74,40 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   const backup = await chooseBackup(own, { ...request, isOwnWanted: !isWhole }, signal);
   const notes: string[] = [];
   const points = await choosePoints(backup, request, notes, signal);
-  const archived = [...points.metadata.topics, ...points.newTopics].filter(({ state }) => isWhole || state?.internal || state?.name === request.topic);
+  const archived = [...points.metadata.topics, ...points.newTopics].filter(
+    ({ state }) => isWhole || state?.internal || state?.name === request.topic,
+  );
   const sources = archived.flatMap((topic) => sourcesOf(imageOf(topic), points));
   const problems = new Problems();
   const reader = { ...backup, signal };
   const { cut, completedCount, groups } = await findCut(sources, points.timeMs, problems, reader);
-  if (completedCount > 0) notes.push(`Records from just after that time are included to complete ${completedCount} transactions.`);
+  if (completedCount > 0)
+    notes.push(`Records from just after that time are included to complete ${completedCount} transactions.`);
 
   const byTopic = Map.groupBy(sources, ({ range }) => range.topicId);
-  const topics = archived.flatMap((topic): Restored[] => {
-    const source = imageOf(topic);
-    const ranges = (byTopic.get(source.topicId) ?? []).map(({ range }) => ({ ...range, endOffset: cut.offsetOf(keyOf(range)) })).filter(({ endOffset }) => endOffset > 0);
-    if (source.internal || (points.newTopics.includes(topic) && ranges.length === 0 && isWhole)) return [];
-    return [{ source, ranges, name: request.newName || source.name, ...settingsOf(topic, request, points, image, notes) }];
-  }).sort((a, b) => compareText(a.name, b.name));
+  const topics = archived
+    .flatMap((topic): Restored[] => {
+      const source = imageOf(topic);
+      const ranges = (byTopic.get(source.topicId) ?? [])
+        .map(({ range }) => ({ ...range, endOffset: cut.offsetOf(keyOf(range)) }))
+        .filter(({ endOffset }) => endOffset > 0);
+      if (source.internal || (points.newTopics.includes(topic) && ranges.length === 0 && isWhole)) return [];
+      return [
+        { source, ranges, name: request.newName || source.name, ...settingsOf(topic, request, points, image, notes) },
+      ];
+    })
+    .sort((a, b) => compareText(a.name, b.name));
   await addMissing(topics, problems, reader);
   const complete = backup.history.points.findLast(({ isComplete, round }) => isComplete && round < points.after.round);
   if (addLagging(sources, problems) && complete !== undefined) {
-    notes.push(`Some partitions were not fully backed up at that time, so transactions that wrote to them may be incomplete. The backup was last complete at ${formatTime(complete.timeMs)}.`);
+    notes.push(
+      `Some partitions were not fully backed up at that time, so transactions that wrote to them may be incomplete. The backup was last complete at ${formatTime(complete.timeMs)}.`,
+    );
   }
   const offsets = offsetsOf(groups, topics, notes);
-  const { security, clusterConfig } = isWhole ? clusterEntriesOf(points.metadata, image, notes) : { security: [], clusterConfig: {} };
+  const { security, clusterConfig } = isWhole
+    ? clusterEntriesOf(points.metadata, image, notes)
+    : { security: [], clusterConfig: {} };
   const timeMs = Math.min(points.timeMs, points.after.timeMs);
   warnOfRetention(topics, new Map([...Object.entries(clusterConfig), ...image.cluster.config]), nowMs - timeMs, notes);
   const countOf = (kind: string): number => security.filter(({ entry }) => entry.case === kind).length;
@@ -129,7 +150,11 @@ async function addMissing(topics: readonly Restored[], problems: Problems, reade
 }
 
 /** Returns the backup's security entries and cluster settings, without those that this cluster has. */
-function clusterEntriesOf(metadata: ArchiveMetadata, image: MetadataImage, notes: string[]): Pick<RestorePlan, 'security' | 'clusterConfig'> {
+function clusterEntriesOf(
+  metadata: ArchiveMetadata,
+  image: MetadataImage,
+  notes: string[],
+): Pick<RestorePlan, 'security' | 'clusterConfig'> {
   const { kept = [], security = [] } = Object.groupBy(metadata.security, (entry) =>
     image.security.has(securityKey(securityEntryFromProto(entry))) ? 'kept' : 'security',
   );
@@ -139,14 +164,21 @@ function clusterEntriesOf(metadata: ArchiveMetadata, image: MetadataImage, notes
   return { security, clusterConfig: Object.fromEntries(settings) };
 }
 
-function warnOfRetention(topics: readonly Restored[], config: ReadonlyMap<string, string>, ageMs: number, notes: string[]): void {
+function warnOfRetention(
+  topics: readonly Restored[],
+  config: ReadonlyMap<string, string>,
+  ageMs: number,
+  notes: string[],
+): void {
   const expiring = topics.filter((topic) => {
     const { deletes, retentionMs } = effectiveTopicConfig(topic, { config }, topic.replicationFactor);
     return deletes && retentionMs !== undefined && ageMs > Math.min(staleMs, retentionMs / 10);
   });
   if (expiring.length === 0) return;
   const names = listed(expiring.map(({ name }) => name));
-  notes.push(`Retention applies as soon as the restore ends, and may delete the oldest records of ${names}. To keep them, restore with retention.ms=-1.`);
+  notes.push(
+    `Retention applies as soon as the restore ends, and may delete the oldest records of ${names}. To keep them, restore with retention.ms=-1.`,
+  );
 }
 
 function checkRequest({ topic, newName, config, replicationFactor }: RestoreRequest, image: MetadataImage): void {
@@ -240,7 +272,9 @@ function offsetsOf(groups: GroupCoordinator, topics: readonly Restored[], notes:
     ]),
   );
   const lowered = new Set<string>();
-  const offsets = [...groups.groups.keys()].flatMap((groupId) =>
+  // A load's checkpoint belongs to the old topic ID, and may count records that are not restored.
+  const groupIds = [...groups.groups.keys()].filter((groupId) => !groupId.startsWith(loadGroupPrefix));
+  const offsets = groupIds.flatMap((groupId) =>
     groups
       .progress(groupId, (name) => byName.get(name)?.source)
       .map(({ target: { topic, partition }, offset, metadata = '' }) => {
