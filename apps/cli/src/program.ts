@@ -8,6 +8,7 @@ import { releaseVersion } from '@fleetmq/shared';
 import { Command, CommanderError } from 'commander';
 import { describeFailure, exitCode, formatFailure, UsageError } from './failure.ts';
 import { addAcl } from './grammar/acl.ts';
+import { addBackup } from './grammar/backup.ts';
 import { addBench } from './grammar/bench.ts';
 import { addBroker } from './grammar/broker.ts';
 import { addCerts } from './grammar/certs.ts';
@@ -47,6 +48,7 @@ const groups = [
   addBroker,
   addPartition,
   addController,
+  addBackup,
   addCerts,
   addLogin,
   addContext,

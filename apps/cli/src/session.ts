@@ -1,7 +1,7 @@
 /** The options that every cluster command has, the connection that they describe, and the steps that many commands share. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@fleetmq/client';
-import { isDomainError } from '@fleetmq/shared';
+import { type DomainError, isDomainError } from '@fleetmq/shared';
 import { listItems } from './arguments/parse.ts';
 import { type Credentials, loadCredentials } from './connection/credentials.ts';
 import { explainRefusal } from './connection/refusal.ts';
@@ -80,12 +80,14 @@ export async function withConnection<Result>(
 export async function ifAvailable<Result>(
   { timeout }: ConnectionOptions,
   lookUp: (bounds: { readonly timeoutMs: number }) => Promise<Result>,
+  onFailure?: (error: DomainError) => void,
 ): Promise<Result | undefined> {
   try {
     return await lookUp({ timeoutMs: Math.min(timeout, pingTimeoutMs) });
   } catch (error) {
-    if (isDomainError(error)) return undefined;
-    throw error;
+    if (!isDomainError(error)) throw error;
+    onFailure?.(error);
+    return undefined;
   }
 }
 

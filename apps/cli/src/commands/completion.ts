@@ -32,6 +32,9 @@ complete -c fleetmq -n 'contains -- (commandline -opc)[-1] -f --file --data; or 
 
 const lookupTimeoutMs = 1000;
 
+/** These options of `fleetmq backup` name what is in the store, which the cluster may no longer have. */
+const backupKinds: Readonly<Record<string, string>> = { topic: 'backup-topic', cluster: 'backup-cluster' };
+
 export async function printScript(terminal: Terminal, shell: keyof typeof scripts): Promise<void> {
   await write(terminal.stdout, scripts[shell]);
 }
@@ -78,7 +81,8 @@ async function candidatesAt(terminal: Terminal, cursor: Cursor, prefix: string):
   const slot = option ?? command.registeredArguments[argumentCount];
   const settings = settingsFrom((name) => values.get(spellingOf(name)));
   const connection = { ...settings, context: values.get('context'), timeout: lookupTimeoutMs, quiet: true };
-  return slot?.argChoices ?? (await namesOf(terminal, connection, slot?.name(), prefix));
+  const kind = command.parent?.name() === 'backup' ? (backupKinds[slot?.name() ?? ''] ?? slot?.name()) : slot?.name();
+  return slot?.argChoices ?? (await namesOf(terminal, connection, kind, prefix));
 }
 
 /** An argument or option is completed by its name: a topic, group or user from the cluster, and a context from the store. */
@@ -89,10 +93,16 @@ async function namesOf(
   prefix: string,
 ): Promise<readonly string[]> {
   if (kind === 'context') return await new ContextStore(terminal.env).names();
-  if (kind !== 'topic' && kind !== 'group' && kind !== 'user' && kind !== 'principal') return [];
+  const isInStore = Object.values(backupKinds).includes(kind ?? '');
+  if (!isInStore && kind !== 'topic' && kind !== 'group' && kind !== 'user' && kind !== 'principal') return [];
   // Completion must never wait for a password, at a prompt or on stdin.
   const withoutInput = { ...terminal, stdin: Readable.from([]), isInteractive: false };
   return await withClient(withoutInput, connection, async ({ admin }) => {
+    if (isInStore) {
+      const clusters = await admin.backup.list({ timeoutMs: lookupTimeoutMs });
+      if (kind === 'backup-cluster') return clusters.map(({ clusterId }) => clusterId);
+      return [...new Set(clusters.flatMap(({ topics }) => topics.map(({ name }) => name)))];
+    }
     if (kind === 'topic') return (await admin.listTopics({ prefix })).map(({ name }) => name);
     if (kind === 'group') return (await admin.groups.list({ prefix })).map(({ groupId }) => groupId);
     return (await admin.users.list()).map(({ name }) => name);

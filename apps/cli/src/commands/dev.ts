@@ -33,6 +33,7 @@ interface DevOptions extends QuietOption {
   readonly timeout: number;
   readonly logLevel?: string;
   readonly secure?: boolean;
+  readonly 'backup.url'?: string;
 }
 
 /** At their default intervals, heartbeats take most of an idle cluster's CPU time, and this one shares a laptop. */
@@ -43,6 +44,7 @@ export async function dev(terminal: Terminal, options: DevOptions): Promise<void
   checkBrokerCount(options.data, options);
   const security = options.secure ? await prepareLocalSecurity(options.data, fleetSize(options)) : undefined;
   const flags = options.logLevel === undefined ? [] : [`--log.level=${options.logLevel}`];
+  const backup = options['backup.url'] === undefined ? [] : [`--backup.url=${options['backup.url']}`];
   const running = new Set<ServiceProcess>();
   const killAll = (): void => {
     for (const member of running) member.signal('SIGKILL');
@@ -63,7 +65,7 @@ export async function dev(terminal: Terminal, options: DevOptions): Promise<void
       startTimeoutMs: options.timeout,
       security,
       entryPoint: mainOf,
-      flags: { controller: [...flags, ...slowHeartbeats], broker: flags, gateway: flags },
+      flags: { controller: [...flags, ...slowHeartbeats], broker: [...flags, ...backup], gateway: flags },
       signal: terminal.interrupted,
       onStarted: (member) => {
         running.add(member);

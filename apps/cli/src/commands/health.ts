@@ -1,12 +1,13 @@
-/** `fleetmq cluster health`: judges a cluster by what its controllers report. */
-import type { ClusterDescription } from '@fleetmq/client';
+/** `fleetmq cluster health`: judges a cluster by what its controllers report, and by its backup. */
+import type { Admin, ClusterDescription } from '@fleetmq/client';
+import { backupHealthOf, formatDuration } from '@fleetmq/client/formats';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
 import type { FailedReplica, FullDisk } from '@fleetmq/gen/controller/admin';
-import { isDomainError } from '@fleetmq/shared';
+import { DomainError, isDomainError } from '@fleetmq/shared';
 import { Cancelled, Unhealthy } from '../failure.ts';
 import { printOne } from '../output/print.ts';
 import { countOf } from '../output/words.ts';
-import { type CommonOptions, pause, withClient } from '../session.ts';
+import { type CommonOptions, ifAvailable, pause, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 import { brokerStates, lagOf } from './node-tables.ts';
 
@@ -27,6 +28,14 @@ interface HealthReport {
   readonly offlinePartitions: number;
   readonly underReplicatedPartitions: number;
   readonly failedReplicas: number;
+  /** Absent if the gateway does not report it, for example because it is older or the caller lacks the permission. */
+  readonly backup?: BackupReport;
+}
+
+interface BackupReport extends ReturnType<typeof backupHealthOf> {
+  /** A watch leaves it out, because it would print every reading. */
+  readonly lagMs: number | undefined;
+  readonly unfinishedRestores: number;
 }
 
 const failedReplicasShown = 10;
@@ -40,19 +49,42 @@ export async function clusterHealth(terminal: Terminal, options: HealthOptions):
     let last: HealthReport | undefined;
     let printed = '';
     do {
-      const report = await admin
-        .describeCluster({ signal: terminal.interrupted })
-        .then(reportOf, (error: unknown) => withoutResponse(error, last, terminal.interrupted.aborted));
+      const report = await check(terminal, options, admin, isWatching).catch((error: unknown) =>
+        withoutResponse(error, last, terminal.interrupted.aborted),
+      );
       last = report;
       const lines = formatReport(report);
       const shown = JSON.stringify(format === 'table' ? lines : report);
       const isOpen = shown === printed || (await printOne(terminal, format, report, () => lines));
       printed = shown;
-      if (!isWatching && !report.healthy) throw new Unhealthy(report.problems.join('; '));
+      if (!isWatching && !report.healthy) {
+        const isOnlyBackup = report.backup?.needsAttention === true && report.problems.length === 1;
+        throw new Unhealthy(report.problems.join('; '), isOnlyBackup ? 'fleetmq backup status' : undefined);
+      }
       if (exitWhenHealthy ? report.healthy : !watch || !isOpen) return;
     } while (await pause(terminal, interval));
     if (exitWhenHealthy) throw new Cancelled('interrupted before the cluster was healthy');
   });
+}
+
+async function check(
+  terminal: Terminal,
+  options: HealthOptions,
+  admin: Admin,
+  isWatching: boolean,
+): Promise<HealthReport> {
+  const signal = terminal.interrupted;
+  const [cluster, backup] = await Promise.all([
+    admin.describeCluster({ signal }),
+    ifAvailable(options, async (bounds): Promise<BackupReport> => {
+      const status = await admin.backup.status({ ...bounds, signal });
+      const lagMs = isWatching ? undefined : status?.lagMs;
+      return { ...backupHealthOf(status), lagMs, unfinishedRestores: status?.restoreIds.length ?? 0 };
+    }),
+  ]);
+  // An interrupted lookup must not make a failing backup look healthy.
+  if (signal.aborted) throw new DomainError('CANCELLED', 'the check was interrupted');
+  return reportOf(cluster, backup);
 }
 
 /** A watch reports unreachable controllers as a problem and continues. It fails only on its first check or on a permanent error. */
@@ -63,7 +95,7 @@ function withoutResponse(error: unknown, last: HealthReport | undefined, isInter
   return { ...last, healthy: false, problems: [`the controllers are not responding: ${error.code}`] };
 }
 
-export function reportOf(cluster: ClusterDescription): HealthReport {
+export function reportOf(cluster: ClusterDescription, backup?: BackupReport): HealthReport {
   const { controllers, brokers, offlinePartitionCount, underReplicatedPartitionCount, failedReplicas } = cluster;
   const problems: string[] = [];
   if (cluster.lostMetadata !== '') problems.push(`no change is accepted, because ${cluster.lostMetadata}`);
@@ -85,6 +117,7 @@ export function reportOf(cluster: ClusterDescription): HealthReport {
   if (failedReplicas.length > failedReplicasShown) {
     problems.push(countOf(failedReplicas.length - failedReplicasShown, 'more failed log'));
   }
+  if (backup?.needsAttention) problems.push(`the backup is ${backup.text}`);
   return {
     healthy: problems.length === 0,
     problems,
@@ -99,6 +132,7 @@ export function reportOf(cluster: ClusterDescription): HealthReport {
     offlinePartitions: offlinePartitionCount,
     underReplicatedPartitions: underReplicatedPartitionCount,
     failedReplicas: failedReplicas.length,
+    ...(backup && { backup }),
   };
 }
 
@@ -119,8 +153,20 @@ export function describeFailed({ topicPartition, brokerId, reason }: FailedRepli
   return `the log of ${topicPartition?.topic}-${topicPartition?.partition} on broker ${brokerId} has failed: ${reason}`;
 }
 
-function formatReport({ healthy, problems, leaderId, controllers, activeBrokers, brokers }: HealthReport): string[] {
+function formatReport(report: HealthReport): string[] {
+  const { healthy, problems, leaderId, controllers, activeBrokers, brokers, backup } = report;
   const voters = countOf(controllers.filter(({ voter }) => voter).length, 'voting controller');
   const summary = `${voters}, led by ${leaderId}; ${activeBrokers} of ${countOf(brokers, 'broker')} active`;
-  return [`${healthy ? 'healthy' : 'not healthy'}: ${summary}`, ...problems.map((each) => `  ${each}`)];
+  return [
+    `${healthy ? 'healthy' : 'not healthy'}: ${summary}`,
+    ...problems.map((each) => `  ${each}`),
+    ...(backup ? [formatBackup(backup)] : []),
+  ];
+}
+
+/** If the backup needs attention, the reason is among the problems. */
+function formatBackup({ state, needsAttention, text, lagMs, unfinishedRestores }: BackupReport): string {
+  const lag = lagMs === undefined ? '' : `, lag ${formatDuration(lagMs)}`;
+  const restores = unfinishedRestores === 0 ? '' : `; ${countOf(unfinishedRestores, 'restore')} in progress`;
+  return `backup: ${needsAttention ? state : text}${lag}${restores}`;
 }

@@ -1,13 +1,14 @@
 /** `fleetmq topic delete-records` and `delete`. Both count the records that they would delete before they ask. */
 import type { Admin, OffsetListing, PartitionRef } from '@fleetmq/client';
+import { describeTopicBackup } from '@fleetmq/client/formats';
 import { DomainError } from '@fleetmq/shared';
 import type { Position } from '../arguments/parse.ts';
 import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
-import { UsageError } from '../failure.ts';
+import { Cancelled, UsageError } from '../failure.ts';
 import { say } from '../output/notices.ts';
 import { type Column, printRows } from '../output/print.ts';
 import { countOf, formatPosition, listOf } from '../output/words.ts';
-import { sayDone, withClient } from '../session.ts';
+import { ifAvailable, sayDone, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 import { describeTotal, measureLogs } from './topic-logs.ts';
 
@@ -63,15 +64,42 @@ async function assertReached(admin: Admin, refs: readonly PartitionRef[], offset
 }
 
 export async function deleteTopic(terminal: Terminal, name: string, options: DestructiveOptions): Promise<void> {
-  const action = `permanently delete topic ${name}`;
-  requireConfirmable(terminal, options, action);
+  requireConfirmable(terminal, options, `delete topic ${name}`);
   await withClient(terminal, options, async ({ admin }) => {
     const { topic } = await admin.describeTopic(name);
-    const logs = await measureLogs(admin, topic, options);
+    let isBackupUnknown = false;
+    const [logs, backup] = await Promise.all([
+      measureLogs(admin, topic, options),
+      ifAvailable(
+        options,
+        (bounds) => admin.backup.status(bounds),
+        ({ code }) => {
+          isBackupUnknown = code !== 'UNIMPLEMENTED';
+        },
+      ),
+    ]);
     const contents = describeTotal(topic, logs);
-    const plan = { action: `${action} (${contents})`, plain: { topic: name, deleted: false, offsets: logs } };
+    const deletion = `delete topic ${name} (${contents})`;
+    const withoutBackup = `permanently ${deletion}${isBackupUnknown ? ', unless the cluster has a backup' : ''}`;
+    const action = backup === undefined ? withoutBackup : `${deletion}. ${describeTopicBackup(backup)}`;
+    const plan = { action, plain: { topic: name, deleted: false, offsets: logs } };
     if (!(await confirm(terminal, options, plan))) return;
+    if (backup !== undefined) await backUpLastRecords(terminal, options, admin);
     await admin.deleteTopic(name);
     await sayDone(terminal, options, `deleted topic ${name} (${contents})`, { topic: name, deleted: true });
   });
+}
+
+/** A failure does not stop the deletion, which may be the way to free a disk while the store is down. */
+async function backUpLastRecords(terminal: Terminal, options: DestructiveOptions, admin: Admin): Promise<void> {
+  const signal = terminal.interrupted;
+  await ifAvailable(
+    options,
+    (bounds) => admin.backup.sync({ ...bounds, signal }),
+    ({ code, message }) => {
+      if (signal.aborted) throw new Cancelled('interrupted, so nothing was changed');
+      if (code !== 'UNAUTHORIZED')
+        void say(terminal, options, `the topic's last records may not be in the backup: ${message}`);
+    },
+  );
 }

@@ -1,6 +1,7 @@
 /** Measures the logs of a topic for display. A partition whose leader is down is left out, so that the rest can still be shown. */
 import type { Admin } from '@fleetmq/client';
 import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
+import type { DomainError } from '@fleetmq/shared';
 import { countOf, formatBytes } from '../output/words.ts';
 import { type ConnectionOptions, ifAvailable } from '../session.ts';
 
@@ -19,20 +20,25 @@ export async function measureLogs(
   admin: Admin,
   topic: TopicMetadata,
   options: ConnectionOptions,
+  onFailure?: (error: DomainError) => void,
 ): Promise<LogExtent[]> {
   const byLeader = Map.groupBy(topic.partitions, ({ leaderId }) => leaderId);
   byLeader.delete(0);
   const measured = [...byLeader.values()].map((partitions) =>
-    ifAvailable(options, async (bounds) => {
-      const refs = partitions.map(({ partition }) => ({ topic: topic.name, partition }));
-      // The start is read first, so that it is never past the end.
-      const starts = await admin.listOffsets(refs, 'earliest', bounds);
-      const ends = await admin.listOffsets(refs, 'latest', { ...bounds, sizes: true });
-      return ends.map(({ partition, offset: endOffset, sizeBytes }, index) => {
-        const startOffset = starts[index]?.offset ?? 0;
-        return { partition, startOffset, endOffset, records: endOffset - startOffset, sizeBytes };
-      });
-    }),
+    ifAvailable(
+      options,
+      async (bounds) => {
+        const refs = partitions.map(({ partition }) => ({ topic: topic.name, partition }));
+        // The start is read first, so that it is never past the end.
+        const starts = await admin.listOffsets(refs, 'earliest', bounds);
+        const ends = await admin.listOffsets(refs, 'latest', { ...bounds, sizes: true });
+        return ends.map(({ partition, offset: endOffset, sizeBytes }, index) => {
+          const startOffset = starts[index]?.offset ?? 0;
+          return { partition, startOffset, endOffset, records: endOffset - startOffset, sizeBytes };
+        });
+      },
+      onFailure,
+    ),
   );
   return (await Promise.all(measured)).flatMap((logs) => logs ?? []).sort((a, b) => a.partition - b.partition);
 }

@@ -73,7 +73,10 @@ const partitionColumns: Column<PartitionMetadata>[] = [
 export async function describeTopic(terminal: Terminal, name: string, options: CommonOptions): Promise<void> {
   await withClient(terminal, options, async ({ admin }) => {
     const { topic, config, failedReplicas } = await admin.describeTopic(name);
-    const logs = await measureLogs(admin, topic, options);
+    let whyUnmeasured: string | undefined;
+    const logs = await measureLogs(admin, topic, options, ({ message }) => {
+      whyUnmeasured ??= message;
+    });
     const plain = {
       topic: plainOf(TopicMetadataSchema, topic),
       offsets: logs,
@@ -91,6 +94,7 @@ export async function describeTopic(terminal: Terminal, name: string, options: C
       '',
       table(config, configColumns),
     ]);
+    if (whyUnmeasured !== undefined) await say(terminal, options, `some offsets are unavailable: ${whyUnmeasured}`);
   });
 }
 

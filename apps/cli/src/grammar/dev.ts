@@ -22,6 +22,7 @@ export function addDev(program: Command, terminal: Terminal): void {
     )
     .option('--free-ports', 'pick unused ports; the same as --port 0')
     .addOption(durationOption('--timeout', 'how long to wait for the cluster to start', '1m'))
+    .option('--backup.url <url>', 'back up continuously to s3://BUCKET/PREFIX or file:///PATH')
     .option('--log-level <level>', 'the log level of every process')
     .option('-q, --quiet', 'print only errors to stderr')
     .hook('preAction', (command) => {
@@ -36,6 +37,7 @@ export function addDev(program: Command, terminal: Terminal): void {
       examples(
         'fleetmq dev',
         'fleetmq dev --secure',
+        'fleetmq dev --backup.url file:///mnt/backup',
         'fleetmq dev --controllers 1 --brokers 1 --data /tmp/scratch --free-ports',
       ),
     )

@@ -28,6 +28,7 @@ export function addServer(program: Command, terminal: Terminal): void {
       examples(
         'fleetmq server',
         'fleetmq server --data.folder /var/lib/fleetmq --listen.client.port 8600',
+        'fleetmq server --backup.url s3://my-bucket/fleetmq',
         'fleetmq server --security.mode secured --listen.client.host 0.0.0.0 --security.tls.hosts mq.example.com',
         'fleetmq server --role broker --config /etc/fleetmq/broker.yaml',
       ),

@@ -58,7 +58,9 @@ export function addTopic(program: Command, terminal: Terminal): void {
       ),
     )
     .action(deletion((m) => m.deleteRecords));
-  destructive(clusterCommand(topic, 'delete <topic>', 'permanently delete a topic and its records'))
+  destructive(
+    clusterCommand(topic, 'delete <topic>', 'delete a topic and its records, permanently unless backup is on'),
+  )
     .addHelpText('after', examples('fleetmq topic delete orders'))
     .action(deletion((m) => m.deleteTopic));
 }

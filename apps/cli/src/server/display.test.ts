@@ -49,3 +49,7 @@ test('the summary of a secured server says how to log in, and omits what is turn
     '  CA       /d/ca.crt',
   ]);
 });
+
+test('the summary shows where the backup goes', () => {
+  assert.match(formatSummary({ url: 'http://h:1', data: '/d', backup: 's3://b/p' }), /^ {2}Backup {3}s3:\/\/b\/p$/m);
+});

@@ -10,6 +10,8 @@ export interface Summary {
   /** The `host:port` for Kafka clients, unless their protocol is turned off. */
   readonly kafka: string | undefined;
   readonly data: string;
+  /** The `backup.url`, unless backup is off. */
+  readonly backup: string | undefined;
   readonly hasConsole: boolean;
   readonly security: { readonly caFile: string; readonly user: string; readonly passwordFile: string } | undefined;
 }
@@ -31,11 +33,12 @@ interface LoggedError {
   readonly cause?: unknown;
 }
 
-export function formatSummary({ url, kafka, data, hasConsole, security }: Summary): string {
+export function formatSummary({ url, kafka, data, backup, hasConsole, security }: Summary): string {
   const rows = [
     ['Console', hasConsole && `${url}/`],
     ['Kafka', kafka],
     ['Data', data],
+    ['Backup', backup],
     ['Login', security && `${security.user}, with the password in ${security.passwordFile}`],
     ['CA', security?.caFile],
   ] as const;

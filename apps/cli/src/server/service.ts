@@ -80,7 +80,8 @@ async function startServer(config: ServerConfig, context: ServiceContext): Promi
   const kafkaListener = listeners.kafka ?? listeners.client;
   const hasKafka = valueAt(config, ['kafka', 'enabled']) === true;
   const kafka = hasKafka ? `${urlHostOf(kafkaListener.host)}:${kafkaListener.port}` : undefined;
-  const about = { url, kafka, data: path.resolve(data.folder), security: login };
+  const backup = valueAt(config, ['backup', 'url']) as string | undefined;
+  const about = { url, kafka, data: path.resolve(data.folder), backup, security: login };
   const services = opened.move();
   return {
     description: { ...about, ...described },

@@ -1,7 +1,8 @@
 /** The text formats that the command line and the web console share. Nothing here calls a server. */
 export { binaryFormatOf, headOf, markedEncodingOf } from '@fleetmq/record/rows';
+export { backupHealthOf, describeTopicBackup } from './backup.ts';
 export { type CsvStyle, csvField, recordCells, recordColumns } from './csv.ts';
 export { escapeBytes, escapeJson, escapeLines, escapeText, toText } from './escape.ts';
 export { describeReading } from './load-report.ts';
-export { countOf, formatBytes } from './quantities.ts';
+export { countOf, formatBytes, formatDuration } from './quantities.ts';
 export { fromBase64, isExport, readExportedRecord, recordToJson, toBase64 } from './record-json.ts';

@@ -1,4 +1,4 @@
-/** Formats sizes and counts for people. */
+/** Formats sizes, counts and durations for people. */
 
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 
@@ -16,4 +16,17 @@ export function formatBytes(bytes: number | bigint): string {
 /** `1 record`, `2 records`. */
 export function countOf(count: number | bigint, noun: string): string {
   return `${count} ${noun}${Number(count) === 1 ? '' : 's'}`;
+}
+
+const durationUnits = [
+  ['d', 86_400_000],
+  ['h', 3_600_000],
+  ['min', 60_000],
+  ['s', 1_000],
+] as const;
+
+/** `250 ms`, `1.5 min`, `7 d`. */
+export function formatDuration(ms: number): string {
+  const [unit, size] = durationUnits.find(([, size]) => ms >= size) ?? ['ms', 1];
+  return `${(Math.round((ms / size) * 10) / 10).toLocaleString('en-US')} ${unit}`;
 }

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { backupHealthOf, describeTopicBackup } from './backup.ts';
+
+const healthy = { backupTimeMs: 1, lagMs: 0, intervalMs: 1_000, retentionMs: 604_800_000, laggingPartitions: [] };
+
+test('a backup needs attention if it has a problem, or lags by more than a minute and six intervals', () => {
+  const lagging = { laggingPartitionCount: 2, laggingPartitions: [{ topic: 't', partition: 3, reason: 'no leader' }] };
+  const behind = 'behind: it was last complete at 1970-01-01T00:00:00.001Z';
+  const cases = [
+    [{ lagMs: 60_000, ...lagging }, false, 'up to date'],
+    [{ lagMs: 60_001 }, true, behind],
+    [{ lagMs: 60_001, ...lagging }, true, `${behind}, with 2 lagging partitions (t-3: no leader)`],
+    [{ lagMs: 120_000, intervalMs: 20_000 }, false, 'up to date'],
+    [{ lagMs: 120_001, intervalMs: 20_000 }, true, behind],
+    [{ backupTimeMs: undefined }, false, 'starting'],
+    [{ backupTimeMs: undefined, lagMs: 60_001 }, true, 'behind: it has never been complete'],
+    [{ problem: 'no bucket' }, true, 'failing: no bucket'],
+  ];
+  for (const [change, ...expected] of cases) {
+    const { needsAttention, text } = backupHealthOf({ ...healthy, ...change });
+    assert.deepEqual([needsAttention, text], expected);
+  }
+  assert.deepEqual(backupHealthOf(undefined), { state: 'off', needsAttention: false, text: 'off' });
+});
+
+test('a deletion is promised only what the backup has', () => {
+  assert.match(describeTopicBackup(healthy), /for 7 d, except perhaps for its last seconds$/);
+  assert.match(describeTopicBackup({ ...healthy, problem: 'no bucket' }), /written after 1970-01-01T00:00:00.001Z$/);
+  assert.match(describeTopicBackup({ ...healthy, backupTimeMs: undefined }), /may be unable to restore/);
+});
