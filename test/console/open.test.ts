@@ -31,6 +31,7 @@ describe('the console of an open cluster', needsChromium, () => {
   test('an empty cluster shows how to send a first record, in at most 250 KB from the gateway alone', async (t) => {
     await tab.go('');
     await tab.sees('The cluster is healthy');
+    await tab.sees('Backup is off');
     await tab.sees('fleetmq produce greetings');
     const loads = await tab.page.evaluate(() =>
       ['navigation', 'resource'].flatMap((type) => performance.getEntriesByType(type).map((entry) => entry.toJSON())),

@@ -1,5 +1,5 @@
 /** Formats numbers and times for display. Offsets, IDs and counts keep every digit. */
-import { formatBytes as formatSize } from '@fleetmq/client/formats';
+import { formatBytes as formatSize, formatDuration as formatSpan } from '@fleetmq/client/formats';
 
 const grouped = new Intl.NumberFormat('en-US');
 const compact = new Intl.NumberFormat('en-US', { notation: 'compact', maximumSignificantDigits: 3 });
@@ -30,15 +30,7 @@ export function formatBytes(bytes: number | undefined): string {
 }
 
 export function formatDuration(ms: number | undefined): string {
-  if (ms === undefined) return unknown;
-  const units = [
-    ['d', 86_400_000],
-    ['h', 3_600_000],
-    ['min', 60_000],
-    ['s', 1_000],
-  ] as const;
-  const [unit, size] = units.find(([, size]) => ms >= size) ?? ['ms', 1];
-  return `${formatCount(Math.round((ms / size) * 10) / 10)} ${unit}`;
+  return ms === undefined ? unknown : formatSpan(ms);
 }
 
 /** The local time as `2030-01-31 12:00:00.000`. A producer can set a timestamp that no date can hold. */

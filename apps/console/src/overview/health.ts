@@ -1,4 +1,5 @@
-import type { ClusterDescription } from '@fleetmq/client/web';
+import { backupHealthOf } from '@fleetmq/client/formats';
+import type { BackupStatus, ClusterDescription } from '@fleetmq/client/web';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
 import { plural } from '../format.ts';
 
@@ -14,13 +15,10 @@ export const unknownHealth: Health = {
 };
 
 /** Describes the cluster's health in one sentence, with the worst problem first. */
-export function healthOf({
-  brokers,
-  controllers,
-  failedReplicas,
-  offlinePartitionCount,
-  underReplicatedPartitionCount,
-}: ClusterDescription): Health {
+export function healthOf(
+  { brokers, controllers, failedReplicas, offlinePartitionCount, underReplicatedPartitionCount }: ClusterDescription,
+  backup: BackupStatus | undefined,
+): Health {
   const fenced = brokers.filter(({ state }) => state === BrokerState.FENCED).length;
   const problems = (
     [
@@ -33,6 +31,8 @@ export function healthOf({
   )
     .filter(([count]) => count > 0)
     .map(([count, noun, state]) => `${plural(count, noun)} ${count === 1 ? 'is' : 'are'} ${state}`);
+  const { needsAttention, state } = backupHealthOf(backup);
+  if (needsAttention) problems.push(`${problems.length === 0 ? 'The' : 'the'} backup is ${state}`);
   if (brokers.length === 0) return { tone: 'danger', sentence: 'No broker has joined the cluster.' };
   if (problems.length === 0)
     return {

@@ -1,8 +1,9 @@
-/** The first screen: the cluster's health, throughput, nodes, reassignments and events. */
+/** The first screen: the cluster's health, backup, throughput, nodes, reassignments and events. */
 import type { ClusterDescription } from '@fleetmq/client/web';
 import { type BrokerMetadata, BrokerState } from '@fleetmq/gen/common/metadata';
 import type { ControllerStatus, ReassignmentProgress } from '@fleetmq/gen/controller/admin';
 import { formatBytes, formatCount, formatTime, sum, toMs, unknown } from '../format.ts';
+import { describeBackup, useBackup } from '../state/backup.ts';
 import { isGatewayLost } from '../state/connection.ts';
 import { hasCode } from '../state/errors.ts';
 import { useResource } from '../state/resource.ts';
@@ -10,7 +11,7 @@ import { href } from '../state/route.ts';
 import { FirstRecord } from '../topics/first-record.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Badge, Card, Facts, Page } from '../ui/layout.tsx';
-import { Empty, Loaded } from '../ui/states.tsx';
+import { Empty, Loaded, Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { ClusterEvents } from './cluster-events.tsx';
 import { healthOf, unknownHealth } from './health.ts';
@@ -90,7 +91,11 @@ function Cluster({ cluster, isStale }: { cluster: ClusterDescription; isStale: b
   const { brokers, controllers } = cluster;
   // The cluster's own totals include internal topics, which the list of topics hides.
   const topics = useResource('topics', ({ admin }, signal) => admin.listTopics({ signal }), 5_000).value;
-  const { tone, sentence } = isStale ? unknownHealth : healthOf(cluster);
+  const backup = useBackup();
+  const backupLine = describeBackup(backup);
+  const { tone, sentence } = isStale
+    ? unknownHealth
+    : healthOf(cluster, backup.error === undefined ? backup.value?.status : undefined);
   const activeCount = brokers.filter(({ state }) => state === BrokerState.ACTIVE).length;
   const facts = {
     'Active brokers': isStale ? unknown : `${activeCount} of ${brokers.length}`,
@@ -104,6 +109,7 @@ function Cluster({ cluster, isStale }: { cluster: ClusterDescription; isStale: b
         <Icon name={tone === 'good' ? 'check' : 'alert'} />
         {sentence}
       </p>
+      {backupLine && !isStale && <Notice tone={backupLine.tone}>{backupLine.text}</Notice>}
       {topics?.length === 0 ? (
         <Card>
           <FirstRecord />

@@ -1,6 +1,10 @@
 /** The dialogs that create, grow and delete a topic. */
+
+import { describeTopicBackup } from '@fleetmq/client/formats';
 import { formatBytes, plural } from '../format.ts';
+import { useBackup } from '../state/backup.ts';
 import { useClient } from '../state/client.ts';
+import { hasCode } from '../state/errors.ts';
 import { navigate } from '../state/route.ts';
 import { type Closable, FormDialog } from '../ui/dialog.tsx';
 import { Field, type FormValues, Select, TextArea } from '../ui/form.tsx';
@@ -77,10 +81,20 @@ export function DeleteTopicDialog({
   onClose,
 }: Closable & { name: string; stats: TopicStats | undefined }) {
   const { admin } = useClient();
+  const { value, error } = useBackup();
+  const backup = value?.status;
+  const isBackupUnknown = error !== undefined && !hasCode(error, 'UNIMPLEMENTED');
   const remove = async () => {
+    // A failure does not stop the deletion, which may be the way to free a disk while the store is down.
+    const hasFailed =
+      backup &&
+      (await admin.backup.sync({ timeoutMs: 5_000 }).then(
+        () => false,
+        (failure) => !hasCode(failure, 'UNAUTHORIZED'),
+      ));
     await admin.deleteTopic(name);
     navigate(['topics']);
-    return `Deleted topic ${name}.`;
+    return `Deleted topic ${name}.${hasFailed ? ' Its last records may not be in the backup.' : ''}`;
   };
   const contents =
     stats === undefined
@@ -96,8 +110,10 @@ export function DeleteTopicDialog({
       onClose={onClose}
     >
       <p>
-        This permanently deletes <strong>{name}</strong> and {contents}. Its producers and consumers will fail.
+        This {backup ? 'deletes' : 'permanently deletes'} <strong>{name}</strong> and {contents}
+        {!backup && isBackupUnknown && ', unless the cluster has a backup'}. Its producers and consumers will fail.
       </p>
+      {backup && <p>{describeTopicBackup(backup)}.</p>}
     </FormDialog>
   );
 }

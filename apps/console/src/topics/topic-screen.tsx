@@ -5,12 +5,13 @@ import { AggregateTab } from '../records/aggregate-tab.tsx';
 import { ImportDialog } from '../records/import-dialog.tsx';
 import { ProduceDialog } from '../records/produce-dialogs.tsx';
 import { RecordsTab } from '../records/records-tab.tsx';
+import { isTransient, messageOf } from '../state/errors.ts';
 import { type Resource, useResource } from '../state/resource.ts';
 import { route } from '../state/route.ts';
 import { useDialog } from '../ui/dialog.tsx';
 import { Button } from '../ui/form.tsx';
 import { Card, Page, Tabs } from '../ui/layout.tsx';
-import { Empty, Loaded } from '../ui/states.tsx';
+import { Empty, Loaded, Notice } from '../ui/states.tsx';
 import { GroupsTab } from './groups-tab.tsx';
 import { PartitionsTab } from './partitions-tab.tsx';
 import { SettingsTab } from './settings-tab.tsx';
@@ -52,6 +53,9 @@ export function TopicScreen({ topic }: { topic: string }) {
   );
   return (
     <Page title={topic} parent="Topics" summary={stats.value && summaryOf(stats.value)} actions={actions}>
+      {tab !== 'partitions' && isTransient(stats.error) && (
+        <Notice tone="warning">Offsets are unavailable: {messageOf(stats.error)}</Notice>
+      )}
       <Tabs base={['topics', topic]} tabs={tabs} current={tab} />
       <Loaded resource={description}>
         {(value) => <Tab key={value.topic.topicId} tab={tab} description={value} stats={stats} />}
