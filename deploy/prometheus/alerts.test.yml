@@ -144,6 +144,22 @@ tests:
           - { labels: '{alertname="FleetMQDeletionPaused",job="fleetmq",instance="bad"}', value: 1 }
           - { labels: '{alertname="FleetMQDiskAlmostFull",job="fleetmq",instance="bad"}', value: 1 }
 
+  - name: a backup that is behind, but not one that is off, has caught up or has a fenced broker
+    interval: 1m
+    input_series:
+      - { series: 'fleetmq_broker_backup_lag_seconds{job="fleetmq-bad",instance="1"}', values: '0+60x20' }
+      - { series: 'fleetmq_broker_backup_lag_seconds{job="fleetmq-bad",instance="2"}', values: '0x20' }
+      - { series: 'fleetmq_broker_backup_lag_seconds{job="fleetmq-off",instance="1"}', values: '0x20' }
+      - { series: 'fleetmq_broker_backup_lag_seconds{job="fleetmq-recovered",instance="1"}', values: '0+60x18 5 5' }
+      - { series: 'fleetmq_broker_backup_lag_seconds{job="fleetmq-good",instance="1"}', values: '10x20' }
+      - { series: 'fleetmq_broker_backup_lag_seconds{job="fleetmq-good",instance="2"}', values: '0+60x20' }
+      - { series: 'fleetmq_broker_fenced{job="fleetmq-good",instance="2"}', values: '1x20' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="FleetMQBackupBehind",job="fleetmq-bad"}', value: 1 }
+
   - name: open files and the event loop
     interval: 1m
     input_series:

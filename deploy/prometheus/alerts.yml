@@ -108,6 +108,18 @@ groups:
         annotations:
           summary: 'Retention and compaction are paused on {{ $labels.instance }}, so its disk will fill.'
 
+      - alert: FleetMQBackupBehind
+        # A fenced broker is not told of the backup's progress. Raise the threshold if backup.interval-ms exceeds a minute.
+        expr: |
+          max by (job, namespace, app_kubernetes_io_instance) (
+            fleetmq_broker_backup_lag_seconds unless fleetmq_broker_fenced == 1
+          ) > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The backup of {{ or $labels.app_kubernetes_io_instance $labels.job }} is {{ $value | humanizeDuration }} behind. Retention and compaction wait for it, so disks will fill.'
+          runbook: docs/operating/runbooks.md#the-backup-is-behind
+
       - alert: FleetMQDiskAlmostFull
         expr: fleetmq_disk_free_bytes / fleetmq_disk_size_bytes < 0.1
         for: 5m

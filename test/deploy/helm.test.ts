@@ -113,6 +113,42 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     assert.deepEqual(kafkaOf(external, 'gateway.kafka.enabled=false'), [{ enabled: false }, undefined, ['443:7600']]);
   });
 
+  test("gives the backup's settings and credentials to the brokers alone", () => {
+    const backupOf = (...values) => {
+      const manifests = render(...values);
+      const workloads = manifests.filter(({ spec }) => spec?.template);
+      const roles = workloads.map(({ spec: { template } }) => {
+        const [{ name, envFrom }] = template.spec.containers;
+        return [name, [configOf(manifests, name).backup, envFrom, template.spec.serviceAccountName].filter(Boolean)];
+      });
+      const accounts = manifests.filter(({ kind }) => kind === 'ServiceAccount');
+      return {
+        ...Object.fromEntries(roles),
+        accounts: accounts.map(({ metadata }) => [metadata.name, metadata.annotations]),
+      };
+    };
+    const off = { controller: [], broker: [], gateway: [], accounts: [] };
+    assert.deepEqual(backupOf(), off);
+    // This is what `--reuse-values` supplies after a chart without these values.
+    assert.deepEqual(backupOf('backup=null'), off);
+    const url = 's3://bucket/mq';
+    const store = `backup.url=${url},backup.retention=30d,backup.s3.endpoint=http://store:9000,backup.s3.region=eu-west-1`;
+    assert.deepEqual(backupOf(store, 'backup.existingSecret=keys', 'broker.config.backup.interval-ms=5s'), {
+      ...off,
+      broker: [
+        { url, 'retention-ms': '30d', 'interval-ms': '5s', s3: { endpoint: 'http://store:9000', region: 'eu-west-1' } },
+        [{ secretRef: { name: 'keys' } }],
+      ],
+    });
+    assert.deepEqual(backupOf(`backup.url=${url}`, 'backup.serviceAccountAnnotations.role=backup'), {
+      ...off,
+      broker: [{ url }, 'mq-fleetmq-broker'],
+      accounts: [['mq-fleetmq-broker', { role: 'backup' }]],
+    });
+    assert.throws(() => render('backup.url=bucket'), /url/);
+    assert.throws(() => render('backup.s3.bucket=b'), /bucket/);
+  });
+
   test('updates pods in order, and a pod that awaits its quorum does not block the creation of the others', (t) => {
     const manifests = render();
     const brokersOf = (rendered) => find(rendered, 'StatefulSet', 'mq-fleetmq-broker').spec;

@@ -16,6 +16,19 @@ security:
   # without access to the cluster, such as Argo CD, need it, because they would generate another CA on every render.
   existingSecret: ''
 
+# Continuous backup, which docs/operating/backup.md describes. Only the brokers get these values.
+backup:
+  # `s3://bucket/prefix` turns it on. A `file:///path` must be on a ReadWriteMany volume in `broker.extraVolumes`.
+  url: ''
+  # How long deleted data stays restorable, such as `30d`. The default is 7 days.
+  retention: ''
+  # `endpoint` is the URL of an S3-compatible store other than AWS.
+  s3: { endpoint: '', region: '' }
+  # A Secret whose keys become environment variables, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  existingSecret: ''
+  # Gives the brokers a ServiceAccount with these annotations, such as `eks.amazonaws.com/role-arn` for IRSA.
+  serviceAccountAnnotations: {}
+
 # Environment variables for every service, such as [{ name: OTEL_EXPORTER_OTLP_ENDPOINT, value: 'http://collector:4318' }].
 env: []
 

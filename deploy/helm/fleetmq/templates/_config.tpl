@@ -38,5 +38,16 @@
 {{- else }}
   {{- $_ := set $config "data" (dict "folder" "/data") }}
 {{- end }}
+{{- if eq .role "broker" }}
+  {{- $backup := include "fleetmq.backup" .root | fromYaml }}
+  {{- $s3 := dict }}
+  {{- range $name, $value := $backup.s3 }}
+    {{- if $value }}{{ $_ := set $s3 $name $value }}{{ end }}
+  {{- end }}
+  {{- /* Empty values are left out, so that the broker's defaults apply. */}}
+  {{- range $name, $value := dict "url" $backup.url "retention-ms" $backup.retention "s3" $s3 }}
+    {{- if $value }}{{ $_ := mustMergeOverwrite $config (dict "backup" (dict $name $value)) }}{{ end }}
+  {{- end }}
+{{- end }}
 {{- mustMergeOverwrite $config $values.config | toYaml }}
 {{- end }}

@@ -51,3 +51,8 @@ enabled: {{ $enabled }}
 host: {{ ternary (dig "kafka" "external" "host" "" .Values.gateway) "" $enabled | quote }}
 port: {{ dig "kafka" "external" "port" 9092 .Values.gateway }}
 {{- end }}
+
+{{/* The backup's values. `helm upgrade --reuse-values` may supply only some of them, or none. */}}
+{{- define "fleetmq.backup" -}}
+{{- .Values.backup | default dict | toYaml }}
+{{- end }}

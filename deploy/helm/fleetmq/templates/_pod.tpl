@@ -7,6 +7,7 @@
 {{- $isSecured := eq $all.security.mode "secured" }}
 {{- $issues := and $isSecured (not $values.tlsSecret) }}
 {{- $hasPassword := and $isSecured (eq .role "controller") }}
+{{- $backup := ternary (include "fleetmq.backup" .root | fromYaml) dict (eq .role "broker") }}
 {{- $host := printf "$(POD_NAME).%s" (include "fleetmq.domain" .) -}}
 metadata:
   labels:
@@ -20,6 +21,9 @@ spec:
   # Service links would add variables such as FLEETMQ_GATEWAY_PORT, which FleetMQ rejects as unknown settings.
   enableServiceLinks: false
   automountServiceAccountToken: false
+  {{- if $backup.serviceAccountAnnotations }}
+  serviceAccountName: {{ include "fleetmq.name" . }}
+  {{- end }}
   terminationGracePeriodSeconds: 80
   {{- /* `helm upgrade --reuse-values` does not supply the defaults of values that the previous chart lacked. */}}
   {{- $user := dict "runAsNonRoot" true "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000 "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
@@ -91,6 +95,9 @@ spec:
         {{- range $all.env }}
         - {{ toJson . }}
         {{- end }}
+      {{- with $backup.existingSecret }}
+      envFrom: [{ secretRef: { name: {{ quote . }} } }]
+      {{- end }}
       ports:
         {{- range $name, $port := $ports }}
         - { name: {{ $name }}, containerPort: {{ $port }} }
