@@ -11,43 +11,39 @@ import { plainWorkload, valuesOf } from './workload.ts';
 
 type Node = Awaited<ReturnType<typeof startSingleNode>>;
 
-const bulkBytes = 400 * 2 ** 20;
-const intervalMs = 1_000;
+const intervalMs = 3_000;
+const sizes = [
+  { size: 1024, title: '1 KiB' },
+  { size: 100, title: '100 B' },
+];
 
 const bulk: AppCase<Node> = {
   name: 'bulk',
   method:
-    'One client writes 409,600 records of 1 KiB, or 1,638,400 of 100 B, to 4 partitions of `fleetmq server`, with and without a backup to a directory on the same disk. ' +
-    `A round starts every ${intervalMs} ms, and the time with backup includes the wait until all of it is in the store. ` +
-    'The restore is timed from planning until the topic opens, on a third server.',
+    'One client writes to 4 partitions of `fleetmq server`, with and without a backup to a directory on the same disk. ' +
+    'Rounds are 3 s apart, and the rate is measured for 9 s after the first 3 s, during which the backup must keep up. ' +
+    'The restore of those records is timed from planning until the topic opens, on a third server.',
   async prepare(context) {
     const plain = context.stack.use(await connect({ url: context.target.url }));
-    const [backedUp, restoring] = [
-      await startBackedUp(context, 'source'),
-      await startBackedUp(context, 'target', '1h'),
-    ];
-    let round = 0;
+    const { client: backedUp } = await startBackedUp(context, 'source', `${intervalMs}ms`);
+    const { client: restoring } = await startBackedUp(context, 'target', '1h');
+    let topics = 0;
     return async () => {
       const comparisons: Comparison[] = [];
-      for (const [size, title] of [
-        [1024, '1 KiB'],
-        [100, '100 B'],
-      ] as const) {
-        const topic = `bulk-${++round}`;
-        const count = Math.ceil((context.scale * bulkBytes) / Math.max(size, 256));
-        const perSecond = async (work: () => Promise<unknown>): Promise<number> => {
-          await settleDisk(context.folder);
-          const startMs = performance.now();
-          await work();
-          return (1_000 * count) / (performance.now() - startMs);
-        };
-        for (const { admin } of [plain, backedUp.client]) await admin.createTopic(topic, { partitions: 4 });
-        const baseline = await perSecond(() => write(plain, topic, count, size));
-        const value = await perSecond(() =>
-          write(backedUp.client, topic, count, size).then(() => backedUp.client.admin.backup.sync()),
-        );
-        const restored = await perSecond(() => restore(restoring.client, topic, count));
-        for (const { admin } of [restoring.client, plain, backedUp.client]) await admin.deleteTopic(topic);
+      const measuredMs = topics === 0 ? intervalMs : 3 * intervalMs * context.scale;
+      for (const { size, title } of sizes) {
+        const topic = `bulk-${++topics}`;
+        const { perSecond: baseline } = await write(plain, topic, size, measuredMs);
+        await plain.admin.deleteTopic(topic);
+        await settleDisk(context.folder);
+        const { perSecond: value, count } = await write(backedUp, topic, size, measuredMs);
+        const lagMs = (await backedUp.admin.backup.status())?.lagMs ?? Number.POSITIVE_INFINITY;
+        if (lagMs > 3 * intervalMs) throw new Error(`the backup fell ${lagMs} ms behind`);
+        await backedUp.admin.backup.sync();
+        await settleDisk(context.folder);
+        const restored = await restore(restoring, topic, count);
+        for (const { admin } of [restoring, backedUp]) await admin.deleteTopic(topic);
+        await settleDisk(context.folder);
         comparisons.push(
           {
             title: `Bulk writes of ${title} with backup against without`,
@@ -114,11 +110,7 @@ export const backupSuite: AppSuite<Node> = {
   cases: [bulk, requests],
 };
 
-async function startBackedUp(
-  { folder, stack }: Pick<AppContext, 'folder' | 'stack'>,
-  name: string,
-  interval = `${intervalMs}ms`,
-) {
+async function startBackedUp({ folder, stack }: Pick<AppContext, 'folder' | 'stack'>, name: string, interval: string) {
   const url = pathToFileURL(join(folder, 'store')).href;
   await mkdir(join(folder, name), { recursive: true });
   const flags = [`--backup.url=${url}`, `--backup.interval-ms=${interval}`];
@@ -133,18 +125,28 @@ async function startBackedUp(
   return { client: stack.use(await connect({ url: node.url })), countRequests };
 }
 
-async function write(client: Client, topic: string, count: number, size: number): Promise<void> {
+/** Creates the topic and writes to it. Returns the number of records, and their rate after the first round. */
+async function write(client: Client, topic: string, size: number, measuredMs: number) {
+  await client.admin.createTopic(topic, { partitions: 4 });
   const values = valuesOf({ ...plainWorkload, size });
+  const fromMs = performance.now() + intervalMs;
+  let [count, measured] = [0, 0];
   function* records(): Iterable<ProducerRecord> {
-    for (let i = 0; i < count; i++) yield { topic, value: values[i % values.length] as Buffer };
+    for (let nowMs = 0; nowMs < fromMs + measuredMs; nowMs = performance.now()) {
+      for (let i = 0; i < 100; i++) yield { topic, value: values[count++ % values.length] as Buffer };
+      if (nowMs >= fromMs) measured += 100;
+    }
   }
   await using producer = client.producer();
   await producer.sendBatch(records());
   await producer.flush();
+  return { count, perSecond: (1_000 * measured) / measuredMs };
 }
 
-async function restore({ admin: { backup } }: Client, topic: string, count: number): Promise<void> {
+/** Returns the records per second. */
+async function restore({ admin: { backup } }: Client, topic: string, count: number): Promise<number> {
+  const startMs = performance.now();
   const { state, restoredOffsets } = await backup.restore((await backup.plan({ topic })).restoreId);
-  if (state !== 'done' || restoredOffsets !== count)
-    throw new Error(`the restore is ${state}, with ${restoredOffsets} of ${count} records`);
+  if (state === 'done' && restoredOffsets === count) return (1_000 * count) / (performance.now() - startMs);
+  throw new Error(`the restore is ${state}, with ${restoredOffsets} of ${count} records`);
 }

@@ -38,6 +38,7 @@ export function topicToProto(image: MetadataImage, topic: TopicImage): TopicMeta
     topicId: topic.topicId,
     partitions: image.partitions(topic.topicId).map(partitionToProto),
     internal: topic.internal,
+    restoring: topic.restoreId !== undefined,
     config: Object.fromEntries(topic.config),
     maxMessageBytes,
     cleanupPolicy: [...(compacts ? ['compact'] : []), ...(deletes ? ['delete'] : [])].join(','),

@@ -56,8 +56,8 @@ export function formatTime(timeMs: number): string {
 }
 
 /** Returns the command that attaches to an unfinished restore. */
-export function attachCommand({ topics: [first, second] }: RestorePlan): string {
-  if (first === undefined || second !== undefined) return 'fleetmq backup restore';
+export function attachCommand({ isWholeCluster, topics: [first] }: RestorePlan): string {
+  if (isWholeCluster || first === undefined) return 'fleetmq backup restore';
   const renamed = first.name === first.sourceName ? '' : ` --as ${shellWord(first.name)}`;
   return `fleetmq backup restore --topic ${shellWord(first.sourceName)}${renamed}`;
 }

@@ -81,20 +81,11 @@ async function findUnfinished(
     const progress = await session.backup.progress(id, session.bounds);
     const isMatch =
       topic === undefined
-        ? await isWholeCluster(session, progress.plan)
+        ? progress.plan.isWholeCluster
         : progress.plan.topics.some(({ name, sourceName }) => sourceName === topic && name === as);
     if (isMatch && progress.state !== 'inactive') return progress;
   }
   return undefined;
-}
-
-/** A plan does not record its request, so one with a single topic counts only if the backup has no other. */
-async function isWholeCluster({ backup, bounds }: BackupSession, { topics, clusterId }: RestorePlan): Promise<boolean> {
-  const [only] = topics;
-  if (topics.length > 1) return true;
-  if (only === undefined || only.name !== only.sourceName) return false;
-  const source = (await backup.list(bounds)).find((each) => each.clusterId === clusterId);
-  return source?.topics.every(({ name, deletedTimeMs }) => name === only.name || deletedTimeMs !== undefined) === true;
 }
 
 /** A later `--at` can be the same request, because an age such as `-1h` advances and a plan ends where its backup does. */

@@ -1,7 +1,7 @@
 /** Measures the logs of a topic for display. A partition whose leader is down is left out, so that the rest can still be shown. */
 import type { Admin } from '@fleetmq/client';
 import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
-import type { DomainError } from '@fleetmq/shared';
+import { DomainError } from '@fleetmq/shared';
 import { countOf, formatBytes } from '../output/words.ts';
 import { type ConnectionOptions, ifAvailable } from '../session.ts';
 
@@ -22,6 +22,10 @@ export async function measureLogs(
   options: ConnectionOptions,
   onFailure?: (error: DomainError) => void,
 ): Promise<LogExtent[]> {
+  if (topic.restoring) {
+    onFailure?.(new DomainError('NOT_AVAILABLE', `topic ${topic.name} is being restored from a backup`));
+    return [];
+  }
   const byLeader = Map.groupBy(topic.partitions, ({ leaderId }) => leaderId);
   byLeader.delete(0);
   const measured = [...byLeader.values()].map((partitions) =>

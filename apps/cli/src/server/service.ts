@@ -4,9 +4,11 @@
  * Only the gateway's calls to the broker skip the socket.
  * The gateway starts last and stops first, so its readiness is the whole server's.
  */
+
 import { existsSync } from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
 import { brokerService } from '@fleetmq/broker/service';
 import { type Controller, controllerService } from '@fleetmq/controller/service';
 import { gatewayService } from '@fleetmq/gateway/service';
@@ -47,6 +49,8 @@ export const serverService: ServiceDefinition<typeof serverSchema, Server> = {
 async function startServer(config: ServerConfig, context: ServiceContext): Promise<Server> {
   const { data, listen } = config;
   checkDirectory(data.folder);
+  const backup = valueAt(config, ['backup', 'url']) as string | undefined;
+  checkBackupUrl(backup, data.folder);
   await using opened = new AsyncDisposableStack();
   const ports = await portsOf(config);
   const security = await securityOf(config, context.logger, opened);
@@ -80,7 +84,6 @@ async function startServer(config: ServerConfig, context: ServiceContext): Promi
   const kafkaListener = listeners.kafka ?? listeners.client;
   const hasKafka = valueAt(config, ['kafka', 'enabled']) === true;
   const kafka = hasKafka ? `${urlHostOf(kafkaListener.host)}:${kafkaListener.port}` : undefined;
-  const backup = valueAt(config, ['backup', 'url']) as string | undefined;
   const about = { url, kafka, data: path.resolve(data.folder), backup, security: login };
   const services = opened.move();
   return {
@@ -102,6 +105,14 @@ function checkDirectory(folder: string): void {
   checkBrokerCount(folder, size);
   if (!existsSync(path.join(folder, 'meta.json'))) return;
   const text = `${folder} is the data directory of a single service: add --role, or use another data.folder`;
+  throw new DomainError('INVALID_CONFIG', text);
+}
+
+/** The broker checks only its own subdirectory. */
+function checkBackupUrl(url: string | undefined, folder: string): void {
+  if (url === undefined || !`${URL.parse(url)?.href}/`.startsWith(`${pathToFileURL(path.resolve(folder)).href}/`))
+    return;
+  const text = `backup.url is inside the data directory ${path.resolve(folder)} and would be lost with it; choose another disk`;
   throw new DomainError('INVALID_CONFIG', text);
 }
 

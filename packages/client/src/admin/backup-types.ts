@@ -113,6 +113,8 @@ export interface RestorePlan {
   readonly clusterId: string;
   /** Everything that was committed before this time is restored, apart from the problems. */
   readonly timeMs: number;
+  /** Whether it restores everything, rather than one topic. */
+  readonly isWholeCluster: boolean;
   readonly topics: readonly RestoredTopic[];
   readonly groupCount: number;
   /** The users, ACLs and quotas that the cluster already has are kept, and not counted. */

@@ -232,6 +232,7 @@ function planOf(summary: RestoreSummary | undefined): RestorePlan {
     restoreId,
     clusterId,
     timeMs: timeOf(summary.time) ?? 0,
+    isWholeCluster: summary.wholeCluster,
     topics: summary.topics.map(({ name, sourceName, partitionCount, replicationFactor, offsetCount }) => {
       return { name, sourceName, partitionCount, replicationFactor, offsetCount: Number(offsetCount) };
     }),

@@ -36,6 +36,7 @@ export function topicAnswerToProto({ topic, partitions }: TopicAnswer): TopicMet
     topicId: topic.topicId,
     partitions: partitions.map(partitionToProto),
     internal: topic.internal,
+    restoring: topic.restoreId !== undefined,
     config: Object.fromEntries(topic.config),
   });
 }

@@ -116,6 +116,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
       restoreId: `${Math.floor(nowMs)}-${randomId(random, 4)}`,
       clusterId: backup.archive.clusterId,
       time: timestampFromMs(timeMs),
+      wholeCluster: isWhole,
       topics: topics.map(summaryOf),
       groupCount: new Set(offsets.map(({ groupId }) => groupId)).size,
       userCount: countOf('user'),
