@@ -139,7 +139,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   );
   const services = telemetry.traced('client', gatewayRoutes(node));
   const listeners = await openListeners(
-    { config, security, services, health, readiness, metrics, logger, node },
+    { config, security, services, health, readiness, metrics, logger, node, buffers },
     stack,
   );
   stack.defer(() => {

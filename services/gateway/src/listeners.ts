@@ -1,6 +1,6 @@
 /** Opens a gateway's client listener, which serves every protocol, and the optional one for Kafka clients. */
 import { nodeTranscoding } from '@fleetmq/kafka/node';
-import { DomainError, type Logger } from '@fleetmq/shared';
+import { type BufferPool, DomainError, type Logger } from '@fleetmq/shared';
 import {
   type HealthState,
   latencyBounds,
@@ -29,6 +29,8 @@ interface ListenerOptions {
   readonly readiness: Readiness;
   readonly metrics: MetricsRegistry;
   readonly logger: Logger;
+  /** The pool that holds large requests. */
+  readonly buffers: BufferPool;
   readonly node: GatewayNode;
 }
 
@@ -59,6 +61,7 @@ async function openClientListener(
     kafka: kafka && ((socket) => kafka.serve(socket, config.kafka.advertise.client)),
     health,
     streamsCalls: true,
+    buffers: options.buffers,
     reflection: config.reflection.enabled,
     logger,
     onCall: observeCalls(metrics),

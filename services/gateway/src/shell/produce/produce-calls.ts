@@ -67,6 +67,7 @@ export async function produceBatch(
   const headers = forwardedHeaders(context);
   const { signal } = context;
   const deadlineMs = budgetMs(context.deadlineMs, deadlineDefaultMs);
+  let unanswered = 0;
   const results = await callLeaders(upstreams, {
     parts: ask.entries,
     denial: (topic) => rightsOf(context).denial('WRITE', 'topic', topic),
@@ -75,7 +76,9 @@ export async function produceBatch(
     async send(leader, entries, options) {
       const message = joinRequest(ask.common, entries);
       const { produceBatch: method } = ProducerService.method;
+      unanswered++;
       const answer = await upstreams.transportTo(leader).rawUnary(method, message, { ...options, headers });
+      unanswered--;
       return outcomesOf(answer, entries, produceBatchLayout);
     },
     refuse: (entry, error) => errorResult(entry, error, produceBatchLayout),
@@ -83,6 +86,8 @@ export async function produceBatch(
     attemptMs: Math.min(deadlineMs, ask.timeoutMs + graceMs),
     signal,
   });
+  // A socket may still be sending the bytes of an attempt that failed.
+  if (unanswered === 0) upstreams.leaseOf(request)?.release();
   for (const result of results) upstreams.countWrite(readResult(result, produceBatchLayout));
   return joinAnswer(results, produceBatchLayout);
 }

@@ -93,9 +93,9 @@ export class Upstreams {
     return this.#options.subscriptionTransportAt(leader.url);
   }
 
-  /** Returns the lease on a large response's buffer. Release it once the bytes have been sent. */
-  leaseOf(answer: Uint8Array): Lease | undefined {
-    return this.#options.buffers?.leaseOf(answer);
+  /** Returns the lease on a large message's buffer. Release it once the bytes have been sent. */
+  leaseOf(message: Uint8Array): Lease | undefined {
+    return this.#options.buffers?.leaseOf(message);
   }
 
   /** Returns the next value of a counter for round-robin choices. */
