@@ -21,7 +21,7 @@ const bulk: AppCase<Node> = {
   name: 'bulk',
   method:
     'One client writes to 4 partitions of `fleetmq server`, with and without a backup to a directory on the same disk. ' +
-    'Rounds are 3 s apart, and the rate is measured for 9 s after the first 3 s, during which the backup must keep up. ' +
+    'Rounds are 3 s apart, and the rate is measured for 9 s after the first 3 s. The JSON results have the time that the backup then needs to catch up. ' +
     'The restore of those records is timed from planning until the topic opens, on a third server.',
   async prepare(context) {
     const plain = context.stack.use(await connect({ url: context.target.url }));
@@ -37,9 +37,9 @@ const bulk: AppCase<Node> = {
         await plain.admin.deleteTopic(topic);
         await settleDisk(context.folder);
         const { perSecond: value, count } = await write(backedUp, topic, size, measuredMs);
-        const lagMs = (await backedUp.admin.backup.status())?.lagMs ?? Number.POSITIVE_INFINITY;
-        if (lagMs > 3 * intervalMs) throw new Error(`the backup fell ${lagMs} ms behind`);
+        const endMs = performance.now();
         await backedUp.admin.backup.sync();
+        const details = { value: { catchUpMs: performance.now() - endMs }, baseline: {} };
         await settleDisk(context.folder);
         const restored = await restore(restoring, topic, count);
         for (const { admin } of [restoring, backedUp]) await admin.deleteTopic(topic);
@@ -51,6 +51,7 @@ const bulk: AppCase<Node> = {
             value,
             baseline,
             target: { atLeast: 0.75 },
+            details,
           },
           {
             title: `Restore of ${title} against bulk writes`,

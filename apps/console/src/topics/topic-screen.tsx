@@ -29,6 +29,7 @@ export function TopicScreen({ topic }: { topic: string }) {
   const tab = route.use().path[2] ?? 'records';
   const description = useResource(topic, ({ admin }, signal) => admin.describeTopic(topic, { signal }));
   const partitionCount = description.value?.topic.partitions.length ?? 0;
+  const isRestoring = description.value?.topic.restoring === true;
   const shape = { name: topic, partitionCount };
   const stats = useResource(topic, (client, signal) => readTopicStats(client, topic, signal));
   const [dialog, open] = useDialog();
@@ -53,7 +54,8 @@ export function TopicScreen({ topic }: { topic: string }) {
   );
   return (
     <Page title={topic} parent="Topics" summary={stats.value && summaryOf(stats.value)} actions={actions}>
-      {tab !== 'partitions' && isTransient(stats.error) && (
+      {isRestoring && <Notice tone="warning">The topic {topic} is being restored from a backup.</Notice>}
+      {!isRestoring && tab !== 'partitions' && isTransient(stats.error) && (
         <Notice tone="warning">Offsets are unavailable: {messageOf(stats.error)}</Notice>
       )}
       <Tabs base={['topics', topic]} tabs={tabs} current={tab} />
@@ -67,6 +69,7 @@ export function TopicScreen({ topic }: { topic: string }) {
 
 function Tab({ tab, description, stats }: { tab: string; description: TopicDescription; stats: Resource<TopicStats> }) {
   const { name, partitions } = description.topic;
+  if (description.topic.restoring && (tab === 'records' || tab === 'aggregate')) return null;
   if (tab === 'records') return <RecordsTab topic={{ name, partitionCount: partitions.length }} />;
   if (tab === 'aggregate') return <AggregateTab topic={name} />;
   if (tab === 'groups') return <GroupsTab topic={name} />;

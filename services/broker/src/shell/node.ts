@@ -230,7 +230,11 @@ function linkControllers(config: BrokerConfig, ports: BrokerNodePorts, opened: A
   return { watch, calls, latest, gate, logins };
 }
 
-function createBuffers({ limits }: BrokerConfig, ports: BrokerNodePorts, opened: AsyncDisposableStack): BufferPool {
+function createBuffers(
+  { limits, backup }: BrokerConfig,
+  ports: BrokerNodePorts,
+  opened: AsyncDisposableStack,
+): BufferPool {
   const { clock, timers, allocate, poisonBuffers: poison } = ports;
   const onRing = (nowMs: number): number => {
     buffers.freeUnused();
@@ -238,7 +242,9 @@ function createBuffers({ limits }: BrokerConfig, ports: BrokerNodePorts, opened:
   };
   const freeing = opened.use(new Alarm({ clock, timers, onRing }));
   const onIdle = (): void => freeing.within(freeBuffersMs);
-  const buffers = new BufferPool({ idleBytesMax: limits['idle-buffer-bytes'], allocate, poison, onIdle });
+  // Uploads release whole chunks at once, and allocating those again would trigger frequent garbage collections.
+  const uploadBytes = backup.url === undefined ? 0 : 4 * backup['chunk-bytes'];
+  const buffers = new BufferPool({ idleBytesMax: limits['idle-buffer-bytes'] + uploadBytes, allocate, poison, onIdle });
   return buffers;
 }
 

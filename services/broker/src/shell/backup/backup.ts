@@ -58,6 +58,8 @@ export interface UploadRequest extends Stamp {
 
 /** How long a controlled shutdown waits for a last round. */
 const lastRoundMs = 5_000;
+/** A round that stops short of its target gives no complete point, so this is long enough for a burst of writes. */
+const uploadBudgetMs = 60_000;
 
 export class Backup implements AsyncDisposable {
   readonly coordinator: BackupCoordinator;
@@ -102,7 +104,12 @@ export class Backup implements AsyncDisposable {
     });
     this.restores = new Restores({ ...shared, isCoordinator: () => this.coordinator.isCoordinator });
     const limits = { bytes: backup['chunk-bytes'], ageMs: backup['chunk-ms'] };
-    this.uploader = new Uploader({ ...shared, limits, budgetMs: Math.max(backup['interval-ms'] / 2, 2_000) });
+    this.uploader = new Uploader({
+      ...shared,
+      limits,
+      budgetMs: uploadBudgetMs,
+      baseBudgetMs: Math.min(backup['interval-ms'] / 2, 2_000),
+    });
     registry.observed(
       {
         name: 'fleetmq_broker_backup_lag_seconds',

@@ -33,6 +33,8 @@ export interface UploaderOptions {
   readonly limits: ChunkLimits;
   /** No new object is started after this long, so that a large backlog is uploaded over several rounds. */
   readonly budgetMs: number;
+  /** The same for bases, which the round's restore point need not wait for. */
+  readonly baseBudgetMs: number;
 }
 
 export interface Upload {
@@ -73,8 +75,8 @@ export class Uploader {
     uploads: readonly Upload[],
     signal: AbortSignal,
   ): Promise<UploadResult[]> {
-    const { clock, budgetMs, localId, limits } = this.#options;
-    const deadlineMs = clock.monotonicMs() + budgetMs;
+    const { clock, budgetMs, baseBudgetMs, localId, limits } = this.#options;
+    let deadlineMs = clock.monotonicMs() + budgetMs;
     const batch = new UploadBatch({ archive, stamp, localId, clock, signal, objectBytes: limits.bytes });
     const hasTime = (): boolean => clock.monotonicMs() < deadlineMs;
     const results = uploads.map(({ position }): UploadResult => ({ position, problem: '', diverged: false }));
@@ -93,6 +95,7 @@ export class Uploader {
     };
     await Promise.all(Array.from({ length: workers }, work));
     await batch.flushTail();
+    deadlineMs = Math.min(deadlineMs, clock.monotonicMs() + baseBudgetMs);
     for (const job of jobs) {
       const { log, leaderEpoch, result } = job;
       // A failure only delays the base, and the partition is complete without it.
