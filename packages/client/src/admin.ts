@@ -3,7 +3,7 @@
  * controller leader; a client connected only to brokers gets UNIMPLEMENTED for those. `admin/calls.ts` describes
  * retries.
  */
-import { Backup } from './admin/backup.ts';
+
 import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata';
 import type { BrokerMetadata, ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { AdminService, type ControllerStatus, type DescribeTopicResponse } from '@fleetmq/gen/controller/admin';
@@ -19,6 +19,7 @@ import {
   throttleRule,
   toSettings,
 } from './admin/arguments.ts';
+import { Backup } from './admin/backup.ts';
 import { AdminCalls, type AdminDeps, allPages, type Run } from './admin/calls.ts';
 import { ClusterConfig } from './admin/cluster-config.ts';
 import { Features } from './admin/features.ts';

@@ -12,13 +12,25 @@ export {
 } from '@fleetmq/shared';
 export type { Addresses } from './addresses.ts';
 export type { Access, Acl, AclDecision, AclListing, Acls, ListAclsOptions } from './admin/acls.ts';
+export type { Backup } from './admin/backup.ts';
+export type {
+  BackupProblem,
+  BackupStatus,
+  BackupTopic,
+  ClusterBackup,
+  PlanRestoreOptions,
+  RestoredTopic,
+  RestoreOptions,
+  RestorePlan,
+  RestoreProgress,
+  VerifyOptions,
+  VerifyProgress,
+} from './admin/backup-types.ts';
 export type {
   AlterClusterConfigOptions,
   ClusterConfig,
   ClusterConfigDescription,
 } from './admin/cluster-config.ts';
-export type { Backup } from './admin/backup.ts';
-export type { BackupProblem, BackupStatus, BackupTopic, ClusterBackup, PlanRestoreOptions, RestoredTopic, RestoreOptions, RestorePlan, RestoreProgress, VerifyOptions, VerifyProgress } from './admin/backup-types.ts';
 export type { Features, UpdateFeaturesOptions } from './admin/features.ts';
 export type { GroupDescription, Groups, ListGroupsOptions, ResetOptions } from './admin/groups.ts';
 export type { Leaders, WantedLeader } from './admin/leaders.ts';
