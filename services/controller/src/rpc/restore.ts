@@ -30,7 +30,7 @@ export function restoreCalls({ image, proposals, topics }: RestoreCallsOptions):
         await proposals.propose({ kind: 'alter-security', put, remove: [], onlyIfNoUsers: false }, signal);
       const set = new Map(Object.entries(request.clusterConfig));
       if (set.size > 0) await topics.alterClusterConfig({ set, remove: [] }, call);
-      for (const { name, partitionCount, replicationFactor, config } of request.topics) {
+      for (const { name, partitionCount, replicationFactor, config } of request.newTopics) {
         if (image().topicByName(name)?.restoreId === restoreId) continue;
         const settings = new Map(Object.entries(config));
         await topics.create(

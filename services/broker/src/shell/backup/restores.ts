@@ -236,12 +236,12 @@ export class Restores {
     signal: AbortSignal,
   ): Promise<void> {
     const { calls, watch } = this.#options;
-    const topics = planned.map(({ topic }) => {
+    const newTopics = planned.map(({ topic }) => {
       const { name = '', partitionCount = 0, config = {} } = topic?.state ?? {};
       return { name, partitionCount, config, replicationFactor: topic?.replicationFactor ?? 1 };
     });
     const entries = isFirst ? chunksOf(plan.security, 1_000).map((security) => ({ security })) : [];
-    for (const part of [...entries, { topics, ...(isFirst && { clusterConfig: plan.clusterConfig }) }]) {
+    for (const part of [...entries, { newTopics, ...(isFirst && { clusterConfig: plan.clusterConfig }) }]) {
       const options = { signal, timeoutMs: callTimeoutMs, idempotent: true };
       const { metadataVersion } = await calls.unary(
         ControllerBrokerService.method.restoreMetadata,
