@@ -90,7 +90,7 @@ export class Term {
       ({ isComplete, round }) => isComplete && round <= (published?.point.round ?? 0),
     )?.timeMs;
     const term = new Term(options, history.newest, published, completeMs ?? 0);
-    await archive.store.put(archive.termKey, [new TextEncoder().encode(String(term.term))], signal);
+    await term.#announce(signal);
     return term;
   }
 
@@ -113,6 +113,19 @@ export class Term {
    * points, and `twin` that another process with this broker's ID wrote it.
    */
   async check(signal: AbortSignal): Promise<'current' | 'superseded' | 'twin'> {
+    const state = await this.#compare(signal);
+    // An earlier coordinator's announcement may have replaced this one's, and the other brokers then refuse to upload.
+    const isBehind = [...this.positions.values()].some(({ behindSinceMs }) => behindSinceMs !== 0);
+    if (state === 'current' && isBehind) await this.#announce(signal);
+    return state;
+  }
+
+  #announce(signal: AbortSignal): Promise<void> {
+    const { store, termKey } = this.#options.archive;
+    return store.put(termKey, [new TextEncoder().encode(String(this.term))], signal);
+  }
+
+  async #compare(signal: AbortSignal): Promise<'current' | 'superseded' | 'twin'> {
     const { archive, localId } = this.#options;
     // Other files that sort first, such as those that a file manager leaves, must not hide the points.
     const [newest] = await archive.list('points', parsePoint, signal, { prefix: '9', limit: 1 });
