@@ -5,7 +5,14 @@
  */
 import { isNeeded } from '../../domain/backup/coverage.ts';
 import { History } from '../../domain/backup/history.ts';
-import { formatPoint, parseChunk, parsePoint, parseStamp, timeOfRestore } from '../../domain/backup/names.ts';
+import {
+  formatPoint,
+  parseChunk,
+  parsePoint,
+  parseStamp,
+  type Stamp,
+  timeOfRestore,
+} from '../../domain/backup/names.ts';
 import { keyOf, rangeOf } from '../../domain/backup/position.ts';
 import type { Archive } from './archive.ts';
 
@@ -20,9 +27,11 @@ export async function expire(archive: Archive, oldestMs: number, nowMs: number, 
     (least, each) => Math.min(least, rangeOf(each, round).firstRound),
     round + 1,
   );
-  const chunks = await archive.list('chunks', parseChunk, signal);
-  const tails = await archive.list('tails', parseStamp, signal);
-  const metadata = await archive.list('metadata', parseStamp, signal);
+  // A later term may continue from an earlier point, and these points say nothing about its objects.
+  const isKnown = ({ term }: Stamp): boolean => term <= (history.newest?.term ?? 0);
+  const chunks = (await archive.list('chunks', parseChunk, signal)).filter(isKnown);
+  const tails = (await archive.list('tails', parseStamp, signal)).filter(isKnown);
+  const metadata = (await archive.list('metadata', parseStamp, signal)).filter(isKnown);
   const restores = await archive.list(
     'restores',
     (name) => ({ timeMs: timeOfRestore(name.split('.')[0] ?? '') }),
