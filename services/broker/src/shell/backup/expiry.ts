@@ -38,17 +38,17 @@ export async function expire(archive: Archive, oldestMs: number, nowMs: number, 
     signal,
   );
   const keptNames = new Set(kept.map(formatPoint));
-  const isOld = (stamp: { readonly round: number }): boolean => stamp.round <= round;
+  const isStray = (stamp: Stamp): boolean => stamp.round <= round && !history.includes(stamp);
+  // The points tell which objects are a deposed coordinator's, so those go first. The points go next, so that none is
+  // left without its objects if this is interrupted.
   const expired = [
-    chunks.filter(
-      (chunk) => isOld(chunk) && !(history.includes(chunk) && isNeeded(chunk, positions.get(keyOf(chunk)))),
-    ),
-    tails.filter((tail) => tail.round < firstTailRound || (isOld(tail) && !history.includes(tail))),
+    [...chunks, ...tails, ...points].filter(isStray),
+    points.filter((point) => history.includes(point) && !keptNames.has(formatPoint(point))).reverse(),
+    chunks.filter((chunk) => chunk.round <= round && !isStray(chunk) && !isNeeded(chunk, positions.get(keyOf(chunk)))),
+    tails.filter((tail) => tail.round < firstTailRound && !isStray(tail)),
     metadata.filter((each) => each.round < edition),
     // A plan stays for at least a day, so that there is time to confirm it.
     restores.filter(({ timeMs }) => timeMs !== undefined && timeMs < Math.min(oldestMs, nowMs - 86_400_000)),
-    // The points go last, because they tell which objects are a deposed coordinator's.
-    points.filter((point) => (history.includes(point) ? !keptNames.has(formatPoint(point)) : isOld(point))).reverse(),
   ];
   for (const objects of expired) {
     if (objects.length > 0)
