@@ -2,7 +2,7 @@
  * Decides which part of a partition a restore takes from the two restore points around its time. The records between
  * the points' first readings are the window, in which `cut.ts` looks for the end.
  */
-import { type Position, type Range, rangeOf } from './position.ts';
+import { neverComplete, type Position, type Range, rangeOf } from './position.ts';
 
 export interface PositionAt {
   readonly position: Position | undefined;
@@ -22,8 +22,10 @@ export interface Source {
 /** `isLatest` means that the restore goes up to `after`, rather than to a time before it. */
 export function sourceOf(before: PositionAt, after: PositionAt, isLatest: boolean): Source | undefined {
   const [earlier, later] = [before.position, after.position];
+  // A first upload that had not finished has less than the one that replaced it.
+  const isWorthUsing = later === undefined ? earlier?.endOffset !== 0 : earlier?.behindSinceMs !== neverComplete;
   // The later point does not have the records as they were at the time: they were deleted or replaced.
-  if (!isLatest && earlier !== undefined && earlier.series !== 0 && earlier.series !== later?.series) {
+  if (!isLatest && earlier !== undefined && isWorthUsing && earlier.series !== later?.series) {
     const { cutOffset } = earlier;
     return { position: earlier, range: rangeOf(earlier, before.round), windowOffset: cutOffset, cutOffset };
   }
