@@ -91,6 +91,11 @@ async function load(
     return { before, after, timeMs: Number.POSITIVE_INFINITY, metadata: later, newTopics: [] };
   }
   const metadata = await readMetadata(before);
+  // Partitions that were added between the points may have records from before the time.
+  const counts = new Map(later.topics.map(({ state }) => [state?.topicId, state?.partitionCount]));
+  for (const { state } of metadata.topics) {
+    if (state !== undefined) state.partitionCount = counts.get(state.topicId) ?? state.partitionCount;
+  }
   const names = new Set(metadata.topics.map(({ state }) => state?.name));
   return {
     before,
