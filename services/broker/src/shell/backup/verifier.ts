@@ -6,6 +6,7 @@ import { ArchiveMetadataSchema, ArchivePointSchema } from '@fleetmq/gen/broker/a
 import { isDomainError } from '@fleetmq/shared';
 import {
   type ChunkName,
+  formatPoint,
   type PointName,
   parseChunk,
   parsePoint,
@@ -69,9 +70,7 @@ export async function* verifyBackup(backup: ClusterBackup, signal: AbortSignal):
     const problems = bytes === undefined ? [] : checkObject(archive, listed, bytes, nameOf);
     yield { ...totals, ...checked, problems: problems.filter((problem) => seen.add(problem)) };
   }
-  let problems = await checkContinuity(archive, nameOf, signal);
-  // Objects may have expired during the first check, after it had chosen its points.
-  if (problems.length > 0) problems = await checkContinuity(archive, nameOf, signal);
+  const problems = await checkContinuity(archive, nameOf, signal);
   yield { ...totals, ...checked, problems: problems.filter((problem) => seen.add(problem)) };
 }
 
@@ -123,7 +122,7 @@ async function checkContinuity(
   signal: AbortSignal,
 ): Promise<Problem[]> {
   const history = await archive.history(signal);
-  const problems: Problem[] = [];
+  const problems: (readonly [PointName, Problem])[] = [];
   const check = async (name: PointName | undefined, topicId?: string): Promise<void> => {
     if (name === undefined) return;
     try {
@@ -132,7 +131,7 @@ async function checkContinuity(
         .filter((each) => (topicId ?? each.topicId) === each.topicId)
         .map((each) => rangeOf(each, round));
       for await (const { range, missing } of readRanges(ranges, { archive, history, signal, checkOnly: true })) {
-        if (missing) problems.push({ topic: nameOf(range.topicId), partition: range.partition, ...missing });
+        if (missing) problems.push([name, { topic: nameOf(range.topicId), partition: range.partition, ...missing }]);
       }
       const { deletions } = await archive.readMetadata(name, signal);
       if (name !== history.newest || topicId !== undefined) return;
@@ -143,9 +142,12 @@ async function checkContinuity(
         );
     } catch (error) {
       if (!isDomainError(error) || error.code !== 'BACKUP_CORRUPT') throw error;
-      problems.push(generalProblem(error.message));
+      problems.push([name, generalProblem(error.message)]);
     }
   };
   for (const name of new Set([history.newest, history.points[0]])) await check(name);
-  return problems;
+  if (problems.length === 0) return [];
+  // A point expires before its objects, so only the problems of those that are still there count.
+  const remaining = new Set((await archive.history(signal)).points.map(formatPoint));
+  return problems.flatMap(([name, problem]) => (remaining.has(formatPoint(name)) ? [problem] : []));
 }
