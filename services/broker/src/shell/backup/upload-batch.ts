@@ -84,10 +84,15 @@ export class UploadBatch {
       const run = await readRun(job, series, endOffset, targetOffset, room);
       if (run.bytes < room && !isOld && log.compactedOffset <= chunkEndOffset)
         return await this.#addToTail(result, run);
-      const earlier = await readRun(job, series, Math.max(chunkEndOffset, log.startOffset), endOffset);
+      // Records may have been deleted since the round began, and the chunk then starts after them.
+      const startOffset = Math.min(Math.max(result.position.startOffset, log.startOffset), endOffset);
+      const earlier = await readRun(job, series, Math.max(chunkEndOffset, startOffset), endOffset);
       const uploaded = await this.#writeChunk(earlier, run);
       const { lastChecksum } = result.position;
-      result.position = afterChunk(result.position, uploaded ?? { endOffset, bytes: 0, lastChecksum });
+      result.position = afterChunk(
+        { ...result.position, startOffset },
+        uploaded ?? { endOffset, bytes: 0, lastChecksum },
+      );
     }
   }
 

@@ -125,7 +125,9 @@ export class Uploader {
       result.diverged = !isMixed && !(await endsWith(log, position, leader.highWatermark));
       continues = !isMixed && !result.diverged;
     }
-    if (continues) result.position = { ...position, ...(isFirst && noNextBase), startOffset: log.startOffset };
+    // A new leader's log may start earlier than the old one's, and the store may not have those records.
+    const startOffset = Math.max(position.startOffset, log.startOffset);
+    if (continues) result.position = { ...position, ...(isFirst && noNextBase), startOffset };
     else result.position = { ...emptyPosition(position, this.#newSeries(), log.startOffset), uncleanEpoch };
     return { replica, log, leaderEpoch, result, limits: chunkLimitsOf(this.#options.limits, replica.config) };
   }
