@@ -81,7 +81,9 @@ export class UploadBatch {
       const isOld = tailBytes > 0 && this.#options.clock.wallMs() - tailTimeMs >= limits.ageMs;
       if (endOffset >= targetOffset && !isOld) return;
       const room = Math.max(1, limits.bytes - tailBytes);
-      const run = await readRun(job, series, endOffset, targetOffset, room);
+      // A topic with small segments gets its chunks early, but a backlog must not cost it one request per segment.
+      const bytesMin = Math.max(room, this.#options.objectBytes - tailBytes);
+      const run = await readRun(job, series, endOffset, targetOffset, bytesMin);
       if (run.bytes < room && !isOld && log.compactedOffset <= chunkEndOffset)
         return await this.#addToTail(result, run);
       // Records may have been deleted since the round began, and the chunk then starts after them.
