@@ -45,7 +45,7 @@ export class Term {
   #newest: PointName | undefined;
   #published: Published | undefined;
   #round: number;
-  /** Whether a series has ended since the last point. */
+  /** Whether the next point needs a new edition, as it does after a series has ended. */
   #hasBreak = false;
 
   private constructor(
@@ -170,6 +170,8 @@ export class Term {
     const edition = isSame ? last.point.edition : this.#round;
     const parent = { parentTerm: this.#parent?.term ?? 0, parentRound: this.#parent?.round ?? 0 };
     const name = { term, round: this.#round, ...parent, edition, timeMs, isComplete };
+    // A write that fails may still land, and expiry relies on no later point having an older edition.
+    this.#hasBreak ||= !isSame;
     if (!isSame) await archive.write(ArchiveMetadataSchema, archive.metadataKey(name), metadata, signal);
     const message = {
       coordinatorId,
