@@ -143,6 +143,8 @@ export class Uploader {
       result.position = withNextBase(position, this.#newSeries());
     }
     this.#archived.delete(replica);
+    // Compaction may have relied on a commit that this round's point lacks, so the upload starts in the next round.
+    if (position.nextBaseSeries === 0) return;
     while (result.position.nextBaseSeries !== 0 && hasTime()) await batch.writeBaseChunk(job);
   }
 
