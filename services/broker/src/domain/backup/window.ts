@@ -17,6 +17,8 @@ export interface Source {
   readonly windowOffset: number;
   /** The records from this offset on are restored only to complete a transaction. */
   readonly cutOffset: number;
+  /** The series ended, so the records from `cutOffset` up to the time cannot be restored. */
+  readonly isInterrupted?: boolean;
 }
 
 /** `isLatest` means that the restore goes up to `after`, rather than to a time before it. */
@@ -27,7 +29,8 @@ export function sourceOf(before: PositionAt, after: PositionAt, isLatest: boolea
   // The later point does not have the records as they were at the time: they were deleted or replaced.
   if (!isLatest && earlier !== undefined && isWorthUsing && earlier.series !== later?.series) {
     const { cutOffset } = earlier;
-    return { position: earlier, range: rangeOf(earlier, before.round), windowOffset: cutOffset, cutOffset };
+    const range = rangeOf(earlier, before.round);
+    return { position: earlier, range, windowOffset: cutOffset, cutOffset, isInterrupted: later !== undefined };
   }
   if (later === undefined) return undefined;
   const { cutOffset } = later;

@@ -42,7 +42,7 @@ interface Scanner {
   onCut?(): void;
 }
 
-/** Whatever is missing from the internal topics is added to `problems`. */
+/** Interrupted logs, and whatever is missing from the internal topics, are added to `problems`. */
 export async function findCut(
   sources: readonly NamedSource[],
   timeMs: number,
@@ -51,6 +51,11 @@ export async function findCut(
 ): Promise<FoundCut> {
   const cut = new Cut();
   const groups = new GroupCoordinator(defaultGroupLimits);
+  for (const { topic, range, cutOffset, isInterrupted } of sources) {
+    if (!isInterrupted) continue;
+    const reason = 'its backup restarted around that time, after records were deleted or replaced';
+    problems.add({ topic, partition: range.partition, startOffset: cutOffset, endOffset: cutOffset, reason });
+  }
   const logs = new Map(
     sources.map((source) => {
       const key = keyOf(source.range);
