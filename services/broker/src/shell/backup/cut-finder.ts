@@ -21,7 +21,10 @@ import { type ReaderOptions, readRanges } from './range-reader.ts';
 
 export interface NamedSource extends Source {
   readonly topic: string;
-  /** For `__transactions`: the decisions before this offset count, whatever their time. */
+  /**
+   * The earlier point's second reading. The commits before it count whatever their time, because the same transaction's
+   * other markers may precede their windows, where they are not read.
+   */
   readonly decidedOffset: number;
 }
 
@@ -61,10 +64,10 @@ export async function findCut(
       const key = keyOf(source.range);
       cut.set(key, source.cutOffset);
       if (source.topic === groupsTopic)
-        return [key, { source, isWhole: true, scanner: groupScanner(key, cut, groups) }];
+        return [key, { source, isWhole: true, scanner: groupScanner(key, cut, source, groups) }];
       if (source.topic === transactionsTopic)
         return [key, { source, isWhole: true, scanner: decisionScanner(key, cut, source) }];
-      return [key, { source, isWhole: false, scanner: recordScanner(key, cut) }];
+      return [key, { source, isWhole: false, scanner: recordScanner(key, cut, source) }];
     }),
   );
   const ranges = Array.from(logs.values(), ({ source: { range, windowOffset }, isWhole }) => {
@@ -92,7 +95,7 @@ export async function findCut(
   return { cut, completedCount, groups };
 }
 
-function recordScanner(key: string, cut: Cut): Scanner {
+function recordScanner(key: string, cut: Cut, { decidedOffset }: NamedSource): Scanner {
   return {
     onFrame({ bytes, batchStart, end, trailer }) {
       const { attributes, producerId, producerEpoch } = readBatchHeader(bytes, batchStart, end);
@@ -100,7 +103,8 @@ function recordScanner(key: string, cut: Cut): Scanner {
         cut.onWrite(key, transactionId(producerId, producerEpoch), trailer.endOffset);
       // A marker has the epoch of the producer's next transaction.
       if (attributes === (attribute.transactional | attribute.control)) {
-        cut.onCommit(key, transactionId(producerId, producerEpoch - 1), trailer.endOffset);
+        const endOffset = trailer.endOffset <= decidedOffset ? 0 : trailer.endOffset;
+        cut.onCommit(key, transactionId(producerId, producerEpoch - 1), endOffset);
       }
     },
   };
@@ -128,7 +132,7 @@ function decisionScanner(key: string, cut: Cut, { windowOffset, decidedOffset }:
 }
 
 /** Staging an offset is a transaction's write. Replacing the staged offset with a committed one shows its commit. */
-function groupScanner(key: string, cut: Cut, groups: GroupCoordinator): Scanner {
+function groupScanner(key: string, cut: Cut, { decidedOffset }: NamedSource, groups: GroupCoordinator): Scanner {
   const later: { readonly record: GroupRecord; readonly endOffset: number }[] = [];
   const staged = new Map<string, string>();
   let previous: GroupRecord | undefined;
@@ -148,7 +152,7 @@ function groupScanner(key: string, cut: Cut, groups: GroupCoordinator): Scanner 
       previous.groupId === groupId &&
       previous.target.topic === target.topic &&
       previous.target.partition === target.partition;
-    if (isPaired) cut.onCommit(key, transaction, endOffset);
+    if (isPaired) cut.onCommit(key, transaction, endOffset <= decidedOffset ? 0 : endOffset);
   };
   return {
     onFrame(cursor) {
