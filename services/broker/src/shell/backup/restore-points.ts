@@ -32,12 +32,9 @@ export async function choosePoints(
   }
   if (timeMs !== undefined && timeMs > newest.timeMs)
     notes.push(`The backup ends at ${formatTime(newest.timeMs)}, before the requested time.`);
-  const chosen = await load(
-    backup,
-    history.points.find((point) => point.timeMs >= (timeMs ?? Number.POSITIVE_INFINITY)) ?? newest,
-    timeMs,
-    signal,
-  );
+  // The search starts at the end, because a point is dated too late if its coordinator's clock had jumped forward.
+  const previous = history.points.findLastIndex((point) => point.timeMs < (timeMs ?? Number.POSITIVE_INFINITY));
+  const chosen = await load(backup, history.points[previous + 1] ?? newest, timeMs, signal);
   if (topic === '') return chosen;
 
   const { deletions, topics } = await archive.readMetadata(chosen.after, signal);
