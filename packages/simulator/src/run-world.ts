@@ -30,7 +30,8 @@ export interface RunWorld<Seed extends WorldSeed = WorldSeed> {
   readonly failure: Failure | undefined;
 }
 
-export interface WorldOptions extends Pick<NetworkOptions, 'observe' | 'keepaliveMs' | 'connectionOf'> {
+export interface WorldOptions
+  extends Pick<NetworkOptions, 'observe' | 'keepaliveMs' | 'breaksOnLoss' | 'connectionOf'> {
   /** Prints every event. */
   readonly print?: ((line: string) => void) | undefined;
 }

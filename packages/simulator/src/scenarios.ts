@@ -3,8 +3,9 @@ import { catchMutant } from './controllers/catch-mutant.ts';
 import { runControllers } from './controllers/run.ts';
 import { catchFleetMutant } from './fleet/catch-mutant.ts';
 import { runFleet } from './fleet/run.ts';
-import { kafka, secured } from './fleet/seed.ts';
+import { backup, kafka, secured } from './fleet/seed.ts';
 import { accessMutants } from './mutants/access.ts';
+import { backupMutants } from './mutants/backup.ts';
 import type { CatchOptions, CatchResult } from './mutants/catch.ts';
 import { fleetMutants } from './mutants/fleet.ts';
 import { kafkaMutants } from './mutants/kafka.ts';
@@ -51,6 +52,12 @@ export const scenarios: readonly Scenario[] = [
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...kafka, ...lasting(faultsMs) }, print }),
     mutants: kafkaMutants,
     catchMutant: (name, options) => catchFleetMutant(named(kafkaMutants, name), options),
+  },
+  {
+    name: 'backup',
+    run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...backup(seed), ...lasting(faultsMs) }, print }),
+    mutants: backupMutants,
+    catchMutant: (name, options) => catchFleetMutant(named(backupMutants, name), options),
   },
 ];
 

@@ -18,6 +18,7 @@ import { type CrashKind, type DiskCounters, type DiskState, diskAfterCrash, empt
 import { describeError } from '../failure.ts';
 import { openSimFolder } from '../folder.ts';
 import { SimProcess } from '../process.ts';
+import type { SimStore } from './backup/store.ts';
 import { type BrokerLife, type BrokerSeat, newBrokerSeat } from './broker-seat.ts';
 import { transportsOf } from './transports.ts';
 import { clientListener, configuredControllers, type FleetWorld, internalListener } from './world.ts';
@@ -41,6 +42,7 @@ export class SimBrokers {
   readonly #random: Random;
   readonly #watcher: BrokerWatcher;
   readonly #reference: Reference;
+  readonly #store: SimStore | undefined;
   readonly seats: readonly BrokerSeat[];
   readonly diskCounters: DiskCounters = { syncs: 0, failures: 0, full: 0 };
 
@@ -51,6 +53,7 @@ export class SimBrokers {
       readonly logger: Logger;
       readonly watcher: BrokerWatcher;
       readonly reference: Reference;
+      readonly store?: SimStore | undefined;
     },
   ) {
     const { brokers, durableWrites } = world.seed;
@@ -60,6 +63,7 @@ export class SimBrokers {
     this.#watcher = options.watcher;
     this.#random = world.random('brokers');
     this.#reference = options.reference;
+    this.#store = options.store;
     this.seats = Array.from({ length: brokers }, (_, index) => {
       const seat = newBrokerSeat(index + 1);
       seat.disk.hasDurableWrites = durableWrites;
@@ -169,6 +173,7 @@ export class SimBrokers {
       logger: this.#logger.child({ broker: seat.id }),
       transportAt: transportsOf(this.#world, process, clientListener + seat.id),
       inflater: createInlineInflater(nodeChecksum),
+      backupStore: this.#store?.portOf(process),
       metrics: new MetricsRegistry(),
       poisonBuffers: true,
       onFatal: (error) => this.#ended(seat, life, error),
@@ -202,6 +207,7 @@ export class SimBrokers {
       logSegmentBytes,
       groupSessionMs,
       journal,
+      backup,
       securityMode = 'open',
     } = this.#world.seed;
     return brokerSchema.parse({
@@ -222,6 +228,13 @@ export class SimBrokers {
         'write-bytes': journal.writeBytes,
         'checkpoint-bytes': journal.checkpointBytes,
         'checkpoint-ms': journal.checkpointMs,
+      },
+      backup: backup && {
+        url: 'file:///simulated',
+        'interval-ms': backup.intervalMs,
+        'retention-ms': backup.retentionMs,
+        'chunk-bytes': backup.chunkBytes,
+        'chunk-ms': backup.chunkMs,
       },
       replica: { 'lag-time-max-ms': lagTimeMaxMs },
       groups: { partitions: 1, 'session-timeout-ms': groupSessionMs },

@@ -12,6 +12,9 @@ import type { RunResult } from '../run-result.ts';
 import { newWorld, resultOf, watchingRejections } from '../run-world.ts';
 import { simulatedConnections } from './access/identities.ts';
 import { SecuredWorkload } from './access/workload.ts';
+import { restoreDisasters } from './backup/disasters.ts';
+import { SimStore } from './backup/store.ts';
+import { BackupWatch } from './backup/watch.ts';
 import { type FleetTwists, SimBrokers } from './brokers.ts';
 import { LiveChanges } from './changes.ts';
 import { Convergence, type Phase } from './checks/convergence.ts';
@@ -63,7 +66,7 @@ export async function runFleet(options: FleetRunOptions): Promise<RunResult> {
   const run = new FleetRun(options);
   return watchingRejections(run.world, async () => {
     try {
-      return await run.run();
+      return await run.run(options.print);
     } catch (error) {
       // An assertion in an event: also that time stands still.
       run.world.fail('crash', 'an assertion failed', describeError(error));
@@ -103,6 +106,8 @@ class FleetRun {
   readonly #resets: OffsetResets | undefined;
   readonly #secured: SecuredWorkload | undefined;
   readonly #kafka: KafkaWorkload | undefined;
+  readonly #store: SimStore | undefined;
+  readonly #backup: BackupWatch | undefined;
   readonly #script: FleetScript | undefined;
 
   constructor(options: FleetRunOptions) {
@@ -115,6 +120,8 @@ class FleetRun {
       connectionOf: isSecured ? simulatedConnections() : undefined,
       print,
       keepaliveMs: seed.keepaliveMs,
+      // The timeout of an upload is longer than a run.
+      breaksOnLoss: seed.backup !== undefined,
       observe: (seen) => this.#controllerInvariants.observeMessage(seen),
     });
     this.#script = options.script;
@@ -128,21 +135,20 @@ class FleetRun {
     this.#deletions = deletions;
     this.#invariants = new FleetInvariants(world, { reference, deletions, seats: () => this.#brokers.seats });
     this.#states = new CoordinatorStates(world, () => this.#brokers.seats);
-    this.#brokers = new SimBrokers(world, { twists, logger, watcher: this.#invariants, reference });
+    const store = seed.backup && new SimStore(world, seed.backup);
+    this.#store = store;
+    this.#brokers = new SimBrokers(world, { twists, logger, watcher: this.#invariants, reference, store });
+    const { seats } = this.#brokers;
+    this.#backup = store && new BackupWatch(world, { store, seats, reference, deletions, lost: this.#invariants.lost });
     this.#gateway = new SimGateway(world, reference);
     this.#deletedKeys = new DeletedKeys(world, () => this.#brokers.seats);
     this.#history = new FleetHistory(world, this.#invariants, deletions, this.#deletedKeys);
     this.#operator = new FleetOperator(world, deletions);
-    this.#faults = new FleetFaults(world, {
-      cluster: this.#cluster,
-      brokers: this.#brokers,
-      gateway: this.#gateway,
-      operator: this.#operator,
-      invariants: this.#invariants,
-    });
+    const watchers = { brokers: this.#brokers, gateway: this.#gateway };
+    const targets = { ...watchers, cluster: this.#cluster, operator: this.#operator };
+    this.#faults = new FleetFaults(world, { ...targets, invariants: this.#invariants });
     this.#changes = new LiveChanges(world, { brokers: this.#brokers, invariants: this.#invariants });
     const controllers = { cluster: this.#cluster, invariants, history: memberHistory };
-    const watchers = { brokers: this.#brokers, gateway: this.#gateway };
     this.#controllerChanges =
       seed.operators === 'none' ? undefined : new ControllerChanges(world, { ...controllers, ...watchers });
     this.#throttledMoves = seed.throttlesMoves ? new ThrottledMoves(world, this.#invariants) : undefined;
@@ -196,10 +202,12 @@ class FleetRun {
 
   /** Those who change what is there. */
   get #operators(): readonly { start(): void; rest(): void }[] {
-    return [this.#changes, this.#controllerChanges, this.#throttledMoves].filter((each) => each !== undefined);
+    return [this.#changes, this.#controllerChanges, this.#throttledMoves, this.#store].filter(
+      (each) => each !== undefined,
+    );
   }
 
-  async run(): Promise<RunResult> {
+  async run(print: FleetRunOptions['print']): Promise<RunResult> {
     const { world } = this;
     const { scheduler, seed } = world;
     for (const seat of this.#cluster.seats) this.#cluster.start(seat);
@@ -224,6 +232,9 @@ class FleetRun {
       await this.#play(this.#script);
     }
     if (world.failure === undefined) await this.#heal();
+    if (world.failure === undefined && this.#backup !== undefined && this.#invariants.lost.size === 0) {
+      await restoreDisasters(world, this.#backup, print);
+    }
     return this.result();
   }
 
@@ -268,6 +279,7 @@ class FleetRun {
       this.#invariants.look();
       this.#states.look();
       this.#secured?.ledger.look();
+      this.#backup?.look();
       isPassed = isDone();
       return isPassed || world.failure !== undefined;
     });
@@ -319,6 +331,7 @@ class FleetRun {
     const elapsedMs = this.world.scheduler.time.nowMs - healedMs;
     if (this.#secured !== undefined) yield this.#secured.progressPhase(elapsedMs, convergence.lost);
     if (this.#kafka !== undefined) yield this.#kafka.stablePhase(elapsedMs);
+    if (this.#backup !== undefined) yield this.#backup.catchUpPhase(elapsedMs);
   }
 
   #newMoveTrial(): MoveTrial {
@@ -338,6 +351,7 @@ class FleetRun {
     const needed = ['elections won', 'leaders that began', 'history: acknowledged', 'records read'];
     if (this.#secured !== undefined) needed.push('guests denied');
     if (this.#kafka !== undefined) needed.push('kafka: assignments');
+    if (this.#backup !== undefined) needed.push('backup: points');
     return resultOf(this.world, needed);
   }
 }

@@ -131,6 +131,23 @@ export interface FleetSeed extends ControllersSeed {
   readonly resetsOffsets: boolean;
   /** Set only in the "kafka" scenario. */
   readonly kafkaClients?: KafkaClientSeed;
+  /** Set only in the "backup" scenario. */
+  readonly backup?: BackupSeed;
+}
+
+/** The brokers' `backup.*` settings, and how their store behaves. */
+export interface BackupSeed {
+  readonly intervalMs: number;
+  readonly chunkBytes: number;
+  readonly chunkMs: number;
+  readonly retentionMs: number;
+  /** The most that a request or a response usually takes. */
+  readonly latencyMs: number;
+  /** The fraction of the requests that fail. */
+  readonly errorRate: number;
+  /** The fraction of the other requests that take seconds. */
+  readonly lateRate: number;
+  readonly hasOutages: boolean;
 }
 
 export interface KafkaClientSeed {
@@ -304,6 +321,32 @@ export const kafka: FleetSeedPart = {
   groupMembers: 0,
   groupPrograms: 0,
 };
+
+/** Turns a fleet seed into one of the "backup" scenario, in which more is written, deleted and compacted in less time. */
+export function backup(seed: number): FleetSeedPart & { readonly backup: BackupSeed } {
+  const random = seededRandom(seed ^ 0xbac4b);
+  const pick = <Value>(...values: readonly Value[]): Value =>
+    values[Math.floor(random.next() * values.length)] as Value;
+  return {
+    backup: {
+      intervalMs: pick(500, 1_000, 3_000),
+      chunkBytes: pick(4_096, 4_096, 65_536),
+      chunkMs: pick(1_000, 5_000, 3_600_000),
+      retentionMs: pick(4_000, 15_000, 86_400_000),
+      latencyMs: pick(2, 30, 200),
+      errorRate: pick(0, 0.02, 0.1),
+      lateRate: pick(0, 0.02),
+      hasOutages: pick(false, true),
+    },
+    faultsMs: 40_000,
+    sendEveryMs: pick(400, 1_000),
+    logSegmentBytes: 4_096,
+    cleanup: pick<Cleanup>('none', 'bytes', 'age', 'compact', 'compact'),
+    retentionBytes: 8_192,
+    retentionMs: 15_000,
+    ...pick({}, { transactionalIds: 1 }),
+  };
+}
 
 /** In a third of the seeds operators change things; each of the others is in a fifth of them. Drawn apart, too. */
 function liveChanges(seed: number): LiveChanges {

@@ -85,6 +85,7 @@ const others = [
   'guest: eve',
   'guest: browser',
   'kafka clients',
+  'backup operator',
 ] as const;
 const firstOther = 60;
 

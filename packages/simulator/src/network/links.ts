@@ -52,24 +52,25 @@ export class Links {
     this.#cuts.clear();
   }
 
-  /** One packet, for which `deliver` is called at its arrival: once, twice, or never. */
-  send(from: number, to: number, deliver: () => void): void {
+  /** One packet, for which `deliver` is called at its arrival: once, twice, or never. Returns false if never. */
+  send(from: number, to: number, deliver: () => void): boolean {
     const { time, random, conditions } = this.#options;
     const { counters } = this;
     counters.packets++;
     if (this.isCut(from, to)) {
       counters.cut++;
-      return;
+      return false;
     }
     if (conditions.lossRate > 0 && random.next() < conditions.lossRate) {
       counters.lost++;
-      return;
+      return false;
     }
     time.after(this.#delay(), deliver);
     if (conditions.duplicateRate > 0 && random.next() < conditions.duplicateRate) {
       counters.duplicated++;
       time.after(this.#delay(), deliver);
     }
+    return true;
   }
 
   /** Sends in order; `broken` is called once, when a packet met a cut. */

@@ -43,6 +43,11 @@ export interface NetworkOptions extends LinksOptions {
   readonly breakMs?: number;
   /** After which PINGs have found out about a peer that says nothing. Default: nobody sends any. */
   readonly keepaliveMs?: number;
+  /**
+   * A call whose request or response is lost fails soon after `keepaliveMs`, as over TCP, where only a broken connection
+   * loses messages. By default, it ends only at its timeout.
+   */
+  readonly breaksOnLoss?: boolean;
 }
 
 export class SimNetwork {
@@ -61,6 +66,7 @@ export class SimNetwork {
       onBug,
       breakMs,
       keepaliveMs,
+      breaksOnLoss: options.breaksOnLoss ?? false,
       connectionOf,
       links: this.#links,
       endpointAt: (address) => this.#endpoints.get(address),

@@ -30,6 +30,7 @@ export interface WireOptions {
   readonly breakMs: number;
   /** After which PINGs have found out about a peer that says nothing. Undefined: nobody sends any. */
   readonly keepaliveMs: number | undefined;
+  readonly breaksOnLoss: boolean;
 }
 
 export interface WireCall extends CallEnds {
@@ -108,6 +109,9 @@ export class Wire {
     return new Promise((resolve, reject) => {
       const open = this.#calls.begin(call, reject);
       if (open === undefined) return;
+      const send = (source: number, target: number, arrive: () => void): void => {
+        if (!links.send(source, target, arrive) && this.#options.breaksOnLoss) this.#later(() => this.#break(open));
+      };
       const deliver = (endpoint: Endpoint): void => {
         open.server = endpoint.process;
         onPacket?.(from, to, method, bytes);
@@ -115,11 +119,11 @@ export class Wire {
         void this.#serve(endpoint, open, call).then((outcome) => {
           if (!endpoint.process.isAlive) return;
           if (isDomainError(outcome)) {
-            links.send(to, from, () => process.run(() => open.fail(overTheWire(outcome))));
+            send(to, from, () => process.run(() => open.fail(overTheWire(outcome))));
             return;
           }
           const answer = call.decode(outcome);
-          links.send(to, from, () =>
+          send(to, from, () =>
             process.run(() => {
               onPacket?.(to, from, method, outcome);
               call.onAnswer?.(answer);
@@ -129,7 +133,7 @@ export class Wire {
         });
       };
       if (signal?.aborted) return;
-      links.send(from, to, () => this.#arrive(open, deliver));
+      send(from, to, () => this.#arrive(open, deliver));
     });
   }
 

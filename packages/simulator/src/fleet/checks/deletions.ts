@@ -17,6 +17,8 @@ const deliveryMaxMs = 20_000;
 interface Deleted {
   /** The highest log start that is right. */
   allowed: number;
+  /** The highest offset that DeleteRecords was called with. */
+  requested: number;
   /** Whoever begins to read finds nothing before it. */
   answered: number;
   committedEnd: number;
@@ -39,6 +41,7 @@ export class Deletions {
   asked(place: PartitionId, beforeOffset: number): void {
     const deleted = this.#of(place);
     deleted.allowed = Math.max(deleted.allowed, beforeOffset);
+    deleted.requested = Math.max(deleted.requested, beforeOffset);
   }
 
   /** Nobody is held to it while a leader that was replaced does not know that: it shows on what its successor has deleted. */
@@ -60,6 +63,10 @@ export class Deletions {
 
   allowedStart(place: PartitionId): number {
     return this.#of(place).allowed;
+  }
+
+  requestedStart(place: PartitionId): number {
+    return this.#of(place).requested;
   }
 
   answeredStart(place: PartitionId): number {
@@ -109,7 +116,13 @@ export class Deletions {
 
   #of(place: PartitionId): Deleted {
     const name = partitionName(place);
-    const known = this.#partitions.get(name) ?? { allowed: 0, answered: 0, committedEnd: 0, appended: [] };
+    const known = this.#partitions.get(name) ?? {
+      allowed: 0,
+      requested: 0,
+      answered: 0,
+      committedEnd: 0,
+      appended: [],
+    };
     this.#partitions.set(name, known);
     return known;
   }

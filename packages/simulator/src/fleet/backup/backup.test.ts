@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runFleet } from '../run.ts';
+import { backup, unchanged } from '../seed.ts';
+
+test('a backup seed uploads, expires and restores, and is the same when it is run again', async () => {
+  const drawn = backup(1);
+  const fixed = {
+    ...drawn,
+    ...unchanged,
+    backup: { ...drawn.backup, intervalMs: 500, chunkBytes: 4_096, retentionMs: 4_000, latencyMs: 30, errorRate: 0.05 },
+    faultsMs: 20_000,
+    fleetFaults: ['kill'],
+    cleanup: 'compact',
+    keys: 3,
+    partitions: 1,
+    sendEveryMs: 150,
+    transactionalIds: 1,
+    groupMembers: 2,
+    burstMax: 4,
+  };
+  const { failure, counts, traceHash } = await runFleet({ seed: 1, fixed });
+  assert.equal(failure, undefined, JSON.stringify(failure));
+  for (const name of [
+    'backup: chunks',
+    'backup: tails',
+    'backup: bases',
+    'backup: expired chunks',
+    'store: failures with effect',
+    'restores: to a time',
+    'restores: in a second cluster',
+    'restores: records',
+    'restores: group offsets',
+  ]) {
+    assert.ok(counts.get(name) > 0, `the seed has not shown "${name}"`);
+  }
+  assert.equal((await runFleet({ seed: 1, fixed })).traceHash, traceHash);
+});

@@ -1,0 +1,180 @@
+/**
+ * Restores a backup into a new, empty cluster through the admin API, while faults hit that cluster and the store. The
+ * fleet's invariants apply to it too.
+ */
+import { openEnvelope } from '@fleetmq/broker/sim';
+import type { Client } from '@fleetmq/client';
+import { type RestorePlan, RestorePlanSchema } from '@fleetmq/gen/broker/archive';
+import { silentLogger } from '@fleetmq/shared';
+import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { SimCluster } from '../../controllers/cluster.ts';
+import { Invariants } from '../../controllers/invariants.ts';
+import { MemberHistory } from '../../controllers/member-history.ts';
+import { wallStartMs } from '../../process.ts';
+import { newWorld } from '../../run-world.ts';
+import { SimBrokers } from '../brokers.ts';
+import { Deletions } from '../checks/deletions.ts';
+import { FleetInvariants } from '../checks/invariants.ts';
+import { openClient } from '../clients/open-client.ts';
+import { type FleetFaultParts, FleetFaults } from '../faults.ts';
+import { SimGateway } from '../gateway.ts';
+import { insist } from '../operations.ts';
+import { FleetOperator } from '../operator.ts';
+import type { BackupSeed, FleetFaultKind, FleetSeed } from '../seed.ts';
+import { clientNumberOf, type FleetWorld, partitionName } from '../world.ts';
+import { Ledger, startAt } from './ledger.ts';
+import { offsetCommits, type Restored } from './restored.ts';
+import { type Objects, SimStore } from './store.ts';
+
+export interface RestoreOrder {
+  readonly objects: Objects;
+  readonly clusterId: string;
+  /** The time of the disaster. */
+  readonly atMs: number;
+  /** The time to restore to, or undefined for the end. */
+  readonly timeMs: number | undefined;
+}
+
+/** These may legitimately remove records. */
+const excluded: readonly FleetFaultKind[] = ['delete-records', 'bit-rot', 'misdirected-write'];
+const faultsMs = 10_000;
+const withinMs = 120_000;
+
+/** Failures, counts and the trace are added to the first cluster's. Returns undefined after a failure. */
+export async function restoreInCluster(
+  first: FleetWorld,
+  order: RestoreOrder,
+  print: ((line: string) => void) | undefined,
+): Promise<Restored | undefined> {
+  const seed: FleetSeed = {
+    ...first.seed,
+    seed: first.seed.seed ^ 0x2ec0bd,
+    network: { ...first.seed.network },
+    fleetFaults: ['kill', 'transfer', ...first.seed.fleetFaults.filter((kind) => !excluded.includes(kind))],
+    faultEveryMs: 700,
+    faultLastsMs: Math.min(first.seed.faultLastsMs, 2_000),
+    spares: 0,
+    // A restored topic may have another `min.insync.replicas` than the seed's.
+    changes: ['min-insync-replicas'],
+  };
+  const second = new SecondCluster(seed, order, print);
+  const restored = await second.run();
+  const { trace, counts, failure } = second.world;
+  first.trace.note(`second cluster ${trace.hash}`);
+  first.counts.add('restores: in a second cluster');
+  for (const [name, count] of counts.entries()) {
+    if (name.startsWith('fault: ')) first.counts.add('restores: faults', count);
+  }
+  if (failure === undefined) return restored;
+  first.fail(failure.kind, failure.name, `at ${failure.atMs.toFixed(3)} ms of the second cluster: ${failure.text}`);
+  return undefined;
+}
+
+class SecondCluster {
+  readonly world: FleetWorld;
+  readonly #order: RestoreOrder;
+  readonly #controllers: Invariants;
+  readonly #deletions: Deletions;
+  readonly #store: SimStore;
+  readonly #parts: FleetFaultParts;
+  readonly #ledger: Ledger;
+  #state = 'not started';
+  #restored: Restored | undefined;
+
+  constructor(seed: FleetSeed, order: RestoreOrder, print: ((line: string) => void) | undefined) {
+    const world = newWorld(seed, {
+      print,
+      keepaliveMs: seed.keepaliveMs,
+      breaksOnLoss: true,
+      observe: (seen) => this.#controllers.observeMessage(seen),
+    });
+    // The wall clocks start at the time of the disaster.
+    world.scheduler.time.suspendedMs = Math.ceil(order.atMs - wallStartMs);
+    this.world = world;
+    this.#order = order;
+    this.#controllers = new Invariants(world, new MemberHistory(world));
+    const { reference } = this.#controllers;
+    const seats = () => this.#parts.brokers.seats;
+    this.#deletions = new Deletions(world, seats);
+    this.#store = new SimStore(world, seed.backup as BackupSeed, order.objects);
+    const invariants = new FleetInvariants(world, { reference, deletions: this.#deletions, seats });
+    const plain = { twists: {}, logger: silentLogger };
+    this.#parts = {
+      invariants,
+      cluster: new SimCluster(world, this.#controllers, plain),
+      brokers: new SimBrokers(world, { ...plain, watcher: invariants, reference, store: this.#store }),
+      gateway: new SimGateway(world, reference),
+      operator: new FleetOperator(world, this.#deletions),
+    };
+    this.#ledger = new Ledger(world, seats(), reference);
+  }
+
+  async run(): Promise<Restored | undefined> {
+    const { world } = this;
+    const { cluster, brokers, gateway, invariants } = this.#parts;
+    for (const seat of cluster.seats) cluster.start(seat);
+    for (const seat of brokers.seats) brokers.start(seat);
+    gateway.start();
+    void this.#restore();
+    try {
+      await world.scheduler.run(withinMs, () => {
+        this.#controllers.look();
+        invariants.look();
+        this.#ledger.look();
+        return this.#restored !== undefined || world.failure !== undefined;
+      });
+    } finally {
+      world.network.close();
+    }
+    if (this.#restored === undefined) world.fail('liveness', 'a restore ends within a bounded time', this.#state);
+    return this.#restored;
+  }
+
+  async #restore(): Promise<void> {
+    const { world } = this;
+    const { backup } = openClient(world, clientNumberOf('backup operator'), true).admin;
+    const plan = await this.#plan(backup);
+    const faults = new FleetFaults(world, this.#parts);
+    faults.start();
+    this.#store.start();
+    world.scheduler.time.after(faultsMs, () => {
+      faults.heal();
+      this.#store.rest();
+    });
+    await insist(world, async () => {
+      const { state, problems } = await backup.restore(plan.summary?.restoreId ?? '', {
+        partial: plan.summary?.problems.length !== 0,
+        timeoutMs: 10_000,
+        onProgress: ({ retrying }) => {
+          this.#state = `running (${retrying})`;
+        },
+      });
+      if (state === 'done' && problems.length === 0) return;
+      world.fail('safety', 'a restore of an intact backup succeeds', `${state}: ${JSON.stringify(problems)}`);
+    });
+    const logs = Array.from(this.#ledger.logs.values(), (log) => {
+      return [partitionName(log), { startOffset: startAt(log, this.#ledger.nowMs), frames: log.frames }] as const;
+    });
+    const offsets = offsetCommits(this.#ledger).map(({ name, offset }) => [name, offset] as const);
+    this.#restored = { plan, logs: new Map(logs), offsets: new Map(offsets) };
+  }
+
+  /** Returns the stored plan, which says more than the client's summary. */
+  async #plan(backup: Client['admin']['backup']): Promise<RestorePlan> {
+    const { scheduler, seed } = this.world;
+    const { reference } = this.#controllers;
+    while (reference.image.brokers().filter(({ state }) => state === 'active').length < seed.brokers) {
+      await scheduler.time.pass(100);
+    }
+    const config = { 'retention.ms': '-1', 'retention.bytes': '-1' };
+    const { restoreId } = await backup.plan({ clusterId: this.#order.clusterId, at: this.#order.timeMs, config });
+    const key = `${reference.image.cluster.clusterId}/restores/${restoreId}.plan`;
+    const plan = openEnvelope(RestorePlanSchema, key, this.#store.objects.get(key), nodeChecksum);
+    for (const { topic, ranges } of plan.topics) {
+      for (const { partition, startOffset } of ranges) {
+        this.#deletions.asked({ topic: topic?.state?.name ?? '', partition }, Number(startOffset));
+      }
+    }
+    return plan;
+  }
+}
