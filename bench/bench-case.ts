@@ -4,8 +4,8 @@ import type { Workload } from './workload.ts';
 export type Measure =
   /** Write all, read all back; `cold`: and once more from the disk. */
   | { readonly kind: 'throughput'; readonly cold: boolean }
-  /** Publish to receive, at a fixed rate. The warm-up defaults to 3 s. */
-  | { readonly kind: 'latency'; readonly perSecond: number; readonly warmUpSeconds?: number }
+  /** Publish to receive, at a fixed rate. */
+  | { readonly kind: 'latency'; readonly perSecond: number }
   /** A call per record, by so many callers at a time. */
   | { readonly kind: 'calls'; readonly callers: number }
   /** Callers share one client, and each awaits one keyed record at a time. Its phase is `calls`. */

@@ -18,8 +18,6 @@ export interface CaseSuite {
   readonly title: string;
   /** One after the other: what need not be up at the same time is in a stage of its own. */
   readonly stages: readonly Stage[];
-  /** Multiplies the length of its runs, for a suite that would otherwise take too long. Default 1. */
-  readonly runLength?: number;
   /** Tables beside those of the cases' sections. */
   readonly tablesOf?: (cases: readonly CaseSummary[]) => readonly Table[];
   /** Pictures by the names of their files. */
@@ -30,8 +28,7 @@ const diskSeconds = 1;
 
 /** The exit code is 1 when a case has failed. */
 export async function runSuite(suite: CaseSuite, options: SuiteOptions): Promise<void> {
-  const { folder, runs, calibrates, only, out } = options;
-  const scale = options.scale * (suite.runLength ?? 1);
+  const { folder, runs, scale, calibrates, only, out } = options;
   const names = new Set(
     selectCases(
       suite.stages.flatMap(({ cases }) => cases),

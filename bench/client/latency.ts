@@ -8,16 +8,15 @@ export interface LatencyJob {
   readonly workload: Workload;
   readonly perSecond: number;
   readonly seconds: number;
-  /** Default 3. */
-  readonly warmUpSeconds?: number;
 }
 
+const warmUpSeconds = 3;
 /** What has not arrived so long after the last record was sent will not. */
 const patienceMs = 20_000;
 
 /** Microseconds of each record after the warm-up, in the order of arrival. */
 export async function measureLatency(driver: Driver, job: LatencyJob): Promise<number[]> {
-  const warmUp = Math.round(job.perSecond * (job.warmUpSeconds ?? 3));
+  const warmUp = Math.round(job.perSecond * warmUpSeconds);
   const count = warmUp + Math.round(job.perSecond * job.seconds);
   const latencies: number[] = [];
   let seen = 0;

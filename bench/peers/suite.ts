@@ -53,7 +53,6 @@ export const peersSuite: CaseSuite = {
     { targets: oneNodeTargets, cases: casesOf(oneNode, 1) },
     { targets: threeNodeTargets, cases: casesOf(threeNodes, 3) },
   ],
-  runLength: 0.5,
   tablesOf: peerTables,
   chartsOf: peerCharts,
 };

@@ -28,6 +28,6 @@ export const works: readonly Work[] = [
     title: '100 B, 500/s',
     size: 100,
     partitions: 1,
-    measure: { kind: 'latency', perSecond: 500, warmUpSeconds: 1.5 },
+    measure: { kind: 'latency', perSecond: 500 },
   },
 ];
