@@ -43,7 +43,10 @@ export async function deleteRecords(terminal: Terminal, topic: string, options: 
     const records = cuts.reduce((sum, cut) => sum + cut.records, 0);
     const what = `${countOf(records, 'record')} before ${formatPosition(before)} from topic ${topic}`;
     const plain = { topic, before, records, partitions: cuts };
-    if (!(await confirm(terminal, options, { action: `permanently delete ${what}`, plain }))) return;
+    const backup = await ifAvailable(options, (bounds) => admin.backup.status(bounds));
+    const action = `${backup === undefined ? 'permanently ' : ''}delete ${what}`;
+    if (!(await confirm(terminal, options, { action, plain }))) return;
+    if (backup !== undefined) await backUpLastRecords(terminal, options, admin);
     const results = await admin.deleteRecords(
       cuts.map(({ partition, beforeOffset }) => ({ topic, partition, beforeOffset })),
     );

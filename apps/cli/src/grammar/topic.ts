@@ -46,7 +46,9 @@ export function addTopic(program: Command, terminal: Terminal): void {
     .option('--dry-run', 'show the new partitions without creating them')
     .addHelpText('after', examples('fleetmq topic grow orders 12'))
     .action(action((m) => m.growTopic));
-  destructive(clusterCommand(topic, 'delete-records <topic>', "permanently delete a topic's oldest records"))
+  destructive(
+    clusterCommand(topic, 'delete-records <topic>', "delete a topic's oldest records, permanently unless backup is on"),
+  )
     .requiredOption('--before <position>', 'latest, an offset or @TIME', checked(parsePosition))
     .addOption(partitionsOption())
     .addHelpText(

@@ -18,6 +18,7 @@ import { formatChunk, formatPoint, parseChunk, parsePoint } from './names.ts';
 import { emptyPosition, rangeOf } from './position.ts';
 import { gapFrames, restamp } from './restamp.ts';
 import { planRound } from './round.ts';
+import { sourceOf } from './window.ts';
 
 const ref = { topicId: 'a'.repeat(32), partition: 0 };
 const point = (term, round, [parentTerm, parentRound] = [0, 0], more = {}) => ({
@@ -181,4 +182,22 @@ test('restamping changes only the leader epoch and the producer ID', () => {
     splitFrames(gapFrames({ baseOffset: 0, leaderEpoch: 1, appendTimeMs: 0 }, 2 ** 36 + 1, checksum), checksum).length,
     3,
   );
+});
+
+test('a restore to a time takes the earlier start and base, and the earlier point alone if its series has ended', () => {
+  const position = (series, more) => ({ ...emptyPosition(ref, series), behindSinceMs: 0, ...more });
+  const before = { round: 1, position: position(1, { cutOffset: 10, endOffset: 11 }) };
+  const later = { startOffset: 15, cutOffset: 20, endOffset: 21, baseSeries: 9, baseEndOffset: 18 };
+  const shapeOf = (earlier, series, isLatest) => {
+    const { range, windowOffset, cutOffset, isInterrupted } = sourceOf(
+      earlier,
+      { round: 2, position: position(series, later) },
+      isLatest,
+    );
+    return [range.startOffset, windowOffset, cutOffset, range.endOffset, range.baseSeries, isInterrupted === true];
+  };
+  assert.deepEqual(shapeOf(before, 1, false), [0, 10, 20, 21, 0, false]);
+  assert.deepEqual(shapeOf(before, 1, true), [15, 15, 20, 21, 9, false]);
+  assert.deepEqual(shapeOf(before, 2, false), [0, 10, 10, 11, 0, true]);
+  assert.deepEqual(shapeOf({ round: 1, position: emptyPosition(ref, 1) }, 2, false), [15, 15, 20, 21, 9, false]);
 });

@@ -70,6 +70,7 @@ export class BackupCoordinator {
   /** Each is called when a round ends, with the monotonic time of its start if it was complete. */
   readonly #waiters = new Set<(completeAtMs: number | undefined) => void>();
   #term: Term | undefined;
+  #previousTerm = 0;
   /** Monotonic times. */
   #begunAtMs = 0;
   #completeAtMs = Number.NEGATIVE_INFINITY;
@@ -176,8 +177,12 @@ export class BackupCoordinator {
       throw new DomainError('BACKUP_STORE_FAILED', text);
     }
     this.#term = undefined;
-    const term = await Term.begin({ archive: archive(), localId, logger, metadataVersion: watch.version }, signal);
+    const term = await Term.begin(
+      { archive: archive(), localId, logger, metadataVersion: watch.version, previousTerm: this.#previousTerm },
+      signal,
+    );
     [this.#term, this.#begunAtMs, this.#hasDiverged] = [term, clock.monotonicMs(), false];
+    this.#previousTerm = term.term;
     this.#completeAtMs = term.point?.isComplete ? this.#begunAtMs : Number.NEGATIVE_INFINITY;
     onBackupTime(term.completeMs);
     logger.info({ term: term.term }, 'this broker coordinates the backup');

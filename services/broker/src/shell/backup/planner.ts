@@ -104,6 +104,11 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
       `Some partitions were not fully backed up at that time, so transactions that wrote to them may be incomplete. The backup was last complete at ${formatTime(complete.timeMs)}.`,
     );
   }
+  if (points.before !== undefined && sources.some(({ isInterrupted }) => isInterrupted)) {
+    notes.push(
+      `Records were deleted before they were backed up. That does not affect a restore to ${formatTime(points.before.timeMs)}.`,
+    );
+  }
   const offsets = offsetsOf(groups, topics, notes);
   const { security, clusterConfig } = isWhole
     ? clusterEntriesOf(points.metadata, image, notes)

@@ -23,6 +23,8 @@ export interface TermOptions {
   readonly archive: Archive;
   readonly localId: number;
   readonly metadataVersion: number;
+  /** This broker's previous term, or 0. Reusing it would reuse the names of its objects. */
+  readonly previousTerm: number;
   readonly logger: Logger;
 }
 
@@ -59,7 +61,7 @@ export class Term {
     this.#published = published;
     this.#parent = published?.point;
     this.#round = newest?.round ?? 0;
-    this.term = Math.max(options.metadataVersion, (newest?.term ?? 0) + 1);
+    this.term = Math.max(options.metadataVersion, (newest?.term ?? 0) + 1, options.previousTerm + 1);
     this.positions = published?.point.positions ?? new Map();
     this.timeMs = published?.point.timeMs ?? 0;
     this.completeMs = completeMs;
