@@ -259,6 +259,8 @@ export class TestController implements AsyncDisposable {
       },
       unregisterBroker: refuse,
       revokeSession: refuse,
+      restoreMetadata: refuse,
+      finishRestore: refuse,
       createPartitions: refuse,
       deletePartitions: refuse,
       reassignPartitions: refuse,
