@@ -112,10 +112,9 @@ describe('a single node with a backup', () => {
   test('a corrupt object blocks a restore, which resumes once the object is back, even after Ctrl-C', async () => {
     assert.match((await run(url, 'backup verify')).stdout, /is intact/);
     corrupt();
-    assert.match((await run(url, 'backup verify', 1)).stdout, /^orders +0 +(\d-)?5 +\S/m);
     const line = 'backup restore -t orders --as copy --yes';
     assert.match((await run(url, line, 1)).stderr, /is blocked.*\n.*--partial.*fleetmq topic delete copy/);
-    assert.match((await run(url, 'backup status')).stdout, /is blocked.*\n.*restore --topic orders --as copy$/);
+    assert.match((await run(url, 'backup status', 1)).stdout, /is blocked.*\n.*restore --topic orders --as copy$/);
     assert.match((await run(url, 'topic describe copy --timeout 2s')).stderr, /copy is being restored/);
     assert.match((await run(url, 'topic list')).stdout, /^copy /m);
     assert.match((await run(url, `${line} --at ${earlier}`, 2)).stderr, /does not match --at/);
@@ -166,6 +165,7 @@ describe('a single node with a backup', () => {
     await client.admin.backup.sync();
     await using fresh = await startBackedUp(store);
     corrupt();
+    assert.match((await run(fresh.url, 'backup verify', 1)).stdout, /^orders +0 +(\d-)?5 +\S/m);
     await run(fresh.url, 'backup restore --yes', 1);
     writeFileSync(chunk.path, chunk.bytes);
     assert.match((await run(fresh.url, 'backup restore')).stderr, /attaching to/);

@@ -78,12 +78,43 @@ test('a corrupt record blocks the restore, which resumes once the object is back
   assert.deepEqual(rangesOf((await backup.verify()).problems), [['orders', 0, last, last + 1]]);
   const { state, problems, plan } = await restore(fresh.client);
   assert.deepEqual([state, rangesOf(problems)], ['blocked', [['orders', 0, last, last + 1]]]);
-  assert.deepEqual((await backup.status()).restoreIds, [plan.restoreId]);
+  const { restoreIds, blockedRestoreIds } = await backup.status();
+  assert.deepEqual([restoreIds, blockedRestoreIds], [[plan.restoreId], [plan.restoreId]]);
   await using producer = fresh.client.producer({ deliveryTimeoutMs: 500 });
   await assert.rejects(producer.send('orders', 'too early'), /being restored/);
 
   writeFileSync(chunk, intact);
   assert.equal((await backup.restore(plan.restoreId)).state, 'done');
+  assert.deepEqual(await valuesOf(fresh.client, 'orders'), values);
+});
+
+test('after verifying its damaged backup, a cluster uploads the damaged partition and the metadata again', async () => {
+  using store = storeDirectory();
+  const values = numbered(0, 50, 800);
+  {
+    await using old = await startBackedUp(store.path, {
+      topics: { orders: {}, intact: {} },
+      broker: { 'backup.chunk-bytes': '4 KiB', 'backup.interval-ms': '1h' },
+    });
+    const { admin } = old.client;
+    for (const topic of ['orders', 'intact']) await write(old.client, topic, values);
+    await admin.backup.sync();
+    const chunksOf = async (topic: string) => {
+      const { topicId } = (await admin.describeTopic(topic)).topic;
+      return objectsOf(store.path, 'chunks').filter((path) => path.includes(topicId));
+    };
+    const untouched = await chunksOf('intact');
+    const chunk = (await chunksOf('orders'))[2];
+    for (const path of [chunk, ...objectsOf(store.path, 'metadata')]) {
+      const bytes = readFileSync(path);
+      writeFileSync(path, bytes.fill('?', bytes.length - 20, bytes.length - 19));
+    }
+    assert.notDeepEqual((await admin.backup.verify()).problems, []);
+    await admin.backup.sync();
+    assert.deepEqual(await chunksOf('intact'), untouched);
+  }
+  await using fresh = await startBackedUp(store.path);
+  assert.equal((await restore(fresh.client)).state, 'done');
   assert.deepEqual(await valuesOf(fresh.client, 'orders'), values);
 });
 

@@ -121,17 +121,39 @@ test('a topic is restored to a time between two rounds, before its records were 
   const at = (await readAll(client, 'orders')).at(-1).timestampMs + 500;
   clock.advance(1_000);
   await write(client, 'orders', numbered(5, 9));
+  await client.admin.alterTopicConfig('orders', { set: { 'retention.ms': '-1' } });
   await client.admin.backup.sync();
   await client.admin.deleteRecords([{ topic: 'orders', partition: 0, beforeOffset: 8 }]);
   await client.admin.backup.sync();
 
-  await restore(client, { topic: 'orders', as: 'then', at });
+  const { plan } = await restore(client, { topic: 'orders', as: 'then', at });
+  assert.match(plan.notes.join(), /settings, users or access rules changed between/);
   await restore(client, { topic: 'orders', as: 'now' });
   assert.deepEqual(await valuesOf(client, 'then'), numbered(0, 5));
   assert.deepEqual(await readAll(client, 'now'), await readAll(client, 'orders'));
   await assert.rejects(client.admin.backup.plan({ topic: 'orders', as: 'never', at: 1_000 }), {
     code: 'BACKUP_NOT_FOUND',
   });
+});
+
+test("a time before this cluster's backup selects the backup of the cluster that it was restored from", async () => {
+  using store = storeDirectory();
+  let [clusterId, at] = ['', 0];
+  {
+    await using old = await startBackedUp(store.path, { topics: { orders: {} } });
+    await write(old.client, 'orders', ['old']);
+    at = await old.client.admin.backup.sync();
+    [{ clusterId }] = await old.client.admin.backup.list();
+  }
+  await using fresh = await startBackedUp(store.path);
+  fresh.clock.advance(60_000);
+  const { backup } = fresh.client.admin;
+  await restore(fresh.client);
+  await backup.sync();
+  assert.equal((await backup.plan({ topic: 'orders', as: 'copy', at })).clusterId, clusterId);
+  const latest = await backup.plan({ topic: 'orders', as: 'copy' });
+  assert.notEqual(latest.clusterId, clusterId);
+  assert.ok(latest.notes.join().includes(clusterId));
 });
 
 test('an open transaction is aborted with its offsets, and its topics are readable at once', async () => {

@@ -28,7 +28,10 @@ export async function showStatus(terminal: Terminal, options: CommonOptions): Pr
       ...status.restoreIds.flatMap((id, index) => formatRestore(id, restores[index])),
     ]);
     if (!needsAttention) return;
-    const advice = `correct the cause, and the backup resumes automatically; see the log of broker ${status.coordinatorId}`;
+    const advice =
+      state === 'blocked'
+        ? 'put the objects back and run the restore again, or run it with --partial to skip them'
+        : `correct the cause, and the backup resumes automatically; see the log of broker ${status.coordinatorId}`;
     throw new Unhealthy(`the backup is ${text}`, advice);
   });
 }
@@ -110,7 +113,8 @@ export async function verifyBackup(
     exitCode: exitCode.failed,
     code: 'BACKUP_CORRUPT',
     message: `the backup has ${countOf(problems.length, 'problem')}`,
-    advice: 'put those objects back if you have copies; otherwise a restore may need --partial or an earlier --at',
+    advice:
+      'a cluster now uploads again what its own backup lacks; for other times and clusters, put the objects back or restore with --partial',
   });
 }
 

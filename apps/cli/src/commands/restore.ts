@@ -56,7 +56,7 @@ export async function restore(terminal: Terminal, options: RestoreOptions): Prom
     }
     // Attaching needs no confirmation, unless it gives up records.
     const yes = options.yes === true || (unfinished !== undefined && options.partial !== true);
-    const skipping = options.partial === true ? ', and skip whatever is missing or corrupt' : '';
+    const skipping = options.partial === true ? ', and skip the records that are missing or corrupt' : '';
     const action = `${unfinished === undefined ? 'restore' : 'continue restoring'} ${subjectOf(plan)}${skipping}`;
     if (!(await confirm(terminal, { ...options, yes }, { action, plain: plan }))) return;
     await report(terminal, options, await watch(terminal, options, session, plan));

@@ -50,7 +50,7 @@ export function addBackup(program: Command, terminal: Terminal): void {
       .option('--cluster <id>', clusterHelp)
       .option('-r, --replication-factor <count>', 'replicas per partition', checked(parsePositive))
       .option('-c, --config <name=value>', 'override a topic setting (repeatable)', repeatable(collectSetting))
-      .option('--partial', 'skip whatever is missing or corrupt'),
+      .option('--partial', 'skip the records that are missing or corrupt'),
   )
     .hook('preAction', onlyWith('--as', '--topic'))
     .addHelpText(

@@ -35,6 +35,8 @@ export interface BackupStatus {
   readonly laggingPartitions: readonly BackupProblem[];
   /** The restores that have not finished. */
   readonly restoreIds: readonly string[];
+  /** Those that wait for an operator, because objects are missing or corrupt. */
+  readonly blockedRestoreIds: readonly string[];
 }
 
 /** A topic in a backup. */

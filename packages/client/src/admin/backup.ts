@@ -57,7 +57,7 @@ export class Backup {
         'get backup status',
       ),
     );
-    const { url, coordinatorId, backupTime, laggingPartitionCount, restoreIds } = response;
+    const { url, coordinatorId, backupTime, laggingPartitionCount, restoreIds, blockedRestoreIds } = response;
     if (url === '') return undefined;
     return {
       url,
@@ -70,6 +70,7 @@ export class Backup {
       laggingPartitionCount,
       laggingPartitions: response.laggingPartitions.map(problemOf),
       restoreIds,
+      blockedRestoreIds,
     };
   }
 

@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { backupHealthOf, describeTopicBackup } from './backup.ts';
 
-const healthy = { backupTimeMs: 1, lagMs: 0, intervalMs: 1_000, retentionMs: 604_800_000, laggingPartitions: [] };
+const healthy = {
+  backupTimeMs: 1,
+  lagMs: 0,
+  intervalMs: 1_000,
+  retentionMs: 604_800_000,
+  laggingPartitions: [],
+  blockedRestoreIds: [],
+};
 
 test('a backup needs attention if it has a problem, or lags by more than a minute and six intervals', () => {
   const lagging = { laggingPartitionCount: 2, laggingPartitions: [{ topic: 't', partition: 3, reason: 'no leader' }] };
@@ -16,6 +23,7 @@ test('a backup needs attention if it has a problem, or lags by more than a minut
     [{ backupTimeMs: undefined }, false, 'starting'],
     [{ backupTimeMs: undefined, lagMs: 60_001 }, true, 'behind: it has never been complete'],
     [{ problem: 'no bucket' }, true, 'failing: no bucket'],
+    [{ blockedRestoreIds: ['7-a'] }, true, 'missing objects that restore 7-a is waiting for'],
   ];
   for (const [change, ...expected] of cases) {
     const { needsAttention, text } = backupHealthOf({ ...healthy, ...change });

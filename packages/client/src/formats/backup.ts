@@ -3,9 +3,9 @@ import type { BackupStatus } from '../admin/backup-types.ts';
 import { countOf, formatDuration } from './quantities.ts';
 
 interface BackupHealth {
-  /** `starting` means that the first backup is not complete, but not overdue either. */
-  readonly state: 'off' | 'starting' | 'current' | 'behind' | 'failing';
-  /** Whether the state is `behind` or `failing`. */
+  /** `starting` means that the first backup is not complete, but not overdue either. `blocked` is about a restore. */
+  readonly state: 'off' | 'starting' | 'current' | 'behind' | 'failing' | 'blocked';
+  /** Whether the state is `behind`, `failing` or `blocked`. */
   readonly needsAttention: boolean;
   /** Completes "the backup is ...". It leaves out the lag, so it does not change with every reading. */
   readonly text: string;
@@ -21,6 +21,10 @@ export function backupHealthOf(status: BackupStatus | undefined): BackupHealth {
   if (problem !== undefined) return { state: 'failing', needsAttention: true, text: `failing: ${problem}` };
   if (lagMs > Math.max(lagMinMs, lagIntervals * intervalMs)) {
     return { state: 'behind', needsAttention: true, text: `behind: ${whyBehind(status)}` };
+  }
+  const [blocked] = status.blockedRestoreIds;
+  if (blocked !== undefined) {
+    return { state: 'blocked', needsAttention: true, text: `missing objects that restore ${blocked} is waiting for` };
   }
   return backupTimeMs === undefined
     ? { state: 'starting', needsAttention: false, text: 'starting' }

@@ -49,6 +49,7 @@ export function backupRoutes({
         laggingPartitionCount: coordinator.lagging.length,
         laggingPartitions: coordinator.lagging.slice(0, laggingMax).map(problemMessage),
         restoreIds: restores.unfinished,
+        blockedRestoreIds: [...restores.blocked],
       };
     },
     async syncBackup(_request, { signal }) {
@@ -65,9 +66,11 @@ export function backupRoutes({
     },
     async *verifyBackup({ clusterId }, { signal }) {
       const own = coordinated();
-      const chosen = await chooseBackup(own, { clusterId, topic: '', isOwnWanted: true }, signal);
+      const chosen = await chooseBackup(own, { clusterId, topic: '', isOwnWanted: true }, [], signal);
+      let isIntact = true;
       let sentAtMs = Number.NEGATIVE_INFINITY;
       for await (const { problems, ...counts } of verifyBackup(chosen, signal)) {
+        isIntact &&= problems.length === 0;
         const isDue =
           problems.length > 0 ||
           counts.checkedObjects === counts.totalObjects ||
@@ -77,6 +80,7 @@ export function backupRoutes({
         const figures = Object.fromEntries(Object.entries(counts).map(([name, count]) => [name, BigInt(count)]));
         yield { clusterId: chosen.archive.clusterId, ...figures, problems: problems.map(problemMessage) };
       }
+      if (!isIntact && chosen.archive.clusterId === own.clusterId) await coordinator.repair(signal);
     },
     async planRestore({ time, config: settings, ...request }, { signal }) {
       const wanted = { ...request, timeMs: time && timestampMs(time), config: new Map(Object.entries(settings)) };

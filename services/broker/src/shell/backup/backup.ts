@@ -216,7 +216,11 @@ export class Backup implements AsyncDisposable {
   /** Backs up what has been committed since the last round, if this broker coordinates and the store works. */
   async lastRound(): Promise<void> {
     const { timers, logger } = this.#options;
-    if (this.#running === undefined || !this.coordinator.isHealthy) return;
+    if (this.#running === undefined || !this.coordinator.isCoordinator) return;
+    const warn = (reason: string): void =>
+      logger.warn({ reason }, 'the latest records were not backed up before the shutdown');
+    const problem = this.coordinator.problem ?? this.coordinator.lagging[0]?.reason;
+    if (problem !== undefined) return warn(problem);
     const late = new AbortController();
     const timer = timers.after(lastRoundMs, () =>
       late.abort(new DomainError('TIMEOUT', `it took over ${lastRoundMs} ms`)),
@@ -225,7 +229,7 @@ export class Backup implements AsyncDisposable {
       await this.coordinator.sync(late.signal);
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      logger.warn({ reason: error.message }, 'the latest records were not backed up before the shutdown');
+      warn(error.message);
     } finally {
       timer.cancel();
     }

@@ -34,30 +34,40 @@ export async function listBackups({ store, checksum }: Archive, signal: AbortSig
   return backups.sort((a, b) => b.newest.timeMs - a.newest.timeMs);
 }
 
+interface BackupChoice {
+  readonly clusterId: string;
+  /** Empty for any topic. */
+  readonly topic: string;
+  readonly timeMs?: number | undefined;
+  readonly isOwnWanted: boolean;
+}
+
 /**
  * Returns the backup of `clusterId`. If that is empty, returns this cluster's if `isOwnWanted` and it has the topic, and
- * otherwise the only other one that has it. An empty `topic` stands for any.
+ * otherwise the only other one that has it. Backups that start after `timeMs` count only if all do.
  */
 export async function chooseBackup(
   own: Archive,
-  {
-    clusterId,
-    topic,
-    isOwnWanted,
-  }: { readonly clusterId: string; readonly topic: string; readonly isOwnWanted: boolean },
+  { clusterId, topic, timeMs = Number.POSITIVE_INFINITY, isOwnWanted }: BackupChoice,
+  notes: string[],
   signal: AbortSignal,
 ): Promise<ClusterBackup> {
   const backups = await listBackups(own, signal);
-  const matching = backups.filter(({ archive, metadata }) => {
+  const withTopic = backups.filter(({ archive, metadata }) => {
     if (clusterId !== '') return archive.clusterId === clusterId;
     if (metadata instanceof DomainError) return true;
     return [...userTopics(metadata), ...metadata.deletions].some(({ name }) => topic === '' || name === topic);
   });
+  const started = withTopic.filter(({ history }) => (history.points[0] as PointName).timeMs <= timeMs);
+  const matching = started.length > 0 ? started : withTopic;
   const mine = matching.find(({ archive }) => archive.clusterId === own.clusterId);
   const others = matching.filter((backup) => backup !== mine);
-  if (mine !== undefined && (isOwnWanted || others.length === 0)) return mine;
+  const list = others.map(({ archive, newest }) => `${archive.clusterId} (${formatTime(newest.timeMs)})`).join(', ');
+  if (mine !== undefined && (isOwnWanted || others.length === 0)) {
+    if (others.length > 0) notes.push(`Other clusters' backups have it too, and their IDs select them: ${list}.`);
+    return mine;
+  }
   if (others.length > 1) {
-    const list = others.map(({ archive, newest }) => `${archive.clusterId} (${formatTime(newest.timeMs)})`).join(', ');
     throw new DomainError(
       'INVALID_REQUEST',
       `the store has backups of several clusters, so choose one by its cluster ID: ${list}`,
@@ -109,7 +119,7 @@ function userTopics({ topics }: ArchiveMetadata): TopicState[] {
   return topics.flatMap(({ state }) => (state === undefined || state.internal ? [] : [state]));
 }
 
-function unreadable(error: unknown): DomainError {
+export function unreadable(error: unknown): DomainError {
   if (isDomainError(error) && (error.code === 'BACKUP_CORRUPT' || error.code === 'UNSUPPORTED_VERSION')) return error;
   throw error;
 }

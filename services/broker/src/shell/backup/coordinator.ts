@@ -33,6 +33,7 @@ import { expire } from './expiry.ts';
 import type { Problem } from './problems.ts';
 import { copyAdvice, Term } from './term.ts';
 import type { UploadResult } from './upload-batch.ts';
+import { damagedRanges } from './verifier.ts';
 
 export interface CoordinatorOptions {
   readonly localId: number;
@@ -90,11 +91,6 @@ export class BackupCoordinator {
     return backupCoordinatorOf(watch.image.brokers())?.brokerId === localId;
   }
 
-  /** Whether this broker coordinates, and its last round was complete. */
-  get isHealthy(): boolean {
-    return this.isCoordinator && this.problem === undefined && this.lagging.length === 0;
-  }
-
   /** Runs rounds whenever this broker is the coordinator, until the signal aborts. */
   async run(): Promise<void> {
     const { clock, timers, random, intervalMs, signal, watch } = this.#options;
@@ -149,6 +145,14 @@ export class BackupCoordinator {
     });
   }
 
+  /** Has the next rounds upload again whatever the newest restore point cannot restore. */
+  async repair(signal: AbortSignal): Promise<void> {
+    const { archive, logger } = this.#options;
+    const damaged = await damagedRanges(archive(), signal);
+    if (damaged.length > 0) logger.warn({ partitions: damaged.length }, 'uploading damaged partitions again');
+    this.#term?.repair(damaged);
+  }
+
   async #tryRound(): Promise<Outcome> {
     const { logger, signal } = this.#options;
     try {
@@ -194,7 +198,7 @@ export class BackupCoordinator {
     const timeMs = this.#wall.latestMs();
     const [first, second] = [await this.#readWatermarks(), await this.#readWatermarks()];
     const snapshot = watch.image.snapshot();
-    const tasks = planRound(snapshot, term.positions, first, second);
+    const tasks = planRound(snapshot, term.intactPositions(), first, second);
     const results = await this.#upload(term, snapshot, tasks);
     const positions = new Map<string, Position>();
     const lagging: Problem[] = [];

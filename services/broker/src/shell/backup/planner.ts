@@ -71,9 +71,15 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   const { own, image, random, nowMs, signal } = options;
   const isWhole = request.topic === '';
   checkRequest(request, image);
-  const backup = await chooseBackup(own, { ...request, isOwnWanted: !isWhole }, signal);
   const notes: string[] = [];
+  const backup = await chooseBackup(own, { ...request, isOwnWanted: !isWhole }, notes, signal);
   const points = await choosePoints(backup, request, notes, signal);
+  if (points.before !== undefined && points.hasLaterChanges) {
+    const [from, to] = [formatTime(points.before.timeMs), formatTime(points.after.timeMs)];
+    notes.push(
+      `Topics, settings, users or access rules changed between ${from} and ${to}. They are restored as of the earlier time, so restore to the later one to include the changes.`,
+    );
+  }
   const archived = [...points.metadata.topics, ...points.newTopics].filter(
     ({ state }) => isWhole || state?.internal || state?.name === request.topic,
   );
@@ -106,7 +112,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   }
   if (points.before !== undefined && sources.some(({ isInterrupted }) => isInterrupted)) {
     notes.push(
-      `Records were deleted before they were backed up. That does not affect a restore to ${formatTime(points.before.timeMs)}.`,
+      `The backup of some partitions restarted around that time. That does not affect a restore to ${formatTime(points.before.timeMs)}.`,
     );
   }
   const offsets = offsetsOf(groups, topics, notes);

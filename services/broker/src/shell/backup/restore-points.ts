@@ -1,5 +1,6 @@
 /** Chooses the two restore points that a restore uses, and the topics that existed at its time. */
-import type { ArchiveMetadata, ArchiveTopic } from '@fleetmq/gen/broker/archive';
+import { equals } from '@bufbuild/protobuf';
+import { type ArchiveMetadata, ArchiveMetadataSchema, type ArchiveTopic } from '@fleetmq/gen/broker/archive';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { PointName } from '../../domain/backup/names.ts';
 import type { Point } from './archive.ts';
@@ -15,6 +16,8 @@ export interface ChosenPoints {
   readonly metadata: ArchiveMetadata;
   /** The topics that only `after` has. They existed at the time if they have records from before it. */
   readonly newTopics: readonly ArchiveTopic[];
+  /** Whether the metadata of `after` differs. Changes have no time of their own, so some may be from before the time. */
+  readonly hasLaterChanges: boolean;
 }
 
 /** An empty `topic` stands for all. Remarks for the operator are added to `notes`. */
@@ -85,9 +88,10 @@ async function load(
   const before = previous && (await readPoint(previous));
   const later = await readMetadata(name);
   if (before === undefined || wantedMs === undefined || wantedMs >= after.timeMs) {
-    return { before, after, timeMs: Number.POSITIVE_INFINITY, metadata: later, newTopics: [] };
+    return { before, after, timeMs: Number.POSITIVE_INFINITY, metadata: later, newTopics: [], hasLaterChanges: false };
   }
   const metadata = await readMetadata(before);
+  const hasLaterChanges = !equals(ArchiveMetadataSchema, metadata, later);
   // Partitions that were added between the points may have records from before the time.
   const counts = new Map(later.topics.map(({ state }) => [state?.topicId, state?.partitionCount]));
   for (const { state } of metadata.topics) {
@@ -99,6 +103,7 @@ async function load(
     after,
     timeMs: wantedMs,
     metadata,
+    hasLaterChanges,
     newTopics: later.topics.filter(({ state }) => !names.has(state?.name)),
   };
 }

@@ -59,6 +59,8 @@ const callTimeoutMs = 30_000;
 
 export class Restores {
   readonly #options: RestoresOptions;
+  /** The restores that wait for an operator, because objects are missing or corrupt. */
+  readonly blocked: Set<string> = new Set();
   readonly #running = new Map<string, { readonly restore: Promise<Restore>; readonly ended: Promise<void> }>();
 
   constructor(options: RestoresOptions) {
@@ -78,6 +80,7 @@ export class Restores {
       const restore = this.#load(restoreId, this.#options.signal);
       const ended = this.#run(restore).finally(() => {
         this.#running.delete(restoreId);
+        this.blocked.delete(restoreId);
         this.attend();
       });
       this.#running.set(restoreId, { restore, ended });
@@ -292,6 +295,8 @@ export class Restores {
     // A call to `start` in the meantime has made these problems obsolete.
     if (restore.record !== record) return false;
     [restore.problems, restore.retrying, restore.isResumed] = [problems, failures[0] ?? '', false];
+    if (problems.size > 0 && !record.partial) this.blocked.add(restoreId);
+    else this.blocked.delete(restoreId);
     if (record.partial && problems.size > skippedBefore)
       await this.#save(restore, { skipped: problems.toMessages() }, signal);
     const topics = this.#topicsOf(restoreId);
@@ -304,8 +309,12 @@ export class Restores {
   async #restoreOffsets(offsets: readonly PlannedOffset[]): Promise<void> {
     const { watch, brokers, groups } = this.#options;
     if (offsets[0] === undefined) return;
-    // This creates the topic. If another broker then coordinates the group, the step is retried.
-    if (watch.image.topicByName(groupsTopic) === undefined) await groups.hostOf(offsets[0].groupId, 'internal');
+    // This creates the topic. It does not matter which broker then coordinates the group.
+    if (watch.image.topicByName(groupsTopic) === undefined) {
+      await groups.hostOf(offsets[0].groupId, 'internal').catch((error: unknown) => {
+        if (!isDomainError(error) || watch.image.topicByName(groupsTopic) === undefined) throw error;
+      });
+    }
     const { topicId, partitionCount } = watch.image.topicByName(groupsTopic) as TopicImage;
     for (const [brokerId, all] of Map.groupBy(offsets, ({ groupId }) =>
       brokers.leaderOf(topicId, partitionOfId(groupId, partitionCount)),

@@ -14,7 +14,7 @@ import {
 import type { MetadataSnapshotImage } from '@fleetmq/metadata';
 import { DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 import { formatPoint, type PointName, parsePoint } from '../../domain/backup/names.ts';
-import type { Position } from '../../domain/backup/position.ts';
+import { keyOf, type Position, type Range } from '../../domain/backup/position.ts';
 import { archiveMetadata } from '../../wire/backup/metadata.ts';
 import { fromPlain } from '../../wire/backup/numbers.ts';
 import type { Archive, Point } from './archive.ts';
@@ -49,6 +49,9 @@ export class Term {
   #round: number;
   /** Whether the next point needs a new edition, as it does after a series has ended. */
   #hasBreak = false;
+  #damaged: readonly Range[] = [];
+  /** Set by `repair`, which may be called while a point is being written. */
+  #needsEdition = false;
 
   private constructor(
     options: TermOptions,
@@ -105,6 +108,23 @@ export class Term {
     return this.point?.term === this.term;
   }
 
+  /** Has the next round upload the metadata again, and start a new series for each of these ranges. */
+  repair(damaged: readonly Range[]): void {
+    this.#damaged = damaged;
+    this.#needsEdition = true;
+  }
+
+  /** Returns the positions that the next round continues. */
+  intactPositions(): ReadonlyMap<string, Position> {
+    this.#hasBreak ||= this.#needsEdition;
+    this.#needsEdition = false;
+    const positions = new Map(this.positions);
+    for (const range of this.#damaged) {
+      if (positions.get(keyOf(range))?.series === range.series) positions.delete(keyOf(range));
+    }
+    return positions;
+  }
+
   /** Returns the number of the next round. */
   nextRound(): number {
     return ++this.#round;
@@ -128,15 +148,18 @@ export class Term {
   }
 
   async #compare(signal: AbortSignal): Promise<'current' | 'superseded' | 'twin'> {
-    const { archive, localId } = this.#options;
+    const { archive, localId, logger } = this.#options;
     // Other files that sort first, such as those that a file manager leaves, must not hide the points.
     const [newest] = await archive.list('points', parsePoint, signal, { prefix: '9', limit: 1 });
     const expected = this.#newest;
-    if (newest === undefined) return expected === undefined ? 'current' : 'superseded';
-    if (newest.term === expected?.term && newest.round === expected.round) return 'current';
+    if (newest?.term === expected?.term && newest?.round === expected?.round) return 'current';
     const isLater =
-      newest.term > (expected?.term ?? 0) || (newest.term === expected?.term && newest.round > expected.round);
-    if (!isLater) return 'superseded';
+      newest !== undefined &&
+      (newest.term > (expected?.term ?? 0) || (newest.term === expected?.term && newest.round > expected.round));
+    if (!isLater) {
+      logger.error({}, 'the store has lost the latest restore points, so the backup continues from what it still has');
+      return 'superseded';
+    }
     // A write that seemed to fail can have succeeded.
     if (newest.term === this.term && newest.round <= this.#round) return 'current';
     return (await archive.readPoint(newest, signal)).coordinatorId === localId ? 'twin' : 'superseded';

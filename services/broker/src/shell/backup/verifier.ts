@@ -3,7 +3,7 @@
  * oldest restore point, the newest, or the last one of a deleted topic. An object that expires meanwhile is not a problem.
  */
 import { ArchiveMetadataSchema, ArchivePointSchema } from '@fleetmq/gen/broker/archive';
-import { isDomainError } from '@fleetmq/shared';
+import { DomainError, isDomainError } from '@fleetmq/shared';
 import {
   type ChunkName,
   formatPoint,
@@ -13,10 +13,10 @@ import {
   parseStamp,
   type Stamp,
 } from '../../domain/backup/names.ts';
-import { rangeOf } from '../../domain/backup/position.ts';
+import { type Range, rangeOf } from '../../domain/backup/position.ts';
 import { openEnvelope } from '../../wire/backup/envelope.ts';
 import type { Archive, Directory } from './archive.ts';
-import type { ClusterBackup } from './catalog.ts';
+import { type ClusterBackup, unreadable } from './catalog.ts';
 import type { StoredObject } from './object-store.ts';
 import { prefetch } from './prefetch.ts';
 import { generalProblem, type Problem, Problems } from './problems.ts';
@@ -72,6 +72,20 @@ export async function* verifyBackup(backup: ClusterBackup, signal: AbortSignal):
   }
   const problems = await checkContinuity(archive, nameOf, signal);
   yield { ...totals, ...checked, problems: problems.filter((problem) => seen.add(problem)) };
+}
+
+/** Returns the ranges of the newest point that cannot be read completely, or none if the point itself is unreadable. */
+export async function damagedRanges(archive: Archive, signal: AbortSignal): Promise<Range[]> {
+  const history = await archive.history(signal);
+  const point = history.newest && (await archive.readPoint(history.newest, signal).catch(unreadable));
+  if (point === undefined || point instanceof DomainError) return [];
+  const ranges = Array.from(point.positions.values(), (position) => rangeOf(position, point.round));
+  const damaged = new Set<Range>();
+  const isWanted = (range: Range): boolean => !damaged.has(range);
+  for await (const { range, missing } of readRanges(ranges, { archive, history, signal, isWanted })) {
+    if (missing) damaged.add(range);
+  }
+  return [...damaged];
 }
 
 function checkObject(
