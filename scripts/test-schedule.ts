@@ -7,7 +7,7 @@ import { availableParallelism, cpus, getPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** These limit recovery or response times, so they run first, one at a time, and no extra file starts beside them. */
-const timed = /^test\/(chaos\/|fleet\/hostile\.)/;
+const timed = /^test\/(chaos\/|fleet\/hostile\.|backup\/disaster\.)/;
 /** These run one at a time, because they share build outputs or toolchain caches. */
 const exclusive = /^test\/(examples|foreign|install)\//;
 /** These start early, so that the run does not end with one long file and an idle CPU. */
