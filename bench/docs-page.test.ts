@@ -27,7 +27,18 @@ for (const path of ['docs/benchmarks.md', 'README.md']) {
   });
 }
 
-for (const suite of ['apps', 'requests', 'queries', 'load', 'groups', 'moves', 'controllers', 'hostile', 'kafka']) {
+for (const suite of [
+  'apps',
+  'requests',
+  'queries',
+  'backup',
+  'load',
+  'groups',
+  'moves',
+  'controllers',
+  'hostile',
+  'kafka',
+]) {
   test(`the figures quoted for the ${suite} suite are in its results`, async () => {
     const section = page.split('\n## ').find((text) => text.includes(`--suite ${suite}`));
     const parts = Object.values(await loadReport(fileURLToPath(new URL('./results', import.meta.url)), suite));
