@@ -156,7 +156,7 @@ export class Restores {
       ? totalOffsets
       : BigInt([...progress.values()].reduce((sum, each) => sum + each, 0));
     let state: RestoreState = record.copied ? RestoreState.DONE : RestoreState.INACTIVE;
-    if (isRunning) state = problems.size > 0 && !record.partial ? RestoreState.BLOCKED : RestoreState.RUNNING;
+    if (isRunning) state = isBlocked(record, problems) ? RestoreState.BLOCKED : RestoreState.RUNNING;
     return {
       ...(summary && { summary }),
       state,
@@ -295,7 +295,7 @@ export class Restores {
     // A call to `start` in the meantime has made these problems obsolete.
     if (restore.record !== record) return false;
     [restore.problems, restore.retrying, restore.isResumed] = [problems, failures[0] ?? '', false];
-    if (problems.size > 0 && !record.partial) this.blocked.add(restoreId);
+    if (isBlocked(record, problems)) this.blocked.add(restoreId);
     else this.blocked.delete(restoreId);
     if (record.partial && problems.size > skippedBefore)
       await this.#save(restore, { skipped: problems.toMessages() }, signal);
@@ -340,4 +340,8 @@ export class Restores {
   #keyOf(restoreId: string, kind: 'plan' | 'record'): string {
     return this.#options.archive().keyOf('restores', `${restoreId}.${kind}`);
   }
+}
+
+function isBlocked({ partial }: RestoreRecord, problems: Problems): boolean {
+  return problems.size > 0 && !partial;
 }
