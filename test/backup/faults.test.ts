@@ -128,6 +128,8 @@ test('while the store is down, writes succeed and retention waits', async () => 
   });
   const { client } = fleet;
   await write(client, 'control', numbered(0, 20, 800));
+  // Without this, retention might already have deleted everything that is backed up when the store fails.
+  await client.admin.backup.sync();
   await waitFor('retention with a working store', async () => (await startOf(client, 'control')) > 0);
 
   renameSync(store, `${store}.away`);
