@@ -18,7 +18,7 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 10,
+    level: 11,
     brings: [
       'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
       'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
@@ -29,6 +29,7 @@ export const features = {
       'Kafka clients can connect, with classic groups and transactions that keep one epoch',
       'brokers sync the small writes of all partitions together, in a journal',
       'continuous backup, and restoring from it',
+      'job queues',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -43,6 +44,9 @@ export const kafkaLevel = { name: 'metadata.version', level: 8, what: "Kafka's p
 
 /** The level that backups and restores need. */
 export const backupLevel = { name: 'metadata.version', level: 10, what: 'backup' } as const;
+
+/** The level that queues need. */
+export const queuesLevel = { name: 'metadata.version', level: 11, what: 'a queue' } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

@@ -9,6 +9,7 @@ export {
   features,
   kafkaLevel,
   levelOf,
+  queuesLevel,
   requireLevel,
   supportedFeatures,
   unsupportedFeature,
@@ -18,12 +19,14 @@ export type { BrokerHolding } from './holdings.ts';
 export { MetadataImage } from './image.ts';
 export { groupsTopic, isInternalTopic, partitionOfId, transactionsTopic } from './internal-topics.ts';
 export { joinSnapshotParts, snapshotParts } from './parts.ts';
+export { effectiveQueueConfig, type QueueConfig } from './queues.ts';
 export * from './security.ts';
 export type { SecurityView } from './security-image.ts';
 export {
   describeClusterConfig,
   describeTopicConfig,
   effectiveTopicConfig,
+  isQueue,
   isTopicSettingName,
   normalizeTopicConfig,
   type TopicConfig,

@@ -7,7 +7,8 @@
  * read. A topic's own min.insync.replicas never exceeds its replication factor, and a cluster-wide one is capped at it,
  * so that a topic with one replica stays writable.
  */
-import { DomainError, isDomainError, parseByteSize, parseCount, parseDuration } from '@fleetmq/shared';
+import { DomainError, isDomainError, jobDelayMaxMs, parseByteSize, parseCount, parseDuration } from '@fleetmq/shared';
+import { queuesLevel } from './features.ts';
 import type { ClusterImage, TopicImage } from './values.ts';
 
 const quantities = {
@@ -45,10 +46,10 @@ const safeMax = Number.MAX_SAFE_INTEGER;
 export const topicSettings = {
   'cleanup.policy': {
     kind: 'choice',
-    choices: ['delete', 'compact', 'compact,delete'],
+    choices: ['delete', 'compact', 'compact,delete', 'queue'],
     defaultValue: 'delete',
     description:
-      'delete removes old segments by retention.ms and retention.bytes, compact keeps the newest record per key, and compact,delete does both.',
+      'delete removes old segments by retention.ms and retention.bytes, compact keeps the newest record per key, and compact,delete does both. queue makes the topic a job queue, whose records are deleted once they are finished; it can only be set at creation.',
   },
   'delete.retention.ms': {
     kind: 'duration',
@@ -144,6 +145,53 @@ export const topicSettings = {
     description:
       "Rejects a batch whose newest timestamp is this many milliseconds ahead of the broker's clock. -1 is unlimited.",
   },
+  'queue.attempts': {
+    kind: 'count',
+    min: 1,
+    max: 1_000_000,
+    defaultValue: '3',
+    level: queuesLevel.level,
+    description: 'How many times a job may fail before it is dead.',
+  },
+  'queue.backoff.ms': {
+    kind: 'duration',
+    min: 0,
+    max: jobDelayMaxMs,
+    defaultValue: '1000',
+    level: queuesLevel.level,
+    description: "The delay before a job's first retry, in milliseconds. It doubles with each further failure.",
+  },
+  'queue.backoff.max.ms': {
+    kind: 'duration',
+    min: 0,
+    max: jobDelayMaxMs,
+    defaultValue: String(60 * 60_000),
+    level: queuesLevel.level,
+    description: 'The backoff stops doubling at this many milliseconds. It is never shorter than queue.backoff.ms.',
+  },
+  'queue.lease.ms': {
+    kind: 'duration',
+    min: 1_000,
+    max: dayMs,
+    defaultValue: '20000',
+    level: queuesLevel.level,
+    description: 'A job is delivered again if its worker is silent for this many milliseconds. From 1 second to 1 day.',
+  },
+  'queue.deduplication.ms': {
+    kind: 'duration',
+    min: 0,
+    max: jobDelayMaxMs,
+    defaultValue: String(dayMs),
+    level: queuesLevel.level,
+    description: "How long a job's ID is remembered after the job has completed, in milliseconds.",
+  },
+  'queue.paused': {
+    kind: 'choice',
+    choices: ['false', 'true'],
+    defaultValue: 'false',
+    level: queuesLevel.level,
+    description: 'While true, no job is leased. Jobs can still be added, and running ones finish.',
+  },
 } as const satisfies Record<string, TopicSetting>;
 
 export type TopicSettingName = keyof typeof topicSettings;
@@ -184,8 +232,19 @@ export function isTopicSettingName(name: string): name is TopicSettingName {
   return Object.hasOwn(topicSettings, name);
 }
 
+/** Whether a topic with these settings of its own is a job queue. */
+export function isQueue({ config }: Pick<TopicImage, 'config'>): boolean {
+  return config.get('cleanup.policy') === 'queue';
+}
+
+/** Whether only a queue can have this setting. Such settings have no cluster-wide default. */
+function isOfQueue(name: string, value?: string): boolean {
+  return name.startsWith('queue.') || (name === 'cleanup.policy' && value === 'queue');
+}
+
 /** The `metadata.version` from which a setting may be stored. An unknown name has 1, and fails validation instead. */
-export function topicSettingLevel(name: string): number {
+export function topicSettingLevel(name: string, value?: string): number {
+  if (name === 'cleanup.policy' && value === 'queue') return queuesLevel.level;
   const setting: TopicSetting | undefined = isTopicSettingName(name) ? topicSettings[name] : undefined;
   return setting?.level ?? 1;
 }
@@ -200,7 +259,9 @@ export function normalizeTopicConfig(config: ReadonlyMap<string, string>): Map<s
 
 /** Throws INVALID_CONFIG if a cluster-wide default for topics is invalid. */
 export function validateClusterConfig(config: ReadonlyMap<string, string>): void {
-  normalizeTopicConfig(config);
+  for (const [name, value] of normalizeTopicConfig(config)) {
+    if (isOfQueue(name, value)) throw invalid(name, value, 'cannot be a cluster-wide default: set it on each queue');
+  }
 }
 
 /**
@@ -208,7 +269,11 @@ export function validateClusterConfig(config: ReadonlyMap<string, string>): void
  * factor.
  */
 export function validateTopicConfig(config: ReadonlyMap<string, string>, replicationFactor: number): void {
-  const minInsync = normalizeTopicConfig(config).get('min.insync.replicas');
+  const normal = normalizeTopicConfig(config);
+  for (const [name, value] of isQueue({ config: normal }) ? [] : normal) {
+    if (isOfQueue(name)) throw invalid(name, value, 'applies only to a queue, which has cleanup.policy=queue');
+  }
+  const minInsync = normal.get('min.insync.replicas');
   if (minInsync !== undefined && Number(minInsync) > replicationFactor) {
     throw invalid('min.insync.replicas', minInsync, `is above the replication factor ${replicationFactor}`);
   }
@@ -245,13 +310,14 @@ export function effectiveTopicConfig(
   };
 }
 
-/** Returns all of a topic's settings with their sources, sorted by name. */
+/** Returns all the settings that apply to a topic with their sources, sorted by name. */
 export function describeTopicConfig(
   topic: Pick<TopicImage, 'config'>,
   cluster: Pick<ClusterImage, 'config'>,
   replicationFactor: number,
 ): TopicConfigEntry[] {
-  return topicSettingNames.map((name) => ({
+  const names = topicSettingNames.filter((name) => isQueue(topic) || !isOfQueue(name));
+  return names.map((name) => ({
     name,
     ...lookUp(name, topic, cluster, replicationFactor),
     description: topicSettings[name].description,

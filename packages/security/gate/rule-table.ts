@@ -8,6 +8,7 @@ import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { HealthService } from '@fleetmq/gen/broker/health';
 import { KafkaGroupService, KafkaTransactionService } from '@fleetmq/gen/broker/kafka';
 import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
+import { QueuePeerService } from '@fleetmq/gen/broker/queue';
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import { TransactionService } from '@fleetmq/gen/broker/transaction';
 import { AuthService } from '@fleetmq/gen/client/auth';
@@ -17,6 +18,7 @@ import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { MonitoringService } from '@fleetmq/gen/client/monitoring';
 import { ProducerService } from '@fleetmq/gen/client/producer';
+import { QueueService } from '@fleetmq/gen/client/queue';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { ControllerRaftService, type RaftEnvelope } from '@fleetmq/gen/controller/raft';
@@ -38,6 +40,7 @@ const needs = <Request>(...all: Need<Request>[]): Rule<Request> => ({ ...authent
 /** An empty name means that the request does not use such a resource. */
 const ifSet = (name: string): string[] => (name === '' ? [] : [name]);
 const onGroup = (operation: AclOperation) => needs<{ groupId: string }>([operation, 'group', (r) => r.groupId]);
+const onQueue = (operation: AclOperation) => needs<{ queue: string }>([operation, 'topic', (r) => r.queue]);
 const onTransaction = (operation: AclOperation) =>
   needs<{ transactionalId: string }>([operation, 'transactional_id', (r) => r.transactionalId]);
 
@@ -117,6 +120,14 @@ const clientRules = [
       nodes: ['broker'],
       isForwardedByBrokers: true,
     },
+  }),
+  ...rulesOf(QueueService, {
+    pollJobs: { ...onQueue('READ'), traffic: 'consume' },
+    listQueues: { ...authenticated, filters: describeTopics },
+    describeQueue: onQueue('DESCRIBE'),
+    listJobs: { ...onQueue('READ'), traffic: 'consume' },
+    retryJobs: onQueue('WRITE'),
+    discardJobs: onQueue('DELETE'),
   }),
   ...rulesOf(KafkaGroupService, {
     joinClassicGroup: onGroup('READ'),
@@ -286,6 +297,7 @@ const nodeRules = [
     getPartitionState: controllersAndBrokers,
   }),
   ...rulesOf(TransactionService, { enlistInTransaction: brokers, endTransaction: brokers }),
+  ...rulesOf(QueuePeerService, { readJobs: brokers, trimJobs: brokers }),
   ...rulesOf(HealthService, { getHealth: anyNode, getMetrics: anyNode }),
 ];
 

@@ -80,7 +80,10 @@ export function topicReplaced(topic: string): DomainError {
 
 const TOPIC_NAME = /^[A-Za-z0-9._-]{1,249}$/;
 
+/** The internal topic of the queue coordinators. The tilde means that no user's topic can ever have had this name. */
+export const queuesTopic = '__queues~state';
+
 /** The grammar of topic names: 1 to 249 of letters, digits, dot, underscore and dash, and neither `.` nor `..`. */
 export function isTopicName(name: string): boolean {
-  return TOPIC_NAME.test(name) && name !== '.' && name !== '..';
+  return (TOPIC_NAME.test(name) && name !== '.' && name !== '..') || name === queuesTopic;
 }

@@ -12,6 +12,7 @@ export * from './fields.ts';
 export * from './forwarding-disk.ts';
 export { gather } from './gather.ts';
 export * from './ids.ts';
+export * from './jobs.ts';
 export { multiplexedHeader, transcodedHeader } from './multiplexed.ts';
 export { murmur2, partitionOfKey } from './murmur2.ts';
 export { pause } from './pause.ts';

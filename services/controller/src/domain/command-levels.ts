@@ -7,7 +7,7 @@
  * unless every controller ignores it below that level. A new topic setting states its level in `topicSettings`.
  */
 import { type FeatureLevels, requireLevel, type SecurityEntry, topicSettingLevel } from '@fleetmq/metadata';
-import { unreachable } from '@fleetmq/shared';
+import { queuesTopic, unreachable } from '@fleetmq/shared';
 import type { MetadataCommand } from './commands.ts';
 
 interface Requirement {
@@ -45,7 +45,11 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
     case 'set-features':
       return [];
     case 'create-topic':
-      return [...settingRequirements(command.config), ...when(command.restoreId !== undefined, 10, 'a restore')];
+      return [
+        ...settingRequirements(command.config),
+        ...when(command.restoreId !== undefined, 10, 'a restore'),
+        ...when(command.name === queuesTopic, 11, 'a queue'),
+      ];
     case 'finish-restore':
       return [{ level: 10, what: 'a restore' }];
     case 'alter-config':
@@ -84,5 +88,8 @@ function when(applies: boolean, level: number, what: string): readonly Requireme
 }
 
 function settingRequirements(config: ReadonlyMap<string, string>): readonly Requirement[] {
-  return [...config.keys()].map((name) => ({ level: topicSettingLevel(name), what: `the setting ${name}` }));
+  return Array.from(config, ([name, value]) => ({
+    level: topicSettingLevel(name, value),
+    what: `the setting ${name}=${value}`,
+  }));
 }

@@ -12,6 +12,7 @@ import { backupRoutes } from './backup.ts';
 import { consumerRoutes } from './consumer.ts';
 import { monitoringRoutes } from './monitoring.ts';
 import { producerRoutes } from './producer.ts';
+import { queueRoutes } from './queue.ts';
 import { streamingRoutes } from './streaming.ts';
 
 export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
@@ -33,6 +34,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     producerRoutes({ ...ports, ...node, partitionsMax, window }),
     consumerRoutes({ ...ports, ...node, bounds, http1MemberMs: limits['http1-member-ms'] }),
     typedRoutes(MetadataService, metadataRoutes(metadata)),
+    queueRoutes({ ...ports, ...node, bounds }),
     monitoringRoutes(node.upstreams),
     backupRoutes(node.upstreams),
     adminRoutes(node),

@@ -7,6 +7,7 @@
  */
 import {
   isInternalTopic,
+  isQueue,
   isTopicSettingName,
   noBroker,
   normalizeTopicConfig,
@@ -15,6 +16,7 @@ import {
   requireLevel,
   type TopicImage,
   unknownTopicSetting,
+  validateClusterConfig,
   validateTopicConfig,
 } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, isTopicName, type TopicId } from '@fleetmq/shared';
@@ -133,12 +135,21 @@ export function planAlterConfig(
   }
   const topic = name === undefined ? undefined : requireTopicByName(view, name);
   refuseUnknown(remove, (topic ?? view.cluster).config);
-  if (topic === undefined) return { kind: 'alter-config', topicId: undefined, set, remove, expectedVersion };
+  if (topic === undefined) {
+    validateClusterConfig(set);
+    return { kind: 'alter-config', topicId: undefined, set, remove, expectedVersion };
+  }
+  const config = alteredConfig(topic.config, { set, remove });
+  // Retention would delete a former queue's unfinished jobs, and a former topic's records would all run.
+  if (isQueue({ config }) !== isQueue(topic)) {
+    const text = `${topic.name} is ${isQueue(topic) ? 'a queue' : 'not a queue'}, and that cannot change after creation`;
+    throw new DomainError('INVALID_CONFIG', `cleanup.policy: ${text}`);
+  }
   // Partitions are reassigned individually, so their replication factors may differ.
   const fewest = view
     .partitions(topic.topicId)
     .reduce((least, each) => Math.min(least, replicationFactorOf(each)), Infinity);
-  validateTopicConfig(alteredConfig(topic.config, { set, remove }), fewest);
+  validateTopicConfig(config, fewest);
   return { kind: 'alter-config', topicId: topic.topicId, set, remove };
 }
 

@@ -1,16 +1,18 @@
 /**
- * Forwards group and transaction calls as bytes to the coordinator, which is the leader of the partition that the ID
- * maps to. All of them are safe to retry. The gateway assigns a new member's ID, so a retried JoinGroup cannot create a
- * second member, and a retried LeaveGroup, DeleteGroup or DeleteOffsets that finds nothing counts as a success.
+ * Forwards group, transaction and queue calls as bytes to the coordinator, which is the leader of the partition that
+ * the ID maps to. All of them are safe to retry. The gateway assigns a new member's ID, so a retried JoinGroup cannot
+ * create a second member, and a retried LeaveGroup, DeleteGroup or DeleteOffsets that finds nothing counts as a success.
  */
-import type { DescMethod } from '@bufbuild/protobuf';
+import type { DescMethod, DescService } from '@bufbuild/protobuf';
 import { KafkaGroupService, KafkaTransactionService } from '@fleetmq/gen/broker/kafka';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { ProducerService } from '@fleetmq/gen/client/producer';
+import { QueueService } from '@fleetmq/gen/client/queue';
 import { groupsTopic, partitionOfId, transactionsTopic } from '@fleetmq/metadata';
 import {
   concatBytes,
   type ErrorName,
+  queuesTopic,
   type Random,
   randomId,
   readText,
@@ -29,10 +31,17 @@ import type { Upstreams } from './upstreams.ts';
  * message.
  */
 const idBytesMax = 65_536;
-/** The field number of `group_id` or `transactional_id`, which is the same in all of these requests. */
+/** The field number of `group_id`, `transactional_id` or `queue`, which is the same in all of these requests. */
 const idField = 3;
 /** The field number of `member_id` in a JoinGroupRequest. */
 const memberIdField = 4;
+
+/** The internal topics of the services whose calls are not about groups. */
+const stateTopics: ReadonlyMap<DescService, string> = new Map<DescService, string>([
+  [ProducerService, transactionsTopic],
+  [KafkaTransactionService, transactionsTopic],
+  [QueueService, queuesTopic],
+]);
 
 /** For each call that removes something, the error which means that it is already gone. */
 const endedCodes: ReadonlyMap<DescMethod, ErrorName> = new Map<DescMethod, ErrorName>([
@@ -53,8 +62,7 @@ export async function callCoordinator(
 ): Promise<Uint8Array> {
   const isNew = method === ConsumerService.method.joinGroup && readId(request, memberIdField) === '';
   const message = isNew ? withMemberId(request, randomId(random)) : request;
-  const isOfTransaction = method.parent === ProducerService || method.parent === KafkaTransactionService;
-  const place = { topic: isOfTransaction ? transactionsTopic : groupsTopic, id: idOf(request) };
+  const place = { topic: stateTopics.get(method.parent) ?? groupsTopic, id: idOf(request) };
   const call: BrokerCall = {
     method,
     request: message,
@@ -66,7 +74,7 @@ export async function callCoordinator(
   return await callBroker(upstreams, call, context);
 }
 
-/** Returns the request's group ID or transactional ID, or an empty string if it has none. */
+/** Returns the request's group ID, transactional ID or queue, or an empty string if it has none. */
 export function idOf(request: Uint8Array): string {
   return readId(request, idField);
 }

@@ -1,0 +1,39 @@
+/** QueueService: forwards each call as bytes to the queue's coordinator. */
+import type { DescMethod } from '@bufbuild/protobuf';
+import { QueueService } from '@fleetmq/gen/client/queue';
+import { queuesLevel, requireLevel } from '@fleetmq/metadata';
+import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
+import { heldAnswer } from '../shell/answers.ts';
+import { callAnyBroker } from '../shell/routing/broker-calls.ts';
+import { callCoordinator } from '../shell/routing/coordinator-calls.ts';
+import type { ConsumerDeps } from './consumer.ts';
+
+export function queueRoutes({
+  upstreams,
+  answers,
+  bounds,
+  random,
+}: Pick<ConsumerDeps, 'upstreams' | 'answers' | 'bounds' | 'random'>): ServiceRoutes {
+  const { method } = QueueService;
+  const forward = (call: DescMethod) => (request: Uint8Array, context: RawContext) => {
+    // Brokers of an earlier release do not have this service.
+    requireLevel(upstreams.image.cluster.features, queuesLevel);
+    return heldAnswer(answers, context, bounds, () =>
+      call === method.listQueues
+        ? callAnyBroker(upstreams, call, request, context)
+        : callCoordinator(upstreams, call, request, context, random),
+    );
+  };
+  return serviceRoutes(
+    QueueService,
+    {
+      pollJobs: forward(method.pollJobs),
+      listQueues: forward(method.listQueues),
+      describeQueue: forward(method.describeQueue),
+      listJobs: forward(method.listJobs),
+      retryJobs: forward(method.retryJobs),
+      discardJobs: forward(method.discardJobs),
+    },
+    {},
+  );
+}
