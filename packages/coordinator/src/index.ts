@@ -3,6 +3,26 @@ export { GroupCoordinator } from './coordinator.ts';
 export { defaultGroupLimits, type GroupLimits } from './limits.ts';
 export type { GroupDescription, GroupPage, GroupSummary } from './overview.ts';
 export { TopicPatterns } from './patterns.ts';
+export { QueueCoordinator } from './queues/coordinator.ts';
+export { jobOfRecord } from './queues/new-job.ts';
+export {
+  firstUnfinishedOffset,
+  type JobStatus,
+  jobsFrom,
+  overviewOf,
+  type QueueOverview,
+} from './queues/overview.ts';
+export { type JobEvent, type JobReport, jobResponseBytes, Queue, queueLeaderLeaseMs } from './queues/queue.ts';
+export { decodeQueueRecord, encodeQueueRecord } from './queues/record-codec.ts';
+export {
+  defaultQueueLimits,
+  type Job,
+  type JobPosition,
+  type Lessee,
+  type QueueLimits,
+  type QueueMoment,
+  type QueueRecord,
+} from './queues/values.ts';
 export {
   barrierRecord,
   decodeGroupRecord,

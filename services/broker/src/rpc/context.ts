@@ -24,6 +24,7 @@ import type { MetricsHistory } from '../shell/metrics-history.ts';
 import type { Partitions } from '../shell/partitions/partitions.ts';
 import type { Producer } from '../shell/produce/producer.ts';
 import type { ProducerIds } from '../shell/produce/producer-ids.ts';
+import type { Queues } from '../shell/queues/queues.ts';
 import type { ReplicationReceiver } from '../shell/replication/follower.ts';
 import type { Replicator } from '../shell/replication/replicator.ts';
 
@@ -65,6 +66,7 @@ export interface RpcContext {
   readonly groupTransactions: GroupTransactions;
   readonly transactions: Transactions;
   readonly participants: Participants;
+  readonly queues: Queues;
   readonly matcher: TopicMatcher;
   readonly peers: PeerQuestions;
   readonly receiver: ReplicationReceiver;

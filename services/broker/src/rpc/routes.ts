@@ -19,6 +19,7 @@ import { kafkaGroupRoutes, kafkaTransactionRoutes } from './kafka.ts';
 import { monitoringRoutes } from './monitoring.ts';
 import { partitionRoutes } from './partition.ts';
 import { producerRoutes } from './producer.ts';
+import { queuePeerRoutes, queueRoutes } from './queue.ts';
 import { replicationRoutes } from './replication.ts';
 import { transactionRoutes } from './transactions.ts';
 
@@ -51,6 +52,7 @@ function clientRoutes(context: RpcContext): readonly ServiceRoutes[] {
     producerRoutes(context),
     consumerRoutes(context),
     typedRoutes(MetadataService, metadataRoutes({ ...context, accessOf: topicAccessOf })),
+    queueRoutes(context),
     streamingRoutes(),
   ];
 }
@@ -65,6 +67,8 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
     transactionRoutes(context),
     kafkaGroupRoutes(context),
     kafkaTransactionRoutes(context),
+    queueRoutes(context),
+    queuePeerRoutes(context),
     healthRoutes(context),
     monitoringRoutes(context),
     backupRoutes(context),

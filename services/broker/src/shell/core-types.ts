@@ -31,6 +31,7 @@ import type { Partitions } from './partitions/partitions.ts';
 import type { Producer } from './produce/producer.ts';
 import type { ProducerIds } from './produce/producer-ids.ts';
 import type { Purgatory } from './produce/purgatory.ts';
+import type { Queues } from './queues/queues.ts';
 import type { ReplicationReceiver } from './replication/follower.ts';
 import type { IsrProposer } from './replication/isr-proposer.ts';
 import type { MoveProgress } from './replication/move-progress.ts';
@@ -103,6 +104,8 @@ export interface Coordinators {
   readonly transactions: Transactions;
   /** Applies the outcome of a transaction to the partitions and groups on this broker. */
   readonly participants: Participants;
+  /** The queue coordinators. */
+  readonly queues: Queues;
 }
 
 /** Background tasks, which run periodically or while something waits for them. */

@@ -7,7 +7,7 @@
 import { endpointOf, type MetadataEvent, type MetadataImage, transactionsTopic } from '@fleetmq/metadata';
 import { authorityOf } from '@fleetmq/metadata/link';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { AnswerMemory, type BrokerId, DomainError } from '@fleetmq/shared';
+import { AnswerMemory, type BrokerId, DomainError, queuesTopic } from '@fleetmq/shared';
 import { Alarm } from './alarm.ts';
 import { Backup } from './backup/backup.ts';
 import { ByteBudget } from './byte-budget.ts';
@@ -66,6 +66,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
       onRoleChange: (replica) => {
         replicator.refresh(replica);
         if (replica.topic === transactionsTopic) handlers.transactions.wake();
+        if (replica.topic === queuesTopic) handlers.queues.coordinators.wake();
         maintenance.isrProposer.wake();
       },
       onFailure: (replica) => {
@@ -77,6 +78,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     },
   });
   const serving = servingChecks(localId, link, life);
+  const removableEnd: RemovableEnd = (replica) => backup.removableEnd(replica);
   const handlers = createHandlers(options, {
     partitions,
     budgets,
@@ -84,11 +86,10 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     brokerEpoch,
     clusterId,
     stopping: life.ending.signal,
+    removableEnd,
   });
-  const backup = new Backup({ ...options, partitions, groups: handlers.groups, headroom: budgets.disk });
-  const maintenance = createMaintenance(options, { partitions, brokerEpoch }, (replica) =>
-    backup.removableEnd(replica),
-  );
+  const backup: Backup = new Backup({ ...options, partitions, groups: handlers.groups, headroom: budgets.disk });
+  const maintenance = createMaintenance(options, { partitions, brokerEpoch }, removableEnd);
   return {
     link,
     replicator,

@@ -21,10 +21,13 @@ import type { Budgets, Coordinators, CoreOptions, Handlers, ServingChecks } from
 import { Fetcher } from './fetch/fetcher.ts';
 import { ReaderAdmission } from './fetch/reader-admission.ts';
 import { RecordAges } from './fetch/record-ages.ts';
+import type { RemovableEnd } from './maintenance/log-ages.ts';
 import type { Partitions } from './partitions/partitions.ts';
 import { Producer } from './produce/producer.ts';
 import { ProducerIds } from './produce/producer-ids.ts';
 import { VerificationQueue } from './produce/verification-queue.ts';
+import { QueuePeers } from './queues/queue-peers.ts';
+import { Queues } from './queues/queues.ts';
 import { ReplicationReceiver } from './replication/follower.ts';
 
 export interface HandlerDependencies {
@@ -35,6 +38,7 @@ export interface HandlerDependencies {
   readonly clusterId: () => string;
   /** Cancels calls to other brokers. */
   readonly stopping: AbortSignal;
+  readonly removableEnd: RemovableEnd;
 }
 
 export function createHandlers(options: CoreOptions, parts: HandlerDependencies): Handlers {
@@ -87,7 +91,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     knownEpochOf: (brokerId) => watch.image.broker(brokerId as BrokerId)?.brokerEpoch ?? 0,
     onReceived: (bytes) => metrics.replicatedIn.add(bytes),
   });
-  const coordinators = createCoordinators(options, parts, { producer, enlister, brokers, peers });
+  const coordinators = createCoordinators(options, parts, { producer, fetcher, enlister, brokers, peers });
   const recordAges = new RecordAges(clock, checksum);
   const handlers: Handlers = {
     producer,
@@ -104,6 +108,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
 
 interface CoordinatorDependencies {
   readonly producer: Producer;
+  readonly fetcher: Fetcher;
   readonly enlister: Enlister;
   readonly brokers: BrokerCalls;
   readonly peers: TransactionPeers;
@@ -111,8 +116,8 @@ interface CoordinatorDependencies {
 
 function createCoordinators(
   options: CoreOptions,
-  { partitions, serving }: HandlerDependencies,
-  { producer, enlister, brokers, peers }: CoordinatorDependencies,
+  { partitions, serving, removableEnd }: HandlerDependencies,
+  { producer, fetcher, enlister, brokers, peers }: CoordinatorDependencies,
 ): Coordinators {
   const { config, clock, timers, random, logger, checksum, calls, watch } = options;
   const authorizer = config.security.mode === 'open' ? undefined : options.gate.authorizer;
@@ -131,11 +136,13 @@ function createCoordinators(
     assertServing: serving.assertWritable,
   };
   const barriers = new Barriers(timers);
-  const groups = createGroups(groupLimits(config), barriers, {
+  const likeGroups = {
     ...coordinating,
     partitionCount: config.groups.partitions,
     replicationFactor: config.groups['replication-factor'],
-  });
+  };
+  const groups = createGroups(groupLimits(config), barriers, likeGroups);
+  const queuePeers = new QueuePeers({ localId: config.node.id, brokers, partitions, fetcher, removableEnd });
   const groupTransactions = new GroupTransactions(groups, enlister);
   const transactions = new Transactions({
     ...coordinating,
@@ -152,6 +159,7 @@ function createCoordinators(
     transactions,
     matcher,
     participants,
+    queues: new Queues({ ...likeGroups, peers: queuePeers, latest: options.latest }),
     newMemberId: () => randomId(random),
   };
 }

@@ -18,10 +18,12 @@ import type { DeletionGuard } from './cluster/deletion-guard.ts';
 import type { Transactions } from './coordinators/transactions.ts';
 import type { BatchInflater } from './fetch/inflater.ts';
 import { type GroupMetricsParts, observeGroups } from './monitoring/group-metrics.ts';
+import { observeQueues } from './monitoring/queue-metrics.ts';
 import { observeTopicSizes } from './monitoring/topic-sizes.ts';
 import { TrafficMeter } from './monitoring/traffic-meter.ts';
 import { observeTransactions } from './monitoring/transaction-metrics.ts';
 import type { Partitions } from './partitions/partitions.ts';
+import type { Queues } from './queues/queues.ts';
 import type { MoveProgress } from './replication/move-progress.ts';
 import type { Replicator } from './replication/replicator.ts';
 
@@ -93,6 +95,7 @@ export interface ObservedParts extends GroupMetricsParts {
   readonly seriesMax: number;
   readonly traffic: TrafficMeter;
   readonly transactions: Transactions;
+  readonly queues: Queues;
   readonly partitions: Partitions;
   readonly replicator: Replicator;
   readonly moves: () => readonly MoveProgress[];
@@ -139,6 +142,7 @@ export function observeBroker(metrics: MetricsRegistry, parts: ObservedParts): v
   addMetadataMetrics(metrics, parts.watch);
   observeTopicSizes(metrics, partitions, parts.seriesMax);
   observeGroups(metrics, parts, parts.seriesMax);
+  observeQueues(metrics, parts.queues, parts.seriesMax);
   observeTransactions(metrics, parts.transactions, parts.clock);
   parts.watch.onChange((events) => {
     if (!events.some(({ kind }) => kind === 'topic-removed')) return;

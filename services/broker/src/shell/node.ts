@@ -337,6 +337,7 @@ function startMaintenance(
   parts.defer(() => scrubber.stop());
   parts.use(core.groups);
   parts.use(core.transactions);
+  parts.use(core.queues);
   parts.use(core.backup).start();
   const every = (periodMs: number, run: () => void): void => {
     const timer = timers.every(periodMs, run);

@@ -1,5 +1,5 @@
 /**
- * Runs the coordinator of one group or transaction partition while this broker leads it in one leader epoch. The host
+ * Runs the coordinator of one partition of an internal topic while this broker leads it in one leader epoch. The host
  * replays the partition's log once and then applies the records that it appends, since nothing else may write there.
  *
  * Invariants: decisions are applied in log order, once their records are in the log, and no response is sent before
@@ -41,6 +41,8 @@ export interface CoordinatorKind<Machine extends Coordinator<Record>, Record> {
    * broker. If it is omitted, a coordinator is not loaded until the first request.
    */
   readonly attend?: (host: CoordinatorHost<Machine, Record>) => void;
+  /** Called about once a second while this broker has coordinators, and once after the last has ended. */
+  readonly onTick?: () => void;
   /** Called after a new record was applied, which may be before it is committed. */
   readonly onApplied?: (record: Record) => void;
 }

@@ -1,5 +1,5 @@
 /**
- * Manages this broker's coordinators of one kind, either for consumer groups or for transactions, and creates their
+ * Manages this broker's coordinators of one kind, for consumer groups, transactions or queues, and creates their
  * topic on first use. Each ID maps to one partition of that topic, whose leader is its coordinator. The first call
  * after a leader change loads the partition, and later calls wait for it.
  */
@@ -151,6 +151,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
 
   /** Expires whatever has timed out. The alarm stops while there is nothing to do. */
   #tick(nowMs: number): number {
+    this.#kind.onTick?.();
     const isLeading = this.#kind.attend !== undefined && this.#loadAll();
     for (const [partition, { host }] of this.#hostings) {
       if (host === undefined) continue;

@@ -1,0 +1,57 @@
+/** A binary min-heap. Each item knows its position, so any item can be removed in logarithmic time. */
+
+export interface HeapItem<Item extends HeapItem<Item>> {
+  /** The one heap that holds the item. */
+  heap: Heap<Item> | undefined;
+  heapIndex: number;
+}
+
+export class Heap<Item extends HeapItem<Item>> {
+  readonly #precedes: (left: Item, right: Item) => boolean;
+  readonly #items: Item[] = [];
+
+  constructor(precedes: (left: Item, right: Item) => boolean) {
+    this.#precedes = precedes;
+  }
+
+  get size(): number {
+    return this.#items.length;
+  }
+
+  get first(): Item | undefined {
+    return this.#items[0];
+  }
+
+  push(item: Item): void {
+    item.heap = this;
+    this.#settle(item, this.#items.push(item) - 1);
+  }
+
+  remove(item: Item): void {
+    const last = this.#items.pop() as Item;
+    item.heap = undefined;
+    if (last !== item) this.#settle(last, item.heapIndex);
+  }
+
+  /** Puts the item into the hole at `start`, and moves it up or down to where it belongs. */
+  #settle(item: Item, start: number): void {
+    const items = this.#items;
+    let hole = start;
+    while (hole > 0 && this.#precedes(item, items[(hole - 1) >> 1] as Item)) hole = this.#fill(hole, (hole - 1) >> 1);
+    for (let child = 2 * hole + 1; child < items.length; child = 2 * hole + 1) {
+      if (child + 1 < items.length && this.#precedes(items[child + 1] as Item, items[child] as Item)) child++;
+      if (!this.#precedes(items[child] as Item, item)) break;
+      hole = this.#fill(hole, child);
+    }
+    items[hole] = item;
+    item.heapIndex = hole;
+  }
+
+  /** Moves the item at `from` into the hole, and returns the new hole. */
+  #fill(hole: number, from: number): number {
+    const item = this.#items[from] as Item;
+    this.#items[hole] = item;
+    item.heapIndex = hole;
+    return from;
+  }
+}

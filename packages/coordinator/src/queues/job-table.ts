@@ -1,0 +1,149 @@
+/**
+ * Holds a queue's jobs by position, in the pages in which they are stored, and tracks what has yet to be stored. Every
+ * offset below a partition's cursor that is not in a page is finished.
+ *
+ * A page's record is keyed by a slot that later pages reuse. The number of keys, and so of tombstones, then depends on
+ * the backlog and not on how many jobs have ever run.
+ */
+import {
+  cursorsSlot,
+  decodeCursors,
+  decodePage,
+  encodeCursors,
+  encodePage,
+  type Page,
+  pageOffsets,
+} from './record-codec.ts';
+import type { Job, JobPosition, QueueRecord } from './values.ts';
+
+interface SlottedPage extends Page {
+  readonly slot: number;
+}
+
+export class JobTable {
+  readonly #topicId: string;
+  #cursors: number[] = [];
+  /** By partition, and then by page number. */
+  readonly #pages: Map<number, SlottedPage>[] = [];
+  /** The changed pages by slot, in the order of their first change. */
+  readonly #dirty = new Map<number, SlottedPage>();
+  #areCursorsDirty = false;
+  readonly #freeSlots: number[] = [];
+  #lastSlot = cursorsSlot;
+
+  /** `stored` has the latest value of each slot. */
+  constructor(topicId: string, stored: ReadonlyMap<number, Uint8Array>) {
+    this.#topicId = topicId;
+    for (const [slot, value] of stored) {
+      this.#lastSlot = Math.max(this.#lastSlot, slot);
+      if (slot === cursorsSlot) this.#cursors = decodeCursors(value);
+      else this.#insert({ ...decodePage(value), slot });
+    }
+    for (let slot = this.#lastSlot; slot > cursorsSlot; slot--) if (!stored.has(slot)) this.#freeSlots.push(slot);
+  }
+
+  /** The partition's next offset to read. */
+  cursor(partition: number): number {
+    return this.#cursors[partition] ?? 0;
+  }
+
+  setCursor(partition: number, offset: number): void {
+    if (offset === this.cursor(partition)) return;
+    while (this.#cursors.length <= partition) this.#cursors.push(0);
+    this.#cursors[partition] = offset;
+    this.#areCursorsDirty = true;
+  }
+
+  get(position: JobPosition): Job | undefined {
+    const jobs = this.#pageOf(position)?.jobs;
+    const job = jobs?.[lowerBound(jobs, position.offset)];
+    return job?.offset === position.offset ? job : undefined;
+  }
+
+  add(job: Job): void {
+    const { partition, offset } = job;
+    const { jobs } =
+      this.#pageOf(job) ??
+      this.#insert({ partition, number: pageOf(offset), jobs: [], slot: this.#freeSlots.pop() ?? ++this.#lastSlot });
+    if (offset > (jobs.at(-1)?.offset ?? -1)) jobs.push(job);
+    else jobs.splice(lowerBound(jobs, offset), 0, job);
+    this.touch(job);
+  }
+
+  /** Marks a job as changed. */
+  touch(job: Job): void {
+    const page = this.#pageOf(job) as SlottedPage;
+    this.#dirty.set(page.slot, page);
+  }
+
+  delete(job: Job): void {
+    const { jobs } = this.#pageOf(job) as SlottedPage;
+    this.touch(job);
+    jobs.splice(lowerBound(jobs, job.offset), 1);
+  }
+
+  /** Yields the jobs of a partition in order, from this offset on. The table must not change meanwhile. */
+  *from({ partition, offset }: JobPosition): Generator<Job, void> {
+    const pages = [...(this.#pages[partition]?.values() ?? [])].filter(({ number }) => number >= pageOf(offset));
+    for (const { jobs } of pages.sort((left, right) => left.number - right.number)) {
+      for (const job of jobs) if (job.offset >= offset) yield job;
+    }
+  }
+
+  /** Visits every job, in no particular order. */
+  visit(visitor: (job: Job) => void): void {
+    for (const pages of this.#pages) for (const { jobs } of pages.values()) for (const job of jobs) visitor(job);
+  }
+
+  get hasChanges(): boolean {
+    return this.#areCursorsDirty || this.#dirty.size > 0;
+  }
+
+  /** Returns what has yet to be stored. The cursors come last, so that no prefix of the records skips a job. */
+  changes(): QueueRecord[] {
+    const topicId = this.#topicId;
+    const records = Array.from(this.#dirty, ([slot, page]): QueueRecord => {
+      return { topicId, slot, value: page.jobs.length === 0 ? undefined : encodePage(page) };
+    });
+    if (this.#areCursorsDirty) records.push({ topicId, slot: cursorsSlot, value: encodeCursors(this.#cursors) });
+    return records;
+  }
+
+  /** Call this when a record from `changes` is in the log, before anything else changes. */
+  onStored({ slot }: QueueRecord): void {
+    const page = this.#dirty.get(slot);
+    this.#dirty.delete(slot);
+    if (slot === cursorsSlot) this.#areCursorsDirty = false;
+    if (page === undefined || page.jobs.length > 0) return;
+    this.#pages[page.partition]?.delete(page.number);
+    this.#freeSlots.push(slot);
+  }
+
+  /** The slots that may have a record. */
+  slots(): number[] {
+    return [cursorsSlot, ...this.#pages.flatMap((pages) => Array.from(pages.values(), ({ slot }) => slot))];
+  }
+
+  #pageOf({ partition, offset }: JobPosition): SlottedPage | undefined {
+    return this.#pages[partition]?.get(pageOf(offset));
+  }
+
+  #insert(page: SlottedPage): SlottedPage {
+    while (this.#pages.length <= page.partition) this.#pages.push(new Map());
+    this.#pages[page.partition]?.set(page.number, page);
+    return page;
+  }
+}
+
+const pageOf = (offset: number): number => Math.floor(offset / pageOffsets);
+
+/** Returns the index of the first job at or after the offset. */
+function lowerBound(jobs: readonly Job[], offset: number): number {
+  let [low, high] = [0, jobs.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((jobs[middle] as Job).offset < offset) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -1,0 +1,351 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { jobDelayHeader, jobDelayMaxMs, jobIdHeader } from '@fleetmq/shared';
+import fc from 'fast-check';
+import { QueueCoordinator } from './coordinator.ts';
+import { jobOfRecord } from './new-job.ts';
+import { firstUnfinishedOffset, jobsFrom, overviewOf, statusOf } from './overview.ts';
+import { Queue, queueLeaderLeaseMs } from './queue.ts';
+import { decodeQueueRecord, encodeQueueRecord } from './record-codec.ts';
+import { defaultQueueLimits } from './values.ts';
+
+const bytes = (text) => new TextEncoder().encode(text);
+const offsetsOf = (jobs) => jobs.map(({ offset }) => offset);
+const defaults = { attempts: 3, backoffMs: 100, backoffMaxMs: 300, leaseMs: 5_000, deduplicationMs: 60_000 };
+
+/** One queue, with a clock and a log that can be replayed. */
+class Harness {
+  log = [];
+  timeMs = 1_800_000_000_000;
+  events = [];
+  #requestId = 0;
+
+  constructor(settings = {}, limits = {}) {
+    this.settings = { ...defaults, isPaused: false, ...settings };
+    this.limits = { ...defaultQueueLimits, ...limits };
+    this.failOver();
+  }
+
+  get moment() {
+    return { nowMs: this.timeMs, wallMs: this.timeMs, settings: this.settings };
+  }
+
+  /** Loses whatever was not stored. */
+  failOver() {
+    this.coordinator = new QueueCoordinator();
+    for (const stored of this.log) this.coordinator.apply(decodeQueueRecord(stored));
+    this.queue = new Queue(this.coordinator.open('t'), this.limits, this.moment, (event) => this.events.push(event));
+  }
+
+  store(records = this.queue.table.changes()) {
+    for (const record of records) {
+      this.log.push(encodeQueueRecord(record));
+      this.coordinator.apply(record);
+    }
+  }
+
+  pass(ms) {
+    this.timeMs += ms;
+    this.queue.advance(this.moment);
+  }
+
+  add({ key, delay, id, partition = 0 } = {}) {
+    const offset = this.queue.table.cursor(partition);
+    const headers = Object.entries({ [jobDelayHeader]: delay, [jobIdHeader]: id })
+      .filter(([, value]) => value !== undefined)
+      .map(([name, value]) => ({ key: name, value: bytes(value) }));
+    const job = this.queue.add(jobOfRecord(partition, { offset, key: key && bytes(key), headers }, this.timeMs));
+    this.queue.table.setCursor(partition, offset + 1);
+    return job;
+  }
+
+  /** Returns receipts. */
+  lease(count = 100, workerId = 'w', sizeOf = () => 10) {
+    const requestId = ++this.#requestId;
+    return this.queue
+      .lease({ workerId, requestId }, count, this.moment, sizeOf)
+      .map(({ partition, offset, attempt }) => ({ partition, offset, attempt, workerId, leaseRequestId: requestId }));
+  }
+
+  report(receipt, outcome, more = {}) {
+    return this.queue.report(receipt.workerId, { ...receipt, outcome, error: '', ...more }, this.moment);
+  }
+
+  get counts() {
+    return overviewOf(this.queue, this.timeMs).counts;
+  }
+}
+
+describe('attempts', () => {
+  test('the backoff doubles up to its limit, and the last failure makes the job dead', () => {
+    const here = new Harness({ attempts: 4 });
+    const job = here.add();
+    for (const [index, backoffMs] of [100, 200, 300].entries()) {
+      const [receipt] = here.lease();
+      assert.equal(receipt.attempt, index + 1);
+      here.report(receipt, 'failed');
+      here.pass(backoffMs);
+      assert.deepEqual(here.lease(), []);
+      here.pass(1);
+    }
+    here.report(here.lease()[0], 'failed', { error: `${'x'.repeat(999)}😀` });
+    assert.deepEqual(here.counts, { waiting: 0, delayed: 0, running: 0, dead: 1 });
+    assert.equal(job.error, `${'x'.repeat(999)}\ufffd`);
+    assert.equal(here.queue.retry(job, here.moment), true);
+    assert.equal(here.lease()[0].attempt, 1);
+  });
+
+  test('a rejected job is dead at once, and a released one keeps its attempt', () => {
+    const here = new Harness();
+    here.add();
+    here.report(here.lease()[0], 'released');
+    const [receipt] = here.lease();
+    assert.equal(receipt.attempt, 1);
+    here.report(receipt, 'rejected');
+    assert.equal(here.counts.dead, 1);
+  });
+
+  test('a lease lasts while it is extended, and a stale receipt is refused', () => {
+    const here = new Harness();
+    here.add();
+    const [first] = here.lease();
+    here.pass(4_999);
+    assert.equal(here.report(first, 'running'), true);
+    here.pass(4_999);
+    assert.deepEqual(here.lease(), []);
+    here.pass(1);
+    const [second] = here.lease();
+    for (const outcome of ['running', 'completed', 'failed', 'released'])
+      assert.equal(here.report(first, outcome), false);
+    assert.equal(here.report({ ...second, workerId: 'other' }, 'completed'), false);
+    assert.deepEqual([here.report(second, 'completed'), here.report(second, 'completed')], [true, true]);
+    assert.equal(here.report({ ...second, offset: 1 }, 'completed'), false);
+  });
+
+  test('a job that kills its workers dies alone, and the others keep their attempts', () => {
+    const here = new Harness({ attempts: 2 });
+    for (let count = 0; count < 3; count++) here.add();
+    for (const workerId of ['a', 'b']) {
+      assert.equal(here.lease(100, workerId).length, 3);
+      here.pass(5_000);
+    }
+    assert.deepEqual([offsetsOf(here.lease(100, 'c')), here.lease(100, 'c')], [[0], []]);
+    here.pass(5_000);
+    here.report(here.lease(100, 'd')[0], 'failed');
+    assert.deepEqual(here.counts, { waiting: 1, delayed: 1, running: 0, dead: 1 });
+  });
+
+  test('a failover keeps attempts, grants fresh leases and recognizes a retried request', () => {
+    const here = new Harness();
+    here.add();
+    const [receipt] = here.lease();
+    here.store();
+    here.timeMs += 60_000;
+    here.failOver();
+    here.pass(5_000 + queueLeaderLeaseMs - 1);
+    const again = here.queue.leasedTo({ workerId: 'w', requestId: receipt.leaseRequestId }, here.moment);
+    assert.deepEqual(offsetsOf(again), [0]);
+    here.pass(5_000);
+    assert.equal(here.lease()[0].attempt, 2);
+  });
+});
+
+describe('keys', () => {
+  test('a job holds its key during its backoff, but not during its initial delay or when it is dead', () => {
+    const here = new Harness({ attempts: 2 });
+    here.add({ key: 'a', delay: '50' });
+    for (const key of ['a', 'a', 'b']) here.add({ key });
+    const leased = here.lease();
+    assert.deepEqual(offsetsOf(leased), [1, 3]);
+    here.report(leased[0], 'failed');
+    here.pass(60);
+    assert.deepEqual(here.lease(), []);
+    here.pass(60);
+    here.report(here.lease()[0], 'failed');
+    assert.deepEqual(offsetsOf(here.lease()), [0]);
+  });
+
+  test('a key is exclusive across partitions, and an unreadable partition holds up no other', () => {
+    const here = new Harness();
+    here.add({ partition: 0 });
+    here.add({ partition: 2, key: 'a' });
+    here.pass(1);
+    here.add({ partition: 1, key: 'a' });
+    const leased = here.lease(100, 'w', ({ partition }) => (partition === 0 ? undefined : 10));
+    assert.deepEqual(
+      leased.map(({ partition }) => partition),
+      [2],
+    );
+  });
+});
+
+describe('job IDs', () => {
+  test('an ID is taken until its job is discarded, or has been complete for the deduplication time', () => {
+    const here = new Harness();
+    here.queue.discard(here.add({ id: 'x' }));
+    assert.deepEqual([here.add({ id: 'x' })?.offset, here.add({ id: 'x' })], [1, undefined]);
+    here.report(here.lease()[0], 'completed');
+    here.store();
+    here.failOver();
+    here.queue.drop(0, 0, firstUnfinishedOffset(here.queue, 0));
+    here.pass(59_999);
+    assert.equal(here.add({ id: 'x' }), undefined);
+    here.pass(1);
+    assert.equal(here.add({ id: 'x' }).offset, 4);
+  });
+
+  test('beyond the limit, the oldest IDs are forgotten', () => {
+    const here = new Harness({}, { rememberedMax: 2 });
+    for (const id of ['a', 'b', 'c']) {
+      here.add({ id });
+      here.report(here.lease()[0], 'completed');
+      here.pass(1);
+    }
+    assert.deepEqual(
+      ['a', 'b', 'c'].map((id) => here.add({ id }) !== undefined),
+      [true, false, false],
+    );
+  });
+});
+
+test('a record with an invalid header is a dead job that names the header', () => {
+  const here = new Harness();
+  for (const delay of ['', '-1', '1.5', '1e3', ' 5', '5s', String(jobDelayMaxMs + 1), '9'.repeat(400)]) {
+    assert.match(here.add({ delay }).error, /^invalid header fleetmq-delay-ms/, delay);
+  }
+  for (const id of ['', 'é'.repeat(101)]) assert.match(here.add({ id }).error, /^invalid header fleetmq-job-id/);
+  here.add({ delay: String(jobDelayMaxMs), id: 'é'.repeat(100) });
+  assert.deepEqual(here.counts, { waiting: 0, delayed: 1, running: 0, dead: 10 });
+});
+
+describe('limits', () => {
+  const cases = [
+    [{ parkedMax: 3 }, () => ({ delay: '1000' }), 3, /3 jobs are delayed or dead/],
+    [{ blockedMax: 3 }, () => ({ key: 'hot' }), 4, /3 jobs wait for their keys/],
+    [{ textMax: 10 }, (count) => ({ id: `job-${count}` }), 2, /10 characters/],
+    [{ runnableMax: 5 }, () => ({}), 5, /^none$/],
+  ];
+  for (const [limits, jobOf, expected, reason] of cases) {
+    test(`reading stops at ${Object.keys(limits)} and resumes below it`, () => {
+      const here = new Harness({}, limits);
+      let count = 0;
+      while (here.queue.wantsJobs(0, 1)) here.add(jobOf(count++));
+      assert.equal(count, expected);
+      assert.match(here.queue.limitReached ?? 'none', reason);
+      here.queue.discard({ partition: 0, offset: 0 });
+      assert.equal(here.queue.wantsJobs(0, 1), true);
+    });
+  }
+
+  test('leasing stops at the size of a response, at the number of running jobs and while paused', () => {
+    const here = new Harness({}, { runningMax: 5 });
+    for (let count = 0; count < 10; count++) here.add();
+    here.settings.isPaused = true;
+    assert.deepEqual(here.lease(), []);
+    here.settings.isPaused = false;
+    const lengths = [2_000_000, 400_000, 10].map((size) => here.lease(100, 'w', () => size).length);
+    assert.deepEqual(lengths, [1, 2, 2]);
+    assert.match(here.queue.limitReached, /5 are running/);
+  });
+});
+
+describe('storage', () => {
+  test('the number of keys does not grow with the number of finished jobs, and a deleted queue leaves none', () => {
+    const here = new Harness();
+    for (let round = 0; round < 50; round++) {
+      for (let count = 0; count < 100; count++) here.add();
+      here.store();
+      for (const receipt of here.lease()) here.report(receipt, 'completed');
+      here.store();
+    }
+    assert.equal(new Set(here.log.map(({ key }) => key.join())).size, 3);
+    here.add();
+    here.store();
+    here.store(here.coordinator.forget('t').records);
+    const replayed = new QueueCoordinator();
+    for (const stored of here.log) replayed.apply(decodeQueueRecord(stored));
+    assert.deepEqual([here.coordinator.topicIds(), replayed.topicIds()], [[], []]);
+  });
+
+  test('no prefix of a change loses a job', () => {
+    for (let stored = 0; stored <= 4; stored++) {
+      const here = new Harness();
+      for (let count = 0; count < 300; count++) here.add();
+      here.store(here.queue.table.changes().slice(0, stored));
+      here.failOver();
+      while (here.queue.table.cursor(0) < 300) here.add();
+      assert.equal(here.lease(1_000).length, 300);
+    }
+  });
+
+  test('the stored form does not change', () => {
+    const here = new Harness();
+    here.add({ key: 'k', id: 'x' });
+    here.add({ delay: '5' });
+    here.add();
+    here.report(here.lease()[1], 'rejected', { error: 'no' });
+    here.store();
+    const hex = here.log.map(({ key, value }) => [key, value].map((each) => Buffer.from(each).toString('hex')));
+    assert.deepEqual(hex, [
+      ['1201741801', '1880a0f1c2b13422017822017722026e6f2a1a003500ebf1b0f0eec41e01000001010108000c025b0000010002'],
+      ['120174', '0a0103'],
+    ]);
+  });
+});
+
+test('whatever happens, exactly the jobs that a plain model allows are leased, also after a failover', () => {
+  const step = fc.record({
+    kind: fc.constantFrom(
+      'add',
+      'add',
+      'add',
+      'lease',
+      'lease',
+      'report',
+      'report',
+      'pass',
+      'retry',
+      'discard',
+      'reload',
+    ),
+    key: fc.constantFrom(undefined, 'a', 'a', 'b'),
+    outcome: fc.constantFrom('completed', 'failed', 'failed', 'rejected', 'released', 'running'),
+    number: fc.nat(200),
+  });
+  const snapshot = ({ queue }) =>
+    [...queue.table.from({ partition: 0, offset: 0 })].map(({ heap, heapIndex, lease, ...job }) => {
+      return { ...job, workerId: lease?.workerId, requestId: lease?.requestId };
+    });
+  const property = fc.property(fc.array(step, { minLength: 50, maxLength: 300 }), (steps) => {
+    const here = new Harness();
+    here.queue.table.setCursor(0, 100);
+    const receipts = [];
+    for (const { kind, key, outcome, number } of steps) {
+      const jobs = [...jobsFrom(here.queue, { partition: 0, offset: 0 }, 1)];
+      const chosen = jobs[number % jobs.length] ?? { partition: 0, offset: 0 };
+      if (kind === 'add') here.add({ key, delay: number % 3 === 0 ? String(number) : undefined });
+      else if (kind === 'pass') here.pass(number === 0 ? 5_000 : number);
+      else if (kind === 'retry') here.queue.retry(chosen, here.moment);
+      else if (kind === 'discard') here.queue.discard(chosen);
+      else if (kind === 'report')
+        for (const each of receipts.splice(number % receipts.length, 1)) here.report(each, outcome);
+      else if (kind === 'reload') {
+        const before = snapshot(here);
+        here.store();
+        here.failOver();
+        assert.deepEqual(snapshot(here), before);
+      } else {
+        const isDue = (job) => job.state === 'available' && job.dueMs <= here.timeMs;
+        const frontOf = (key) => {
+          const own = jobs.filter((job) => job.key === key && statusOf(here.queue, job) !== 'dead');
+          return own.find(({ attempt }) => attempt > 0) ?? own.find(isDue);
+        };
+        const allowed = jobs.filter((job) => isDue(job) && (job.key === 0 || frontOf(job.key) === job));
+        const leased = jobs.flatMap((_, index) => here.lease(1, `w${receipts.length}-${index}-${here.timeMs}`));
+        assert.deepEqual(new Set(offsetsOf(leased)), new Set(offsetsOf(allowed)));
+        receipts.push(...leased);
+      }
+    }
+  });
+  fc.assert(property, { seed: 1, numRuns: 300 });
+});

@@ -1,0 +1,153 @@
+/**
+ * The stored form of queues, from metadata.version 11, in the protobuf wire format.
+ *
+ *     key      2 topic ID   3 slot
+ *     cursors  1 the next offset to read of each partition, packed
+ *     page     1 partition   2 page number   3 base time   4 text, repeated   5 jobs
+ *
+ * A page is rewritten whenever one of its jobs changes, so field 5 is a compact run of varints. Each job has its offset
+ * within the page, a word with its state (2 bits) and the flags below, and its append time as a signed difference from
+ * the base time. The flagged fields follow in the order of their flags. Texts are indexes into field 4.
+ */
+import {
+  DomainError,
+  readMessage,
+  readText,
+  readUint53,
+  visitFields,
+  WireReader,
+  WireWriter,
+  writeText,
+} from '@fleetmq/shared';
+import type { StoredRecord } from '../record-codec.ts';
+import { createJob, type Job, type JobState, type QueueRecord } from './values.ts';
+
+/** The number of consecutive offsets that share a record. */
+export const pageOffsets = 128;
+export const cursorsSlot = 0;
+
+/** The jobs of one page that are not forgotten, sorted by offset. */
+export interface Page {
+  readonly partition: number;
+  readonly number: number;
+  readonly jobs: Job[];
+}
+
+const states: readonly JobState[] = ['available', 'acquired', 'acknowledged', 'archived'];
+const flag = { key: 4, due: 8, attempts: 16, id: 32, error: 64 } as const;
+const wordMax = 127;
+/** This limit is generous because lengths are checked when a job or a request arrives. */
+const textMax = 65_536;
+
+export function encodeQueueRecord({ topicId, slot, value }: QueueRecord): StoredRecord {
+  return { key: writeText(WireWriter.transient(64), 2, topicId).varintField(3, slot).finish(), value };
+}
+
+/** Returns undefined for a barrier. The value is copied but not decoded, since most are overwritten during a replay. */
+export function decodeQueueRecord({ key, value }: StoredRecord): QueueRecord | undefined {
+  let [topicId, slot] = ['', 0];
+  visitFields(new WireReader(key), (field, reader) => {
+    if (field === 2) topicId = readText(reader, 'topic_id', textMax);
+    else if (field === 3) slot = readUint53(reader, 'slot');
+  });
+  return topicId === '' ? undefined : { topicId, slot, value: value && new Uint8Array(value) };
+}
+
+export function encodeCursors(cursors: readonly number[]): Uint8Array {
+  const packed = WireWriter.transient(8 * cursors.length);
+  for (const cursor of cursors) packed.varint(cursor);
+  return WireWriter.transient(packed.length + 8)
+    .bytesField(1, packed.finish())
+    .finish();
+}
+
+export function decodeCursors(value: Uint8Array): number[] {
+  const cursors: number[] = [];
+  visitFields(new WireReader(value), (field, reader) => {
+    if (field !== 1) return;
+    for (const packed = readMessage(reader, 'cursors'); !packed.done; ) cursors.push(packed.varint());
+  });
+  return cursors;
+}
+
+export function encodePage({ partition, number, jobs }: Page): Uint8Array {
+  const baseMs = jobs[0]?.addedMs ?? 0;
+  const page = WireWriter.transient(128 + 12 * jobs.length);
+  page.varintField(1, partition).varintField(2, number).varintField(3, baseMs);
+  const texts = new Map<string, number>();
+  const indexOf = (text: string): number => {
+    if (!texts.has(text)) {
+      texts.set(text, texts.size);
+      page.textField(4, text);
+    }
+    return texts.get(text) as number;
+  };
+  const run = WireWriter.transient(32 + 12 * jobs.length);
+  for (const { offset, state, key, id, addedMs, dueMs, attempt, expirations, error, lease } of jobs) {
+    const flags =
+      (key === 0 ? 0 : flag.key) |
+      (dueMs === 0 ? 0 : flag.due) |
+      (attempt === 0 ? 0 : flag.attempts) |
+      (id === '' ? 0 : flag.id) |
+      (error === '' ? 0 : flag.error);
+    run.varint(offset % pageOffsets).varint(states.indexOf(state) | flags);
+    run.varint(zigzag(addedMs - baseMs));
+    if (flags & flag.key) run.varint(key);
+    if (flags & flag.due) run.varint(zigzag(dueMs - addedMs));
+    if (flags & flag.attempts) run.varint(attempt).varint(expirations);
+    if (flags & flag.id) run.varint(indexOf(id));
+    if (flags & flag.error) run.varint(indexOf(error));
+    if (lease !== undefined) run.varint(indexOf(lease.workerId)).varint(lease.requestId);
+  }
+  return page.bytesField(5, run.finish()).finish();
+}
+
+/** Leases expire at time 0 until the caller renews them. Throws INVALID_REQUEST for a malformed page. */
+export function decodePage(value: Uint8Array): Page {
+  let [partition, number, baseMs] = [0, 0, 0];
+  let run = new WireReader(value, 0, 0);
+  const texts: string[] = [];
+  visitFields(new WireReader(value), (field, reader) => {
+    if (field === 1) partition = readUint53(reader, 'partition');
+    else if (field === 2) number = readUint53(reader, 'page');
+    else if (field === 3) baseMs = readUint53(reader, 'base_time');
+    else if (field === 4) texts.push(readText(reader, 'text', textMax));
+    else if (field === 5) run = readMessage(reader, 'jobs');
+  });
+  const jobs: Job[] = [];
+  while (!run.done) jobs.push(readJob(run, { partition, baseOffset: number * pageOffsets, baseMs, texts }));
+  return { partition, number, jobs };
+}
+
+interface PageHead {
+  readonly partition: number;
+  readonly baseOffset: number;
+  readonly baseMs: number;
+  readonly texts: readonly string[];
+}
+
+function readJob(run: WireReader, { partition, baseOffset, baseMs, texts }: PageHead): Job {
+  const text = (): string => texts[run.varint()] ?? refuse('refers to a missing text');
+  const offset = baseOffset + run.varint();
+  const word = run.varint();
+  if (word > wordMax) refuse('has unknown flags; a newer release may have written it');
+  const addedMs = baseMs + unzigzag(run.varint());
+  const key = word & flag.key ? run.varint() : 0;
+  const dueMs = word & flag.due ? addedMs + unzigzag(run.varint()) : 0;
+  const attempt = word & flag.attempts ? run.varint() : 0;
+  const expirations = word & flag.attempts ? run.varint() : 0;
+  const id = word & flag.id ? text() : '';
+  const job = createJob({ partition, offset, key, id, addedMs, dueMs, error: word & flag.error ? text() : '' });
+  job.state = states[word & 3] as JobState;
+  job.attempt = attempt;
+  job.expirations = expirations;
+  if (job.state === 'acquired') job.lease = { workerId: text(), requestId: run.varint(), expiresAtMs: 0 };
+  return job;
+}
+
+function refuse(why: string): never {
+  throw new DomainError('INVALID_REQUEST', `the stored state of a queue ${why}`);
+}
+
+const zigzag = (value: number): number => (value < 0 ? -2 * value - 1 : 2 * value);
+const unzigzag = (value: number): number => (value % 2 === 1 ? -(value + 1) / 2 : value / 2);

@@ -1,0 +1,114 @@
+/** The values that the queue coordinator keeps and stores, and its limits. */
+import type { HeapItem } from './heap.ts';
+
+export interface JobPosition {
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/** Identifies the request that leased a job. A retry of that request has the same IDs. */
+export interface Lessee {
+  readonly workerId: string;
+  readonly requestId: number;
+}
+
+export interface Lease extends Lessee {
+  /** On the monotonic clock. It is not stored, because a new coordinator grants fresh leases. */
+  expiresAtMs: number;
+}
+
+/** KIP-932's states. An acknowledged job is kept only while its ID is remembered, and an archived one is dead. */
+export type JobState = 'available' | 'acquired' | 'acknowledged' | 'archived';
+
+/** A queue may hold a million of these, so they are changed in place and have few fields. */
+export interface Job extends JobPosition, HeapItem<Job> {
+  /** A 48-bit hash of the key, or 0 for none. Keys that collide merely run one at a time. */
+  readonly key: number;
+  /** Empty if the job has no ID. */
+  readonly id: string;
+  /** The append time, in milliseconds since 1970-01-01 UTC. */
+  readonly addedMs: number;
+  state: JobState;
+  /** When the job is due, or 0 if it was never delayed. If archived, when it died; if acknowledged, when it finished. */
+  dueMs: number;
+  /** The number of attempts that have started. */
+  attempt: number;
+  /** How many of those ended because the lease expired. */
+  expirations: number;
+  error: string;
+  /** Present exactly while the job is acquired. */
+  lease: Lease | undefined;
+}
+
+export type NewJob = Pick<Job, 'partition' | 'offset' | 'key' | 'id' | 'addedMs' | 'dueMs' | 'error'>;
+
+/** All jobs are created here, so that they share one hidden class. A new job that has an error is dead. */
+export function createJob({ partition, offset, key, id, addedMs, dueMs, error }: NewJob): Job {
+  return {
+    partition,
+    offset,
+    key,
+    id,
+    addedMs,
+    state: error === '' ? 'available' : 'archived',
+    dueMs,
+    attempt: 0,
+    expirations: 0,
+    error,
+    lease: undefined,
+    heap: undefined,
+    heapIndex: 0,
+  };
+}
+
+/**
+ * One record of the internal topic. Slot 0 holds a queue's cursors, and each other slot holds one page of jobs. An
+ * absent value deletes the slot.
+ */
+export interface QueueRecord {
+  readonly topicId: string;
+  readonly slot: number;
+  readonly value: Uint8Array | undefined;
+}
+
+export interface QueueSettings {
+  readonly attempts: number;
+  readonly backoffMs: number;
+  readonly backoffMaxMs: number;
+  readonly leaseMs: number;
+  readonly deduplicationMs: number;
+  readonly isPaused: boolean;
+}
+
+export interface QueueMoment {
+  /** The monotonic time, which leases use. */
+  readonly nowMs: number;
+  /** The wall-clock time, which delays use. */
+  readonly wallMs: number;
+  readonly settings: QueueSettings;
+}
+
+/** Each applies to one queue. Reading stops at a limit, and one read per partition may exceed it. */
+export interface QueueLimits {
+  /** The look-ahead: jobs that could run now. The partitions share it equally. */
+  readonly runnableMax: number;
+  /** Jobs that are due but wait for their key. */
+  readonly blockedMax: number;
+  /** Delayed and dead jobs. */
+  readonly parkedMax: number;
+  /** The characters of all errors and IDs of unfinished jobs. */
+  readonly textMax: number;
+  /** No more jobs are leased while this many run. */
+  readonly runningMax: number;
+  /** The IDs of completed jobs. Beyond this, the oldest are forgotten early. */
+  readonly rememberedMax: number;
+}
+
+export const defaultQueueLimits: QueueLimits = {
+  runnableMax: 2_000,
+  blockedMax: 100_000,
+  parkedMax: 1_000_000,
+  textMax: 64 * 1_048_576,
+  runningMax: 100_000,
+  rememberedMax: 250_000,
+};

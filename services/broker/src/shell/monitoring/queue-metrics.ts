@@ -1,0 +1,58 @@
+/** Metrics of the queues that this broker coordinates. They are measured only when collected, and write nothing. */
+
+import type { MetricsRegistry, Reading } from '@fleetmq/shared/runtime';
+import type { QueueDescription } from '../../wire/queue.ts';
+import { measureQueue } from '../queues/management.ts';
+import type { QueueRunner } from '../queues/queue-runner.ts';
+import type { Queues } from '../queues/queues.ts';
+
+type Measured = QueueDescription & { readonly runner: QueueRunner };
+
+export function observeQueues(registry: MetricsRegistry, queues: Queues, queuesMax: number): void {
+  // The families of one collection share a measurement, which visits every job.
+  let pending: Promise<Measured[]> | undefined;
+  const measure = async (): Promise<Measured[]> => {
+    await Promise.resolve();
+    pending = undefined;
+    const runners = queues.runners().slice(0, queuesMax);
+    return runners.map((runner) => ({ ...measureQueue(runner), runner }));
+  };
+  const family = (
+    name: string,
+    help: string,
+    label: string | undefined,
+    read: (queue: Measured) => number | object,
+  ) => {
+    const labels = label === undefined ? ['queue'] : ['queue', label];
+    const collect = async (): Promise<Reading[]> => {
+      pending ??= measure();
+      return (await pending).flatMap((queue) => {
+        const [values, { name }] = [read(queue), queue.runner.topic];
+        if (typeof values === 'number') return { labels: [name], value: values };
+        return Object.entries(values).map(([key, value]) => ({ labels: [name, key], value }));
+      });
+    };
+    return [{ name: `fleetmq_queue_${name}`, help, labels, seriesMax: 6 * queuesMax }, collect] as const;
+  };
+  const gauge = (name: string, help: string, read: (queue: Measured) => number): void =>
+    registry.sampled(...family(name, help, undefined, read));
+  registry.sampled(
+    ...family('jobs', 'Unfinished jobs, by state: waiting, delayed, running or dead.', 'state', ({ counts }) => counts),
+  );
+  gauge(
+    'longest_wait_seconds',
+    'How long the longest-waiting job has been due.',
+    ({ longestWaitMs = 0 }) => longestWaitMs / 1_000,
+  );
+  gauge(
+    'oldest_job_age_seconds',
+    'Age of the oldest unfinished job in any state.',
+    ({ oldestAgeMs = 0 }) => oldestAgeMs / 1_000,
+  );
+  gauge('workers', 'Workers that hold a lease or wait for a job.', ({ workerCount }) => workerCount);
+  gauge('limit_reached', '1 while a limit stops jobs from being read or leased, otherwise 0.', ({ runner }) =>
+    Number(runner.queue.limitReached !== undefined),
+  );
+  const help = 'Jobs by outcome: completed, failed, released, expired, dead or duplicate.';
+  registry.sampledCounter(...family('outcomes', help, 'outcome', ({ runner }) => runner.events));
+}

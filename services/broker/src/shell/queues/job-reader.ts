@@ -1,0 +1,216 @@
+/**
+ * Feeds one partition's records to its queue: it reads ahead for new jobs, and reads again the records of jobs that
+ * have left the cache, such as delayed ones. It looks at keys and headers, and never at values.
+ */
+import { type Job, jobOfRecord, type Queue } from '@fleetmq/coordinator';
+import {
+  attribute,
+  FrameCursor,
+  isGap,
+  nextValidFrame,
+  openBatch,
+  type RecordView,
+  viewRecords,
+} from '@fleetmq/record';
+import {
+  type Checksum,
+  type Clock,
+  DomainError,
+  isDomainError,
+  type Logger,
+  pause,
+  type Timers,
+} from '@fleetmq/shared';
+import type { LRUCache } from 'lru-cache';
+import type { QueuePeers, ReadResult } from './queue-peers.ts';
+
+/** The encoded records of jobs that are about to run. All of a broker's queues share it. */
+export type RecordCache = LRUCache<Job, Uint8Array>;
+
+export interface JobReaderOptions {
+  readonly topicId: string;
+  readonly partition: number;
+  readonly queue: Queue;
+  readonly partitionCount: () => number;
+  readonly peers: QueuePeers;
+  readonly cache: RecordCache;
+  readonly checksum: Checksum;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+  /** Called after jobs were added or dropped, or records were loaded. */
+  readonly onChange: () => void;
+}
+
+/** The partitions of a queue share the larger size. */
+const [readBytesMin, readBytesMax] = [16_384, 131_072];
+const readWaitMs = 5_000;
+/** How often the partition's end is looked up while nothing is read. */
+const idleMs = 1_000;
+const retryMs = 250;
+/** The record of a job that is due later than this is not cached. */
+const soonMs = 10_000;
+
+export class JobReader {
+  /** Why the last read failed. Undefined if it succeeded. */
+  problem: string | undefined;
+  logStartOffset = 0;
+  readonly #options: JobReaderOptions;
+  #endOffset = 0;
+  #isPrefetching = false;
+  #resume: (() => void) | undefined;
+
+  constructor(options: JobReaderOptions) {
+    this.#options = options;
+  }
+
+  /** The number of committed offsets that have not been read. */
+  get unreadCount(): number {
+    return Math.max(0, this.#endOffset - this.#cursor);
+  }
+
+  get #cursor(): number {
+    return this.#options.queue.table.cursor(this.#options.partition);
+  }
+
+  get #wantsJobs(): boolean {
+    const { queue, partition, partitionCount } = this.#options;
+    return queue.wantsJobs(partition, partitionCount());
+  }
+
+  /** Reads ahead until the signal aborts. */
+  async run(): Promise<void> {
+    const { timers, signal } = this.#options;
+    while (!signal.aborted) {
+      if (this.#wantsJobs) {
+        await this.#guarded(() => this.#readAhead(readWaitMs));
+        continue;
+      }
+      await pause(timers, idleMs, signal, (wake) => {
+        this.#resume = wake;
+        return () => (this.#resume = undefined);
+      });
+      if (!this.#wantsJobs) await this.catchUp();
+    }
+  }
+
+  /** Call this when jobs have left the queue. */
+  wake(): void {
+    if (this.#resume !== undefined && this.#wantsJobs) this.#resume();
+  }
+
+  /** Resolves when the records that are committed now have been read, or when reading has stopped or failed. */
+  catchUp(): Promise<void> {
+    return this.#guarded(async () => {
+      const { lastStableOffset } = await this.#read(this.#cursor, 0, 0);
+      // Records that arrive twice are skipped, so these reads can overlap with those of `run`.
+      while (this.#cursor < Math.min(lastStableOffset, this.#endOffset) && this.#wantsJobs) await this.#readAhead(0);
+    });
+  }
+
+  /** Starts to load the record of a job that is next in line, unless a load is in flight. */
+  prefetch(job: Job): void {
+    if (this.#isPrefetching) return;
+    this.#isPrefetching = true;
+    void this.#guarded(() => this.recordOf(job)).then(() => {
+      this.#isPrefetching = false;
+      this.#options.onChange();
+    });
+  }
+
+  /** Returns the job's encoded record. If that has been deleted, it drops the job and returns undefined. */
+  async recordOf(
+    job: Job,
+    isNearby: (other: Job) => boolean = (other) => this.#runsSoon(other),
+  ): Promise<Uint8Array | undefined> {
+    const { queue, cache, partition, logger } = this.#options;
+    let found = cache.get(job);
+    if (found !== undefined) return found;
+    const { batches } = await this.#read(job.offset, readBytesMax, 0);
+    this.#eachRecord(batches, (record) => {
+      const other = queue.table.get({ partition, offset: record.offset });
+      if (record.offset === job.offset) found = record.bytes.slice();
+      else if (other !== undefined && isNearby(other)) cache.set(other, record.bytes.slice());
+    });
+    // This one is cached last, so that its neighbors cannot evict it.
+    if (found !== undefined) cache.set(job, found);
+    else if (batches.length > 0 && queue.drop(partition, job.offset, job.offset + 1) > 0) {
+      logger.warn({ partition, offset: job.offset }, 'dropped a job whose record is not in the log');
+    } else if (queue.table.get(job) === job) throw notReadable(job);
+    return found;
+  }
+
+  async #readAhead(waitMs: number): Promise<void> {
+    const { queue, cache, partition, partitionCount, timers, signal, onChange } = this.#options;
+    const from = this.#cursor;
+    const maxBytes = Math.max(readBytesMin, Math.floor(readBytesMax / partitionCount()));
+    const { batches, nextOffset } = await this.#read(from, maxBytes, waitMs);
+    // Another read has found the log truncated in the meantime.
+    if (this.#cursor < from) return;
+    this.#eachRecord(batches, (record, addedMs) => {
+      if (record.offset < this.#cursor) return;
+      const job = queue.add(jobOfRecord(partition, record, addedMs));
+      queue.table.setCursor(partition, record.offset + 1);
+      if (job !== undefined && this.#runsSoon(job)) cache.set(job, record.bytes.slice());
+    });
+    queue.table.setCursor(partition, Math.max(this.#cursor, nextOffset));
+    onChange();
+    // A backlog can be read from memory, which would not let the event loop turn.
+    if (this.unreadCount > 0) await pause(timers, 0, signal);
+  }
+
+  #runsSoon({ state, dueMs }: Job): boolean {
+    return state === 'available' && (dueMs === 0 || dueMs < this.#options.clock.wallMs() + soonMs);
+  }
+
+  /** Reads from the leader, and drops the jobs that have turned out to be outside the log. */
+  async #read(offset: number, maxBytes: number, maxWaitMs: number): Promise<ReadResult> {
+    const { peers, topicId, partition, queue, signal, logger } = this.#options;
+    const found = await peers.read({ topicId, partition, offset, maxBytes, maxWaitMs }, signal);
+    if (signal.aborted) throw signal.reason;
+    const { nextOffset, logStartOffset, lastStableOffset } = found;
+    this.problem = undefined;
+    this.#endOffset = lastStableOffset;
+    if (logStartOffset > this.logStartOffset) {
+      this.logStartOffset = logStartOffset;
+      const jobs = queue.drop(partition, 0, logStartOffset);
+      queue.table.setCursor(partition, Math.max(this.#cursor, logStartOffset));
+      if (jobs > 0) logger.info({ partition, logStartOffset, jobs }, 'dropped the jobs whose records were deleted');
+    }
+    if (nextOffset < Math.min(offset, this.#cursor)) {
+      const jobs = queue.drop(partition, nextOffset, Number.POSITIVE_INFINITY);
+      queue.table.setCursor(partition, nextOffset);
+      logger.warn({ partition, endOffset: nextOffset, jobs }, "the queue's log has lost records; reading from its end");
+    }
+    return found;
+  }
+
+  #eachRecord(batches: Uint8Array, visit: (record: RecordView, appendTimeMs: number) => void): void {
+    // A Buffer's `slice` would not copy.
+    const bytes = new Uint8Array(batches.buffer, batches.byteOffset, batches.length);
+    const cursor = new FrameCursor(bytes);
+    while (nextValidFrame(cursor, this.#options.checksum)) {
+      if (isGap(cursor)) continue;
+      const batch = openBatch(bytes.subarray(cursor.batchStart, cursor.end));
+      if ((batch.header.attributes & attribute.control) !== 0) continue;
+      for (const record of viewRecords(batch)) visit(record, cursor.trailer.appendTimeMs);
+    }
+  }
+
+  /** Runs a step. If it fails, this notes the reason and waits before the caller retries. */
+  async #guarded(step: () => Promise<unknown>): Promise<void> {
+    const { partition, timers, signal } = this.#options;
+    try {
+      await step();
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      this.problem = `partition ${partition} cannot be read: ${error.message}`;
+      await pause(timers, retryMs, signal);
+    }
+  }
+}
+
+function notReadable({ offset }: Job): DomainError {
+  return new DomainError('NOT_AVAILABLE', `offset ${offset} is not readable yet`, { retryAfterMs: retryMs });
+}

@@ -1,0 +1,123 @@
+/**
+ * Reads and trims a queue's partitions at their leaders, for the queue's coordinator. A broker calls itself directly,
+ * because every round trip adds to the time from adding a job to running it.
+ */
+import { QueuePeerService } from '@fleetmq/gen/broker/queue';
+import { apiVersion, isQueue } from '@fleetmq/metadata';
+import { Rights } from '@fleetmq/security';
+import { DomainError, type Offset, type TopicId, type TopicPartitionName } from '@fleetmq/shared';
+import { releaseAnswers } from '../../wire/fetch.ts';
+import type { BrokerCalls } from '../cluster/broker-calls.ts';
+import type { Fetcher } from '../fetch/fetcher.ts';
+import type { RemovableEnd } from '../maintenance/log-ages.ts';
+import type { Partitions } from '../partitions/partitions.ts';
+
+export interface QueuePeersOptions {
+  readonly localId: number;
+  readonly brokers: BrokerCalls;
+  readonly partitions: Partitions;
+  readonly fetcher: Fetcher;
+  readonly removableEnd: RemovableEnd;
+}
+
+interface QueuePartition {
+  readonly topicId: string;
+  readonly partition: number;
+}
+
+/** See ReadJobsRequest. */
+export interface JobsRead extends QueuePartition {
+  readonly offset: number;
+  readonly maxBytes: number;
+  readonly maxWaitMs: number;
+}
+
+/** See ReadJobsResponse. */
+export interface ReadResult {
+  readonly batches: Uint8Array;
+  readonly nextOffset: number;
+  readonly logStartOffset: number;
+  readonly lastStableOffset: number;
+}
+
+const callTimeoutMs = 5_000;
+const noCodecs: ReadonlySet<number> = new Set();
+
+export class QueuePeers {
+  readonly #options: QueuePeersOptions;
+
+  constructor(options: QueuePeersOptions) {
+    this.#options = options;
+  }
+
+  /** Rejects with the leader's errors and those of `BrokerCalls`. */
+  async read(read: JobsRead, signal: AbortSignal): Promise<ReadResult> {
+    const { localId, brokers } = this.#options;
+    const leaderId = brokers.leaderOf(read.topicId as TopicId, read.partition);
+    if (leaderId === localId) return await this.readLocal(read, [signal]);
+    const request = { version: apiVersion, ...read, offset: BigInt(read.offset) };
+    const found = await brokers.call(
+      leaderId,
+      QueuePeerService.method.readJobs,
+      request,
+      read.maxWaitMs + callTimeoutMs,
+    );
+    return {
+      batches: found.batches,
+      nextOffset: Number(found.nextOffset),
+      logStartOffset: Number(found.logStartOffset),
+      lastStableOffset: Number(found.lastStableOffset),
+    };
+  }
+
+  /** Rejects like `read`. */
+  async trim(place: QueuePartition, beforeOffset: number): Promise<void> {
+    const { localId, brokers } = this.#options;
+    const leaderId = brokers.leaderOf(place.topicId as TopicId, place.partition);
+    if (leaderId === localId) return await this.trimLocal(place, beforeOffset);
+    const request = { version: apiVersion, ...place, beforeOffset: BigInt(beforeOffset) };
+    await brokers.call(leaderId, QueuePeerService.method.trimJobs, request, callTimeoutMs);
+  }
+
+  async readLocal(read: JobsRead, signals: readonly AbortSignal[]): Promise<ReadResult> {
+    const { fetcher } = this.#options;
+    const { topicId, offset, maxBytes, maxWaitMs } = read;
+    const target = this.#targetOf(read);
+    const context = {
+      listener: 'internal',
+      acceptedCodecs: noCodecs,
+      isCommittedOnly: true,
+      holder: read,
+      rights: Rights.unrestricted,
+    } as const;
+    const { offset: fetchOffset } = await fetcher.locate(target, { kind: 'offset', offset }, context);
+    const params = { target, fetchOffset, maxBytes: 0, leaderEpoch: 0, topicId };
+    const pass =
+      maxBytes === 0 || fetchOffset < offset
+        ? undefined
+        : await fetcher.fetch([params], { maxBytes, minBytes: 1, maxWaitMs }, context, signals);
+    const found = pass?.answers[0] ?? (await fetcher.read(params, 0, context, false));
+    const batches = new Uint8Array(found.batches);
+    pass?.held.release();
+    releaseAnswers([found]);
+    if (found.error !== undefined) throw found.error;
+    return { ...found, batches };
+  }
+
+  /** Followers learn the new start in their own time. If the records reappear after a failover, they stay finished. */
+  async trimLocal(place: QueuePartition, beforeOffset: number): Promise<void> {
+    const { partitions, removableEnd } = this.#options;
+    const replica = partitions.leading(this.#targetOf(place).topic, place.partition, 'internal');
+    const log = replica.openLog();
+    const before = Math.min(beforeOffset, replica.state.leader?.highWatermark ?? 0, removableEnd(replica));
+    if (before <= log.startOffset) return;
+    await log.advanceStartOffset(before as Offset);
+    replica.onLogStartMoved();
+  }
+
+  #targetOf({ topicId, partition }: QueuePartition): TopicPartitionName {
+    const topic = this.#options.brokers.image.topicById(topicId as TopicId);
+    if (topic !== undefined && isQueue(topic)) return { topic: topic.name, partition };
+    throw new DomainError('TOPIC_NOT_FOUND', `this broker knows no queue with the topic ID ${topicId.slice(0, 100)}`);
+  }
+}

@@ -1,0 +1,285 @@
+/**
+ * Runs one queue while its coordinator's host is current: it serves polls, wakes waiting workers when jobs arrive or
+ * become due, and deletes the records of finished jobs.
+ *
+ * Invariant: nothing about the queue is revealed, and no record is deleted, before `commit` has stored every change.
+ */
+import {
+  firstUnfinishedOffset,
+  type Job,
+  type JobEvent,
+  type JobReport,
+  type Lessee,
+  Queue,
+  type QueueCoordinator,
+  type QueueLimits,
+  type QueueMoment,
+  type QueueRecord,
+} from '@fleetmq/coordinator';
+import { effectiveQueueConfig, type QueueConfig, type TopicImage } from '@fleetmq/metadata';
+import { DomainError, pause, whenAborted } from '@fleetmq/shared';
+import type { BoundedWall } from '../../domain/bounded-wall.ts';
+import type { JobView } from '../../wire/queue.ts';
+import { Alarm } from '../alarm.ts';
+import type { CoordinatorHost } from '../coordinators/coordinator-host.ts';
+import { JobReader, type JobReaderOptions } from './job-reader.ts';
+
+export type QueueHost = CoordinatorHost<QueueCoordinator, QueueRecord>;
+
+export interface QueueRunnerOptions
+  extends Pick<JobReaderOptions, 'peers' | 'cache' | 'checksum' | 'clock' | 'timers' | 'logger'> {
+  readonly limits: QueueLimits;
+  readonly wall: BoundedWall;
+}
+
+export interface Poll extends Lessee {
+  readonly reports: readonly JobReport[];
+  readonly maxJobs: number;
+  readonly maxWaitMs: number;
+  readonly stopsWaiting: boolean;
+}
+
+export interface Poller {
+  /** Either ends the wait. It is called only if the request has to wait. */
+  readonly signals: () => readonly AbortSignal[];
+  /** Checked again before a request that has waited gets jobs, in case an ACL was removed meanwhile. */
+  readonly isAllowed: () => boolean;
+}
+
+export interface Polled {
+  readonly jobs: readonly JobView[];
+  readonly leaseMs: number;
+  readonly refusedReports: readonly number[];
+}
+
+interface Waiter {
+  readonly poll: Poll;
+  readonly poller: Poller;
+  readonly end: (jobs: readonly JobView[]) => void;
+}
+
+const waitersMax = 10_000;
+const trimMs = 10_000;
+const catchUpMs = 1_000;
+
+export class QueueRunner implements Disposable {
+  readonly host: QueueHost;
+  readonly queue: Queue;
+  readonly readers: JobReader[] = [];
+  /** Counted since this runner started. */
+  readonly events: Record<JobEvent, number> = {
+    completed: 0,
+    failed: 0,
+    released: 0,
+    expired: 0,
+    dead: 0,
+    duplicate: 0,
+  };
+  readonly #options: QueueRunnerOptions;
+  readonly #stopping = new AbortController();
+  /** In order of arrival. */
+  readonly #waiters = new Set<Waiter>();
+  readonly #alarm: Alarm;
+  #topic: TopicImage;
+  #settings: QueueConfig;
+  #trimAtMs: number;
+
+  /** Throws INVALID_REQUEST if the stored state cannot be decoded. */
+  constructor(host: QueueHost, topic: TopicImage, options: QueueRunnerOptions) {
+    this.host = host;
+    this.#options = options;
+    this.#topic = topic;
+    this.#settings = effectiveQueueConfig(topic);
+    this.#trimAtMs = options.clock.monotonicMs() + trimMs;
+    const table = host.coordinator.open(topic.topicId);
+    this.queue = new Queue(table, options.limits, this.moment(), (event) => this.events[event]++);
+    this.#alarm = new Alarm({ ...options, onRing: () => this.#dispatch() });
+    this.update(topic);
+  }
+
+  [Symbol.dispose](): void {
+    this.#stopping.abort(this.#stopped());
+    this.#alarm[Symbol.dispose]();
+    for (const { end } of this.#waiters) end([]);
+    this.queue.table.visit((job) => this.#options.cache.delete(job));
+  }
+
+  get topic(): TopicImage {
+    return this.#topic;
+  }
+
+  get workerCount(): number {
+    return new Set([...this.queue.workers.keys(), ...Array.from(this.#waiters, ({ poll }) => poll.workerId)]).size;
+  }
+
+  /** Waits a little until the jobs that are already committed have been read, so that a caller sees what it has added. */
+  async catchUp(): Promise<void> {
+    const { timers } = this.#options;
+    const caughtUp = Promise.all(this.readers.map((reader) => reader.catchUp()));
+    await pause(timers, catchUpMs, this.#stopping.signal, (wake) => {
+      void caughtUp.then(wake);
+      return () => undefined;
+    });
+    this.wake();
+  }
+
+  moment(): QueueMoment & { readonly settings: QueueConfig } {
+    const { clock, wall } = this.#options;
+    return { nowMs: clock.monotonicMs(), wallMs: wall.latestMs(), settings: this.#settings };
+  }
+
+  /** Applies the topic's current settings and partition count. */
+  update(topic: TopicImage): void {
+    const { signal } = this.#stopping;
+    this.#topic = topic;
+    this.#settings = effectiveQueueConfig(topic);
+    while (this.readers.length < topic.partitionCount) {
+      const reader = new JobReader({
+        ...this.#options,
+        logger: this.#options.logger.child({ queue: topic.name }),
+        topicId: topic.topicId,
+        partition: this.readers.length,
+        partitionCount: () => this.#topic.partitionCount,
+        queue: this.queue,
+        signal,
+        onChange: () => this.wake(),
+      });
+      this.readers.push(reader);
+      void reader.run();
+    }
+    this.wake();
+  }
+
+  /** Call this when jobs may have become available. */
+  wake(): void {
+    this.#alarm.at(this.#dispatch());
+  }
+
+  /** Call this about once a second. It stores the changes that no response has needed yet. */
+  async tick(): Promise<void> {
+    const { clock, peers } = this.#options;
+    this.wake();
+    const isTrimDue = clock.monotonicMs() >= this.#trimAtMs;
+    if (isTrimDue) this.#trimAtMs = clock.monotonicMs() + trimMs;
+    const trims = (isTrimDue ? this.readers : []).flatMap(({ logStartOffset }, partition) => {
+      const offset = firstUnfinishedOffset(this.queue, partition);
+      return offset > logStartOffset ? { partition, offset } : [];
+    });
+    if (trims.length > 0 || this.queue.table.hasChanges) await this.commit();
+    const { topicId } = this.#topic;
+    await Promise.all(trims.map(({ partition, offset }) => peers.trim({ topicId, partition }, offset)));
+  }
+
+  /** Resolves when the queue's state, as it is now, is committed. Rejects like `CoordinatorHost.call`. */
+  async commit(): Promise<void> {
+    if (this.#stopping.signal.aborted) throw this.#stopped();
+    await this.host.call(() => ({ answer: undefined, records: this.queue.table.changes() }));
+  }
+
+  async poll(poll: Poll, poller: Poller): Promise<Polled> {
+    const { workerId, requestId, reports, maxJobs, maxWaitMs, stopsWaiting } = poll;
+    const moment = this.moment();
+    const refusedReports = reports.flatMap((report, index) =>
+      this.queue.report(workerId, report, moment) ? [] : index,
+    );
+    // A request with reports does not wait, so it has no earlier try to replace.
+    for (const { poll: other, end } of stopsWaiting || reports.length === 0 ? this.#waiters : []) {
+      if (other.workerId === workerId && (stopsWaiting || other.requestId === requestId)) end([]);
+    }
+    this.queue.advance(moment);
+    let jobs: readonly JobView[] = this.queue.leasedTo(poll, moment).map((job) => this.view(job));
+    if (jobs.length === 0) jobs = this.#lease(poll, moment);
+    this.#alarm.at(this.#dispatch(maxJobs > 0));
+    if (jobs.length === 0 && reports.length === 0 && maxJobs > 0 && maxWaitMs > 0)
+      jobs = await this.#wait(poll, poller);
+    await this.commit();
+    if (jobs.some(({ record }) => record === undefined)) jobs = await this.withRecords(jobs);
+    return { jobs, leaseMs: this.#settings.leaseMs, refusedReports };
+  }
+
+  /** Copies the job, which may change before the response is sent. */
+  view(job: Job): JobView {
+    const { state, dueMs, attempt, expirations, error, lease } = job;
+    const isDelayed = job.heap === this.queue.schedule.delayed;
+    const record = this.#options.cache.get(job);
+    return { job, state, isDelayed, dueMs, attempt, expirations, error, workerId: lease?.workerId ?? '', record };
+  }
+
+  /** Loads the missing records, and leaves out the jobs that have none. It stops once they have `bytesMax` bytes. */
+  async withRecords(views: readonly JobView[], bytesMax: number = Number.POSITIVE_INFINITY): Promise<JobView[]> {
+    const wanted = new Set(views.map(({ job }) => job));
+    const loaded: JobView[] = [];
+    let bytes = 0;
+    for (const view of views) {
+      const { job } = view;
+      const record = view.record ?? (await this.readers[job.partition]?.recordOf(job, (other) => wanted.has(other)));
+      bytes += (record?.length ?? 0) + view.error.length;
+      if (bytes > bytesMax && loaded.length > 0) break;
+      if (record !== undefined) loaded.push({ ...view, record });
+    }
+    return loaded;
+  }
+
+  #lease(poll: Poll, moment: QueueMoment): JobView[] {
+    const { cache } = this.#options;
+    return this.queue
+      .lease(poll, poll.maxJobs, moment, (job) => cache.peek(job)?.length)
+      .map((job) => {
+        const view = this.view(job);
+        cache.delete(job);
+        return view;
+      });
+  }
+
+  #wait(poll: Poll, poller: Poller): Promise<readonly JobView[]> {
+    if (this.#waiters.size >= waitersMax) {
+      const text = `${waitersMax} requests are already waiting for jobs of ${this.#topic.name}`;
+      throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 1_000 });
+    }
+    const signals = poller.signals();
+    if (signals.some(({ aborted }) => aborted)) return Promise.resolve([]);
+    return new Promise((resolve) => {
+      const end = (jobs: readonly JobView[]): void => {
+        this.#waiters.delete(waiter);
+        timer.cancel();
+        for (const stop of stops) stop();
+        resolve(jobs);
+      };
+      const waiter: Waiter = { poll, poller, end };
+      const timer = this.#options.timers.after(poll.maxWaitMs, () => end([]));
+      const stops = signals.map((signal) => whenAborted(signal, () => end([])));
+      this.#waiters.add(waiter);
+    });
+  }
+
+  /** Leases jobs to the waiting requests and keeps the readers going. Returns when a delayed job is next due. */
+  #dispatch(isWanted = false): number {
+    const { queue } = this;
+    const { cache } = this.#options;
+    if (this.#stopping.signal.aborted) return Number.POSITIVE_INFINITY;
+    const moment = this.moment();
+    queue.advance(moment);
+    let next = moment.settings.isPaused ? [] : queue.nextJobs();
+    for (const { poll, poller, end } of this.#waiters) {
+      if (!next.some((job) => cache.has(job))) break;
+      const isAllowed = poller.isAllowed();
+      const jobs = isAllowed ? this.#lease(poll, moment) : [];
+      if (isAllowed && jobs.length === 0) continue;
+      end(jobs);
+      next = queue.nextJobs();
+    }
+    // Records that no worker wants yet could keep evicting each other.
+    if (isWanted || this.#waiters.size > 0) {
+      for (const job of next) if (!cache.has(job)) this.readers[job.partition]?.prefetch(job);
+    }
+    for (const reader of this.readers) reader.wake();
+    const dueInMs = (queue.schedule.delayed.first?.dueMs ?? Number.POSITIVE_INFINITY) - moment.wallMs;
+    // The tick comes before anything that is further away.
+    return dueInMs < trimMs ? moment.nowMs + dueInMs : Number.POSITIVE_INFINITY;
+  }
+
+  #stopped(): DomainError {
+    const text = `this broker no longer coordinates the queue ${this.#topic.name}`;
+    return new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 50 });
+  }
+}

@@ -1,0 +1,161 @@
+/**
+ * Keeps a runner for every queue that this broker coordinates, whether or not it has workers, so that its metrics are
+ * current and its finished jobs are deleted. A queue's name maps to a partition of the internal topic, and its state is
+ * kept by topic ID, so a queue that is deleted and created again starts empty.
+ */
+import {
+  decodeQueueRecord,
+  defaultQueueLimits,
+  encodeQueueRecord,
+  QueueCoordinator,
+  type QueueRecord,
+  queueLeaderLeaseMs,
+} from '@fleetmq/coordinator';
+import {
+  assertRestored,
+  isQueue,
+  type ListenerName,
+  partitionOfId,
+  queuesLevel,
+  requireLevel,
+  type TopicImage,
+} from '@fleetmq/metadata';
+import type { LatestMetadata } from '@fleetmq/metadata/link';
+import { DomainError, isDomainError, queuesTopic, type TopicId } from '@fleetmq/shared';
+import { LRUCache } from 'lru-cache';
+import { BoundedWall } from '../../domain/bounded-wall.ts';
+import { locateTopic } from '../../domain/topics.ts';
+import { Coordinators, type CoordinatorsOptions } from '../coordinators/coordinators.ts';
+import type { QueuePeers } from './queue-peers.ts';
+import { type QueueHost, QueueRunner, type QueueRunnerOptions } from './queue-runner.ts';
+
+export interface QueuesOptions extends CoordinatorsOptions {
+  readonly peers: QueuePeers;
+  readonly latest: Pick<LatestMetadata, 'reach'>;
+}
+
+const cacheBytes = 32 * 1_048_576;
+/** What a cached record costs in addition to its bytes. */
+const entryBytes = 256;
+
+export class Queues implements Disposable {
+  readonly coordinators: Coordinators<QueueCoordinator, QueueRecord>;
+  readonly peers: QueuePeers;
+  readonly #options: QueuesOptions;
+  readonly #runnerOptions: QueueRunnerOptions;
+  /** Keyed by topic ID. */
+  readonly #runners = new Map<string, QueueRunner>();
+  /** The metadata version at which each host's queues were last looked up. */
+  readonly #attended = new WeakMap<QueueHost, number>();
+
+  constructor(options: QueuesOptions) {
+    this.#options = options;
+    this.peers = options.peers;
+    this.#runnerOptions = {
+      ...options,
+      limits: defaultQueueLimits,
+      wall: new BoundedWall(options.clock),
+      cache: new LRUCache({ maxSize: cacheBytes, sizeCalculation: (record) => record.length + entryBytes }),
+    };
+    this.coordinators = new Coordinators(
+      {
+        topic: queuesTopic,
+        idField: 'queue',
+        create: () => new QueueCoordinator(),
+        encode: encodeQueueRecord,
+        decode: decodeQueueRecord,
+        leaseMs: queueLeaderLeaseMs,
+        attend: (host) => this.#attend(host),
+        onTick: () => this.#review(),
+      },
+      options,
+    );
+    options.watch.onChange(() => this.#review());
+  }
+
+  [Symbol.dispose](): void {
+    this.coordinators[Symbol.dispose]();
+    for (const runner of this.#runners.values()) runner[Symbol.dispose]();
+    this.#runners.clear();
+  }
+
+  runners(): QueueRunner[] {
+    return [...this.#runners.values()].filter(({ host }) => host.isCurrent);
+  }
+
+  /** Rejects with TOPIC_NOT_FOUND, with INVALID_CONFIG for a topic that is not a queue, or like `Coordinators.hostOf`. */
+  async runnerOf(name: string, listener: ListenerName): Promise<QueueRunner> {
+    const { watch, latest, assertServing } = this.#options;
+    assertServing();
+    if (watch.image.topicByName(name) === undefined) await latest.reach();
+    requireLevel(watch.image.cluster.features, queuesLevel);
+    this.#queueNamed(name);
+    const host = await this.coordinators.hostOf(name, listener);
+    return this.#runnerAt(host, this.#queueNamed(name));
+  }
+
+  #queueNamed(name: string): TopicImage {
+    const topic = locateTopic(this.#options.watch.image, name);
+    assertRestored(name, topic);
+    if (isQueue(topic)) return topic;
+    throw new DomainError(
+      'INVALID_CONFIG',
+      `${name} is a topic and not a queue; create queues with "fleetmq queue create"`,
+    );
+  }
+
+  #runnerAt(host: QueueHost, topic: TopicImage): QueueRunner {
+    const known = this.#runners.get(topic.topicId);
+    if (known?.host === host) return known;
+    if (!host.isCurrent) throw new DomainError('NOT_AVAILABLE', `the coordinator of ${topic.name} is changing`);
+    known?.[Symbol.dispose]();
+    const runner = new QueueRunner(host, topic, this.#runnerOptions);
+    this.#runners.set(topic.topicId, runner);
+    return runner;
+  }
+
+  /** Stops the runners whose host or topic is gone, and gives the others their current settings. */
+  #review(): void {
+    for (const [topicId, runner] of this.#runners) {
+      const topic = this.#options.watch.image.topicById(topicId as TopicId);
+      if (topic === undefined || !runner.host.isCurrent) {
+        this.#runners.delete(topicId);
+        runner[Symbol.dispose]();
+      } else if (topic !== runner.topic) runner.update(topic);
+    }
+  }
+
+  #attend(host: QueueHost): void {
+    const { watch } = this.#options;
+    const onFailure = (queue: string) => (error: unknown) => {
+      if (!isDomainError(error)) throw error;
+      this.#options.logger.warn({ queue, reason: error.message }, 'queue maintenance failed');
+    };
+    for (const runner of this.#runners.values()) {
+      if (runner.host === host) runner.tick().catch(onFailure(runner.topic.name));
+    }
+    if (this.#attended.get(host) === watch.version) return;
+    this.#attended.set(host, watch.version);
+    const partitionCount = watch.image.topicByName(queuesTopic)?.partitionCount ?? 1;
+    for (const topic of watch.image.topics()) {
+      if (!isQueue(topic) || topic.restoreId !== undefined) continue;
+      try {
+        if (partitionOfId(topic.name, partitionCount) === host.partition) this.#runnerAt(host, topic);
+      } catch (error) {
+        onFailure(topic.name)(error);
+      }
+    }
+    this.#forgetDeleted(host).catch(onFailure(''));
+  }
+
+  /** An earlier coordinator may have had newer metadata, so only the controllers can confirm that a topic is gone. */
+  async #forgetDeleted(host: QueueHost): Promise<void> {
+    const { watch, latest } = this.#options;
+    const isUnknown = (topicId: string): boolean => watch.image.topicById(topicId as TopicId) === undefined;
+    const unknown = host.coordinator.topicIds().filter(isUnknown);
+    if (unknown.length === 0) return;
+    // The next tick looks again, whether or not this succeeds.
+    const isLatest = await latest.reach().finally(() => this.#attended.delete(host));
+    if (isLatest) await host.callAll((coordinator) => unknown.filter(isUnknown).map((id) => coordinator.forget(id)));
+  }
+}

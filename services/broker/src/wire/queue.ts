@@ -1,0 +1,154 @@
+/** Converts QueueService's messages. Jobs are encoded by hand, so that their records are copied and never decoded. */
+
+import { create } from '@bufbuild/protobuf';
+import type { Job, JobPosition, JobReport, JobStatus, QueueOverview } from '@fleetmq/coordinator';
+import {
+  type DescribeQueueResponse,
+  DescribeQueueResponseSchema,
+  type DiscardJobsRequest,
+  JobOutcome,
+  JobState,
+  type PollJobsRequest,
+  type JobPosition as PositionMessage,
+  type RetryJobsRequest,
+} from '@fleetmq/gen/client/queue';
+import type { QueueConfig } from '@fleetmq/metadata';
+import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
+import { DomainError, jobDelayMaxMs, jobsPerCallMax, toOffset, WireWriter, writeText } from '@fleetmq/shared';
+
+/** A job as it was when a request was decided. Only the fields of `job` that never change may be read. */
+export interface JobView extends Pick<Job, 'state' | 'dueMs' | 'attempt' | 'expirations' | 'error'> {
+  readonly job: Job;
+  readonly isDelayed: boolean;
+  readonly workerId: string;
+  readonly record: Uint8Array | undefined;
+}
+
+export interface QueueDescription extends QueueOverview {
+  /** The offsets past the look-ahead, which are also counted as waiting jobs. */
+  readonly unreadCount: number;
+  readonly workerCount: number;
+  readonly problem: string | undefined;
+  readonly partitionCount: number;
+  readonly settings: QueueConfig;
+}
+
+const workerIdBytesMax = 200;
+
+const outcomes: Readonly<Record<number, JobReport['outcome']>> = {
+  [JobOutcome.RUNNING]: 'running',
+  [JobOutcome.COMPLETED]: 'completed',
+  [JobOutcome.FAILED]: 'failed',
+  [JobOutcome.REJECTED]: 'rejected',
+  [JobOutcome.RELEASED]: 'released',
+};
+
+const statuses: Readonly<Record<number, JobStatus>> = {
+  [JobState.WAITING]: 'waiting',
+  [JobState.DELAYED]: 'delayed',
+  [JobState.RUNNING]: 'running',
+  [JobState.DEAD]: 'dead',
+};
+
+/** Returns undefined for any state. */
+export function statusFromProto(state: JobState): JobStatus | undefined {
+  return state === JobState.UNSPECIFIED ? undefined : (statuses[state] ?? refuse(`invalid job state ${state}`));
+}
+
+export function positionFromProto({ partition, offset }: Pick<PositionMessage, 'partition' | 'offset'>): JobPosition {
+  return { partition, offset: toOffset(offset) };
+}
+
+/** Checks the whole request, so that none of it is applied if a part is invalid. */
+export function reportsFromProto({ workerId, requestId, reports, maxJobs }: PollJobsRequest): JobReport[] {
+  const idBytes = Buffer.byteLength(workerId);
+  if (idBytes < 1 || idBytes > workerIdBytesMax)
+    refuse(`worker_id has ${idBytes} bytes; 1 to ${workerIdBytesMax} are allowed`);
+  if (requestId === 0) refuse('request_id must be above 0');
+  assertPerCall(maxJobs, 'max_jobs');
+  assertPerCall(reports.length, 'the number of reports');
+  return reports.map(({ partition, offset, leaseRequestId, outcome, error, retryAfter }) => {
+    const retryAfterMs = durationFromProto(retryAfter, 'retry_after');
+    if ((retryAfterMs ?? 0) > jobDelayMaxMs) refuse(`retry_after of ${retryAfterMs} ms is longer than 30 days`);
+    const named = outcomes[outcome] ?? refuse(`invalid job outcome ${outcome}`);
+    return { partition, offset: toOffset(offset), leaseRequestId, outcome: named, error, retryAfterMs };
+  });
+}
+
+export function assertPerCall(count: number, name: string): void {
+  if (count > jobsPerCallMax) refuse(`${name} is ${count}; the limit is ${jobsPerCallMax}`);
+}
+
+export function selectionFromProto({ jobs, allDead }: RetryJobsRequest | DiscardJobsRequest): JobPosition[] | 'dead' {
+  if (allDead !== (jobs.length === 0)) refuse('set either jobs or all_dead');
+  assertPerCall(jobs.length, 'the number of jobs');
+  return allDead ? 'dead' : jobs.map(positionFromProto);
+}
+
+export function descriptionToProto(description: QueueDescription): DescribeQueueResponse {
+  const { counts, unreadCount, longestWaitMs, oldestAgeMs, workerCount, problem, partitionCount, settings } =
+    description;
+  return create(DescribeQueueResponseSchema, {
+    waitingJobs: BigInt(counts.waiting),
+    delayedJobs: BigInt(counts.delayed),
+    runningJobs: BigInt(counts.running),
+    deadJobs: BigInt(counts.dead),
+    unreadJobs: BigInt(unreadCount),
+    ...(longestWaitMs !== undefined && { longestWait: durationToProto(longestWaitMs) }),
+    ...(oldestAgeMs !== undefined && { oldestAge: durationToProto(oldestAgeMs) }),
+    workers: workerCount,
+    problem: problem ?? '',
+    partitionCount,
+    paused: settings.isPaused,
+    attempts: settings.attempts,
+    backoff: durationToProto(settings.backoffMs),
+    maxBackoff: durationToProto(settings.backoffMaxMs),
+    lease: durationToProto(settings.leaseMs),
+    deduplication: durationToProto(settings.deduplicationMs),
+  });
+}
+
+/** Encodes a PollJobsResponse. */
+export function pollResponse(jobs: readonly JobView[], leaseMs: number, refusedReports: readonly number[]): Uint8Array {
+  const writer = writeTime(jobsWriter(jobs), 4, leaseMs);
+  for (const index of refusedReports) writer.varintField(5, index);
+  return writer.finish();
+}
+
+/** Encodes a ListJobsResponse. */
+export function listResponse(jobs: readonly JobView[], next: JobPosition | undefined): Uint8Array {
+  const writer = jobsWriter(jobs);
+  return (next === undefined ? writer : writer.bytesField(4, positionWriter(next).finish())).finish();
+}
+
+/** Both responses have their jobs in field 3. */
+function jobsWriter(jobs: readonly JobView[]): WireWriter {
+  const writer = WireWriter.transient(jobs.reduce((sum, { record }) => sum + (record?.length ?? 0) + 128, 32));
+  for (const view of jobs) {
+    const { job, state, isDelayed, dueMs, attempt, expirations, error, workerId, record } = view;
+    const available = isDelayed ? JobState.DELAYED : JobState.WAITING;
+    const head = positionWriter(job);
+    head.varintField(4, state === 'acquired' ? JobState.RUNNING : state === 'archived' ? JobState.DEAD : available);
+    writeTime(head.varintField(5, attempt).varintField(6, expirations), 7, job.addedMs);
+    if (dueMs > 0) writeTime(head, 8, dueMs);
+    writeText(writeText(head, 9, error), 10, workerId);
+    if (record !== undefined) head.bytesHeader(3, record.length);
+    writer.bytesHeader(3, head.length + (record?.length ?? 0)).raw(head.finish());
+    if (record !== undefined) writer.raw(record);
+  }
+  return writer;
+}
+
+function positionWriter({ partition, offset }: JobPosition): WireWriter {
+  return WireWriter.transient(128).varintField(1, partition).varintField(2, offset);
+}
+
+/** A Timestamp and a Duration have the same fields. */
+function writeTime(writer: WireWriter, field: number, ms: number): WireWriter {
+  const time = WireWriter.transient(16).varintField(1, Math.floor(ms / 1_000));
+  return writer.bytesField(field, time.varintField(2, (ms % 1_000) * 1_000_000).finish());
+}
+
+function refuse(text: string): never {
+  throw new DomainError('INVALID_REQUEST', text);
+}
