@@ -12,9 +12,8 @@ import { Acls } from './admin/acls.ts';
 import {
   checkChanges,
   checkPartitions,
-  countRule,
+  createTopicRules,
   idRule,
-  objectRule,
   offsetRule,
   throttleRule,
   toSettings,
@@ -26,6 +25,7 @@ import { Features } from './admin/features.ts';
 import { Groups } from './admin/groups.ts';
 import { Leaders } from './admin/leaders.ts';
 import { Metrics } from './admin/metrics.ts';
+import { Queues } from './admin/queues.ts';
 import { Quotas } from './admin/quotas.ts';
 import { Reassignments } from './admin/reassignments.ts';
 import { Transactions } from './admin/transactions.ts';
@@ -58,15 +58,6 @@ import { checkBody } from './rpc/errors.ts';
 
 const pageSize = 1000;
 
-const createTopicRules = {
-  partitions: countRule,
-  replicationFactor: countRule,
-  config: objectRule,
-  assignments: is.listOf(is.listOf(idRule)),
-  validateOnly: is.boolean,
-  ifNotExists: is.boolean,
-};
-
 /**
  * Manages a cluster; use it as `client.admin`. Every call throws INVALID_REQUEST for an invalid or unknown argument, and
  * UNAUTHORIZED if the ACLs do not allow it. It retries retriable errors until its `timeoutMs` expires. Kafka: `AdminClient`.
@@ -87,6 +78,8 @@ export class Admin {
   readonly transactions: Transactions;
   /** Lists, describes, resets and deletes consumer groups. */
   readonly groups: Groups;
+  /** Creates and describes job queues, and lists, retries and discards their jobs. */
+  readonly queues: Queues;
   /** Creates, lists and deletes the users who log in with a password. */
   readonly users: Users;
   /** Creates, lists, tests and deletes access rules. */
@@ -108,6 +101,7 @@ export class Admin {
     this.features = new Features(this.#calls);
     this.transactions = new Transactions(this.#calls, deps.metadata);
     this.groups = new Groups(this.#calls, deps.metadata);
+    this.queues = new Queues(this.#calls, deps.metadata, this);
     this.users = new Users(this.#calls);
     this.acls = new Acls(this.#calls);
     this.quotas = new Quotas(this.#calls);

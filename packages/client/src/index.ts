@@ -44,6 +44,19 @@ export type {
   TopicUsageList,
   TopicUsageOptions,
 } from './admin/metrics.ts';
+export type {
+  ChangedJobs,
+  ConfigureQueueOptions,
+  CreateQueueOptions,
+  JobDescription,
+  JobPosition,
+  JobState,
+  ListJobsOptions,
+  QueueDescription,
+  QueueListing,
+  QueueSettings,
+} from './admin/queue-types.ts';
+export type { Queues } from './admin/queues.ts';
 export type { Quota, Quotas, QuotaTarget } from './admin/quotas.ts';
 export type {
   CancelledReassignment,

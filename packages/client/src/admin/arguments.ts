@@ -2,8 +2,9 @@
 import { DomainError } from '@fleetmq/shared';
 import { checkArgument } from '../call-bounds.ts';
 import { checkOptions, is, type Rules, show } from '../check-options.ts';
+import type { CallBounds } from '../metadata.ts';
 import type { PartitionRef } from '../offsets.ts';
-import type { ConfigChanges } from './types.ts';
+import type { ConfigChanges, CreateTopicOptions } from './types.ts';
 
 const uint32Max = 2 ** 32 - 1;
 
@@ -14,6 +15,15 @@ export const throttleRule = is.integer(0, Number.MAX_SAFE_INTEGER);
 /** Offsets in protobuf results are bigints. */
 export const offsetRule = is.rule('an offset', (value) => typeof value === 'bigint' || Number.isInteger(value));
 export const objectRule = is.rule('an object', (value) => Object.prototype.toString.call(value) === '[object Object]');
+
+export const createTopicRules: Rules<Omit<CreateTopicOptions, keyof CallBounds>> = {
+  partitions: countRule,
+  replicationFactor: countRule,
+  config: objectRule,
+  assignments: is.listOf(is.listOf(idRule)),
+  validateOnly: is.boolean,
+  ifNotExists: is.boolean,
+};
 
 const settingRule = is.rule(
   'a string',

@@ -1,0 +1,113 @@
+/** The options and results of the calls in `queues.ts`. */
+import type { RecordHeader } from '@fleetmq/record';
+import type { DomainError, Offset } from '@fleetmq/shared';
+import type { CallBounds } from '../metadata.ts';
+import type { CreateTopicOptions } from './types.ts';
+
+/** How a queue retries and leases its jobs. Each of these is a topic setting whose name starts with `queue.`. */
+export interface QueueSettings {
+  /** How many times a job may fail before it is dead. Default 3. */
+  readonly attempts?: number | undefined;
+  /** The delay before a job's first retry, which doubles with each further failure. Default 1,000 ms. */
+  readonly backoffMs?: number | undefined;
+  /** The delay at which the backoff stops doubling. Default 1 hour. */
+  readonly maxBackoffMs?: number | undefined;
+  /** A job is delivered again if its worker is silent for this long. From 1 second to 1 day. Default 20,000 ms. */
+  readonly leaseMs?: number | undefined;
+  /** How long a job's ID is remembered after the job has completed. Default 1 day. */
+  readonly deduplicationMs?: number | undefined;
+}
+
+export interface CreateQueueOptions extends QueueSettings, CreateTopicOptions {}
+
+export interface ConfigureQueueOptions extends QueueSettings, CallBounds {
+  /** Other topic settings, such as `{ 'max.message.bytes': '4194304' }`. */
+  readonly config?: Readonly<Record<string, string>>;
+}
+
+/** A queue's settings, and the number of its unfinished jobs in each state. */
+export interface QueueDescription {
+  readonly name: string;
+  /** Jobs that are due, and wait for a worker or for an earlier job with the same key. This includes `unread`. */
+  readonly waiting: number;
+  /** Jobs that wait for the end of their initial delay or of their backoff. */
+  readonly delayed: number;
+  readonly running: number;
+  /** Jobs that have used their attempts or failed permanently. They stay until they are retried or discarded. */
+  readonly dead: number;
+  /**
+   * The number of offsets past the coordinator's look-ahead, which `jobs()` does not list. Some may prove to be delayed
+   * jobs, duplicates, aborted records or transaction markers.
+   */
+  readonly unread: number;
+  /** How long the longest-waiting job has been due. Undefined if no job waits. */
+  readonly longestWaitMs: number | undefined;
+  /** The age of the oldest unfinished job, which keeps later records on disk. Undefined if there is none. */
+  readonly oldestAgeMs: number | undefined;
+  /** The number of workers that hold a lease or wait for a job. */
+  readonly workers: number;
+  /** Why jobs are held up, such as a limit that was reached. Usually undefined. */
+  readonly problem: string | undefined;
+  readonly paused: boolean;
+  readonly partitions: number;
+  /** The ID of the broker that coordinates the queue. */
+  readonly coordinatorId: number;
+  readonly settings: { readonly [Name in keyof QueueSettings]-?: number };
+}
+
+/** A listed queue: its description, or the `error` that kept it from being described. */
+export type QueueListing =
+  | (QueueDescription & { readonly error?: undefined })
+  | { readonly name: string; readonly error: DomainError };
+
+export type JobState = 'waiting' | 'delayed' | 'running' | 'dead';
+
+/** Identifies a job in a queue by the position of its record. */
+export interface JobPosition {
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/** An unfinished job, as an administrator sees it. */
+export interface JobDescription extends JobPosition {
+  readonly offset: Offset;
+  readonly state: JobState;
+  /** The undecoded key. Null if the job has none, or with `omitRecords`. */
+  readonly key: Uint8Array | null;
+  /** The undecoded value. Null if the job has none, or with `omitRecords`. */
+  readonly value: Uint8Array | null;
+  /** `headerText` reads one by name. Empty with `omitRecords`. */
+  readonly headers: readonly RecordHeader[];
+  /** The number of attempts that have started, including a running one. */
+  readonly attempt: number;
+  /** How many of those attempts ended because the lease expired. */
+  readonly expiredLeases: number;
+  /** When the job was added, in milliseconds since the Unix epoch. */
+  readonly addedAtMs: number;
+  /** When the job is or was due or, for a dead job, when it died. Undefined if it has never been delayed. */
+  readonly dueAtMs: number | undefined;
+  /** The error of the last failed attempt, if there was one. */
+  readonly error: string | undefined;
+  /** The worker that runs the job, if it is running. */
+  readonly workerId: string | undefined;
+}
+
+/** `timeoutMs` applies to each page. */
+export interface ListJobsOptions extends CallBounds {
+  /** Lists only the jobs in this state. Default: all. */
+  readonly state?: JobState | undefined;
+  /** The first position to consider. Default: the start of partition 0. */
+  readonly from?: JobPosition | undefined;
+  /** Stops after this many jobs. Default: unlimited. */
+  readonly limit?: number | undefined;
+  /** Leaves out keys, values and headers, which saves reading them. Default false. */
+  readonly omitRecords?: boolean | undefined;
+}
+
+/** The result of retrying or discarding jobs. */
+export interface ChangedJobs {
+  /** The number of jobs that changed. It omits those changed by an attempt whose response was lost. */
+  readonly count: number;
+  /** The requested jobs that were left alone because of their state, or because they do not exist. */
+  readonly skipped: readonly JobPosition[];
+}

@@ -1,0 +1,71 @@
+/** Converts between the messages of QueueService and the types of `queue-types.ts`. */
+import { type DescribeQueueResponse, type Job, JobState as WireState } from '@fleetmq/gen/client/queue';
+import { toOffset } from '@fleetmq/shared';
+import { durationMs } from '../rpc/errors.ts';
+import type { JobDescription, JobPosition, JobState, QueueDescription } from './queue-types.ts';
+
+interface WirePosition {
+  readonly partition: number;
+  readonly offset: bigint;
+}
+
+export const wireStates: Readonly<Record<JobState, WireState>> = {
+  waiting: WireState.WAITING,
+  delayed: WireState.DELAYED,
+  running: WireState.RUNNING,
+  dead: WireState.DEAD,
+};
+
+export function toWirePosition({ partition, offset }: JobPosition): WirePosition {
+  return { partition, offset: BigInt(offset) };
+}
+
+export function positionOf({ partition, offset }: WirePosition): JobPosition {
+  return { partition, offset: toOffset(offset) };
+}
+
+export function queueOf(name: string, response: DescribeQueueResponse): QueueDescription {
+  return {
+    name,
+    waiting: Number(response.waitingJobs),
+    delayed: Number(response.delayedJobs),
+    running: Number(response.runningJobs),
+    dead: Number(response.deadJobs),
+    unread: Number(response.unreadJobs),
+    longestWaitMs: wholeMs(response.longestWait),
+    oldestAgeMs: wholeMs(response.oldestAge),
+    workers: response.workers,
+    problem: response.problem || undefined,
+    paused: response.paused,
+    partitions: response.partitionCount,
+    coordinatorId: response.coordinatorId,
+    settings: {
+      attempts: response.attempts,
+      backoffMs: wholeMs(response.backoff) ?? 0,
+      maxBackoffMs: wholeMs(response.maxBackoff) ?? 0,
+      leaseMs: wholeMs(response.lease) ?? 0,
+      deduplicationMs: wholeMs(response.deduplication) ?? 0,
+    },
+  };
+}
+
+export function jobOf(job: Job): JobDescription {
+  return {
+    partition: job.partition,
+    offset: toOffset(job.offset),
+    state: (Object.keys(wireStates) as JobState[]).find((state) => wireStates[state] === job.state) as JobState,
+    key: job.record?.key ?? null,
+    value: job.record?.value ?? null,
+    headers: job.record?.headers.map(({ key, value }) => ({ key, value })) ?? [],
+    attempt: job.attempt,
+    expiredLeases: job.expiredLeases,
+    addedAtMs: wholeMs(job.addTime) ?? 0,
+    dueAtMs: wholeMs(job.dueTime),
+    error: job.error || undefined,
+    workerId: job.workerId || undefined,
+  };
+}
+
+function wholeMs(time: Parameters<typeof durationMs>[0] | undefined): number | undefined {
+  return time && Math.floor(durationMs(time));
+}
