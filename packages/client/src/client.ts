@@ -29,9 +29,10 @@ import type { ProducerOptions } from './producer/options.ts';
 import { Producer, type ProducerDeps } from './producer/producer.ts';
 import type { TransactionalOptions } from './producer/transaction-options.ts';
 import { TransactionalProducer } from './producer/transactional.ts';
+import { Queue, type QueueOptions } from './queue/queue.ts';
 import { type ChannelPool, createChannelPool } from './rpc/channel.ts';
 import { cancelled } from './rpc/errors.ts';
-import type { Plain } from './serde.ts';
+import type { Plain, Serde } from './serde.ts';
 import { EventFeed } from './streaming/events.ts';
 import { Load } from './streaming/load.ts';
 import type { LoadOptions, LoadProgress } from './streaming/load-options.ts';
@@ -122,6 +123,8 @@ export class Client implements AsyncDisposable {
   readonly #children = new Map<Child, ChildKind>();
   /** The kinds that `close` has reached, of which no more may be created. */
   readonly #closedKinds = new Set<ChildKind>();
+  /** Shared by all queues, and created for the first job. */
+  #jobProducer: Producer | undefined;
   #closed: Promise<void> | undefined;
 
   constructor(options: ClientOptions, deps: ClientDeps) {
@@ -294,6 +297,29 @@ export class Client implements AsyncDisposable {
   }
 
   /**
+   * Returns a job queue, to add jobs and to run workers. The queue must exist: see `admin.queues.create`.
+   *
+   * @throws INVALID_REQUEST or INVALID_CONFIG for an invalid name, or an invalid or misspelled option.
+   * @example
+   * const emails = client.queue('emails', { value: codec.json<Email>() });
+   * await emails.add({ to: 'a@example.com' }, { delayMs: 60_000 });
+   * await using worker = emails.work((job) => send(job.value), { concurrency: 64 });
+   */
+  queue<Key = string, Value = unknown>(
+    name: string,
+    options: QueueOptions<Key, Value> & { readonly value: Serde<Value> },
+  ): Queue<Key, Value>;
+  /** Returns a job queue without a codec for values: `add` takes strings or bytes, and handlers get bytes. */
+  queue<Key = string>(name: string, options?: QueueOptions<Key, Uint8Array>): Queue<Key, Uint8Array, Plain>;
+  queue(name: string, options: QueueOptions<unknown, unknown> = {}): Queue<unknown, unknown> {
+    return new Queue(name, options, {
+      ports: this.#ports,
+      producer: () => (this.#jobProducer ??= this.producer()),
+      own: (create) => this.#own('consumer', create),
+    });
+  }
+
+  /**
    * Creates a query that returns rows: a projection of each matching record, or aggregates. A gateway runs it, so only the
    * results cross the network. `Values` describes the columns, and is not checked.
    *
@@ -370,10 +396,10 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Shuts down in order: closes the consumers, waits for open transactions, flushes the producers, and disconnects. Handlers
+   * Shuts down in order: closes the consumers and workers, waits for open transactions, flushes the producers, and disconnects. Handlers
    * that are still running can therefore send their results. The body of a `for await` loop is awaited only with `timeoutMs`.
    *
-   * By default each step has its own timeout: a consumer's `closeTimeoutMs`, `transactionTimeoutMs`, and each record's
+   * By default each step has its own timeout: a consumer's or worker's `closeTimeoutMs`, `transactionTimeoutMs`, and each record's
    * `deliveryTimeoutMs`. `timeoutMs` replaces them with one total, of which the last 20% is reserved for the flush.
    *
    * @throws The first failure of a step, such as an undelivered record or TIMEOUT. The client is closed regardless.

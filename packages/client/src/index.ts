@@ -115,6 +115,9 @@ export type { ForwardedRecord, HeaderInput, ProducerRecord, SendOptions } from '
 export type { TransactionalOptions, TransactionOptions } from './producer/transaction-options.ts';
 export { type Transaction, TransactionalProducer } from './producer/transactional.ts';
 export type { Acks } from './producer/wire.ts';
+export { type Job, type JobDelay, LeaseLostError, RetryLaterError } from './queue/job.ts';
+export type { AddOptions, JobOptions, NewJob, Queue, QueueOptions } from './queue/queue.ts';
+export type { Worker, WorkOptions } from './queue/worker.ts';
 export { type Channel, type ChannelPool, createChannelPool, type RawMessage, type UnaryCall } from './rpc/channel.ts';
 export { createConnectChannel } from './rpc/connect-channel.ts';
 export { codec, type Plain, type Serde } from './serde.ts';

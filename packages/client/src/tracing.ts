@@ -97,7 +97,8 @@ export function openTelemetry(options: TracingOptions = {}): Tracing {
       },
       handler: (eachRecord, group) => (record, attempt) => {
         // The context in which `run` was called would gather every record without a producer in one endless trace.
-        const span = spans.ofRecord(record, ROOT_CONTEXT)?.setAttribute('messaging.consumer.group.name', group);
+        const span = spans.ofRecord(record, ROOT_CONTEXT);
+        if (group !== undefined) span?.setAttribute('messaging.consumer.group.name', group);
         return span ? runInSpan(span, ROOT_CONTEXT, () => eachRecord(record, attempt)) : eachRecord(record, attempt);
       },
     },

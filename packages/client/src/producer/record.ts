@@ -47,12 +47,19 @@ export type ForwardedRecord<Key = Plain, Value = Plain> = SendOptions<Key> & { r
 /** What a producer's methods accept as a whole record. */
 export type RecordInput<Key, Value> = ProducerRecord<Key, Value> | ForwardedRecord<Key, Value>;
 
+/**
+ * A record with this property is a job. Its queue's codecs replace the producer's, and it is refused unless its topic is a
+ * queue.
+ */
+export const jobSerdes: unique symbol = Symbol.for('fleetmq.job');
+
 /** A record with its room in the budget. */
 export interface Accepted extends OutgoingRecord {
   readonly topic: string;
   readonly partition: number | undefined;
   /** Present if the call that sends it is traced. */
   readonly trace: SendTrace | undefined;
+  readonly isJob?: boolean;
 }
 
 /** Bookkeeping per record, on top of its bytes. */
@@ -65,10 +72,12 @@ export function acceptRecord<Key, Value>(
   topic: string,
   value: Value | null,
   options: SendOptions<Key>,
-  serdes: { readonly key: Serde<Key>; readonly value: Serde<Value> },
+  producerSerdes: { readonly key: Serde<Key>; readonly value: Serde<Value> },
   nowMs: number,
 ): Accepted {
   const { timestamp, context } = options;
+  const serdes = (options as { [jobSerdes]?: typeof producerSerdes })[jobSerdes] ?? producerSerdes;
+  const isJob = serdes !== producerSerdes;
   const partition = toPartition(options.partition);
   let key = options.key === undefined || options.key === null ? undefined : encode(serdes.key, options.key, 'key');
   let bytes = value === null ? undefined : encode(serdes.value, value, 'value');
@@ -88,7 +97,19 @@ export function acceptRecord<Key, Value>(
   }
   const timestampMs = toTimestampMs(timestamp ?? nowMs);
   const cost = size + recordOverhead;
-  return { topic, key, value: bytes, headers, headerBytes, timestampMs, partition, context, cost, trace: undefined };
+  return {
+    topic,
+    key,
+    value: bytes,
+    headers,
+    headerBytes,
+    timestampMs,
+    partition,
+    context,
+    cost,
+    trace: undefined,
+    isJob,
+  };
 }
 
 function encode<Value>(serde: Serde<Value>, value: Value, field: string): Uint8Array {

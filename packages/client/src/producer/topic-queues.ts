@@ -100,7 +100,9 @@ export class TopicQueues {
       this.#awaitTopic(record.topic, { record: keepRecord(record), onPlaced });
     } else {
       const state = this.#stateOf(view);
-      if (this.#isExpired(state)) this.#awaitTopic(record.topic, { record: keepRecord(record), onPlaced }, true);
+      // The topic may have been recreated as a queue.
+      const isStale = this.#isExpired(state) || isMisplacedJob(record, view);
+      if (isStale) this.#awaitTopic(record.topic, { record: keepRecord(record), onPlaced }, true);
       else this.#place(state, record, onPlaced);
     }
   }
@@ -249,6 +251,7 @@ export class TopicQueues {
     const { metadata, partitioner, budget, sender, reports } = this.#deps;
     try {
       if (this.#ended !== undefined) throw this.#ended;
+      if (isMisplacedJob(record, state.view)) throw notAQueue(record.topic);
       const number =
         fixedPartition(state.view, record, partitioner) ??
         state.sticky.choose(
@@ -295,6 +298,15 @@ export class TopicQueues {
   #batchBytesFor({ batchBytesMax }: TopicView): number {
     return Math.max(1024, Math.min(this.#options.batchBytes, batchBytesMax - 1024));
   }
+}
+
+function isMisplacedJob({ isJob }: Accepted, { cleanupPolicy }: TopicView): boolean {
+  return isJob === true && cleanupPolicy !== 'queue';
+}
+
+function notAQueue(topic: string): DomainError {
+  const text = `the topic ${topic} is not a queue: create one under another name with admin.queues.create()`;
+  return new DomainError('INVALID_CONFIG', text);
 }
 
 /** Why records were refused whose topic could not be looked up. A look that took too long says nothing of a write. */

@@ -25,10 +25,10 @@ export interface TracingHooks {
   startSend(topic: unknown): SendTrace | undefined;
   /** Starts the span of a produce request, if one of its batches holds a record of a sampled send. */
   startProduce(method: DescMethod, channel: Channel, batches: readonly ProducerBatch[]): CallTrace | undefined;
-  /** Wraps the handler of `run` in a span. */
+  /** Wraps the handler of `run` or of a queue's worker in a span. */
   handler<Item extends TracedRecord, Context>(
     eachRecord: Handler<Item, Context>,
-    group: string,
+    group?: string,
   ): Handler<Item, Context>;
 }
 

@@ -1,0 +1,95 @@
+/** Jobs as a handler sees them, and the errors with which it chooses what becomes of one. */
+import type { RecordHeader } from '@fleetmq/record';
+import { DomainError, jobDelayMaxMs, type Offset } from '@fleetmq/shared';
+import { checkArgument } from '../call-bounds.ts';
+import { is, type Rules } from '../check-options.ts';
+
+/** A job that a worker has leased. */
+export interface Job<Key = string, Value = Uint8Array> {
+  readonly value: Value;
+  /** Null if the job has no key. */
+  readonly key: Key | null;
+  /** The job's headers, without the two that hold its delay and its ID. `headerText` reads one by name. */
+  readonly headers: readonly RecordHeader[];
+  /** The `jobId` with which the job was added, if any. */
+  readonly id: string | undefined;
+  /** With `offset`, identifies the job in its queue. */
+  readonly partition: number;
+  readonly offset: Offset;
+  /** The number of this attempt, starting at 1. Attempts whose lease expired count too. */
+  readonly attempt: number;
+  /** When the job was appended, in milliseconds since 1970-01-01 UTC. */
+  readonly addedAtMs: number;
+  /** Describes the last failure, if there was one. */
+  readonly lastError: string | undefined;
+  /**
+   * Aborts when the handler should stop: the worker has lost the job's lease, `close` has timed out, or the worker has been
+   * aborted or has failed. An error that the handler throws afterwards does not count as a failure.
+   */
+  readonly signal: AbortSignal;
+}
+
+/** When a job should run. Give at most one of the two. */
+export interface JobDelay {
+  /** The delay in milliseconds, at most 30 days. */
+  readonly delayMs?: number | undefined;
+  /** A time at most 30 days ahead, which the client's clock turns into a delay. A time in the past means no delay. */
+  readonly at?: Date | undefined;
+}
+
+/**
+ * Throw it from a job's handler to replace the queue's backoff. The attempt counts as a failure, so the job is dead if it was
+ * the last one. An invalid delay makes the job dead at once.
+ *
+ * @example
+ * if (response.status === 429) throw new RetryLaterError('rate limited', { delayMs: 60_000 });
+ */
+export class RetryLaterError extends Error {
+  override name = 'RetryLaterError';
+  readonly delayMs: number | undefined;
+  readonly at: Date | undefined;
+
+  constructor(message: string, options: JobDelay & { readonly cause?: unknown }) {
+    super(message, options);
+    this.delayMs = options?.delayMs;
+    this.at = options?.at;
+  }
+}
+
+/**
+ * A worker has lost the lease of a job that it was running, so the job may run again elsewhere. It is the reason of
+ * `job.signal`, and is passed to `onError`. Its code is STALE_EPOCH.
+ */
+export class LeaseLostError extends DomainError {
+  readonly partition: number;
+  readonly offset: Offset;
+
+  constructor(queue: string, { partition, offset }: Pick<Job, 'partition' | 'offset'>, why: string) {
+    super('STALE_EPOCH', `the lease of job ${partition}:${offset} of queue ${queue} ${why}, so the job may run again`);
+    this.name = 'LeaseLostError';
+    this.partition = partition;
+    this.offset = offset;
+  }
+}
+
+export const delayRules: Rules<JobDelay> = {
+  delayMs: is.rule(`0 to ${jobDelayMaxMs} (30 days)`, is.number(0, jobDelayMaxMs).accepts),
+  at: is.rule(
+    'a valid Date',
+    (value) => Object.prototype.toString.call(value) === '[object Date]' && !Number.isNaN(Number(value)),
+  ),
+};
+
+/** Returns whole milliseconds, or undefined if neither field is given. Throws INVALID_REQUEST. */
+export function delayOf({ delayMs, at }: JobDelay, nowMs: number): number | undefined {
+  if (at === undefined) {
+    if (delayMs === undefined) return undefined;
+    checkArgument('delayMs', delayMs, delayRules.delayMs);
+    return Math.ceil(delayMs);
+  }
+  if (delayMs !== undefined) throw new DomainError('INVALID_REQUEST', 'give either delayMs or at, not both');
+  checkArgument('at', at, delayRules.at);
+  const untilMs = Math.max(0, Math.ceil(at.getTime() - nowMs));
+  if (untilMs <= jobDelayMaxMs) return untilMs;
+  throw new DomainError('INVALID_REQUEST', `at is ${at.toISOString()}, which is more than 30 days ahead`);
+}

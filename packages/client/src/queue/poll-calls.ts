@@ -1,0 +1,125 @@
+/**
+ * Sends a worker's PollJobs requests. Each is encoded once and retried with the same bytes for as long as its errors are
+ * retriable, because only a retry can learn which jobs an earlier try has leased.
+ */
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+import { JobOutcome, PollJobsRequestSchema, PollJobsResponseSchema, QueueService } from '@fleetmq/gen/client/queue';
+import type { RecordHeader } from '@fleetmq/record';
+import { DomainError, randomId, toOffset } from '@fleetmq/shared';
+import type { Metadata } from '../metadata.ts';
+import { CoordinatorCalls } from '../rpc/coordinator.ts';
+import { checkBody, durationMs, toClientError, toDuration } from '../rpc/errors.ts';
+import { retryDelayMs, sleep } from '../rpc/retry.ts';
+import type { JobPlace, Poll, Polled } from './worker-loop.ts';
+
+/** A job whose key and value are not decoded yet. */
+export interface LeasedJob extends JobPlace {
+  readonly key: Uint8Array | undefined;
+  readonly value: Uint8Array | undefined;
+  readonly headers: readonly RecordHeader[];
+  readonly attempt: number;
+  readonly addedAtMs: number;
+  readonly error: string;
+}
+
+export interface PollCallsOptions {
+  readonly metadata: Metadata;
+  readonly clientId: string;
+  readonly queue: string;
+  /** Cancels all calls. */
+  readonly signal: AbortSignal;
+  /** Called when a request has been failing for a while, and is still retried. */
+  readonly onOutage: (error: DomainError) => void;
+}
+
+const outcomes = {
+  running: JobOutcome.RUNNING,
+  completed: JobOutcome.COMPLETED,
+  failed: JobOutcome.FAILED,
+  rejected: JobOutcome.REJECTED,
+  released: JobOutcome.RELEASED,
+};
+
+/** The timeout of a try, on top of its wait. It starts well below the default lease, and grows in case the link is slow. */
+const tryMs = 5_000;
+const tryMsMax = 60_000;
+/** `CoordinatorCalls` gives each try a third of the call's timeout. */
+const triesPerRound = 3;
+
+export class PollCalls {
+  readonly #options: PollCallsOptions;
+  readonly #coordinator: CoordinatorCalls;
+  readonly #workerId: string;
+
+  constructor(options: PollCallsOptions) {
+    const { metadata, clientId } = options;
+    this.#options = options;
+    this.#coordinator = new CoordinatorCalls(metadata);
+    this.#workerId = `${clientId.slice(0, 50).toWellFormed()}-${randomId(metadata.ports.random, 12)}`;
+  }
+
+  /** Rejects with an error that is not retriable, or with CANCELLED. */
+  async poll(poll: Poll): Promise<Polled<LeasedJob>> {
+    const { queue, signal, metadata, onOutage } = this.#options;
+    const { clock, timers, random } = metadata.ports;
+    const request = this.#encode(poll);
+    let tries = 0;
+    for (let round = 1; ; round++) {
+      const timeoutMs = triesPerRound * (poll.maxWaitMs + Math.min(tryMs * round, tryMsMax));
+      try {
+        return await this.#coordinator.call({ timeoutMs, signal }, async (channel, call) => {
+          const sentAtMs = clock.monotonicMs();
+          const isRetry = tries++ > 0;
+          const response = await channel.rawUnary(QueueService.method.pollJobs, request, call);
+          return { ...decode(response, queue), sentAtMs, isRetry };
+        });
+      } catch (thrown) {
+        const error = toClientError(thrown);
+        if (!error.retriable || signal.aborted) throw error;
+        const text = `the worker of queue ${queue} keeps retrying a failed request: ${error.message}`;
+        onOutage(new DomainError(error.code, text, { retriable: true, cause: error }));
+        await sleep(retryDelayMs(tries, error, random), timers, signal);
+      }
+    }
+  }
+
+  #encode({ requestId, reports, maxJobs, maxWaitMs, stopsWaiting }: Poll): Uint8Array {
+    const { clientId, queue } = this.#options;
+    const request = create(PollJobsRequestSchema, {
+      clientId,
+      queue,
+      workerId: this.#workerId,
+      requestId,
+      reports: reports.map(({ lease, outcome, error = '', retryAfterMs }) => ({
+        partition: lease.job.partition,
+        offset: BigInt(lease.job.offset),
+        leaseRequestId: lease.requestId,
+        outcome: outcomes[outcome],
+        error,
+        ...(retryAfterMs !== undefined && { retryAfter: toDuration(retryAfterMs) }),
+      })),
+      maxJobs,
+      ...(maxWaitMs > 0 && { maxWait: toDuration(maxWaitMs) }),
+      stopWaiting: stopsWaiting,
+    });
+    return toBinary(PollJobsRequestSchema, request);
+  }
+}
+
+function decode(bytes: Uint8Array, queue: string): Omit<Polled<LeasedJob>, 'sentAtMs' | 'isRetry'> {
+  const { jobs, lease, refusedReports } = checkBody(fromBinary(PollJobsResponseSchema, bytes), `queue ${queue}`);
+  return {
+    jobs: jobs.map(({ partition, offset, record, attempt, addTime, error }) => ({
+      partition,
+      offset: toOffset(offset),
+      key: record?.key,
+      value: record?.value,
+      headers: record?.headers.map(({ key, value }) => ({ key, value })) ?? [],
+      attempt,
+      addedAtMs: addTime === undefined ? 0 : durationMs(addTime),
+      error,
+    })),
+    leaseMs: lease === undefined ? 0 : durationMs(lease),
+    refusedReports,
+  };
+}

@@ -1,0 +1,314 @@
+/**
+ * The rules of a worker: when it asks for jobs, what it reports, and when it gives a lease up. Calls, handlers and time are ports.
+ *
+ * Every slot is free, asked for by a request in flight, or held by a job until its last report is sent. The worker therefore never
+ * holds more jobs than it can run. A lease is counted from when its request was sent, so it ends here before it ends at the
+ * coordinator, and no handler starts or goes unsignalled after that.
+ */
+import { type Clock, type DomainError, jobsPerCallMax, type Offset, type Timer, type Timers } from '@fleetmq/shared';
+import { LazyAbortController } from '../consumer/signals.ts';
+import type { Later } from '../producer/budget.ts';
+
+export interface JobPlace {
+  readonly partition: number;
+  readonly offset: Offset;
+}
+
+export interface Outcome {
+  readonly outcome: 'running' | 'completed' | 'failed' | 'rejected' | 'released';
+  readonly error?: string;
+  readonly retryAfterMs?: number | undefined;
+}
+
+export interface Report extends Outcome {
+  readonly lease: { readonly job: JobPlace; readonly requestId: number };
+}
+
+export interface Poll {
+  readonly requestId: number;
+  readonly reports: readonly Report[];
+  readonly maxJobs: number;
+  readonly maxWaitMs: number;
+  readonly stopsWaiting: boolean;
+}
+
+export interface Polled<Job> {
+  readonly jobs: readonly Job[];
+  readonly leaseMs: number;
+  /** Indexes into the request's reports. */
+  readonly refusedReports: readonly number[];
+  /** When the try that succeeded was sent, by the monotonic clock. */
+  readonly sentAtMs: number;
+  /** Whether an earlier try may have applied the reports. */
+  readonly isRetry: boolean;
+}
+
+export interface WorkerPorts<Job> {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly later: Later;
+  /** Retries until the call succeeds. A rejection ends the loop. */
+  poll(request: Poll): Promise<Polled<Job>>;
+  /** Runs the handler, and never rejects. */
+  run(job: Job, abort: LazyAbortController): Promise<Outcome>;
+  /** Announces a lost lease, and returns the reason for the job's signal. */
+  onLost(job: Job, why: 'refused' | 'expired'): unknown;
+  /** Called once: without an error when `stop` has finished, and otherwise with the reason. */
+  onEnd(error?: DomainError): void;
+}
+
+interface Lease<Job> {
+  readonly job: Job;
+  readonly requestId: number;
+  readonly abort: LazyAbortController;
+  /** A job is unconfirmed while too little of its lease is certain for it to start. */
+  state: 'unconfirmed' | 'running' | 'finished';
+  isLost: boolean;
+  isExtending: boolean;
+  confirmedAtMs: number;
+  durationMs: number;
+}
+
+interface LeaseReport<Job> extends Outcome {
+  readonly lease: Lease<Job>;
+}
+
+const waitMs = 10_000;
+const reportCallsMax = 2;
+/** Keeps a request with many errors below the servers' size limits. */
+const errorCharactersMax = 100_000;
+/** The interval of stop_waiting, and of waiting requests that a draining server answers at once. */
+const pauseMs = 100;
+/** How long `stop` waits for a waiting request, which may never return if the cluster is down. */
+const stopWaitMs = 2_000;
+
+const released: Outcome = { outcome: 'released' };
+
+export class WorkerLoop<Job extends JobPlace> {
+  readonly #ports: WorkerPorts<Job>;
+  /** The jobs that are not finished. */
+  readonly #leases = new Set<Lease<Job>>();
+  readonly #reports: LeaseReport<Job>[] = [];
+  #freeSlots: number;
+  #lastRequestId = 0;
+  #reportCalls = 0;
+  #isWaiting = false;
+  #isInterrupting = false;
+  /** No waiting request or stop_waiting is sent before this time. */
+  #pausedUntilMs = Number.NEGATIVE_INFINITY;
+  #stoppedAtMs: number | undefined;
+  #isEnded = false;
+  #isScheduled = false;
+  #alarm: Timer | undefined;
+  #alarmAtMs = Number.POSITIVE_INFINITY;
+
+  constructor(concurrency: number, ports: WorkerPorts<Job>) {
+    this.#ports = ports;
+    this.#freeSlots = concurrency;
+    this.#schedule();
+  }
+
+  /** Leases no more jobs, and ends once the running ones are finished and reported. */
+  stop(): void {
+    if (this.#stoppedAtMs !== undefined) return;
+    this.#stoppedAtMs = this.#ports.clock.monotonicMs();
+    for (const lease of this.#leases) if (lease.state === 'unconfirmed') this.#finish(lease, released);
+    this.#schedule();
+  }
+
+  /** Aborts the signals of the running jobs. Those whose handlers then throw are released. */
+  abort(reason: unknown): void {
+    for (const { abort } of this.#leases) abort.abort(reason);
+  }
+
+  /** Ends at once. The leases that are still held will expire. */
+  end(error?: DomainError): void {
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    this.#alarm?.cancel();
+    this.abort(error);
+    this.#ports.onEnd(error);
+  }
+
+  /** Defers the next step, so that the handlers that finish in this turn of the event loop share a request. */
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#ports.later(() => {
+      this.#isScheduled = false;
+      this.#step();
+    });
+  }
+
+  #step(): void {
+    if (this.#isEnded) return;
+    while (this.#reports.length > 0 && this.#reportCalls < reportCallsMax) this.#sendReports();
+    const nowMs = this.#ports.clock.monotonicMs();
+    if (this.#stoppedAtMs !== undefined) this.#stepStopping(nowMs, this.#stoppedAtMs + stopWaitMs);
+    else if (this.#freeSlots > 0 && !this.#isWaiting && this.#isPast(this.#pausedUntilMs, nowMs)) this.#wait(nowMs);
+  }
+
+  #stepStopping(nowMs: number, giveUpAtMs: number): void {
+    const isSettled = this.#leases.size === 0 && this.#reportCalls === 0;
+    if (isSettled && (!this.#isWaiting || this.#isPast(giveUpAtMs, nowMs))) {
+      this.end();
+    } else if (this.#isWaiting && !this.#isInterrupting && this.#isPast(this.#pausedUntilMs, nowMs)) {
+      // It is repeated, because it may overtake the request that it is meant to end.
+      this.#isInterrupting = true;
+      this.#pausedUntilMs = nowMs + pauseMs;
+      this.#call([], { maxJobs: 0, maxWaitMs: 0, stopsWaiting: true }, () => {
+        this.#isInterrupting = false;
+      });
+    }
+  }
+
+  #wait(nowMs: number): void {
+    this.#isWaiting = true;
+    this.#call([], { maxJobs: this.#takeSlots(), maxWaitMs: waitMs, stopsWaiting: false }, ({ jobs }) => {
+      this.#isWaiting = false;
+      if (jobs.length === 0) this.#pausedUntilMs = nowMs + pauseMs;
+    });
+  }
+
+  #sendReports(): void {
+    let [count, characters] = [0, 0];
+    for (const { outcome, error = '' } of this.#reports) {
+      if (count === jobsPerCallMax || characters >= errorCharactersMax) break;
+      count++;
+      characters += error.length;
+      if (outcome !== 'running') this.#freeSlots++;
+    }
+    this.#reportCalls++;
+    const reports = this.#reports.splice(0, count);
+    this.#call(reports, { maxJobs: this.#takeSlots(), maxWaitMs: 0, stopsWaiting: false }, () => this.#reportCalls--);
+  }
+
+  #takeSlots(): number {
+    const count = this.#stoppedAtMs === undefined ? Math.min(this.#freeSlots, jobsPerCallMax) : 0;
+    this.#freeSlots -= count;
+    return count;
+  }
+
+  #call(
+    reports: readonly LeaseReport<Job>[],
+    wanted: Omit<Poll, 'requestId' | 'reports'>,
+    onResponse: (polled: Polled<Job>) => void,
+  ): void {
+    const requestId = (this.#lastRequestId % 0xffff_ffff) + 1;
+    this.#lastRequestId = requestId;
+    this.#ports.poll({ requestId, reports, ...wanted }).then(
+      (polled) => {
+        if (this.#isEnded) return;
+        onResponse(polled);
+        this.#freeSlots += wanted.maxJobs - polled.jobs.length;
+        // After a stall, a response can come before the timer, and it may hold a job that is still running here.
+        if (this.#ports.clock.monotonicMs() >= this.#alarmAtMs) this.#review();
+        this.#confirm(reports, polled);
+        for (const job of polled.jobs) this.#accept(job, requestId, polled);
+        this.#schedule();
+      },
+      (error: DomainError) => this.end(error),
+    );
+  }
+
+  #confirm(reports: readonly LeaseReport<Job>[], polled: Polled<Job>): void {
+    for (const index of polled.refusedReports) {
+      const { lease, outcome } = reports[index] as LeaseReport<Job>;
+      // A job's last report may overtake an extension, and a retry finds that its first try has settled the job.
+      const isExpected = outcome === 'running' ? lease.state === 'finished' : outcome !== 'completed' && polled.isRetry;
+      if (!isExpected && outcome !== 'released') this.#lose(lease, 'refused');
+    }
+    for (const { lease, outcome } of reports) {
+      if (outcome === 'running' && !lease.isLost && lease.state !== 'finished') this.#renew(lease, polled);
+    }
+  }
+
+  #accept(job: Job, requestId: number, polled: Polled<Job>): void {
+    const lease: Lease<Job> = {
+      job,
+      requestId,
+      abort: new LazyAbortController(),
+      state: 'unconfirmed',
+      isLost: false,
+      isExtending: false,
+      confirmedAtMs: 0,
+      durationMs: 0,
+    };
+    this.#leases.add(lease);
+    if (this.#stoppedAtMs === undefined) this.#renew(lease, polled);
+    else this.#finish(lease, released);
+  }
+
+  /** Notes a new or extended lease, and starts the job if at least a third of the lease is certain to be left. */
+  #renew(lease: Lease<Job>, { sentAtMs, leaseMs }: Polled<Job>): void {
+    lease.isExtending = false;
+    lease.confirmedAtMs = sentAtMs;
+    lease.durationMs = leaseMs;
+    if (lease.state === 'unconfirmed') {
+      if (this.#ports.clock.monotonicMs() > sentAtMs + (2 * leaseMs) / 3) {
+        this.#extend(lease);
+        return;
+      }
+      lease.state = 'running';
+      void this.#ports.run(lease.job, lease.abort).then((outcome) => {
+        this.#finish(lease, lease.abort.isAborted && outcome.outcome !== 'completed' ? released : outcome);
+      });
+    }
+    this.#wakeAt(sentAtMs + leaseMs / 3);
+  }
+
+  #extend(lease: Lease<Job>): void {
+    lease.isExtending = true;
+    this.#reports.push({ lease, outcome: 'running' });
+    this.#schedule();
+  }
+
+  #finish(lease: Lease<Job>, outcome: Outcome): void {
+    lease.state = 'finished';
+    this.#leases.delete(lease);
+    this.#reports.push({ lease, ...outcome });
+    this.#schedule();
+  }
+
+  /** A running job keeps its slot until its handler returns. */
+  #lose(lease: Lease<Job>, why: 'refused' | 'expired'): void {
+    if (lease.isLost) return;
+    lease.isLost = true;
+    if (lease.state === 'unconfirmed') this.#finish(lease, released);
+    else lease.abort.abort(this.#ports.onLost(lease.job, why));
+  }
+
+  /** Gives up the leases that have run out, and extends those that are due. */
+  #review(): void {
+    this.#alarm?.cancel();
+    this.#alarmAtMs = Number.POSITIVE_INFINITY;
+    const nowMs = this.#ports.clock.monotonicMs();
+    for (const lease of this.#leases) {
+      if (lease.state !== 'running' || lease.isLost) continue;
+      const { confirmedAtMs, durationMs } = lease;
+      if (nowMs >= confirmedAtMs + durationMs) {
+        this.#lose(lease, 'expired');
+        continue;
+      }
+      // Those that are nearly due go along, so that jobs that started at different times come to share requests.
+      if (!lease.isExtending && nowMs >= confirmedAtMs + durationMs / 6) this.#extend(lease);
+      this.#wakeAt(confirmedAtMs + (lease.isExtending ? durationMs : durationMs / 3));
+    }
+    this.#schedule();
+  }
+
+  /** If the time has not come yet, another step follows when it has. */
+  #isPast(atMs: number, nowMs: number): boolean {
+    if (nowMs < atMs) this.#wakeAt(atMs);
+    return nowMs >= atMs;
+  }
+
+  /** One timer serves all jobs. */
+  #wakeAt(atMs: number): void {
+    if (atMs >= this.#alarmAtMs || this.#isEnded) return;
+    const { clock, timers } = this.#ports;
+    this.#alarm?.cancel();
+    this.#alarmAtMs = atMs;
+    this.#alarm = timers.after(Math.max(0, Math.ceil(atMs - clock.monotonicMs())), () => this.#review());
+  }
+}

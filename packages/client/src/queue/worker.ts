@@ -1,0 +1,148 @@
+/** A worker's public API. It connects `WorkerLoop` to the cluster and the handler, and limits how long closing takes. */
+import { DomainError, whenAborted } from '@fleetmq/shared';
+import { checkCloseBounds } from '../call-bounds.ts';
+import { checkOptions, is, type Rules } from '../check-options.ts';
+import { sharedAbortController } from '../consumer/signals.ts';
+import type { CallBounds } from '../metadata.ts';
+import type { ProducerDeps } from '../producer/producer.ts';
+import { cancelled } from '../rpc/errors.ts';
+import { withDeadline } from '../rpc/retry.ts';
+import { LeaseLostError } from './job.ts';
+import { type LeasedJob, PollCalls } from './poll-calls.ts';
+import { jobRunner, type Task } from './run-job.ts';
+import { WorkerLoop } from './worker-loop.ts';
+
+export interface WorkOptions {
+  /** How many jobs run at once. The worker never leases more than that. Default 1, at most 10,000. */
+  readonly concurrency?: number | undefined;
+  /**
+   * Receives the worker's own problems: a `LeaseLostError`, a job that cannot be decoded, a cluster that has been unreachable
+   * for a while, and the error that ends the worker. A handler's errors are stored with the job instead. If it throws, that
+   * is an uncaught exception. Default: `console.warn`.
+   */
+  readonly onError?: ((error: DomainError) => void) | undefined;
+  /** Aborting it aborts the signals of the running jobs, and ends the worker within a second. */
+  readonly signal?: AbortSignal | undefined;
+  /** How long `close()` waits for running handlers, unless it is given a `timeoutMs`. Default 30,000 ms. */
+  readonly closeTimeoutMs?: number | undefined;
+}
+
+export type WorkerDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'ports' | 'later' | 'onClosed'>;
+
+const workRules: Rules<WorkOptions> = {
+  concurrency: is.integer(1, 10_000),
+  onError: is.function,
+  signal: is.signal,
+  closeTimeoutMs: is.number(1),
+};
+const leaseAdvice = 'leases are extended automatically, and their length is the setting leaseMs of the queue';
+const hints = {
+  lockDuration: leaseAdvice,
+  leaseMs: leaseAdvice,
+  attempts: 'it is a setting of the queue, so pass it to admin.queues.create() or configure()',
+  limiter: 'workers have no rate limit, so wait in the handler or lower concurrency',
+};
+
+const lossTexts = {
+  refused: 'is no longer held by this worker',
+  expired: 'ran out because the cluster was unreachable or the event loop was blocked',
+};
+
+/** How long aborted handlers have to stop, so that their jobs are released and need not wait for their leases to expire. */
+const releaseMs = 1_000;
+
+/** Leases jobs from a queue and runs them. Create one with `queue.work()`. */
+export class Worker implements AsyncDisposable {
+  /**
+   * Resolves when the worker has been closed or aborted. It rejects if the worker cannot continue, for example with
+   * TOPIC_NOT_FOUND, INVALID_CONFIG (the topic is not a queue) or UNAUTHORIZED. Unless you handle that rejection, it ends a
+   * Node process, even if you have set `onError`.
+   */
+  readonly done: Promise<void>;
+  readonly #name: string;
+  readonly #deps: WorkerDeps;
+  readonly #closeTimeoutMs: number;
+  readonly #loop: WorkerLoop<LeasedJob>;
+  /** Unlike `done`, this never rejects, so waiting for it does not hide a failure. */
+  readonly #ended: Promise<void>;
+  /** Set once the worker has been cut short, which is not a failure of the worker. */
+  #interruption: DomainError | undefined;
+
+  constructor(task: Task, options: WorkOptions, deps: WorkerDeps) {
+    const checked = checkOptions('work()', options, workRules, { hints });
+    const { concurrency = 1, closeTimeoutMs = 30_000, signal, onError = warn } = checked;
+    const { queue } = task;
+    const { ports, later } = deps;
+    const report = (error: DomainError): void => queueMicrotask(() => onError(error));
+    const ending = sharedAbortController();
+    const calls = new PollCalls({ ...deps, queue, signal: ending.signal, onOutage: report });
+    const done = Promise.withResolvers<void>();
+    this.done = done.promise;
+    this.#name = `the worker of queue ${queue}`;
+    this.#deps = deps;
+    this.#closeTimeoutMs = closeTimeoutMs;
+    this.#ended = new Promise((resolve) => whenAborted(ending.signal, resolve));
+    this.#loop = new WorkerLoop(concurrency, {
+      clock: ports.clock,
+      timers: ports.timers,
+      later,
+      poll: (request) => calls.poll(request),
+      run: jobRunner(task, ports, report),
+      onLost(job, why) {
+        const error = new LeaseLostError(queue, job, lossTexts[why]);
+        report(error);
+        return error;
+      },
+      onEnd: (cause) => {
+        ending.abort();
+        deps.onClosed?.();
+        if (cause === undefined || cause === this.#interruption) return done.resolve();
+        const error = new DomainError(cause.code, `${this.#name} has stopped: ${cause.message}`, { cause });
+        report(error);
+        done.reject(error);
+      },
+    });
+    if (signal !== undefined) this.#follow(signal);
+  }
+
+  /**
+   * Stops leasing jobs, and waits until the running ones have finished and are reported. When `timeoutMs` expires or `signal`
+   * aborts, it aborts their signals, and briefly waits for the handlers to throw so that it can return their jobs. To close the
+   * worker from a handler, call this without `await`, because it waits for that handler too.
+   *
+   * @throws TIMEOUT or CANCELLED if it stops waiting. The worker is closed regardless.
+   */
+  async close(bounds: CallBounds = {}): Promise<void> {
+    const { timeoutMs = this.#closeTimeoutMs, signal } = checkCloseBounds(bounds);
+    this.#loop.stop();
+    try {
+      await withDeadline(this.#ended, `closing ${this.#name}`, this.#deps.ports.timers, { timeoutMs, signal });
+    } catch (error) {
+      await this.#interrupt(error as DomainError, Math.min(releaseMs, timeoutMs / 5));
+      throw error;
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #follow(signal: AbortSignal): void {
+    const interrupt = (): void => void this.#interrupt(cancelled(signal.reason), releaseMs);
+    if (signal.aborted) interrupt();
+    else void this.#ended.then(whenAborted(signal, interrupt));
+  }
+
+  async #interrupt(reason: DomainError, graceMs: number): Promise<void> {
+    this.#interruption ??= reason;
+    this.#loop.stop();
+    this.#loop.abort(reason);
+    const timer = this.#deps.ports.timers.after(graceMs, () => this.#loop.end(this.#interruption));
+    await this.#ended;
+    timer.cancel();
+  }
+}
+
+function warn(error: DomainError): void {
+  console.warn(`fleetmq: ${error.message}`);
+}
