@@ -25,6 +25,7 @@ import { refuseRepeatedOptions } from './grammar/options.ts';
 import { addPartition } from './grammar/partition.ts';
 import { addProduce } from './grammar/produce.ts';
 import { addEvents, addQuery } from './grammar/query.ts';
+import { addQueue } from './grammar/queue.ts';
 import { addQuota } from './grammar/quota.ts';
 import { addServer } from './grammar/server.ts';
 import { addToken } from './grammar/token.ts';
@@ -43,6 +44,7 @@ const groups = [
   addEvents,
   addBench,
   addGroup,
+  addQueue,
   addTransactions,
   addCluster,
   addBroker,

@@ -121,6 +121,37 @@ export function collectPartitions(text: string, before: readonly number[] = []):
   return [...partitions];
 }
 
+interface JobPosition {
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/** `PARTITION:OFFSET`, or `OFFSET` for partition 0. */
+export function parseJob(text: string): JobPosition {
+  const [, partition = '0', offset] = /^(?:(\d{1,9}):)?(\d+)$/.exec(text) ?? [];
+  if (offset !== undefined) return { partition: parseId(partition), offset: parseId(offset) };
+  throw new UsageError(`invalid job "${text}": expected PARTITION:OFFSET, or OFFSET for partition 0`);
+}
+
+/** Adds a job to those given before. Commas do not separate jobs, so that `1,000` never names jobs 1 and 0. */
+export function collectJobs(text: string, jobs: readonly JobPosition[] = []): readonly JobPosition[] {
+  const job = parseJob(text);
+  return jobs.some(({ partition, offset }) => partition === job.partition && offset === job.offset)
+    ? jobs
+    : [...jobs, job];
+}
+
+export function parseJobDelay(text: string): number {
+  const ms = units.parseDuration(text);
+  if (ms <= units.jobDelayMaxMs) return ms;
+  throw new UsageError(`invalid delay "${text}": it must be at most 30d`);
+}
+
+export function parseJobId(text: string): string {
+  if (text !== '' && Buffer.byteLength(text) <= units.jobIdBytesMax) return text;
+  throw new UsageError(`invalid job ID: it must have 1 to ${units.jobIdBytesMax} bytes`);
+}
+
 /** An ordered list of broker ids, such as `4,5,6`. */
 export function parseBrokerIds(text: string): number[] {
   const brokers = listItems(text).map(parseNodeId);

@@ -85,7 +85,7 @@ async function candidatesAt(terminal: Terminal, cursor: Cursor, prefix: string):
   return slot?.argChoices ?? (await namesOf(terminal, connection, kind, prefix));
 }
 
-/** An argument or option is completed by its name: a topic, group or user from the cluster, and a context from the store. */
+/** An argument or option is completed by its name: a topic, queue, group or user from the cluster, and a context from the store. */
 async function namesOf(
   terminal: Terminal,
   connection: ConnectionOptions,
@@ -94,7 +94,7 @@ async function namesOf(
 ): Promise<readonly string[]> {
   if (kind === 'context') return await new ContextStore(terminal.env).names();
   const isInStore = Object.values(backupKinds).includes(kind ?? '');
-  if (!isInStore && kind !== 'topic' && kind !== 'group' && kind !== 'user' && kind !== 'principal') return [];
+  if (!isInStore && !['topic', 'queue', 'group', 'user', 'principal'].includes(kind ?? '')) return [];
   // Completion must never wait for a password, at a prompt or on stdin.
   const withoutInput = { ...terminal, stdin: Readable.from([]), isInteractive: false };
   return await withClient(withoutInput, connection, async ({ admin }) => {
@@ -104,6 +104,7 @@ async function namesOf(
       return [...new Set(clusters.flatMap(({ topics }) => topics.map(({ name }) => name)))];
     }
     if (kind === 'topic') return (await admin.listTopics({ prefix })).map(({ name }) => name);
+    if (kind === 'queue') return (await admin.queues.list()).map(({ name }) => name);
     if (kind === 'group') return (await admin.groups.list({ prefix })).map(({ groupId }) => groupId);
     return (await admin.users.list()).map(({ name }) => name);
   });

@@ -70,27 +70,36 @@ export async function deleteTopic(terminal: Terminal, name: string, options: Des
   requireConfirmable(terminal, options, `delete topic ${name}`);
   await withClient(terminal, options, async ({ admin }) => {
     const { topic } = await admin.describeTopic(name);
-    let isBackupUnknown = false;
-    const [logs, backup] = await Promise.all([
-      measureLogs(admin, topic, options),
-      ifAvailable(
-        options,
-        (bounds) => admin.backup.status(bounds),
-        ({ code }) => {
-          isBackupUnknown = code !== 'UNIMPLEMENTED';
-        },
-      ),
-    ]);
-    const contents = describeTotal(topic, logs);
-    const deletion = `delete topic ${name} (${contents})`;
-    const withoutBackup = `permanently ${deletion}${isBackupUnknown ? ', unless the cluster has a backup' : ''}`;
-    const action = backup === undefined ? withoutBackup : `${deletion}. ${describeTopicBackup(backup)}`;
-    const plan = { action, plain: { topic: name, deleted: false, offsets: logs } };
-    if (!(await confirm(terminal, options, plan))) return;
-    if (backup !== undefined) await backUpLastRecords(terminal, options, admin);
+    const logs = await measureLogs(admin, topic, options);
+    const what = `topic ${name} (${describeTotal(topic, logs)})`;
+    if (!(await confirmDeletion(terminal, options, admin, what, { topic: name, deleted: false, offsets: logs })))
+      return;
     await admin.deleteTopic(name);
-    await sayDone(terminal, options, `deleted topic ${name} (${contents})`, { topic: name, deleted: true });
+    await sayDone(terminal, options, `deleted ${what}`, { topic: name, deleted: true });
   });
+}
+
+/** Like `confirm`, for deleting a topic or queue. It says what the backup keeps, and then waits for the last records to reach it. */
+export async function confirmDeletion(
+  terminal: Terminal,
+  options: DestructiveOptions,
+  admin: Admin,
+  what: string,
+  plain: object,
+): Promise<boolean> {
+  let isBackupUnknown = false;
+  const backup = await ifAvailable(
+    options,
+    (bounds) => admin.backup.status(bounds),
+    ({ code }) => {
+      isBackupUnknown = code !== 'UNIMPLEMENTED';
+    },
+  );
+  const withoutBackup = `permanently delete ${what}${isBackupUnknown ? ', unless the cluster has a backup' : ''}`;
+  const action = backup === undefined ? withoutBackup : `delete ${what}. ${describeTopicBackup(backup)}`;
+  if (!(await confirm(terminal, options, { action, plain }))) return false;
+  if (backup !== undefined) await backUpLastRecords(terminal, options, admin);
+  return true;
 }
 
 /** A failure does not stop the deletion, which may be the way to free a disk while the store is down. */

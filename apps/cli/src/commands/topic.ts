@@ -83,12 +83,17 @@ export async function describeTopic(terminal: Terminal, name: string, options: C
       config: config.map((entry) => plainOf(ConfigEntrySchema, entry)),
       failedReplicas: failedReplicas.map((each) => plainOf(FailedReplicaSchema, each)),
     };
-    const isCompacted = config.some((entry) => entry.name === 'cleanup.policy' && entry.value.includes('compact'));
+    const policy = config.find((entry) => entry.name === 'cleanup.policy')?.value ?? '';
     await printOne(terminal, options.output, plain, () => [
       `topic ${topic.name}  id ${topic.topicId}  ${describeTotal(topic, logs)}`,
       '',
       table(topic.partitions, [...partitionColumns, ...logColumns(logs)]),
-      ...(isCompacted ? ['the record counts include records that compaction has removed'] : []),
+      ...(policy.includes('compact') ? ['the record counts include records that compaction has removed'] : []),
+      ...(policy === 'queue'
+        ? [
+            `this is a queue, so retention does not apply and the record counts include finished jobs: see fleetmq queue describe ${name}`,
+          ]
+        : []),
       ...failedReplicas.map(describeFailed),
       ...topic.partitions.flatMap(describeUnclean),
       '',

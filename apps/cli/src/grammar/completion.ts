@@ -7,7 +7,9 @@ export function addCompletion(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/completion.ts'));
   program
     .command('completion')
-    .description('print a script that completes commands, options, topics, groups, users and contexts in a shell')
+    .description(
+      'print a script that completes commands, options, topics, queues, groups, users and contexts in a shell',
+    )
     .addArgument(new Argument('<shell>', 'the shell').choices(['bash', 'zsh', 'fish']))
     .addHelpText(
       'after',

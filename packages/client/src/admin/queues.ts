@@ -12,7 +12,7 @@ import type { PartitionListing, PartitionRef } from '../offsets.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
 import { createTopicRules, idRule, objectRule, toSettings } from './arguments.ts';
-import type { AdminCalls, Run } from './calls.ts';
+import type { AdminCalls } from './calls.ts';
 import type {
   ChangedJobs,
   ConfigureQueueOptions,
@@ -198,7 +198,10 @@ export class Queues {
   async describe(name: string, options: CallBounds = {}): Promise<QueueDescription> {
     checkArgument('name', name, is.string);
     const bounds = this.#calls.bounds(checkReadBounds('queues.describe()', options));
-    return await this.#coordinator.call(bounds, this.#describe(name));
+    const request = { clientId: this.#calls.clientId, queue: name };
+    return await this.#coordinator.call(bounds, async (channel, call) =>
+      queueOf(name, checkBody(await channel.unary(QueueService.method.describeQueue, request, call), `queue ${name}`)),
+    );
   }
 
   /**
@@ -293,26 +296,14 @@ export class Queues {
     return changed;
   }
 
-  #describe(name: string): Run<QueueDescription> {
-    const request = { clientId: this.#calls.clientId, queue: name };
-    return async (channel, call) =>
-      queueOf(name, checkBody(await channel.unary(QueueService.method.describeQueue, request, call), `queue ${name}`));
-  }
-
-  /** Waits until a coordinator serves a queue that has just been created. The first call about it starts that coordinator. */
+  /** The first call about a queue starts its coordinator. */
   async #start(name: string, bounds: CallBounds): Promise<void> {
-    await this.#coordinator.call(this.#calls.bounds(bounds), async (channel, call) => {
-      try {
-        await this.#describe(name)(channel, call);
-      } catch (thrown) {
-        const error = toClientError(thrown);
-        if (error.code === 'TOPIC_NOT_FOUND') {
-          throw new DomainError('NOT_AVAILABLE', `queue ${name} was created, but its coordinator does not know it yet`);
-        }
-        // CREATE does not imply DESCRIBE, and the queue exists.
-        if (error.code !== 'UNAUTHORIZED') throw error;
-      }
-    });
+    try {
+      await this.describe(name, bounds);
+    } catch (error) {
+      // CREATE does not imply DESCRIBE, and the queue exists.
+      if (!isDomainError(error) || error.code !== 'UNAUTHORIZED') throw error;
+    }
   }
 
   /** Asks the controllers, so that a queue can be changed and deleted while its coordinator is down. */

@@ -5,4 +5,5 @@ export { type CsvStyle, csvField, recordCells, recordColumns } from './csv.ts';
 export { escapeBytes, escapeJson, escapeLines, escapeText, toText } from './escape.ts';
 export { describeReading } from './load-report.ts';
 export { countOf, formatBytes, formatDuration } from './quantities.ts';
-export { fromBase64, isExport, readExportedRecord, recordToJson, toBase64 } from './record-json.ts';
+export { formatJob, queueStateOf } from './queue.ts';
+export { bytesToJson, fromBase64, isExport, readExportedRecord, recordToJson, toBase64 } from './record-json.ts';

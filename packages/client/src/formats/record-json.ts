@@ -56,7 +56,7 @@ export function recordToJson(record: ExportedRecord): string {
   return escapeJson(JSON.stringify(recordToObject(record)));
 }
 
-function bytesToJson(bytes: Uint8Array): JsonBytes {
+export function bytesToJson(bytes: Uint8Array): JsonBytes {
   return toText(bytes) ?? { base64: toBase64(bytes) };
 }
 

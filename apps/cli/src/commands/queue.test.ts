@@ -1,0 +1,83 @@
+/** The queue commands, against one broker. */
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { startFleet } from '@fleetmq/testkit';
+import { commandsFor } from '../testing/terminal.ts';
+
+const fleet = await startFleet({ controllers: 1, brokers: 1 });
+after(() => fleet[Symbol.asyncDispose]());
+const { execute, succeed } = commandsFor(fleet.url);
+const queue = (...args) => succeed(['queue', ...args]);
+const json = async (...args) => JSON.parse(await queue(...args, '-o', 'json'));
+const states = async (name) => (await json('jobs', name)).map(({ offset, state }) => `${offset} ${state}`);
+
+async function assertFails(args, code, pattern) {
+  const outcome = await execute(['queue', ...args]);
+  assert.match(outcome.err, pattern);
+  assert.equal(outcome.code, code);
+}
+
+test('a queue is created, configured, paused, purged and deleted', async () => {
+  assert.match(await queue('create', 'emails', '--attempts', '5', '--backoff', '10s'), /^queue emails: 1 partition/);
+  assert.match((await execute(['queue', 'create', 'emails', '--if-not-exists'])).err, /were not changed/);
+  assert.deepEqual(await json('config', 'emails', '--lease', '2m', '--max-backoff', '30d', '--deduplication', '0s'), {
+    attempts: 5,
+    backoffMs: 10_000,
+    maxBackoffMs: 2_592_000_000,
+    leaseMs: 120_000,
+    deduplicationMs: 0,
+  });
+  assert.equal(await queue('add', 'emails', 'now'), 'added job 0:0 to queue emails\n');
+  const produced = await execute(['produce', 'emails', '-H', 'fleetmq-delay-ms=600000'], 'a\nb');
+  assert.match(produced.err, /^2 records to emails in \S+ s\n$/);
+  await queue('pause', 'emails');
+  assert.match(
+    await queue('list'),
+    /^QUEUE +WAITING +DELAYED +RUNNING +DEAD +OLDEST .*\nemails +1 +2 +0 +0 +\d.* paused\n$/,
+  );
+  await queue('resume', 'emails');
+  assert.match(await queue('describe', 'emails'), /^queue emails {2}active .*\nlease +2 min\n/s);
+  assert.match(await succeed(['topic', 'describe', 'emails']), /this is a queue.*segment.bytes +33554432/s);
+  assert.equal(await succeed(['__complete', 'fleetmq queue jobs e']), 'emails\n');
+
+  await assertFails(['purge', 'emails'], 2, /give --yes/);
+  assert.match(await queue('purge', 'emails', '--dry-run'), /all jobs of queue emails \(1 waiting, 2 delayed\)/);
+  assert.equal((await states('emails')).length, 3);
+  await queue('purge', 'emails', '--yes');
+  assert.deepEqual(await states('emails'), []);
+  await queue('delete', 'emails', '--yes');
+  await assertFails(['add', 'emails', 'x'], 1, /there is no queue emails\n.*fleetmq queue create emails/);
+});
+
+test('jobs are paged, retried and discarded, and a skipped one fails the command', async () => {
+  await queue('create', 'work');
+  for (const value of ['first', 'duplicate']) await queue('add', 'work', value, '--id', 'order-1');
+  await queue('add', 'work', 'later', '--delay', '30d');
+  await succeed(['produce', 'work', '-H', 'fleetmq-delay-ms=soon'], 'a\nb\nc');
+  assert.deepEqual(await states('work'), ['0 waiting', '2 delayed', '3 dead', '4 dead', '5 dead']);
+  const page = await execute(['queue', 'jobs', 'work', '--state', 'dead', '--from', '4', '-n', '1']);
+  assert.match(page.out, /^JOB .*\n0:4 +dead .* b +invalid header.*\n$/);
+  assert.match(page.err, /continue with --from 0:5/);
+
+  await assertFails(['retry', 'work', '0:2', '3', '0', '7:7'], 1, /^retried 2 jobs\n.*skipped 0:0, 7:7: /);
+  assert.match(await queue('discard', 'work', '--dead', '--dry-run'), /all dead jobs \(2\)/);
+  assert.deepEqual(await json('discard', 'work', '4', '0:4', '--yes'), { queue: 'work', count: 1, skipped: [] });
+  assert.equal((await json('retry', 'work', '--dead')).count, 1);
+  assert.deepEqual(await states('work'), ['0 waiting', '2 waiting', '3 waiting', '5 waiting']);
+  await assertFails(['show', 'work', '4'], 1, /has no job 0:4/);
+});
+
+test('mistakes are refused, and a topic that is not a queue is left alone', async () => {
+  await succeed(['topic', 'create', 'plain']);
+  await succeed(['produce', 'plain'], 'kept');
+  for (const [verb, ...rest] of [['add', 'x'], ['pause'], ['jobs'], ['purge', '--yes'], ['delete', '--yes']]) {
+    await assertFails([verb, 'plain', ...rest], 2, /not a queue/);
+  }
+  await assertFails(['create', 'plain', '--if-not-exists'], 1, /not a queue/);
+  assert.equal(await succeed(['consume', 'plain', '--from', 'earliest', '--until', 'end']), 'kept\n');
+  await assertFails(['retry', 'work'], 2, /either jobs or --dead/);
+  await assertFails(['discard', 'work', '1', '--dead', '--yes'], 2, /not both/);
+  await assertFails(['discard', 'work', '1,000', '--yes'], 2, /invalid job "1,000"/);
+  await assertFails(['add', 'work', 'x', '--delay', '31d'], 2, /at most 30d/);
+  await assertFails(['add', 'work', 'x', '--id', ''], 2, /1 to 200 bytes/);
+});

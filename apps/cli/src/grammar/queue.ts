@@ -1,0 +1,97 @@
+/** The options and help of `fleetmq queue`. */
+import { parseDuration } from '@fleetmq/shared';
+import { type Command, Option } from 'commander';
+import {
+  collectJobs,
+  collectPair,
+  collectSetting,
+  parseJob,
+  parseJobDelay,
+  parseJobId,
+  parsePositive,
+} from '../arguments/parse.ts';
+import type { Terminal } from '../terminal.ts';
+import { checked, clusterCommand, destructive, examples, lazyActions, repeatable } from './options.ts';
+
+export function addQueue(program: Command, terminal: Terminal): void {
+  const queue = program.command('queue').description('create and inspect job queues, and manage their jobs');
+  addQueueCommands(queue, terminal);
+  addJobCommands(queue, terminal);
+}
+
+function addQueueCommands(queue: Command, terminal: Terminal): void {
+  const action = lazyActions(terminal, () => import('../commands/queue.ts'));
+  withSettings(clusterCommand(queue, 'create <queue>', 'create a queue'), { showDefaults: true })
+    .option('-p, --partitions <count>', 'the number of partitions (default: 1)', checked(parsePositive))
+    .option('-r, --replication-factor <count>', 'replicas per partition (default: up to 3)', checked(parsePositive))
+    .option('--if-not-exists', 'succeed without changing anything if the queue exists')
+    .addHelpText('after', examples('fleetmq queue create emails --attempts 5 --backoff 10s'))
+    .action(action((m) => m.createQueue));
+  clusterCommand(queue, 'list', 'list queues and count their jobs')
+    .addHelpText('after', examples('fleetmq queue list -o json'))
+    .action(action((m) => m.listQueues));
+  clusterCommand(queue, 'describe <queue>', "show a queue's jobs by state, its workers and its settings")
+    .addHelpText('after', examples('fleetmq queue describe emails'))
+    .action(action((m) => m.describeQueue));
+  withSettings(clusterCommand(queue, 'config <queue>', "show or change a queue's settings"), { showDefaults: false })
+    .addHelpText('after', examples('fleetmq queue config emails', 'fleetmq queue config emails --lease 2m'))
+    .action(action((m) => m.configureQueue));
+  clusterCommand(queue, 'pause <queue>', 'stop delivering jobs; running ones finish, and more can be added')
+    .addHelpText('after', examples('fleetmq queue pause emails'))
+    .action(action((m) => m.pauseQueue));
+  clusterCommand(queue, 'resume <queue>', 'resume a paused queue')
+    .addHelpText('after', examples('fleetmq queue resume emails'))
+    .action(action((m) => m.resumeQueue));
+  destructive(clusterCommand(queue, 'purge <queue>', 'remove all jobs of a queue, whatever their state'))
+    .addHelpText('after', examples('fleetmq queue purge emails --dry-run'))
+    .action(action((m) => m.purgeQueue));
+  destructive(clusterCommand(queue, 'delete <queue>', 'delete a queue and its jobs, permanently unless backup is on'))
+    .addHelpText('after', examples('fleetmq queue delete emails'))
+    .action(action((m) => m.deleteQueue));
+}
+
+function addJobCommands(queue: Command, terminal: Terminal): void {
+  const action = lazyActions(terminal, () => import('../commands/queue-jobs.ts'));
+  const job = 'PARTITION:OFFSET, or OFFSET for partition 0';
+  clusterCommand(queue, 'add <queue> <value>', 'add a job; fleetmq produce adds many')
+    .option('-k, --key <text>', 'jobs with the same key run one at a time, in order')
+    .option('--delay <duration>', 'run the job after this time, at most 30d', checked(parseJobDelay))
+    .option('--id <text>', 'drop the job if the queue has, or recently had, one with this ID', checked(parseJobId))
+    .option('-H, --header <name=value>', 'add a header (repeatable)', repeatable(collectPair))
+    .addHelpText('after', examples('fleetmq queue add emails \'{"to":"a@example.com"}\' --key customer-7 --delay 10m'))
+    .action(action((m) => m.addJob));
+  clusterCommand(queue, 'jobs <queue>', 'list unfinished jobs')
+    .addOption(
+      new Option('--state <state>', 'only jobs in this state').choices(['waiting', 'delayed', 'running', 'dead']),
+    )
+    .option('--from <job>', `start at this job: ${job}`, checked(parseJob))
+    .option('-n, --limit <count>', 'list at most this many jobs', checked(parsePositive), 100)
+    .addHelpText('after', examples('fleetmq queue jobs emails --state dead'))
+    .action(action((m) => m.listJobs));
+  clusterCommand(queue, 'show <queue>', "show a job's value, headers, attempts and error")
+    .argument('<job>', job, checked(parseJob))
+    .addHelpText('after', examples('fleetmq queue show emails 0:42'))
+    .action(action((m) => m.showJob));
+  clusterCommand(queue, 'retry <queue>', 'run dead jobs again with all their attempts, or delayed jobs now')
+    .argument('[job...]', job, repeatable(collectJobs))
+    .option('--dead', 'retry every dead job')
+    .addHelpText('after', examples('fleetmq queue retry emails 0:42 0:57', 'fleetmq queue retry emails --dead'))
+    .action(action((m) => m.retryJobs));
+  destructive(clusterCommand(queue, 'discard <queue>', 'permanently remove jobs that are not running'))
+    .argument('[job...]', job, repeatable(collectJobs))
+    .option('--dead', 'discard every dead job')
+    .addHelpText('after', examples('fleetmq queue discard emails 42', 'fleetmq queue discard emails --dead --yes'))
+    .action(action((m) => m.discardJobs));
+}
+
+function withSettings(command: Command, { showDefaults }: { readonly showDefaults: boolean }): Command {
+  const help = (text: string, standard: string): string => (showDefaults ? `${text} (default: ${standard})` : text);
+  const duration = checked(parseDuration);
+  return command
+    .option('--attempts <count>', help('how many times a job may fail before it is dead', '3'), checked(parsePositive))
+    .option('--backoff <duration>', help('the delay before the first retry, which then doubles', '1s'), duration)
+    .option('--max-backoff <duration>', help('the delay at which the backoff stops doubling', '1h'), duration)
+    .option('--lease <duration>', help('deliver a job again if its worker is silent for this long', '20s'), duration)
+    .option('--deduplication <duration>', help("how long a completed job's ID is remembered", '1d'), duration)
+    .option('-c, --config <name=value>', 'another topic setting (repeatable)', repeatable(collectSetting));
+}
