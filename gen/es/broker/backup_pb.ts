@@ -18,7 +18,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file broker/backup.proto.
  */
 export const file_broker_backup: GenFile = /*@__PURE__*/
-  fileDesc("ChNicm9rZXIvYmFja3VwLnByb3RvEg1ydXN0bXEuYnJva2VyIkMKFVJlYWRXYXRlcm1hcmtzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uImQKD0xlYWRlcldhdGVybWFyaxIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SFAoMbGVhZGVyX2Vwb2NoGAMgASgNEhYKDmhpZ2hfd2F0ZXJtYXJrGAQgASgEImYKFlJlYWRXYXRlcm1hcmtzUmVzcG9uc2USGAoQbWV0YWRhdGFfdmVyc2lvbhgBIAEoBBIyCgp3YXRlcm1hcmtzGAIgAygLMh4ucnVzdG1xLmJyb2tlci5MZWFkZXJXYXRlcm1hcmsicAoPUGFydGl0aW9uVXBsb2FkEjAKCHBvc2l0aW9uGAEgASgLMh4ucnVzdG1xLmJyb2tlci5BcmNoaXZlUG9zaXRpb24SFAoMbGVhZGVyX2Vwb2NoGAIgASgNEhUKDXRhcmdldF9vZmZzZXQYAyABKAQiRQoOQXJjaGl2ZWRPZmZzZXQSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEg4KBm9mZnNldBgDIAEoBCLvAQoXVXBsb2FkUGFydGl0aW9uc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCglicm9rZXJfaWQYAiABKA0SDAoEdGVybRgDIAEoBBINCgVyb3VuZBgEIAEoBBIvCgd1cGxvYWRzGAUgAygLMh4ucnVzdG1xLmJyb2tlci5QYXJ0aXRpb25VcGxvYWQSLwoIYXJjaGl2ZWQYBiADKAsyHS5ydXN0bXEuYnJva2VyLkFyY2hpdmVkT2Zmc2V0EhYKDmJhY2t1cF90aW1lX21zGAcgASgEImMKDFVwbG9hZFJlc3VsdBIwCghwb3NpdGlvbhgBIAEoCzIeLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVBvc2l0aW9uEg8KB3Byb2JsZW0YAiABKAkSEAoIZGl2ZXJnZWQYAyABKAgiSAoYVXBsb2FkUGFydGl0aW9uc1Jlc3BvbnNlEiwKB3Jlc3VsdHMYASADKAsyGy5ydXN0bXEuYnJva2VyLlVwbG9hZFJlc3VsdCJ6ChhSZXN0b3JlUGFydGl0aW9uc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhISCgpyZXN0b3JlX2lkGAIgASgJEg8KB3BhcnRpYWwYAyABKAgSDQoFcmV0cnkYBCABKAgiXwoQUGFydGl0aW9uUmVzdG9yZRIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SGAoQcmVzdG9yZWRfb2Zmc2V0cxgDIAEoBBIMCgRkb25lGAQgASgIIpIBChlSZXN0b3JlUGFydGl0aW9uc1Jlc3BvbnNlEjMKCnBhcnRpdGlvbnMYASADKAsyHy5ydXN0bXEuYnJva2VyLlBhcnRpdGlvblJlc3RvcmUSLgoIcHJvYmxlbXMYAiADKAsyHC5ydXN0bXEuY2xpZW50LkJhY2t1cFByb2JsZW0SEAoIcmV0cnlpbmcYAyABKAkijAEKFVJlc3RvcmVPZmZzZXRzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEi0KB29mZnNldHMYAiADKAsyHC5ydXN0bXEuYnJva2VyLlBsYW5uZWRPZmZzZXQSGAoQbWV0YWRhdGFfdmVyc2lvbhgDIAEoBCIYChZSZXN0b3JlT2Zmc2V0c1Jlc3BvbnNlMp4DChFCYWNrdXBQZWVyU2VydmljZRJdCg5SZWFkV2F0ZXJtYXJrcxIkLnJ1c3RtcS5icm9rZXIuUmVhZFdhdGVybWFya3NSZXF1ZXN0GiUucnVzdG1xLmJyb2tlci5SZWFkV2F0ZXJtYXJrc1Jlc3BvbnNlEmMKEFVwbG9hZFBhcnRpdGlvbnMSJi5ydXN0bXEuYnJva2VyLlVwbG9hZFBhcnRpdGlvbnNSZXF1ZXN0GicucnVzdG1xLmJyb2tlci5VcGxvYWRQYXJ0aXRpb25zUmVzcG9uc2USZgoRUmVzdG9yZVBhcnRpdGlvbnMSJy5ydXN0bXEuYnJva2VyLlJlc3RvcmVQYXJ0aXRpb25zUmVxdWVzdBooLnJ1c3RtcS5icm9rZXIuUmVzdG9yZVBhcnRpdGlvbnNSZXNwb25zZRJdCg5SZXN0b3JlT2Zmc2V0cxIkLnJ1c3RtcS5icm9rZXIuUmVzdG9yZU9mZnNldHNSZXF1ZXN0GiUucnVzdG1xLmJyb2tlci5SZXN0b3JlT2Zmc2V0c1Jlc3BvbnNlYgZwcm90bzM", [file_broker_archive, file_client_backup, file_common_types]);
+  fileDesc("ChNicm9rZXIvYmFja3VwLnByb3RvEg1ydXN0bXEuYnJva2VyIkMKFVJlYWRXYXRlcm1hcmtzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uImQKD0xlYWRlcldhdGVybWFyaxIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SFAoMbGVhZGVyX2Vwb2NoGAMgASgNEhYKDmhpZ2hfd2F0ZXJtYXJrGAQgASgEImYKFlJlYWRXYXRlcm1hcmtzUmVzcG9uc2USGAoQbWV0YWRhdGFfdmVyc2lvbhgBIAEoBBIyCgp3YXRlcm1hcmtzGAIgAygLMh4ucnVzdG1xLmJyb2tlci5MZWFkZXJXYXRlcm1hcmsicAoPUGFydGl0aW9uVXBsb2FkEjAKCHBvc2l0aW9uGAEgASgLMh4ucnVzdG1xLmJyb2tlci5BcmNoaXZlUG9zaXRpb24SFAoMbGVhZGVyX2Vwb2NoGAIgASgNEhUKDXRhcmdldF9vZmZzZXQYAyABKAQiRQoOQXJjaGl2ZWRPZmZzZXQSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEg4KBm9mZnNldBgDIAEoBCLvAQoXVXBsb2FkUGFydGl0aW9uc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCglicm9rZXJfaWQYAiABKA0SDAoEdGVybRgDIAEoBBINCgVyb3VuZBgEIAEoBBIvCgd1cGxvYWRzGAUgAygLMh4ucnVzdG1xLmJyb2tlci5QYXJ0aXRpb25VcGxvYWQSLwoIYXJjaGl2ZWQYBiADKAsyHS5ydXN0bXEuYnJva2VyLkFyY2hpdmVkT2Zmc2V0EhYKDmJhY2t1cF90aW1lX21zGAcgASgEImMKDFVwbG9hZFJlc3VsdBIwCghwb3NpdGlvbhgBIAEoCzIeLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVBvc2l0aW9uEg8KB3Byb2JsZW0YAiABKAkSEAoIZGl2ZXJnZWQYAyABKAgiSAoYVXBsb2FkUGFydGl0aW9uc1Jlc3BvbnNlEiwKB3Jlc3VsdHMYASADKAsyGy5ydXN0bXEuYnJva2VyLlVwbG9hZFJlc3VsdCJ6ChhSZXN0b3JlUGFydGl0aW9uc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhISCgpyZXN0b3JlX2lkGAIgASgJEg8KB3BhcnRpYWwYAyABKAgSDQoFcmV0cnkYBCABKAgiXwoQUGFydGl0aW9uUmVzdG9yZRIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SGAoQcmVzdG9yZWRfb2Zmc2V0cxgDIAEoBBIMCgRkb25lGAQgASgIIpIBChlSZXN0b3JlUGFydGl0aW9uc1Jlc3BvbnNlEjMKCnBhcnRpdGlvbnMYASADKAsyHy5ydXN0bXEuYnJva2VyLlBhcnRpdGlvblJlc3RvcmUSLgoIcHJvYmxlbXMYAiADKAsyHC5ydXN0bXEuY2xpZW50LkJhY2t1cFByb2JsZW0SEAoIcmV0cnlpbmcYAyABKAkijAEKFVJlc3RvcmVPZmZzZXRzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEi0KB29mZnNldHMYAiADKAsyHC5ydXN0bXEuYnJva2VyLlBsYW5uZWRPZmZzZXQSGAoQbWV0YWRhdGFfdmVyc2lvbhgDIAEoBCIYChZSZXN0b3JlT2Zmc2V0c1Jlc3BvbnNlIpEBChNSZXN0b3JlUXVldWVSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEAoIdG9waWNfaWQYAiABKAkSEgoKZmlyc3Rfc2xvdBgDIAEoDRIOCgZ2YWx1ZXMYBCADKAwSGAoQbWV0YWRhdGFfdmVyc2lvbhgFIAEoBCIWChRSZXN0b3JlUXVldWVSZXNwb25zZTL3AwoRQmFja3VwUGVlclNlcnZpY2USXQoOUmVhZFdhdGVybWFya3MSJC5ydXN0bXEuYnJva2VyLlJlYWRXYXRlcm1hcmtzUmVxdWVzdBolLnJ1c3RtcS5icm9rZXIuUmVhZFdhdGVybWFya3NSZXNwb25zZRJjChBVcGxvYWRQYXJ0aXRpb25zEiYucnVzdG1xLmJyb2tlci5VcGxvYWRQYXJ0aXRpb25zUmVxdWVzdBonLnJ1c3RtcS5icm9rZXIuVXBsb2FkUGFydGl0aW9uc1Jlc3BvbnNlEmYKEVJlc3RvcmVQYXJ0aXRpb25zEicucnVzdG1xLmJyb2tlci5SZXN0b3JlUGFydGl0aW9uc1JlcXVlc3QaKC5ydXN0bXEuYnJva2VyLlJlc3RvcmVQYXJ0aXRpb25zUmVzcG9uc2USXQoOUmVzdG9yZU9mZnNldHMSJC5ydXN0bXEuYnJva2VyLlJlc3RvcmVPZmZzZXRzUmVxdWVzdBolLnJ1c3RtcS5icm9rZXIuUmVzdG9yZU9mZnNldHNSZXNwb25zZRJXCgxSZXN0b3JlUXVldWUSIi5ydXN0bXEuYnJva2VyLlJlc3RvcmVRdWV1ZVJlcXVlc3QaIy5ydXN0bXEuYnJva2VyLlJlc3RvcmVRdWV1ZVJlc3BvbnNlYgZwcm90bzM", [file_broker_archive, file_client_backup, file_common_types]);
 
 /**
  * The request of ReadWatermarks.
@@ -470,6 +470,70 @@ export const RestoreOffsetsResponseSchema: GenMessage<RestoreOffsetsResponse> = 
   messageDesc(file_broker_backup, 12);
 
 /**
+ * The request of RestoreQueue.
+ *
+ * @generated from message rustmq.broker.RestoreQueueRequest
+ */
+export type RestoreQueueRequest = Message<"rustmq.broker.RestoreQueueRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * The queue's topic ID in this cluster. The call is ignored unless that topic is being restored.
+   *
+   * @generated from field: string topic_id = 2;
+   */
+  topicId: string;
+
+  /**
+   * The slot of the first value.
+   *
+   * @generated from field: uint32 first_slot = 3;
+   */
+  firstSlot: number;
+
+  /**
+   * Consecutive values of PlannedTopic.queue_state.
+   *
+   * @generated from field: repeated bytes values = 4;
+   */
+  values: Uint8Array[];
+
+  /**
+   * The receiver first waits for this metadata version.
+   *
+   * @generated from field: uint64 metadata_version = 5;
+   */
+  metadataVersion: bigint;
+};
+
+/**
+ * Describes the message rustmq.broker.RestoreQueueRequest.
+ * Use `create(RestoreQueueRequestSchema)` to create a new message.
+ */
+export const RestoreQueueRequestSchema: GenMessage<RestoreQueueRequest> = /*@__PURE__*/
+  messageDesc(file_broker_backup, 13);
+
+/**
+ * The response of RestoreQueue.
+ *
+ * @generated from message rustmq.broker.RestoreQueueResponse
+ */
+export type RestoreQueueResponse = Message<"rustmq.broker.RestoreQueueResponse"> & {
+};
+
+/**
+ * Describes the message rustmq.broker.RestoreQueueResponse.
+ * Use `create(RestoreQueueResponseSchema)` to create a new message.
+ */
+export const RestoreQueueResponseSchema: GenMessage<RestoreQueueResponse> = /*@__PURE__*/
+  messageDesc(file_broker_backup, 14);
+
+/**
  * Served on internal listeners only. Requires metadata.version 10.
  *
  * @generated from service rustmq.broker.BackupPeerService
@@ -514,6 +578,16 @@ export const BackupPeerService: GenService<{
     methodKind: "unary";
     input: typeof RestoreOffsetsRequestSchema;
     output: typeof RestoreOffsetsResponseSchema;
+  },
+  /**
+   * Stores a part of the state of a restored queue that the receiver coordinates. Requires metadata.version 11.
+   *
+   * @generated from rpc rustmq.broker.BackupPeerService.RestoreQueue
+   */
+  restoreQueue: {
+    methodKind: "unary";
+    input: typeof RestoreQueueRequestSchema;
+    output: typeof RestoreQueueResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_broker_backup, 0);

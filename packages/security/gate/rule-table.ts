@@ -279,6 +279,7 @@ const nodeRules = [
     uploadPartitions: fromBroker,
     restorePartitions: brokers,
     restoreOffsets: brokers,
+    restoreQueue: brokers,
   }),
   ...rulesOf(BrokerReplicationService, {
     replicateData: fromLeader,

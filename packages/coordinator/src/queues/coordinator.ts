@@ -4,6 +4,7 @@
  */
 import type { Decision } from '../requests.ts';
 import { JobTable } from './job-table.ts';
+import { encodeCursors } from './record-codec.ts';
 import type { QueueRecord } from './values.ts';
 
 export class QueueCoordinator {
@@ -41,6 +42,30 @@ export class QueueCoordinator {
     this.#stored.delete(topicId);
     this.#open.set(topicId, table);
     return table;
+  }
+
+  /**
+   * Returns a queue's values by slot, for a restored copy of it whose partitions end at these offsets. Running jobs are
+   * available again there, since their workers belong to the original.
+   */
+  snapshot(topicId: string, endOffsets: readonly number[]): Uint8Array[] {
+    const original = this.open(topicId);
+    const copy = new JobTable(topicId, new Map());
+    for (const [partition, endOffset] of endOffsets.entries()) {
+      copy.setCursor(partition, Math.min(original.cursor(partition), endOffset));
+      for (const job of original.from({ partition, offset: 0 })) {
+        if (job.offset < endOffset)
+          copy.add(job.lease === undefined ? job : { ...job, state: 'available', lease: undefined });
+      }
+    }
+    const values = [encodeCursors([])];
+    for (const { slot, value } of copy.changes()) values[slot] = value as Uint8Array;
+    return values;
+  }
+
+  /** Stores consecutive values of a snapshot. The queue must not have been opened yet. */
+  restore(topicId: string, firstSlot: number, values: readonly Uint8Array[]): Decision<undefined, QueueRecord> {
+    return { answer: undefined, records: values.map((value, index) => ({ topicId, slot: firstSlot + index, value })) };
   }
 
   /** Removes the state of a queue whose topic has been deleted. Its table must not be used again. */

@@ -100,7 +100,14 @@ export function backupRoutes({
   });
 }
 
-export function backupPeerRoutes({ backup, partitions, watch, groups, assertServing }: RpcContext): ServiceRoutes {
+export function backupPeerRoutes({
+  backup,
+  partitions,
+  watch,
+  groups,
+  queues,
+  assertServing,
+}: RpcContext): ServiceRoutes {
   return typedRoutes(BackupPeerService, {
     readWatermarks() {
       assertServing();
@@ -142,6 +149,11 @@ export function backupPeerRoutes({ backup, partitions, watch, groups, assertServ
         },
       );
       await Promise.all(stored);
+      return {};
+    },
+    async restoreQueue({ topicId, firstSlot, values, metadataVersion }, { signal }) {
+      await watch.waitForVersion(Number(metadataVersion), signal);
+      await queues.restore(topicId, firstSlot, values);
       return {};
     },
   });

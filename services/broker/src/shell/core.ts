@@ -88,7 +88,8 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     stopping: life.ending.signal,
     removableEnd,
   });
-  const backup: Backup = new Backup({ ...options, partitions, groups: handlers.groups, headroom: budgets.disk });
+  const { groups, queues } = handlers;
+  const backup: Backup = new Backup({ ...options, partitions, groups, queues, headroom: budgets.disk });
   const maintenance = createMaintenance(options, { partitions, brokerEpoch }, removableEnd);
   return {
     link,

@@ -22,6 +22,7 @@ import type { Groups } from '../coordinators/groups.ts';
 import type { DiskHeadroom } from '../disk-headroom.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
+import type { Queues } from '../queues/queues.ts';
 import { Archive } from './archive.ts';
 import { BackupCoordinator } from './coordinator.ts';
 import { meteredStore } from './metered-store.ts';
@@ -40,6 +41,7 @@ export interface BackupOptions {
   readonly transportAt: ConstructorParameters<typeof BrokerCalls>[1];
   readonly partitions: Partitions;
   readonly groups: Groups;
+  readonly queues: Queues;
   readonly headroom: DiskHeadroom;
   readonly registry: MetricsRegistry;
   readonly checksum: Checksum;

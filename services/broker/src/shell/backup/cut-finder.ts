@@ -1,18 +1,21 @@
 /**
  * Reads what a restore's cut depends on, and finds it (`domain/backup/cut.ts`): the transactional frames in each
- * partition's window, the transaction coordinators' decisions, and the groups' offsets. It reads frame headers, and
- * decodes only the records of the internal topics.
+ * partition's window, the transaction coordinators' decisions, the groups' offsets and the queues' state. It reads frame
+ * headers, and decodes only the records of the internal topics.
  */
 import {
   decodeGroupRecord,
+  decodeQueueRecord,
   decodeTransactionRecord,
   defaultGroupLimits,
   GroupCoordinator,
   type GroupRecord,
+  QueueCoordinator,
   type StoredRecord,
 } from '@fleetmq/coordinator';
 import { groupsTopic, transactionsTopic } from '@fleetmq/metadata';
 import { attribute, FrameCursor, openBatch, readBatchHeader, viewRecords } from '@fleetmq/record';
+import { queuesTopic } from '@fleetmq/shared';
 import { Cut, transactionId } from '../../domain/backup/cut.ts';
 import { keyOf } from '../../domain/backup/position.ts';
 import type { Source } from '../../domain/backup/window.ts';
@@ -34,6 +37,7 @@ export interface FoundCut {
   readonly completedCount: number;
   /** The groups at the cut, with the offsets of open transactions committed or discarded. */
   readonly groups: GroupCoordinator;
+  readonly queues: QueueCoordinator;
 }
 
 /** Receives one log's frames in order, after its tentative cut has been updated. */
@@ -54,6 +58,7 @@ export async function findCut(
 ): Promise<FoundCut> {
   const cut = new Cut();
   const groups = new GroupCoordinator(defaultGroupLimits);
+  const queues = new QueueCoordinator();
   for (const { topic, range, cutOffset, isInterrupted } of sources) {
     if (!isInterrupted) continue;
     const reason = 'its backup restarted around that time, after records were deleted or replaced';
@@ -67,6 +72,8 @@ export async function findCut(
         return [key, { source, isWhole: true, scanner: groupScanner(key, cut, source, groups) }];
       if (source.topic === transactionsTopic)
         return [key, { source, isWhole: true, scanner: decisionScanner(key, cut, source) }];
+      if (source.topic === queuesTopic)
+        return [key, { source, isWhole: true, scanner: queueScanner(key, cut, queues) }];
       return [key, { source, isWhole: false, scanner: recordScanner(key, cut, source) }];
     }),
   );
@@ -92,7 +99,7 @@ export async function findCut(
   const completedCount = cut.close();
   for (const { scanner } of logs.values()) scanner.onCut?.();
   endTransactions(groups, cut);
-  return { cut, completedCount, groups };
+  return { cut, completedCount, groups, queues };
 }
 
 function recordScanner(key: string, cut: Cut, { decidedOffset }: NamedSource): Scanner {
@@ -167,6 +174,16 @@ function groupScanner(key: string, cut: Cut, { decidedOffset }: NamedSource, gro
     },
     onCut() {
       for (const { record, endOffset } of later) if (endOffset <= cut.offsetOf(key)) groups.apply(record);
+    },
+  };
+}
+
+/** No transaction writes the queues' state, so its tentative cut is final. */
+function queueScanner(key: string, cut: Cut, queues: QueueCoordinator): Scanner {
+  return {
+    onFrame(cursor) {
+      if (cursor.trailer.endOffset > cut.offsetOf(key)) return;
+      for (const record of recordsOf(cursor, decodeQueueRecord)) queues.apply(record);
     },
   };
 }

@@ -18,6 +18,7 @@ import {
   compareText,
   effectiveTopicConfig,
   isInternalTopic,
+  isQueue,
   type MetadataImage,
   normalizeTopicConfig,
   securityKey,
@@ -86,7 +87,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   const sources = archived.flatMap((topic) => sourcesOf(imageOf(topic), points));
   const problems = new Problems();
   const reader = { ...backup, signal };
-  const { cut, completedCount, groups } = await findCut(sources, points.timeMs, problems, reader);
+  const { cut, completedCount, groups, queues } = await findCut(sources, points.timeMs, problems, reader);
   if (completedCount > 0)
     notes.push(`Records from just after that time are included to complete ${completedCount} transactions.`);
 
@@ -139,6 +140,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
     topics: topics.map(({ source, name, config, replicationFactor, ranges }) => ({
       topic: { state: topicStateMessage({ ...source, name, config }), replicationFactor },
       ranges: ranges.map((range) => fromPlain(ArchiveRangeSchema, range)),
+      queueState: isQueue({ config }) ? queues.snapshot(source.topicId, endOffsetsOf(source, ranges)) : [],
     })),
     offsets,
     committed: [...cut.committed],
@@ -146,6 +148,12 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
     security,
     clusterConfig,
   });
+}
+
+function endOffsetsOf({ partitionCount }: TopicImage, ranges: readonly Range[]): number[] {
+  const offsets = new Array<number>(partitionCount).fill(0);
+  for (const { partition, endOffset } of ranges) offsets[partition] = endOffset;
+  return offsets;
 }
 
 function summaryOf({ name, source, replicationFactor, ranges }: Restored) {

@@ -1,13 +1,12 @@
 /**
  * The coordinator's part in a restore. It creates the topics, polls their leaders until all records are committed,
- * stores the groups' offsets, and then opens all topics at once.
+ * stores the groups' offsets and the queues' state, and then opens all topics at once.
  *
  * The plan and a record of the finished steps are in the store, and the topics name their restore, so any later
  * coordinator continues it. Every step is safe to repeat.
  */
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import {
-  type PlannedOffset,
   type RestorePlan,
   RestorePlanSchema,
   type RestoreRecord,
@@ -16,24 +15,21 @@ import {
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { type GetRestoreResponseSchema, RestoreState } from '@fleetmq/gen/client/backup';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
-import { groupsTopic, partitionOfId, type TopicImage } from '@fleetmq/metadata';
-import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
+import type { TopicImage } from '@fleetmq/metadata';
+import type { ControllerCalls } from '@fleetmq/metadata/link';
 import { apiVersion, chunksOf, DomainError, isDomainError, type Logger, pause, type Timers } from '@fleetmq/shared';
 import { timeOfRestore } from '../../domain/backup/names.ts';
 import { keyOf } from '../../domain/backup/position.ts';
 import { openEnvelope } from '../../wire/backup/envelope.ts';
 import { toPlain } from '../../wire/backup/numbers.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
-import type { Groups } from '../coordinators/groups.ts';
 import type { Archive } from './archive.ts';
+import { type CoordinatorStateOptions, restoreOffsets, restoreQueue } from './coordinator-state.ts';
 import { Problems } from './problems.ts';
 
-export interface RestoresOptions {
+export interface RestoresOptions extends CoordinatorStateOptions {
   readonly archive: () => Archive;
-  readonly watch: MetadataWatch;
   readonly calls: ControllerCalls;
-  readonly brokers: BrokerCalls;
-  readonly groups: Pick<Groups, 'hostOf'>;
   readonly timers: Timers;
   readonly logger: Logger;
   readonly isCoordinator: () => boolean;
@@ -220,7 +216,8 @@ export class Restores {
       if (!(await this.#poll(restore))) return;
       await this.#save(restore, { copied: true }, signal);
     }
-    await this.#restoreOffsets(plan.offsets);
+    await restoreOffsets(plan.offsets, this.#options);
+    for (const topic of plan.topics) await restoreQueue(topic, this.#options);
     const options = { signal, timeoutMs: callTimeoutMs, idempotent: true };
     const { metadataVersion } = await calls.unary(
       ControllerBrokerService.method.finishRestore,
@@ -304,26 +301,6 @@ export class Restores {
       topics.length > 0 &&
       topics.every(({ topicId }) => image.partitions(topicId).every((each) => done.has(keyOf(each))))
     );
-  }
-
-  async #restoreOffsets(offsets: readonly PlannedOffset[]): Promise<void> {
-    const { watch, brokers, groups } = this.#options;
-    if (offsets[0] === undefined) return;
-    // This creates the topic. It does not matter which broker then coordinates the group.
-    if (watch.image.topicByName(groupsTopic) === undefined) {
-      await groups.hostOf(offsets[0].groupId, 'internal').catch((error: unknown) => {
-        if (!isDomainError(error) || watch.image.topicByName(groupsTopic) === undefined) throw error;
-      });
-    }
-    const { topicId, partitionCount } = watch.image.topicByName(groupsTopic) as TopicImage;
-    for (const [brokerId, all] of Map.groupBy(offsets, ({ groupId }) =>
-      brokers.leaderOf(topicId, partitionOfId(groupId, partitionCount)),
-    )) {
-      for (const some of chunksOf(all, 1_000)) {
-        const request = { version: apiVersion, offsets: some, metadataVersion: BigInt(watch.version) };
-        await brokers.call(brokerId, BackupPeerService.method.restoreOffsets, request, callTimeoutMs);
-      }
-    }
   }
 
   async #save(restore: Restore, change: Partial<RestoreRecord>, signal: AbortSignal): Promise<void> {

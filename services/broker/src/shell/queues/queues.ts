@@ -94,6 +94,18 @@ export class Queues implements Disposable {
     return this.#runnerAt(host, this.#queueNamed(name));
   }
 
+  /** Stores a part of a restored queue's state. A late retry changes nothing once the restore has finished. */
+  async restore(topicId: string, firstSlot: number, values: readonly Uint8Array[]): Promise<void> {
+    const find = (): TopicImage | undefined => this.#options.watch.image.topicById(topicId as TopicId);
+    const name = find()?.name;
+    if (name === undefined) return;
+    const host = await this.coordinators.hostOf(name, 'internal');
+    if (find()?.restoreId === undefined) return;
+    // The request's memory may be reused, and the coordinator keeps the values.
+    const copies = values.map((value) => new Uint8Array(value));
+    await host.call((coordinator) => coordinator.restore(topicId, firstSlot, copies));
+  }
+
   #queueNamed(name: string): TopicImage {
     const topic = locateTopic(this.#options.watch.image, name);
     assertRestored(name, topic);

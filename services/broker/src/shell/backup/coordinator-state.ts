@@ -1,0 +1,75 @@
+/** Sends a restore's group offsets and queue state to their coordinators. Both are safe to repeat. */
+import type { PlannedOffset, PlannedTopic } from '@fleetmq/gen/broker/archive';
+import { BackupPeerService } from '@fleetmq/gen/broker/backup';
+import { groupsTopic, partitionOfId, type TopicImage } from '@fleetmq/metadata';
+import type { MetadataWatch } from '@fleetmq/metadata/link';
+import { apiVersion, type BrokerId, chunksOf, isDomainError, queuesTopic } from '@fleetmq/shared';
+import type { BrokerCalls } from '../cluster/broker-calls.ts';
+import type { Groups } from '../coordinators/groups.ts';
+import type { Queues } from '../queues/queues.ts';
+
+export interface CoordinatorStateOptions {
+  readonly watch: MetadataWatch;
+  readonly brokers: BrokerCalls;
+  readonly groups: Pick<Groups, 'hostOf'>;
+  readonly queues: Pick<Queues, 'coordinators'>;
+}
+
+const callTimeoutMs = 30_000;
+/** A request grows until it has this many bytes of a queue's state. */
+const requestBytes = 1_048_576;
+
+export async function restoreOffsets(
+  offsets: readonly PlannedOffset[],
+  options: CoordinatorStateOptions,
+): Promise<void> {
+  const { watch, brokers, groups } = options;
+  if (offsets[0] === undefined) return;
+  const { groupId: firstId } = offsets[0];
+  const coordinatorOf = await locator(groupsTopic, () => groups.hostOf(firstId, 'internal'), options);
+  for (const [brokerId, all] of Map.groupBy(offsets, ({ groupId }) => coordinatorOf(groupId))) {
+    for (const some of chunksOf(all, 1_000)) {
+      const request = { version: apiVersion, offsets: some, metadataVersion: BigInt(watch.version) };
+      await brokers.call(brokerId, BackupPeerService.method.restoreOffsets, request, callTimeoutMs);
+    }
+  }
+}
+
+/** Does nothing for a topic that is not a queue. */
+export async function restoreQueue(
+  { topic, queueState }: PlannedTopic,
+  options: CoordinatorStateOptions,
+): Promise<void> {
+  const { watch, brokers, queues } = options;
+  const name = topic?.state?.name ?? '';
+  const topicId = watch.image.topicByName(name)?.topicId;
+  if (topicId === undefined || queueState.length === 0) return;
+  const coordinatorOf = await locator(queuesTopic, () => queues.coordinators.hostOf(name, 'internal'), options);
+  let [firstSlot, bytes] = [0, 0];
+  for (const [slot, { length }] of queueState.entries()) {
+    bytes += length;
+    if (bytes < requestBytes && slot < queueState.length - 1) continue;
+    const values = queueState.slice(firstSlot, slot + 1);
+    const request = { version: apiVersion, topicId, firstSlot, values, metadataVersion: BigInt(watch.version) };
+    await brokers.call(coordinatorOf(name), BackupPeerService.method.restoreQueue, request, callTimeoutMs);
+    [firstSlot, bytes] = [slot + 1, 0];
+  }
+}
+
+/**
+ * Returns a function that finds an ID's coordinator. If the internal topic does not exist yet, `use` creates it, and may
+ * then fail because another broker is the coordinator.
+ */
+async function locator(
+  topic: string,
+  use: () => Promise<unknown>,
+  { watch, brokers }: CoordinatorStateOptions,
+): Promise<(id: string) => BrokerId> {
+  if (watch.image.topicByName(topic) === undefined) {
+    await use().catch((error: unknown) => {
+      if (!isDomainError(error) || watch.image.topicByName(topic) === undefined) throw error;
+    });
+  }
+  const { topicId, partitionCount } = watch.image.topicByName(topic) as TopicImage;
+  return (id) => brokers.leaderOf(topicId, partitionOfId(id, partitionCount));
+}
