@@ -122,6 +122,7 @@ export class Client implements AsyncDisposable {
   readonly #timeoutMs: number;
   readonly #children = new Map<Child, ChildKind>();
   /** The kinds that `close` has reached, of which no more may be created. */
+  readonly #disconnecting = new AbortController();
   readonly #closedKinds = new Set<ChildKind>();
   /** Shared by all queues, and created for the first job. */
   #jobProducer: Producer | undefined;
@@ -429,6 +430,7 @@ export class Client implements AsyncDisposable {
       checksum,
       later,
       ports: this.#ports,
+      disconnecting: this.#disconnecting.signal,
       onClosed: () => this.#children.delete(child),
     });
     this.#children.set(child, kind);
@@ -447,6 +449,7 @@ export class Client implements AsyncDisposable {
       const leftMs = timeoutMs && Math.max(1, startedAtMs + timeoutMs * share - clock.monotonicMs());
       results.push(...(await Promise.allSettled(children.map((child) => child.close({ timeoutMs: leftMs, signal })))));
     }
+    this.#disconnecting.abort();
     this.#children.clear();
     this.#session.close();
     await this.#deps.pool.close();

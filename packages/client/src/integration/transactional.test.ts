@@ -121,6 +121,28 @@ test('a commit without an answer that could be aborted has not taken effect', as
   await assert.rejects(send(), { code: 'TIMEOUT', outcomeUnknown: false });
 });
 
+test("closing the client fails an open transaction's sends, whether they are in flight or start later", async () => {
+  await using cluster = await FakeCluster.start();
+  for (const when of ['in flight', 'later']) {
+    const [reached, closed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    cluster.onProduce = () => {
+      reached.resolve();
+      return { hold: closed.promise };
+    };
+    const client = await connect({ url: cluster.url });
+    const running = client.transactionalProducer({ transactionalId: 'id' }).transaction(async (transaction) => {
+      const first = transaction.send('t', 'a');
+      await (when === 'later' ? closed.promise : first);
+      await transaction.send('t', 'b');
+    });
+    const failed = assert.rejects(running, /producer (is|was) closed/, when);
+    await reached.promise;
+    await assert.rejects(client.close({ timeoutMs: 0 }), { code: 'TIMEOUT' });
+    closed.resolve();
+    await failed;
+  }
+});
+
 test('who closes the producer or the client in the work of a transaction does not wait for ever', async () => {
   await using cluster = await FakeCluster.start();
   for (const closes of ['producer', 'client'] as const) {

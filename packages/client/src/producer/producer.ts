@@ -8,7 +8,7 @@
  * everything that is accepted but not settled.
  */
 import type { Codecs } from '@fleetmq/record';
-import { type Checksum, DomainError, isTopicName } from '@fleetmq/shared';
+import { type Checksum, DomainError, isTopicName, whenAborted } from '@fleetmq/shared';
 import { checkArgument, checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
 import { is, show } from '../check-options.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
@@ -46,6 +46,8 @@ export interface ProducerDeps {
   readonly ports: ClientPorts;
   /** The producer is that of one transaction. */
   readonly transaction?: (Identities & { readonly transactionalId: string }) | undefined;
+  /** Aborts before the client closes its connections. It ends the producers that transactions and consumers still use. */
+  readonly disconnecting?: AbortSignal;
   /** Runs when the producer has been closed. */
   readonly onClosed?: () => void;
 }
@@ -78,6 +80,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   readonly #entering = new Set<Promise<void>>();
   /** The last flush, for everybody who closes: from its begin on nothing more is taken. */
   #closing: Promise<void> | undefined;
+  #stopListening: (() => void) | undefined;
 
   constructor(given: ProducerOptions<Key, Value>, deps: ProducerDeps) {
     const options = checkProducerOptions(given);
@@ -125,6 +128,8 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
       random: options.random ?? ports.random,
       partitioner: options.partitioner,
     });
+    if (deps.disconnecting?.aborted === true) this.#end();
+    else this.#stopListening = deps.disconnecting && whenAborted(deps.disconnecting, () => this.#end());
   }
 
   /** The estimated size and the number of the records that are neither acknowledged nor failed yet. */
@@ -277,6 +282,8 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
 
   #end(): void {
     if (this.#queues.isEnded) return;
+    this.#closing ??= Promise.resolve();
+    this.#stopListening?.();
     this.#queues.end(new DomainError('CANCELLED', 'the producer was closed before the record was sent'));
     this.#deps.onClosed?.();
   }
