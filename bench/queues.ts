@@ -1,0 +1,201 @@
+/** The `queues` suite runs no-op jobs on `fleetmq server` and on BullMQ, and measures what parked jobs cost. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Client, codec, connect } from '@fleetmq/client/node';
+import type { AppCase, AppContext, Comparison } from './apps/app-case.ts';
+import type { AppSuite } from './apps/run-cases.ts';
+import { loadForeign } from './client/foreign-module.ts';
+import { redisWith } from './peers/redis.ts';
+import { peakMb } from './processes.ts';
+import { quantile } from './statistics.ts';
+import { startSingleNode } from './targets/single-node.ts';
+
+type Node = Awaited<ReturnType<typeof startSingleNode>>;
+
+/** One queue of either system. */
+interface JobQueue {
+  add(): Promise<unknown>;
+  addMany(count: number): Promise<unknown>;
+  /** Closing the worker waits until its jobs are acknowledged. */
+  work(handler: () => void, concurrency: number): { close(): Promise<void> };
+}
+
+interface BullMq {
+  readonly Queue: new (
+    name: string,
+    options: object,
+  ) => {
+    add(name: string, data: object): Promise<unknown>;
+    addBulk(jobs: object[]): Promise<unknown>;
+    close(): Promise<void>;
+  };
+  readonly Worker: new (name: string, handler: () => Promise<void>, options: object) => { close(): Promise<void> };
+}
+
+const value = { to: 'someone@example.com', template: 'order-confirmation', orderId: 123_456_789 };
+const dayMs = 86_400_000;
+const parkedCount = 500_000;
+
+const bullmq: AppCase<Node> = {
+  name: 'bullmq',
+  method:
+    'One worker drains a backlog of no-op jobs, timed from its first job until the last is acknowledged. ' +
+    'BullMQ runs on Redis with `appendfsync always` and removes completed jobs. ' +
+    'The time from add to handler is that of single jobs and an idle worker; the JSON results also have its 99th percentile.',
+  async prepare(context) {
+    const ours = await openFleetQueue(context.stack.use(await connect({ url: context.target.url })));
+    const theirs = await openBullQueue(context);
+    const rates = async (concurrency: number, count: number, atLeast: number): Promise<Comparison> => ({
+      title: `Concurrency ${concurrency} against BullMQ`,
+      unit: 'jobs/s',
+      value: await drain(ours, concurrency, count * context.scale),
+      baseline: await drain(theirs, concurrency, count * context.scale),
+      target: { atLeast },
+    });
+    const latencies = async (): Promise<Comparison> => {
+      const [value, baseline] = [await addToHandler(ours), await addToHandler(theirs)];
+      const title = 'Median time from add to handler against BullMQ';
+      const details = { value, baseline };
+      return { title, unit: 'ms', value: value.p50, baseline: baseline.p50, target: { atMost: 1 }, details };
+    };
+    return async () => [await rates(64, 50_000, 2), await rates(1, 5_000, 0.5), await latencies()];
+  },
+};
+
+const parked: AppCase<Node> = {
+  name: 'parked',
+  method:
+    'A second server has 500,000 jobs with distinct keys and delays of one to two days in the same queue. ' +
+    'After each round it is killed and started again, and timed from its start until a new job runs.',
+  async prepare({ target, folder, stack, scale }) {
+    const plain = await openFleetQueue(stack.use(await connect({ url: target.url })));
+    let node = await startSingleNode(folder);
+    let client = await connect({ url: node.url });
+    stack.defer(() => client.close().finally(() => node[Symbol.asyncDispose]()));
+    let crowded = await openFleetQueue(client);
+    await park(client);
+    return async () => {
+      const [baseline, rate] = [await drain(plain, 64, 100_000 * scale), await drain(crowded, 64, 100_000 * scale)];
+      const [server] = node.processes as [Node['processes'][number]];
+      const memoryMb = peakMb(server);
+      await client.close();
+      process.kill(server.pid, 'SIGKILL');
+      await node[Symbol.asyncDispose]();
+      const startMs = performance.now();
+      node = await startSingleNode(folder);
+      client = await connect({ url: node.url });
+      crowded = fleetQueue(client);
+      await drain(crowded, 1, 1);
+      const seconds = (performance.now() - startMs) / 1_000;
+      await untilParked(client);
+      // The restarted server is as warm as the other one in the next round.
+      await drain(crowded, 64, 100_000 * scale);
+      const limit = { atMost: 1 };
+      return [
+        {
+          title: 'Ready jobs with 500,000 parked against none',
+          unit: 'jobs/s',
+          value: rate,
+          baseline,
+          target: { atLeast: 0.8 },
+        },
+        {
+          title: "The server's peak memory against the target",
+          unit: 'MB',
+          value: memoryMb,
+          baseline: 400,
+          target: limit,
+        },
+        {
+          title: 'Time from a restart to the first job against the target',
+          unit: 's',
+          value: seconds,
+          baseline: 10,
+          target: limit,
+        },
+      ];
+    };
+  },
+};
+
+export const queuesSuite: AppSuite<Node> = {
+  name: 'queues',
+  title: 'Queues',
+  clusterOf: () => startSingleNode,
+  cases: [bullmq, parked],
+};
+
+async function openFleetQueue(client: Client): Promise<JobQueue> {
+  await client.admin.queues.create('jobs');
+  return fleetQueue(client);
+}
+
+function fleetQueue(client: Client): JobQueue {
+  const queue = client.queue('jobs', { value: codec.json<object>() });
+  return {
+    add: () => queue.add(value),
+    addMany: (length) => queue.addMany(Array.from({ length }, () => ({ value }))),
+    work: (handler, concurrency) => queue.work(async () => handler(), { concurrency }),
+  };
+}
+
+async function openBullQueue({ folder, stack }: AppContext<Node>): Promise<JobQueue> {
+  const redis = stack.use(await redisWith('always')(folder));
+  const driver = redis.entrances['direct']?.drivers[0];
+  const { modules, port } = driver as { readonly modules: string; readonly port: number };
+  const { Queue, Worker } = loadForeign<BullMq>(modules, 'bullmq');
+  const connection = { host: '127.0.0.1', port };
+  const queue = new Queue('jobs', { connection, defaultJobOptions: { removeOnComplete: true } });
+  stack.defer(() => queue.close());
+  return {
+    add: () => queue.add('job', value),
+    addMany: (length) => queue.addBulk(Array.from({ length }, () => ({ name: 'job', data: value }))),
+    work: (handler, concurrency) => new Worker('jobs', async () => handler(), { connection, concurrency }),
+  };
+}
+
+async function park(client: Client): Promise<void> {
+  const queue = client.queue('jobs', { value: codec.json<object>() });
+  for (let first = 0; first < parkedCount; first += 1_000) {
+    const numbers = Array.from({ length: 1_000 }, (_, index) => first + index);
+    await queue.addMany(numbers.map((n) => ({ value, key: `customer-${n}`, delayMs: dayMs + ((n * 7_919) % dayMs) })));
+  }
+  await untilParked(client);
+}
+
+async function untilParked({ admin }: Client): Promise<void> {
+  for (let tries = 0; (await admin.queues.describe('jobs')).delayed !== parkedCount; tries++) {
+    if (tries === 300) throw new Error(`the queue does not have ${parkedCount} delayed jobs`);
+    await sleep(100);
+  }
+}
+
+/** Adds the jobs, runs them, and returns the jobs per second. */
+async function drain(queue: JobQueue, concurrency: number, wanted: number): Promise<number> {
+  const count = Math.ceil(wanted);
+  for (let added = 0; added < count; added += 1_000) await queue.addMany(Math.min(1_000, count - added));
+  const drained = Promise.withResolvers<void>();
+  let [seen, startMs] = [0, 0];
+  const worker = queue.work(() => {
+    if (seen === 0) startMs = performance.now();
+    if (++seen === count) drained.resolve();
+  }, concurrency);
+  await drained.promise;
+  await worker.close();
+  return (1_000 * count) / (performance.now() - startMs);
+}
+
+/** Returns milliseconds. The pause lets the worker settle the previous job and wait for the next. */
+async function addToHandler(queue: JobQueue): Promise<{ readonly p50: number; readonly p99: number }> {
+  let started = Promise.withResolvers<number>();
+  const worker = queue.work(() => started.resolve(performance.now()), 1);
+  const times: number[] = [];
+  for (let sample = 0; sample < 500; sample++) {
+    await sleep(5);
+    started = Promise.withResolvers<number>();
+    const addedMs = performance.now();
+    const [startedMs] = await Promise.all([started.promise, queue.add()]);
+    times.push(startedMs - addedMs);
+  }
+  await worker.close();
+  return { p50: quantile(times, 0.5), p99: quantile(times, 0.99) };
+}
