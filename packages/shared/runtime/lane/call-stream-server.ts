@@ -19,13 +19,24 @@ export function callStreamRoutes(lane: () => Lane): ServiceRoutes {
   return serviceRoutes(CallService, { streamCalls }, {});
 }
 
+type CloseCallback = (wasReset: boolean) => void;
+
+interface Reply {
+  result: RawMessage;
+  /** Called when the stream has taken the result, or has ended without it. */
+  readonly onClose: CloseCallback[];
+  /** Set once those have been called. */
+  wasReset?: boolean;
+}
+
 class CallStream {
   readonly #lane: Lane;
   readonly #context: RawContext;
-  readonly #results = new Ring<RawMessage>(streamedCallsMax);
+  readonly #replies = new Ring<Reply>(streamedCallsMax);
   /** The calls whose responses have not been sent. */
   #open = 0;
   #isEnding = false;
+  #isClosed = false;
   #failure: unknown;
   #wakeWriter: (() => void) | undefined;
   #wakeReader: (() => void) | undefined;
@@ -40,13 +51,14 @@ class CallStream {
     const { draining } = this.#context;
     const stopListening = whenAborted(draining, () => this.#end());
     const lifetime = setTimeout(() => this.#end(), this.#lane.environment.limits.requestTimeoutMs);
+    let reply: Reply | undefined;
     try {
       if (draining.aborted) return;
       void this.#read(requests);
       yield new Uint8Array(0);
       while (!this.#isEnding || this.#open > 0) {
-        const result = this.#results.shift();
-        if (result === undefined) {
+        reply = this.#replies.shift();
+        if (reply === undefined) {
           await new Promise<void>((resolve) => {
             this.#wakeWriter = resolve;
           });
@@ -54,10 +66,14 @@ class CallStream {
         }
         this.#open--;
         this.#wakeReader?.();
-        yield result;
+        yield reply.result;
+        close(reply, false);
+        reply = undefined;
       }
       if (this.#failure !== undefined) throw this.#failure;
     } finally {
+      this.#isClosed = true;
+      for (reply ??= this.#replies.shift(); reply !== undefined; reply = this.#replies.shift()) close(reply, true);
       clearTimeout(lifetime);
       stopListening();
       this.#end();
@@ -84,22 +100,31 @@ class CallStream {
   async #run({ id, path, timeoutMs, headers, message }: StreamedCall<Uint8Array>): Promise<void> {
     const { environment } = this.#lane;
     const { connection, signal, header } = this.#context;
+    const reply: Reply = { result: [], onClose: [] };
     this.#open++;
     try {
-      const route = mayBeStreamed(path) ? this.#lane.routeAt(path) : undefined;
+      const route = mayBeStreamed(path, message) ? this.#lane.routeAt(path) : undefined;
       if (route?.kind !== 'unary') throw new DomainError('UNIMPLEMENTED', `${path} cannot be called on this stream`);
       const caller = {
         connection,
         signal,
         timeoutMs: timeoutMs || undefined,
         header: (name: string) => header(name) ?? headers[name],
+        giveUp: (reason: DomainError) => this.#context.giveUp?.(reason),
+        onClose: (callback: CloseCallback) => {
+          if (reply.wasReset === undefined) reply.onClose.push(callback);
+          else callback(reply.wasReset);
+        },
       };
-      this.#results.push(
-        encodeResult(id, await new LocalCall(route.method, caller, environment).unary(route.handler, message)),
+      reply.result = encodeResult(
+        id,
+        await new LocalCall(route.method, caller, environment).unary(route.handler, message),
       );
     } catch (error) {
-      this.#results.push(encodeResult(id, toErrorResponse(toDomainError(error, environment.logger))));
+      reply.result = encodeResult(id, toErrorResponse(toDomainError(error, environment.logger)));
     }
+    if (this.#isClosed) close(reply, true);
+    else this.#replies.push(reply);
     this.#wakeWriter?.();
   }
 
@@ -108,4 +133,9 @@ class CallStream {
     this.#wakeWriter?.();
     this.#wakeReader?.();
   }
+}
+
+function close(reply: Reply, wasReset: boolean): void {
+  reply.wasReset = wasReset;
+  for (const callback of reply.onClose) callback(wasReset);
 }

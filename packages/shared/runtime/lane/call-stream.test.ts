@@ -4,13 +4,22 @@ import { test } from 'node:test';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { CallService, StreamCallsRequestSchema, StreamCallsResponseSchema } from '@fleetmq/gen/client/calls';
 import { ProducerService } from '@fleetmq/gen/client/producer';
+import { PollJobsRequestSchema, QueueService } from '@fleetmq/gen/client/queue';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { DomainError } from '@fleetmq/shared';
 import { toErrorResponse } from '../rpc-errors.ts';
 import { startRpcServer } from '../server/rpc-server.ts';
 import { waitFor } from '../testing/wait.ts';
+import { LocalCall } from './local-call.ts';
 import { methodPath, rawUnary } from './raw.ts';
-import { decodeCall, decodeResult, encodeCall, encodeResult, streamedCallsMax } from './streamed-calls.ts';
+import {
+  decodeCall,
+  decodeResult,
+  encodeCall,
+  encodeResult,
+  mayBeStreamed,
+  streamedCallsMax,
+} from './streamed-calls.ts';
 import { bytesOf, connect, failsWith, textOf } from './testing/lane.ts';
 
 const { produce, produceBatch } = ProducerService.method;
@@ -23,8 +32,7 @@ async function start(serverOptions = {}, clientOptions = {}) {
   const seen = [];
   const handler = async (request, context) => {
     const text = textOf(request);
-    // Only a call with an HTTP/2 stream of its own has `onClose`.
-    seen.push({ text, isStreamed: context.onClose === undefined, context });
+    seen.push({ text, isStreamed: context instanceof LocalCall, context });
     if (text.startsWith('hold')) await held.promise;
     if (text === 'fail') throw new DomainError('NOT_LEADER', 'ask another', { leaderHint: 'b:1', retryAfterMs: 5 });
     return request;
@@ -70,6 +78,31 @@ async function exchange(client, requests) {
     return { responses, error };
   }
 }
+
+test('a poll for jobs is streamed only if it does not wait', () => {
+  const isStreamed = (request) =>
+    mayBeStreamed(
+      methodPath(QueueService.method.pollJobs),
+      toBinary(PollJobsRequestSchema, create(PollJobsRequestSchema, request)),
+    );
+  assert.deepEqual([isStreamed({ maxJobs: 1 }), isStreamed({ maxJobs: 1, maxWait: { seconds: 1n } })], [true, false]);
+});
+
+test('a handler learns when its response has been sent, and when the stream has ended without it', async () => {
+  await using rig = await start();
+  await rig.warmUp();
+  const closes = [];
+  await rig.call('sent');
+  rig.seen[0].context.onClose((wasReset) => closes.push(wasReset));
+  await waitFor('the first response', () => closes.length === 1);
+  const held = rig.call('hold').catch(() => undefined);
+  await waitFor('the second call', () => rig.seen.length === 2);
+  rig.seen[1].context.onClose((wasReset) => closes.push(wasReset));
+  rig.seen[1].context.giveUp(new DomainError('LIMIT_EXCEEDED', 'not read'));
+  await held;
+  await waitFor('the reset', () => closes.length === 2);
+  assert.deepEqual(closes, [false, true]);
+});
 
 test('many sequential calls open few HTTP/2 streams', async () => {
   await using rig = await start();

@@ -271,7 +271,7 @@ class LaneClient implements LaneTransport {
     const timeoutMs = options.timeoutMs ?? this.#limits.defaultTimeoutMs;
     const startedAt = performance.now();
     const path = methodPath(method);
-    if (mayBeStreamed(path) && messageLength(message) < streamedCallBytesMax) {
+    if (messageLength(message) < streamedCallBytesMax && mayBeStreamed(path, message)) {
       const headers = { ...this.#callHeaders?.(method), ...options.headers };
       const response = await this.#callStream.send({ path, timeoutMs, headers, message }, options.signal);
       if (response !== undefined) return { message: response };

@@ -15,7 +15,7 @@ import { methodPath, type RawBidiHandler, type RawContext, type RawUnaryHandler 
 import type { CallEnvironment } from './server-call.ts';
 import { timerMsMax } from './timeout.ts';
 
-interface Caller extends Pick<RawContext, 'connection' | 'header'> {
+interface Caller extends Pick<RawContext, 'connection' | 'header' | 'onClose' | 'giveUp'> {
   readonly signal: AbortSignal | undefined;
   readonly timeoutMs: number | undefined;
   /** The pool that large responses are copied into. */
@@ -32,6 +32,8 @@ export class LocalCall implements RawContext {
   readonly draining: AbortSignal;
   readonly values: ContextValues = createContextValues();
   readonly header: RawContext['header'];
+  readonly onClose?: NonNullable<RawContext['onClose']>;
+  readonly giveUp?: NonNullable<RawContext['giveUp']>;
   readonly #environment: CallEnvironment;
   readonly #buffers: BufferPool | undefined;
   readonly #onOver: Caller['onOver'];
@@ -52,6 +54,8 @@ export class LocalCall implements RawContext {
     this.connection = caller.connection;
     this.draining = environment.draining;
     this.header = caller.header;
+    if (caller.onClose !== undefined) this.onClose = caller.onClose;
+    if (caller.giveUp !== undefined) this.giveUp = caller.giveUp;
     this.#environment = environment;
     this.#buffers = caller.buffers;
     this.#onOver = caller.onOver;

@@ -24,6 +24,9 @@ const streamedPaths: ReadonlySet<string> = new Set([
   '/rustmq.client.ConsumerService/CommitOffsets',
 ]);
 
+const pollJobsPath = '/rustmq.client.QueueService/PollJobs';
+const maxWaitField = 8;
+
 export interface StreamedCall<Message> {
   readonly id: number;
   readonly path: string;
@@ -32,8 +35,15 @@ export interface StreamedCall<Message> {
   readonly message: Message;
 }
 
-export function mayBeStreamed(path: string): boolean {
-  return streamedPaths.has(path);
+/** A poll for jobs needs cancellation only if it waits. Its response can be large, so its handler accounts for it. */
+export function mayBeStreamed(path: string, message: RawMessage): boolean {
+  if (path !== pollJobsPath) return streamedPaths.has(path);
+  if (!(message instanceof Uint8Array)) return false;
+  let waits = false;
+  visitFields(new WireReader(message), (field) => {
+    waits ||= field === maxWaitField;
+  });
+  return !waits;
 }
 
 export function encodeCall({ id, path, timeoutMs, headers, message }: StreamedCall<RawMessage>): Uint8Array[] {

@@ -16,6 +16,7 @@ import type { Participants } from '../shell/coordinators/participants.ts';
 import type { PeerQuestions } from '../shell/coordinators/peer-questions.ts';
 import type { TopicMatcher } from '../shell/coordinators/topic-matcher.ts';
 import type { Transactions } from '../shell/coordinators/transactions.ts';
+import type { Budgets } from '../shell/core-types.ts';
 import type { Fetcher } from '../shell/fetch/fetcher.ts';
 import type { ReaderAdmission } from '../shell/fetch/reader-admission.ts';
 import type { RecordAges } from '../shell/fetch/record-ages.ts';
@@ -53,6 +54,7 @@ export interface RpcContext {
   readonly latest: LatestMetadata;
   readonly link: ControllerLink;
   readonly deletionGuard: DeletionGuard;
+  readonly budgets: Budgets;
   readonly partitions: Partitions;
   readonly producer: Producer;
   readonly producerIds: ProducerIds;

@@ -12,7 +12,14 @@ import { isQueue } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { rightsOf } from '@fleetmq/security/gate';
 import { assertMajor, DomainError, toOffset } from '@fleetmq/shared';
-import { type RawContext, type ServiceRoutes, serviceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
+import {
+  holdUntilLeft,
+  type RawContext,
+  type ServiceRoutes,
+  serviceRoutes,
+  typedRoutes,
+} from '@fleetmq/shared/runtime';
+import { responseBufferFull } from '../shell/fetch/fetcher.ts';
 import { changeJobs, describeQueue, listJobs } from '../shell/queues/management.ts';
 import {
   assertPerCall,
@@ -31,7 +38,25 @@ const waitMaxMs = 30_000;
 const deadlineMarginMs = 250;
 const listedDefault = 100;
 
-export function queueRoutes({ queues, listener, image, latest, localId, assertServing }: RpcContext): ServiceRoutes {
+export function queueRoutes({
+  queues,
+  listener,
+  image,
+  latest,
+  localId,
+  budgets,
+  assertServing,
+}: RpcContext): ServiceRoutes {
+  /** Counts a response until it has been read. A poll that finds no memory gets the same jobs when it is retried. */
+  const held = (response: Uint8Array, call: RawContext): Uint8Array => {
+    // A gateway reads its responses promptly, and limits its own clients.
+    if (listener === 'internal') return response;
+    budgets.answers.roomFor(call.connection);
+    const hold = budgets.answers.hold(response.length, call.connection);
+    if (hold === undefined) throw responseBufferFull(budgets.answers);
+    holdUntilLeft(hold, call);
+    return response;
+  };
   const change = async (action: 'retry' | 'discard', request: RetryJobsRequest | DiscardJobsRequest) => {
     const selection = selectionFromProto(request);
     const { count, skipped } = await changeJobs(await queues.runnerOf(request.queue, listener), action, selection);
@@ -58,9 +83,9 @@ export function queueRoutes({ queues, listener, image, latest, localId, assertSe
             isAllowed: () => rightsOf(call).allows('READ', 'topic', queue),
           },
         );
-        return pollResponse(jobs, leaseMs, refusedReports);
+        return held(pollResponse(jobs, leaseMs, refusedReports), call);
       },
-      async listJobs(bytes: Uint8Array) {
+      async listJobs(bytes: Uint8Array, call: RawContext) {
         const { queue, state, start, limit, omitRecords } = decode(ListJobsRequestSchema, bytes);
         assertPerCall(limit, 'limit');
         const query = {
@@ -70,7 +95,7 @@ export function queueRoutes({ queues, listener, image, latest, localId, assertSe
           omitsRecords: omitRecords,
         };
         const { jobs, next } = await listJobs(await queues.runnerOf(queue, listener), query);
-        return listResponse(jobs, next);
+        return held(listResponse(jobs, next), call);
       },
     },
     {

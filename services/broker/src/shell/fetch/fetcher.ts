@@ -124,7 +124,7 @@ export class Fetcher {
       const left = Math.min(maxBytes, trust, Math.max(answerBytesMin, Math.floor(room / 8)));
       // Reserve the memory before reading, or all concurrent passes would count on the same free capacity.
       const held = room === 0 ? undefined : memory.hold(Math.max(Math.min(left, room), refusal.bytes), context.holder);
-      if (held === undefined) throw this.#noRoom();
+      if (held === undefined) throw responseBufferFull(this.#options.memory);
       try {
         return await this.#pass(asks, left, context, held, refusal);
       } catch (error) {
@@ -152,11 +152,6 @@ export class Fetcher {
     return { ...pass, answers: await Promise.all(answers) };
   }
 
-  #noRoom(): DomainError {
-    const text = `the broker's response buffer is full (${this.#options.memory.bytes} bytes unread; see limits.answer-bytes)`;
-    return new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 100 });
-  }
-
   async #pass(
     asks: Iterable<FetchPartitionParams>,
     bytesMax: number,
@@ -182,7 +177,7 @@ export class Fetcher {
     if (!held.resize(bytes)) {
       refusal.bytes = bytes;
       releaseAnswers(answers);
-      throw this.#noRoom();
+      throw responseBufferFull(this.#options.memory);
     }
     return { answers, bytes, held };
   }
@@ -427,6 +422,11 @@ export interface Located {
   /** The record's timestamp, if it was looked up by time. */
   readonly timestampMs: number | undefined;
   readonly leaderEpoch: number;
+}
+
+export function responseBufferFull({ bytes }: AnswerMemory): DomainError {
+  const text = `the broker's response buffer is full (${bytes} bytes unread; see limits.answer-bytes)`;
+  return new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 100 });
 }
 
 export function failedAnswer(
