@@ -5,6 +5,8 @@ import { AccessScreen } from './access/access-screen.tsx';
 import { GroupList } from './groups/group-list.tsx';
 import { GroupScreen } from './groups/group-screen.tsx';
 import { OverviewScreen } from './overview/overview-screen.tsx';
+import { QueueList } from './queues/queue-list.tsx';
+import { QueueScreen } from './queues/queue-screen.tsx';
 import { LoginScreen } from './session/login-screen.tsx';
 import { endSession, logOut, session, startSession } from './session/session.ts';
 import { ClientContext } from './state/client.ts';
@@ -24,6 +26,7 @@ const sections = [
   { name: 'overview', title: 'Overview' },
   { name: 'topics', title: 'Topics' },
   { name: 'groups', title: 'Groups' },
+  { name: 'queues', title: 'Queues' },
   { name: 'transactions', title: 'Transactions' },
   { name: 'access', title: 'Access' },
 ] as const;
@@ -87,6 +90,7 @@ function Screen({ section, name, identity }: { section: string; name: string | u
   if (section === 'overview') return <OverviewScreen />;
   if (section === 'topics') return name === undefined ? <TopicList /> : <TopicScreen topic={name} />;
   if (section === 'groups') return name === undefined ? <GroupList /> : <GroupScreen groupId={name} />;
+  if (section === 'queues') return name === undefined ? <QueueList /> : <QueueScreen name={name} />;
   if (section === 'transactions') return <TransactionList />;
   if (section === 'access') return <AccessScreen tab={name} identity={identity} />;
   return (

@@ -1,6 +1,8 @@
 /** The queue commands, against one broker. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { NonRetriableError } from '@fleetmq/client';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { commandsFor } from '../testing/terminal.ts';
 
@@ -65,6 +67,24 @@ test('jobs are paged, retried and discarded, and a skipped one fails the command
   assert.equal((await json('retry', 'work', '--dead')).count, 1);
   assert.deepEqual(await states('work'), ['0 waiting', '2 waiting', '3 waiting', '5 waiting']);
   await assertFails(['show', 'work', '4'], 1, /has no job 0:4/);
+});
+
+test("a job's key, value, headers and error stay text", async () => {
+  const hostile = '\x1b]0;title\x07\r\u202e\nstate     forged';
+  await queue('create', 'hostile');
+  await queue('add', 'hostile', hostile, '-k', hostile, '-H', `${hostile}=${hostile}`);
+  await using _ = fleet.client.queue('hostile').work(() => Promise.reject(new NonRetriableError(hostile)));
+  await waitFor('the job to die', async () => (await json('describe', 'hostile')).dead === 1);
+  const shown = await queue('show', 'hostile', '0');
+  assert.deepEqual(shown.match(/^state.*/gm), ['state     dead']);
+  assert.match(shown, /^error .*\\x1b]0;title/m);
+  const listed = await queue('jobs', 'hostile');
+  assert.equal(listed.split('\n').length, 3);
+  const printed = await queue('show', 'hostile', '0', '-o', 'json');
+  assert.doesNotMatch((shown + listed + printed).replaceAll('\n', ''), /[\p{Cc}\p{Bidi_Control}]/u);
+  const { key, value, headers, error } = JSON.parse(printed);
+  assert.deepEqual([key, value, headers], [hostile, hostile, [[hostile, hostile]]]);
+  assert.ok(error.includes(hostile));
 });
 
 test('mistakes are refused, and a topic that is not a queue is left alone', async () => {

@@ -57,20 +57,7 @@ export function RecordDrawer({ record, previous, next, onSelect, onClose }: Draw
       <Facts kind="list" facts={facts} />
       {keyBytes && <Content key={`key ${id}`} title="Key" bytes={keyBytes} />}
       {valueBytes && <Content key={`value ${id}`} title="Value" bytes={valueBytes} />}
-      {headers.length > 0 && (
-        <section class="stack tight">
-          <div class="row spread">
-            <h3>Headers</h3>
-            <CopyButton
-              label="the headers"
-              text={() => headers.map(({ key, value }) => `${key}=${toText(value) ?? toBase64(value)}`).join('\n')}
-            />
-          </div>
-          <pre class="content">
-            {headers.map(({ key, value }) => `${escapeText(key)}: ${preview(value)}`).join('\n')}
-          </pre>
-        </section>
-      )}
+      <Headers headers={headers} />
       <div class="row">
         {source !== undefined && (
           <Button
@@ -103,7 +90,23 @@ export function ShortContent({ bytes, absent }: { bytes: Uint8Array | undefined;
   return <>{preview(bytes)}</>;
 }
 
-function Content({ title, bytes }: { title: string; bytes: Uint8Array }) {
+export function Headers({ headers }: Pick<QueryRecord, 'headers'>) {
+  if (headers.length === 0) return null;
+  return (
+    <section class="stack tight">
+      <div class="row spread">
+        <h3>Headers</h3>
+        <CopyButton
+          label="the headers"
+          text={() => headers.map(({ key, value }) => `${key}=${toText(value) ?? toBase64(value)}`).join('\n')}
+        />
+      </div>
+      <pre class="content">{headers.map(({ key, value }) => `${escapeText(key)}: ${preview(value)}`).join('\n')}</pre>
+    </section>
+  );
+}
+
+export function Content({ title, bytes }: { title: string; bytes: Uint8Array }) {
   const shown = bytes.subarray(0, shownBytesMax);
   const isPrefix = shown.length < bytes.length;
   const views = useMemo((): Record<string, ComponentChildren> => {

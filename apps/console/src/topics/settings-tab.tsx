@@ -1,6 +1,6 @@
 import type { TopicDescription } from '@fleetmq/client/web';
 import { type ConfigEntry, ConfigSource } from '@fleetmq/gen/common/metadata';
-import { formatBytes, formatDuration } from '../format.ts';
+import { formatBytes, formatDuration, plural } from '../format.ts';
 import { useClient } from '../state/client.ts';
 import { type Closable, FormDialog, useDialog } from '../ui/dialog.tsx';
 import { Button, Field, type FormValues } from '../ui/form.tsx';
@@ -19,8 +19,33 @@ export function SettingsTab({
   stats: TopicStats | undefined;
 }) {
   const [dialog, open] = useDialog();
+  const contents =
+    stats === undefined
+      ? 'all its records'
+      : `its ${plural(stats.records, 'record')} (${formatBytes(stats.sizeBytes)})`;
+  const remove = (
+    <Button
+      icon="trash"
+      needs={['DELETE', 'topic', topic.name]}
+      onClick={() =>
+        open((onClose) => <DeleteTopicDialog kind="topic" name={topic.name} contents={contents} onClose={onClose} />)
+      }
+    >
+      Delete topic
+    </Button>
+  );
+  return (
+    <Card title="Settings" aside={!topic.internal && remove}>
+      <SettingsTable topic={topic.name} config={config} />
+      {dialog}
+    </Card>
+  );
+}
+
+export function SettingsTable({ topic, config }: { topic: string; config: readonly ConfigEntry[] }) {
+  const [dialog, open] = useDialog();
   const edit = (entry: ConfigEntry) =>
-    open((onClose) => <SettingDialog topic={topic.name} entry={entry} onClose={onClose} />);
+    open((onClose) => <SettingDialog topic={topic} entry={entry} onClose={onClose} />);
   const columns: Column<ConfigEntry>[] = [
     { title: 'Setting', kind: 'mono', cell: ({ name }) => name },
     { title: 'Value', cell: (entry) => <SettingValue {...entry} /> },
@@ -42,27 +67,18 @@ export function SettingsTab({
       cell: (entry) => (
         <IconButton
           icon="edit"
-          needs={['ALTER', 'topic', topic.name]}
+          needs={['ALTER', 'topic', topic]}
           label={`Edit ${entry.name}`}
           onClick={() => edit(entry)}
         />
       ),
     },
   ];
-  const remove = (
-    <Button
-      icon="trash"
-      needs={['DELETE', 'topic', topic.name]}
-      onClick={() => open((onClose) => <DeleteTopicDialog name={topic.name} stats={stats} onClose={onClose} />)}
-    >
-      Delete topic
-    </Button>
-  );
   return (
-    <Card title="Settings" aside={!topic.internal && remove}>
+    <>
       <Table label="Settings" columns={columns} rows={config} keyOf={({ name }) => name} />
       {dialog}
-    </Card>
+    </>
   );
 }
 
@@ -93,7 +109,7 @@ function SettingDialog({
         label="Value"
         name="value"
         defaultValue={value}
-        hint="Units such as 7d and 10GiB are accepted. Leave it empty to inherit the cluster's default."
+        hint="Units such as 7d and 10GiB are accepted. Leave it empty to inherit the default."
       />
       {/^(retention\.|cleanup\.)/.test(name) && (
         <Notice tone="warning">Records that the new value does not retain are deleted permanently.</Notice>

@@ -1,7 +1,7 @@
 /** The dialogs that create, grow and delete a topic. */
 
 import { describeTopicBackup } from '@fleetmq/client/formats';
-import { formatBytes, plural } from '../format.ts';
+import { plural } from '../format.ts';
 import { useBackup } from '../state/backup.ts';
 import { useClient } from '../state/client.ts';
 import { hasCode } from '../state/errors.ts';
@@ -9,7 +9,7 @@ import { navigate } from '../state/route.ts';
 import { type Closable, FormDialog } from '../ui/dialog.tsx';
 import { Field, type FormValues, Select, TextArea } from '../ui/form.tsx';
 import { Notice } from '../ui/states.tsx';
-import type { TopicShape, TopicStats } from './topic-stats.ts';
+import type { TopicShape } from './topic-stats.ts';
 
 export function CreateTopicDialog({ onClose }: Closable) {
   const { admin } = useClient();
@@ -75,11 +75,14 @@ export function AddPartitionsDialog({ topic: { name, partitionCount }, onClose }
   );
 }
 
-export function DeleteTopicDialog({
-  name,
-  stats,
-  onClose,
-}: Closable & { name: string; stats: TopicStats | undefined }) {
+interface DeleteProps extends Closable {
+  readonly kind: 'topic' | 'queue';
+  readonly name: string;
+  /** What is lost with it, such as `its 3 records`. */
+  readonly contents: string;
+}
+
+export function DeleteTopicDialog({ kind, name, contents, onClose }: DeleteProps) {
   const { admin } = useClient();
   const { value, error } = useBackup();
   const backup = value?.status;
@@ -92,18 +95,14 @@ export function DeleteTopicDialog({
         () => false,
         (failure) => !hasCode(failure, 'UNAUTHORIZED'),
       ));
-    await admin.deleteTopic(name);
-    navigate(['topics']);
-    return `Deleted topic ${name}.${hasFailed ? ' Its last records may not be in the backup.' : ''}`;
+    await (kind === 'queue' ? admin.queues.delete(name) : admin.deleteTopic(name));
+    navigate([`${kind}s`]);
+    return `Deleted ${kind} ${name}.${hasFailed ? ' Its last records may not be in the backup.' : ''}`;
   };
-  const contents =
-    stats === undefined
-      ? 'all its records'
-      : `its ${plural(stats.records, 'record')} (${formatBytes(stats.sizeBytes)})`;
   return (
     <FormDialog
-      title="Delete this topic?"
-      action="Delete topic"
+      title={`Delete this ${kind}?`}
+      action={`Delete ${kind}`}
       isDestructive
       confirmName={name}
       onSubmit={remove}
@@ -111,7 +110,8 @@ export function DeleteTopicDialog({
     >
       <p>
         This {backup ? 'deletes' : 'permanently deletes'} <strong>{name}</strong> and {contents}
-        {!backup && isBackupUnknown && ', unless the cluster has a backup'}. Its producers and consumers will fail.
+        {!backup && isBackupUnknown && ', unless the cluster has a backup'}. Its producers and{' '}
+        {kind === 'queue' ? 'workers' : 'consumers'} will fail.
       </p>
       {backup && <p>{describeTopicBackup(backup)}.</p>}
     </FormDialog>

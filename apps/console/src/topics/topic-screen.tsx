@@ -7,7 +7,7 @@ import { ProduceDialog } from '../records/produce-dialogs.tsx';
 import { RecordsTab } from '../records/records-tab.tsx';
 import { isTransient, messageOf } from '../state/errors.ts';
 import { type Resource, useResource } from '../state/resource.ts';
-import { route } from '../state/route.ts';
+import { href, route } from '../state/route.ts';
 import { useDialog } from '../ui/dialog.tsx';
 import { Button } from '../ui/form.tsx';
 import { Card, Page, Tabs } from '../ui/layout.tsx';
@@ -30,6 +30,7 @@ export function TopicScreen({ topic }: { topic: string }) {
   const description = useResource(topic, ({ admin }, signal) => admin.describeTopic(topic, { signal }));
   const partitionCount = description.value?.topic.partitions.length ?? 0;
   const isRestoring = description.value?.topic.restoring === true;
+  const isQueue = description.value?.config.some(({ name, value }) => name === 'cleanup.policy' && value === 'queue');
   const shape = { name: topic, partitionCount };
   const stats = useResource(topic, (client, signal) => readTopicStats(client, topic, signal));
   const [dialog, open] = useDialog();
@@ -55,6 +56,12 @@ export function TopicScreen({ topic }: { topic: string }) {
   return (
     <Page title={topic} parent="Topics" summary={stats.value && summaryOf(stats.value)} actions={actions}>
       {isRestoring && <Notice tone="warning">The topic {topic} is being restored from a backup.</Notice>}
+      {isQueue && (
+        <Notice>
+          This topic is a <a href={href(['queues', topic])}>queue</a>. Its records include finished jobs, and retention
+          does not apply.
+        </Notice>
+      )}
       {!isRestoring && tab !== 'partitions' && isTransient(stats.error) && (
         <Notice tone="warning">Offsets are unavailable: {messageOf(stats.error)}</Notice>
       )}

@@ -18,7 +18,7 @@ export function useTitle(title: string): void {
 interface PageProps {
   readonly title: string;
   /** The list that this page is an entry of. */
-  readonly parent?: 'Topics' | 'Groups';
+  readonly parent?: 'Topics' | 'Groups' | 'Queues';
   readonly summary?: ComponentChildren;
   readonly actions?: ComponentChildren;
   readonly children: ComponentChildren;

@@ -1,0 +1,112 @@
+/** One queue: its counts and actions, above the jobs or settings that the URL selects. */
+import { escapeText, queueStateOf } from '@fleetmq/client/formats';
+import type { JobState, QueueDescription } from '@fleetmq/client/web';
+import { formatCount, formatDuration, plural } from '../format.ts';
+import { isTransient } from '../state/errors.ts';
+import { useResource } from '../state/resource.ts';
+import { href, route } from '../state/route.ts';
+import { SettingsTable } from '../topics/settings-tab.tsx';
+import { DeleteTopicDialog } from '../topics/topic-dialogs.tsx';
+import { useDialog } from '../ui/dialog.tsx';
+import { Button } from '../ui/form.tsx';
+import { Card, Facts, Page, Tabs } from '../ui/layout.tsx';
+import { Empty, Loaded, Notice } from '../ui/states.tsx';
+import { JobsTab } from './jobs-tab.tsx';
+import { PauseDialog } from './queue-dialogs.tsx';
+import { StateBadge } from './state-badge.tsx';
+
+const tabs = {
+  jobs: 'All jobs',
+  waiting: 'Waiting',
+  delayed: 'Delayed',
+  running: 'Running',
+  dead: 'Dead',
+  settings: 'Settings',
+};
+
+export function QueueScreen({ name }: { name: string }) {
+  const resource = useResource(name, ({ admin }, signal) => admin.queues.describe(name, { signal }));
+  const [dialog, open] = useDialog();
+  const queue = resource.value;
+  const summary = queue && (
+    <>
+      <StateBadge state={queueStateOf(queue)} /> {plural(queue.workers, 'worker')} ·{' '}
+      <a href={href(['topics', name, 'partitions'])}>{plural(queue.partitions, 'partition')}</a>
+    </>
+  );
+  const contents = queue
+    ? `its ${plural(queue.waiting + queue.delayed + queue.running + queue.dead, 'job')}`
+    : 'its jobs';
+  // A queue can be deleted while its coordinator is down.
+  const actions = (queue !== undefined || isTransient(resource.error)) && (
+    <>
+      <Button
+        icon="trash"
+        needs={['DELETE', 'topic', name]}
+        onClick={() =>
+          open((onClose) => <DeleteTopicDialog kind="queue" name={name} contents={contents} onClose={onClose} />)
+        }
+      >
+        Delete
+      </Button>
+      {queue && (
+        <Button
+          icon={queue.paused ? 'play' : 'pause'}
+          needs={['ALTER', 'topic', name]}
+          onClick={() => open((onClose) => <PauseDialog queue={queue} onClose={onClose} />)}
+        >
+          {queue.paused ? 'Resume' : 'Pause'}
+        </Button>
+      )}
+    </>
+  );
+  return (
+    <Page title={name} parent="Queues" summary={summary} actions={actions}>
+      <Loaded resource={resource}>{(loaded) => <QueueDetails queue={loaded} />}</Loaded>
+      {dialog}
+    </Page>
+  );
+}
+
+function QueueDetails({ queue }: { queue: QueueDescription }) {
+  const tab = route.use().path[2] ?? 'jobs';
+  const facts = {
+    Waiting: formatCount(queue.waiting),
+    Delayed: formatCount(queue.delayed),
+    Running: formatCount(queue.running),
+    Dead: formatCount(queue.dead),
+    'Longest wait': formatDuration(queue.longestWaitMs),
+    'Oldest job': formatDuration(queue.oldestAgeMs),
+  };
+  return (
+    <>
+      {queue.problem !== undefined && <Notice tone="danger">Jobs are held up: {escapeText(queue.problem)}</Notice>}
+      <Facts kind="tiles" facts={facts} />
+      <Tabs base={['queues', queue.name]} tabs={tabs} current={tab} />
+      <Tab key={tab} tab={tab} queue={queue} />
+    </>
+  );
+}
+
+function Tab({ tab, queue }: { tab: string; queue: QueueDescription }) {
+  if (tab === 'settings') return <QueueSettings name={queue.name} />;
+  if (Object.hasOwn(tabs, tab)) return <JobsTab queue={queue} state={tab === 'jobs' ? undefined : (tab as JobState)} />;
+  return (
+    <Card>
+      <Empty title="This page does not exist" />
+    </Card>
+  );
+}
+
+function QueueSettings({ name }: { name: string }) {
+  const topic = useResource(name, ({ admin }, signal) => admin.describeTopic(name, { signal }));
+  return (
+    <Card title="Settings" aside={<a href={href(['topics', name, 'settings'])}>All settings of the topic</a>}>
+      <Loaded resource={topic}>
+        {({ config }) => (
+          <SettingsTable topic={name} config={config.filter((entry) => entry.name.startsWith('queue.'))} />
+        )}
+      </Loaded>
+    </Card>
+  );
+}
