@@ -30,18 +30,18 @@ import { Replicator } from './replication/replicator.ts';
 
 export function createCore(options: CoreOptions & { readonly deletionGuard: DeletionGuard }): Core {
   const { config, clock, timers, logger, watch } = options;
-  const { image } = watch;
-  const localId = config.node.id;
+  const [image, localId] = [watch.image, config.node.id];
   const budgets = createBudgets(options);
   const life = { isStopping: false, ending: new AbortController() };
   const moves = (): MoveProgress[] => moveProgress({ image, partitions, replicator });
+  const isDeletionPaused = (): boolean => options.deletionGuard.problem !== undefined;
   const link = createLink(options, {
     failures: () => partitions.failures(),
     logEnds: () => partitions.logEnds(),
     moves,
     unassigned: () => partitions.unassigned,
     freeBytesIfFull: () => budgets.disk.freeBytesIfFull,
-    isDeletionPaused: () => options.deletionGuard.problem !== undefined,
+    isDeletionPaused,
   });
   const brokerEpoch = (): number => link.brokerEpoch;
   const clusterId = (): string => image.cluster.clusterId;
@@ -87,9 +87,9 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     clusterId,
     stopping: life.ending.signal,
     removableEnd,
+    isDeletionPaused,
   });
-  const { groups, queues } = handlers;
-  const backup: Backup = new Backup({ ...options, partitions, groups, queues, headroom: budgets.disk });
+  const backup: Backup = new Backup({ ...options, ...handlers, partitions, headroom: budgets.disk });
   const maintenance = createMaintenance(options, { partitions, brokerEpoch }, removableEnd);
   return {
     link,

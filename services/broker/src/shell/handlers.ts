@@ -39,6 +39,7 @@ export interface HandlerDependencies {
   /** Cancels calls to other brokers. */
   readonly stopping: AbortSignal;
   readonly removableEnd: RemovableEnd;
+  readonly isDeletionPaused: () => boolean;
 }
 
 export function createHandlers(options: CoreOptions, parts: HandlerDependencies): Handlers {
@@ -116,7 +117,7 @@ interface CoordinatorDependencies {
 
 function createCoordinators(
   options: CoreOptions,
-  { partitions, serving, removableEnd }: HandlerDependencies,
+  { partitions, serving, removableEnd, isDeletionPaused }: HandlerDependencies,
   { producer, fetcher, enlister, brokers, peers }: CoordinatorDependencies,
 ): Coordinators {
   const { config, clock, timers, random, logger, checksum, calls, watch } = options;
@@ -159,7 +160,7 @@ function createCoordinators(
     transactions,
     matcher,
     participants,
-    queues: new Queues({ ...likeGroups, peers: queuePeers, latest: options.latest }),
+    queues: new Queues({ ...likeGroups, peers: queuePeers, latest: options.latest, isDeletionPaused }),
     newMemberId: () => randomId(random),
   };
 }

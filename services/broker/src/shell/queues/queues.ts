@@ -32,6 +32,8 @@ import { type QueueHost, QueueRunner, type QueueRunnerOptions } from './queue-ru
 export interface QueuesOptions extends CoordinatorsOptions {
   readonly peers: QueuePeers;
   readonly latest: Pick<LatestMetadata, 'reach'>;
+  /** True while the controllers' metadata may have lost topics. */
+  readonly isDeletionPaused: () => boolean;
 }
 
 const cacheBytes = 32 * 1_048_576;
@@ -162,10 +164,10 @@ export class Queues implements Disposable {
 
   /** An earlier coordinator may have had newer metadata, so only the controllers can confirm that a topic is gone. */
   async #forgetDeleted(host: QueueHost): Promise<void> {
-    const { watch, latest } = this.#options;
+    const { watch, latest, isDeletionPaused } = this.#options;
     const isUnknown = (topicId: string): boolean => watch.image.topicById(topicId as TopicId) === undefined;
     const unknown = host.coordinator.topicIds().filter(isUnknown);
-    if (unknown.length === 0) return;
+    if (unknown.length === 0 || isDeletionPaused()) return;
     // The next tick looks again, whether or not this succeeds.
     const isLatest = await latest.reach().finally(() => this.#attended.delete(host));
     if (isLatest) await host.callAll((coordinator) => unknown.filter(isUnknown).map((id) => coordinator.forget(id)));

@@ -1,0 +1,94 @@
+/** A restored queue continues where the original was: finished jobs stay finished, and the others keep their state. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Client, codec, NonRetriableError } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { restore, startBackedUp, storeDirectory } from './cluster.ts';
+
+const statesOf = ({ admin }: Client, queue: string) =>
+  Array.fromAsync(admin.queues.jobs(queue), ({ offset, state, attempt, error }) => [offset, state, attempt, error]);
+
+/** Runs the jobs that are due, and returns their values and attempts. */
+async function drain(client: Client, name: string) {
+  const seen = [];
+  await using _ = client.queue(name, { value: codec.string }).work(({ value, attempt }) => seen.push([value, attempt]));
+  await waitFor('an idle queue', async () => {
+    const { waiting, running } = await client.admin.queues.describe(name);
+    return waiting + running === 0;
+  });
+  return seen;
+}
+
+test('a queue is restored with its attempts, delays, dead jobs and job IDs, also alone and to an earlier time', async () => {
+  using store = storeDirectory();
+  {
+    await using old = await startBackedUp(store.path);
+    const { client } = old;
+    const { queues, backup } = client.admin;
+    await queues.create('jobs', { backoffMs: 3_600_000 });
+    const queue = client.queue('jobs', { value: codec.string });
+    await queue.add('delayed', { delayMs: 3_600_000 });
+    await queue.addMany(['dead', 'failing', 'done', 'running'].map((value) => ({ value, jobId: value })));
+    const [started, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const worker = queue.work(async ({ value }) => {
+      if (value === 'dead') throw new NonRetriableError('never');
+      if (value === 'failing') throw new Error('later');
+      if (value !== 'running') return;
+      started.resolve();
+      await released.promise;
+    });
+    await started.promise;
+    await queue.add('waiting');
+    const { backupTimeMs: timeMs } = await backup.sync().then(() => backup.status());
+    const closing = worker.close();
+    await waitFor('a later time', () => Date.now() > timeMs + 10);
+    released.resolve();
+    await closing;
+    await backup.sync();
+
+    await restore(client, { topic: 'jobs', as: 'earlier', at: new Date(timeMs) });
+    assert.deepEqual(await drain(client, 'earlier'), [
+      ['running', 2],
+      ['waiting', 1],
+    ]);
+    await queues.delete('earlier');
+    await backup.sync();
+  }
+
+  await using fresh = await startBackedUp(store.path, { brokers: 3 });
+  const { client } = fresh;
+  await restore(client);
+  assert.deepEqual(await statesOf(client, 'jobs'), [
+    [0, 'delayed', 0, undefined],
+    [1, 'dead', 1, 'NonRetriableError: never'],
+    [2, 'delayed', 1, 'Error: later'],
+    [5, 'waiting', 0, undefined],
+  ]);
+  await client.queue('jobs').addMany(['done', 'new'].map((value) => ({ value, jobId: value })));
+  await client.admin.queues.retry('jobs', [{ partition: 0, offset: 2 }]);
+  assert.deepEqual(await drain(client, 'jobs'), [
+    ['failing', 2],
+    ['waiting', 1],
+    ['new', 1],
+  ]);
+});
+
+test('the records of finished jobs are deleted only after the backup has them', async () => {
+  using store = storeDirectory();
+  await using fleet = await startBackedUp(store.path, {
+    broker: { 'backup.interval-ms': '1h', 'backup.chunk-bytes': '4 KiB' },
+  });
+  const { client } = fleet;
+  const startOffset = async () => Number((await client.admin.listOffsets('jobs', 'earliest'))[0].offset);
+  await client.admin.queues.create('jobs');
+  await client.queue('jobs').add('fills a chunk'.padEnd(5_000));
+  await client.admin.backup.sync();
+  await client.admin.backup.sync();
+  await client.queue('jobs').add('not yet');
+  assert.equal((await drain(client, 'jobs')).length, 2);
+  await fleet.clock.advance(11_000);
+  await waitFor('the deletion', async () => (await startOffset()) > 0);
+  assert.equal(await startOffset(), 1);
+  await client.admin.backup.sync();
+  assert.deepEqual((await client.admin.backup.verify()).problems, []);
+});
