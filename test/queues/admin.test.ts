@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 
 const fleet = await startFleet({ controllers: 1, brokers: 2 });
@@ -74,4 +75,17 @@ test('mistakes are refused, and change nothing', async () => {
   await queues.create('new', { validateOnly: true });
   await assert.rejects(queues.describe('new'), { code: 'TOPIC_NOT_FOUND' });
   assert.equal((await queues.describe('large')).waiting, 5);
+});
+
+test('no job runs after a purge has returned', async () => {
+  await queues.create('purged');
+  const queue = client.queue('purged');
+  await queue.add('old');
+  assert.equal((await queues.describe('purged')).waiting, 1);
+  await queues.purge('purged');
+  const first = Promise.withResolvers();
+  await using _worker = queue.work(({ offset }) => first.resolve(offset));
+  await waitFor('the worker', async () => (await queues.describe('purged')).workers === 1);
+  const { offset } = await queue.add('new');
+  assert.equal(await first.promise, offset);
 });

@@ -121,8 +121,8 @@ export class Client implements AsyncDisposable {
   readonly #ports: ClientPorts;
   readonly #timeoutMs: number;
   readonly #children = new Map<Child, ChildKind>();
-  /** The kinds that `close` has reached, of which no more may be created. */
   readonly #disconnecting = new AbortController();
+  /** The kinds that `close` has reached, of which no more may be created. */
   readonly #closedKinds = new Set<ChildKind>();
   /** Shared by all queues, and created for the first job. */
   #jobProducer: Producer | undefined;

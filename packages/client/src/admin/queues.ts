@@ -156,6 +156,8 @@ export class Queues {
       ends.map(({ topic, partition, offset }) => ({ topic, partition, beforeOffset: offset })),
       bounds,
     );
+    // The coordinator would notice only within seconds, and lease cached jobs meanwhile. One that is down has none.
+    await this.describe(name, { ...bounds, timeoutMs: listedTimeoutMs }).catch(() => undefined);
   }
 
   /**
