@@ -14,7 +14,16 @@ import {
 } from '@fleetmq/gen/client/queue';
 import type { QueueConfig } from '@fleetmq/metadata';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
-import { DomainError, jobDelayMaxMs, jobsPerCallMax, toOffset, WireWriter, writeText } from '@fleetmq/shared';
+import {
+  DomainError,
+  fieldTag,
+  jobDelayMaxMs,
+  jobsPerCallMax,
+  toOffset,
+  WireWriter,
+  wireVarint,
+  writeText,
+} from '@fleetmq/shared';
 
 /** A job as it was when a request was decided. Only the fields of `job` that never change may be read. */
 export interface JobView extends Pick<Job, 'state' | 'dueMs' | 'attempt' | 'expirations' | 'error'> {
@@ -111,7 +120,8 @@ export function descriptionToProto(description: QueueDescription): DescribeQueue
 /** Encodes a PollJobsResponse. */
 export function pollResponse(jobs: readonly JobView[], leaseMs: number, refusedReports: readonly number[]): Uint8Array {
   const writer = writeTime(jobsWriter(jobs), 4, leaseMs);
-  for (const index of refusedReports) writer.varintField(5, index);
+  // `varintField` would omit the index 0.
+  for (const index of refusedReports) writer.varint(fieldTag(5, wireVarint)).varint(index);
   return writer.finish();
 }
 
