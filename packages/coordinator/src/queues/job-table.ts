@@ -40,6 +40,12 @@ export class JobTable {
       else this.#insert({ ...decodePage(value), slot });
     }
     for (let slot = this.#lastSlot; slot > cursorsSlot; slot--) if (!stored.has(slot)) this.#freeSlots.push(slot);
+    // A failover can leave jobs past the cursor. They will be read again, so they must not run before that.
+    const unread: Job[] = [];
+    this.visit((job) => {
+      if (job.offset >= this.cursor(job.partition)) unread.push(job);
+    });
+    for (const job of unread) this.delete(job);
   }
 
   /** The partition's next offset to read. */

@@ -278,6 +278,41 @@ describe('storage', () => {
     }
   });
 
+  test('a job that was stored without its cursor does not run twice', () => {
+    const here = new Harness();
+    here.add();
+    here.store(here.queue.table.changes().slice(0, -1));
+    here.failOver();
+    let runs = 0;
+    for (let round = 0; round < 2; round++) {
+      for (const receipt of here.lease()) runs += Number(here.report(receipt, 'completed'));
+      if (here.queue.table.cursor(0) === 0) here.add();
+    }
+    assert.equal(runs, 1);
+  });
+
+  for (const hasExpired of [false, true]) {
+    test(`a key stays exclusive if a lease was stored without the end of the one before (expired: ${hasExpired})`, () => {
+      const here = new Harness();
+      here.add({ key: 'k' });
+      here.queue.table.setCursor(0, 128);
+      for (let count = 0; count < 2; count++) here.add({ key: 'k' });
+      const [first] = here.lease();
+      here.store();
+      here.add({ key: 'k' });
+      here.report(first, 'completed');
+      const [second] = here.lease();
+      here.store(here.queue.table.changes().slice(0, 1));
+      here.failOver();
+
+      if (hasExpired) here.pass(defaults.leaseMs + queueLeaderLeaseMs);
+      else assert.equal(here.report(first, 'completed'), true);
+      const retried = here.queue.leasedTo({ workerId: 'w', requestId: second.leaseRequestId }, here.moment);
+      const leased = [...retried, ...here.lease()].map(({ offset, attempt }) => [offset, attempt]);
+      assert.deepEqual(leased, [hasExpired ? [0, 2] : [128, 1]]);
+    });
+  }
+
   test('the stored form does not change', () => {
     const here = new Harness();
     here.add({ key: 'k', id: 'x' });

@@ -7,7 +7,7 @@
 import { jobErrorLengthMax } from '@fleetmq/shared';
 import type { Heap } from './heap.ts';
 import type { JobTable } from './job-table.ts';
-import { isSuspect, Schedule } from './schedule.ts';
+import { isOlder, isSuspect, Schedule } from './schedule.ts';
 import {
   createJob,
   type Job,
@@ -54,6 +54,7 @@ export class Queue {
     this.#limits = limits;
     this.#onEvent = onEvent;
     this.schedule.advance(moment.wallMs);
+    undoSecondStarts(table);
     table.visit((job) => {
       if (job.lease !== undefined) job.lease.expiresAtMs = moment.nowMs + moment.settings.leaseMs + queueLeaderLeaseMs;
       this.#index(job);
@@ -84,9 +85,6 @@ export class Queue {
 
   /** Adds a job that was read at or after the cursor. Returns undefined for a duplicate. */
   add(fields: NewJob): Job | undefined {
-    // A failover can leave pages that are ahead of the cursor.
-    const known = this.table.get(fields);
-    if (known !== undefined) return known;
     if (this.#ids.has(fields.id)) {
       this.#onEvent('duplicate');
       return undefined;
@@ -289,6 +287,27 @@ export class Queue {
     const held = this.workers.get(lease.workerId);
     if (held?.delete(job) === true && held.size === 0) this.workers.delete(lease.workerId);
   }
+}
+
+/**
+ * A large change spans several batches, so a failover can keep the start of a job without the end of the job that had
+ * its key before. No worker has received the later job, and it is made to wait for its key again.
+ */
+function undoSecondStarts(table: JobTable): void {
+  const started = new Map<number, Job>();
+  table.visit((job) => {
+    if (job.key === 0 || job.attempt === 0 || job.state === 'archived' || job.state === 'acknowledged') return;
+    const rival = started.get(job.key);
+    const isFirst =
+      rival === undefined || (job.attempt === rival.attempt ? isOlder(job, rival) : job.attempt > rival.attempt);
+    if (isFirst) started.set(job.key, job);
+    const second = isFirst ? rival : job;
+    if (second === undefined) return;
+    second.state = 'available';
+    second.lease = undefined;
+    [second.attempt, second.expirations] = [0, 0];
+    table.touch(second);
+  });
 }
 
 function textLengthOf({ state, id, error }: Job): number {

@@ -20,7 +20,7 @@ export function isSuspect(job: Job): boolean {
 }
 
 /** A key spans partitions only if its producers partition differently, or if partitions were added. */
-function isOlder(left: Job, right: Job): boolean {
+export function isOlder(left: Job, right: Job): boolean {
   return left.partition === right.partition ? left.offset < right.offset : left.addedMs < right.addedMs;
 }
 
@@ -90,10 +90,7 @@ export class Schedule {
       this.#block(line, line.front);
       line.front = job;
       this.#place(job);
-    }
-    // Two jobs of a key can both be acquired after a failover in the middle of a change. No worker received the second.
-    else if (job.state === 'acquired') this.#place(job);
-    else this.#block(line, job);
+    } else this.#block(line, job);
   }
 
   /** Whether `job` replaces the front job of its key. */
