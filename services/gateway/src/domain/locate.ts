@@ -1,5 +1,5 @@
 /** Looks up where to send a partition's calls: its leader's internal listener, according to the metadata. */
-import { type BrokerState, endpointOf, type MetadataImage, urlOfEndpoint } from '@fleetmq/metadata';
+import { type BrokerState, endpointOf, type MetadataImage, requireLevel, urlOfEndpoint } from '@fleetmq/metadata';
 import { DomainError, isReplaced, isTopicName, type TopicPartitionName, topicReplaced } from '@fleetmq/shared';
 
 /** A broker and the address at which the gateway calls it. */
@@ -76,6 +76,12 @@ export function brokersInService(image: MetadataImage): Leader[] {
       .filter((leader) => leader !== undefined);
   const active = inState('active');
   return active.length > 0 ? active : inState('draining');
+}
+
+/** Throws UNSUPPORTED_VERSION if the cluster is below this level, and NOT_AVAILABLE while its level is unknown. */
+export function requireKnownLevel(image: MetadataImage, level: Parameters<typeof requireLevel>[1]): void {
+  if (image.version === 0) throw nothingKnown();
+  requireLevel(image.cluster.features, level);
 }
 
 function nothingKnown(): DomainError {

@@ -1,8 +1,9 @@
 /** QueueService: forwards each call as bytes to the queue's coordinator. */
 import type { DescMethod } from '@bufbuild/protobuf';
 import { QueueService } from '@fleetmq/gen/client/queue';
-import { queuesLevel, requireLevel } from '@fleetmq/metadata';
+import { queuesLevel } from '@fleetmq/metadata';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
+import { requireKnownLevel } from '../domain/locate.ts';
 import { heldAnswer } from '../shell/answers.ts';
 import { callAnyBroker } from '../shell/routing/broker-calls.ts';
 import { callCoordinator } from '../shell/routing/coordinator-calls.ts';
@@ -17,7 +18,7 @@ export function queueRoutes({
   const { method } = QueueService;
   const forward = (call: DescMethod) => (request: Uint8Array, context: RawContext) => {
     // Brokers of an earlier release do not have this service.
-    requireLevel(upstreams.image.cluster.features, queuesLevel);
+    requireKnownLevel(upstreams.image, queuesLevel);
     return heldAnswer(answers, context, bounds, () =>
       call === method.listQueues
         ? callAnyBroker(upstreams, call, request, context)
