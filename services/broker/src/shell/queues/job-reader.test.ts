@@ -95,3 +95,16 @@ test('an unreachable partition keeps its jobs, and is a problem until it is back
   await reader.catchUp();
   assert.equal(reader.problem, undefined);
 });
+
+test("an error from a partition's leader neither ends nor redirects the worker", async () => {
+  const { log, reader, cache, jobs } = await start();
+  cache.clear();
+  for (const code of ['TOPIC_NOT_FOUND', 'NOT_LEADER']) {
+    log.error = new DomainError(code, 'refused', { leaderHint: 'other:7611' });
+    await assert.rejects(reader.recordOf(jobs()[0]), {
+      code: 'NOT_AVAILABLE',
+      leaderHint: undefined,
+      message: 'partition 0 cannot be read: refused',
+    });
+  }
+});

@@ -137,7 +137,7 @@ export class JobReader {
     if (found !== undefined) cache.set(job, found);
     else if (batches.length > 0 && queue.drop(partition, job.offset, job.offset + 1) > 0) {
       logger.warn({ partition, offset: job.offset }, 'dropped a job whose record is not in the log');
-    } else if (queue.table.get(job) === job) throw notReadable(job);
+    } else if (queue.table.get(job) === job) throw notReadable(partition, `offset ${job.offset} is not readable yet`);
     return found;
   }
 
@@ -167,7 +167,10 @@ export class JobReader {
   /** Reads from the leader, and drops the jobs that have turned out to be outside the log. */
   async #read(offset: number, maxBytes: number, maxWaitMs: number): Promise<ReadResult> {
     const { peers, topicId, partition, queue, signal, logger } = this.#options;
-    const found = await peers.read({ topicId, partition, offset, maxBytes, maxWaitMs }, signal);
+    const found = await peers.read({ topicId, partition, offset, maxBytes, maxWaitMs }, signal).catch((error) => {
+      // A worker would take the leader's error for the coordinator's, and follow its hint or stop.
+      throw isDomainError(error) ? notReadable(partition, error.message) : error;
+    });
     if (signal.aborted) throw signal.reason;
     const { nextOffset, logStartOffset, lastStableOffset } = found;
     this.problem = undefined;
@@ -205,12 +208,14 @@ export class JobReader {
       await step();
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      this.problem = `partition ${partition} cannot be read: ${error.message}`;
+      this.problem = (error.code === 'NOT_AVAILABLE' ? error : notReadable(partition, error.message)).message;
       await pause(timers, retryMs, signal);
     }
   }
 }
 
-function notReadable({ offset }: Job): DomainError {
-  return new DomainError('NOT_AVAILABLE', `offset ${offset} is not readable yet`, { retryAfterMs: retryMs });
+function notReadable(partition: number, reason: string): DomainError {
+  return new DomainError('NOT_AVAILABLE', `partition ${partition} cannot be read: ${reason}`, {
+    retryAfterMs: retryMs,
+  });
 }
