@@ -38,6 +38,7 @@ export const stages: readonly Stage[] = [
   simulation('secured', 2),
   simulation('kafka', 2),
   simulation('backup', 2),
+  simulation('queues', 2),
   properties(2),
   chaos('controllers', missingChaosRequirement, (seed) => ['--controllers', seed % 2 === 0 ? '3' : '5']),
   chaos('fleet', missingFleetRequirement, () => []),

@@ -2,6 +2,7 @@
 import { catchMutant } from './controllers/catch-mutant.ts';
 import { runControllers } from './controllers/run.ts';
 import { catchFleetMutant } from './fleet/catch-mutant.ts';
+import { queues } from './fleet/queues/seed.ts';
 import { runFleet } from './fleet/run.ts';
 import { backup, kafka, secured } from './fleet/seed.ts';
 import { accessMutants } from './mutants/access.ts';
@@ -9,6 +10,7 @@ import { backupMutants } from './mutants/backup.ts';
 import type { CatchOptions, CatchResult } from './mutants/catch.ts';
 import { fleetMutants } from './mutants/fleet.ts';
 import { kafkaMutants } from './mutants/kafka.ts';
+import { queueMutants } from './mutants/queues.ts';
 import { mutants } from './mutants.ts';
 import type { RunResult } from './run-result.ts';
 
@@ -58,6 +60,12 @@ export const scenarios: readonly Scenario[] = [
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...backup(seed), ...lasting(faultsMs) }, print }),
     mutants: backupMutants,
     catchMutant: (name, options) => catchFleetMutant(named(backupMutants, name), options),
+  },
+  {
+    name: 'queues',
+    run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...queues(seed), ...lasting(faultsMs) }, print }),
+    mutants: queueMutants,
+    catchMutant: (name, options) => catchFleetMutant(named(queueMutants, name), options),
   },
 ];
 

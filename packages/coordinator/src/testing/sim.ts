@@ -2,3 +2,5 @@
 export { ClassicChange } from '../classic/change.ts';
 export { ClassicGroups } from '../classic/groups.ts';
 export { GroupChange } from '../group-change.ts';
+export { JobTable } from '../queues/job-table.ts';
+export { Schedule } from '../queues/schedule.ts';

@@ -1,7 +1,7 @@
 /**
  * Duplicates calls up to a few seconds later, after whatever has happened since, as a proxy or client does when it
- * retries a request that it believes was lost. Only transaction and group calls are duplicated, since all of them
- * promise to be idempotent.
+ * retries a request that it believes was lost. Only transaction, group and queue calls are duplicated, since all of
+ * them promise to be safe to retry.
  */
 import type { LaneTransport } from '@fleetmq/shared/runtime';
 import type { SimProcess } from '../process.ts';
@@ -14,6 +14,7 @@ const repeatable: ReadonlySet<string> = new Set([
   'EndTransaction',
   'GroupHeartbeat',
   'CommitOffsets',
+  'RetryJobs',
 ]);
 /** Most come soon, and some when much has changed. */
 const lateMaxMs = 10_000;
@@ -27,15 +28,25 @@ function isRepeatable(method: string, request: object): boolean {
 export function withDoubles(lane: LaneTransport, { seed, random, counts }: FleetWorld, process: SimProcess) {
   if (seed.doubledRate === 0) return lane;
   const chance = random(`doubles of ${process.name}`);
+  const replayLater = (name: string, call: () => Promise<unknown>): void => {
+    if (chance.next() >= seed.doubledRate) return;
+    process.after(lateMaxMs * chance.next() ** 3, () => {
+      counts.add(`calls that came twice: ${name}`);
+      call().catch(() => undefined);
+    });
+  };
   const real = lane.unary;
   const unary: LaneTransport['unary'] = (method, signal, timeoutMs, header, input, values) => {
-    if (isRepeatable(method.name, input) && chance.next() < seed.doubledRate) {
-      process.after(lateMaxMs * chance.next() ** 3, () => {
-        counts.add(`calls that came twice: ${method.name}`);
-        real(method, undefined, timeoutMs, header, input, values).catch(() => undefined);
-      });
+    if (isRepeatable(method.name, input)) {
+      replayLater(method.name, () => real(method, undefined, timeoutMs, header, input, values));
     }
     return real(method, signal, timeoutMs, header, input, values);
   };
-  return Object.assign(lane, { unary });
+  const realRaw = lane.rawUnary.bind(lane);
+  const rawUnary: LaneTransport['rawUnary'] = (method, request, call) => {
+    if (method.name === 'PollJobs')
+      replayLater(method.name, () => realRaw(method, request, { ...call, signal: undefined }));
+    return realRaw(method, request, call);
+  };
+  return Object.assign(lane, { unary, rawUnary });
 }

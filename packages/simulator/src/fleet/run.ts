@@ -39,7 +39,9 @@ import { SimGateway } from './gateway.ts';
 import { KafkaWorkload } from './kafka/workload.ts';
 import { MoveTrial } from './move-trial.ts';
 import { FleetOperator } from './operator.ts';
-import { type FleetSeedPart, fleetSeed } from './seed.ts';
+import type { QueuesSeedPart } from './queues/seed.ts';
+import { QueueWorkload } from './queues/workload.ts';
+import { fleetSeed } from './seed.ts';
 import { type FleetScript, Stage } from './stage.ts';
 import { ThrottledMoves } from './throttled-moves.ts';
 import { type FleetWorld, firstMember, firstProgram, firstTransactor, outputName } from './world.ts';
@@ -52,7 +54,7 @@ export interface FleetRunOptions {
   /** What a mutant changes. */
   readonly twists?: FleetTwists;
   /** Instead of what the seed draws. */
-  readonly fixed?: FleetSeedPart | undefined;
+  readonly fixed?: Partial<QueuesSeedPart> | undefined;
   /** Instead of the faults that the seed draws. */
   readonly script?: FleetScript | undefined;
 }
@@ -106,6 +108,7 @@ class FleetRun {
   readonly #resets: OffsetResets | undefined;
   readonly #secured: SecuredWorkload | undefined;
   readonly #kafka: KafkaWorkload | undefined;
+  readonly #queue: QueueWorkload | undefined;
   readonly #store: SimStore | undefined;
   readonly #backup: BackupWatch | undefined;
   readonly #script: FleetScript | undefined;
@@ -184,6 +187,7 @@ class FleetRun {
     const checks = { history: this.#history, ledger: this.#group, invariants: this.#invariants };
     this.#kafka =
       seed.kafkaClients && new KafkaWorkload(world, seed.kafkaClients, { ...watchers, ...checks, reference });
+    this.#queue = seed.queue && new QueueWorkload(world, seed.queue, { ...targets, ...checks, deletions });
   }
 
   get #hasGroup(): boolean {
@@ -194,10 +198,9 @@ class FleetRun {
     const auditors = this.#members.length > 0 ? [this.#auditor] : [];
     const watchers = this.#programs.length > 0 ? [this.#programWatcher] : [];
     const clients = [...this.#producers, ...this.#consumers, ...this.#transactors, ...this.#members, ...this.#programs];
-    const others = [this.#remade, this.#keyedCaller, this.#lateTopic, this.#resets, this.#secured, this.#kafka].filter(
-      (each) => each !== undefined,
-    );
-    return [...clients, ...auditors, ...watchers, ...others];
+    const others = [this.#remade, this.#keyedCaller, this.#lateTopic, this.#resets];
+    const scenarios = [this.#secured, this.#kafka, this.#queue];
+    return [...clients, ...auditors, ...watchers, ...others, ...scenarios].filter((each) => each !== undefined);
   }
 
   /** Those who change what is there. */
@@ -266,6 +269,7 @@ class FleetRun {
     }
     await this.#secured?.prepare();
     await this.#operator.createTopic();
+    await this.#queue?.prepare();
     if (this.#hasGroup) await this.#operator.createGroup();
     for (const each of this.#load) each.start();
   }
@@ -280,6 +284,7 @@ class FleetRun {
       this.#states.look();
       this.#secured?.ledger.look();
       this.#backup?.look();
+      this.#queue?.look();
       isPassed = isDone();
       return isPassed || world.failure !== undefined;
     });
@@ -332,6 +337,7 @@ class FleetRun {
     if (this.#secured !== undefined) yield this.#secured.progressPhase(elapsedMs, convergence.lost);
     if (this.#kafka !== undefined) yield this.#kafka.stablePhase(elapsedMs);
     if (this.#backup !== undefined) yield this.#backup.catchUpPhase(elapsedMs);
+    if (this.#queue !== undefined) yield this.#queue.drainPhase(elapsedMs);
   }
 
   #newMoveTrial(): MoveTrial {
@@ -352,6 +358,7 @@ class FleetRun {
     if (this.#secured !== undefined) needed.push('guests denied');
     if (this.#kafka !== undefined) needed.push('kafka: assignments');
     if (this.#backup !== undefined) needed.push('backup: points');
+    if (this.#queue !== undefined) needed.push('jobs: confirmed');
     return resultOf(this.world, needed);
   }
 }

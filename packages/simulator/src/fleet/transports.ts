@@ -5,7 +5,12 @@ import { withDoubles } from './doubles.ts';
 import type { FleetWorld } from './world.ts';
 
 /** The ways of one process to everybody, one per address, as connections are pooled. */
-export function transportsOf(world: FleetWorld, process: SimProcess, from: number): (url: string) => LaneTransport {
+export function transportsOf(
+  world: FleetWorld,
+  process: SimProcess,
+  from: number,
+  onLane?: (lane: LaneTransport) => void,
+): (url: string) => LaneTransport {
   const { network, seed } = world;
   const lanes = new Map<string, LaneTransport>();
   return (url) => {
@@ -13,6 +18,7 @@ export function transportsOf(world: FleetWorld, process: SimProcess, from: numbe
     if (known !== undefined) return known;
     const plain = network.lane(from, process, Number(new URL(url).port), { streamBytes: seed.streamBytes });
     const lane = withDoubles(plain, world, process);
+    onLane?.(lane);
     lanes.set(url, lane);
     return lane;
   };

@@ -31,6 +31,9 @@ export const lateName = 'late';
 /** Deleted and made anew, again and again. */
 export const remadeName = 'again';
 
+/** The job queue of the "queues" scenario. */
+export const queueName = 'jobs';
+
 /** A partition of a topic. */
 export interface PartitionId {
   readonly topic: string;
@@ -86,6 +89,11 @@ const others = [
   'guest: browser',
   'kafka clients',
   'backup operator',
+  'queue operator',
+  'job producer',
+  'worker 1',
+  'worker 2',
+  'worker 3',
 ] as const;
 const firstOther = 60;
 

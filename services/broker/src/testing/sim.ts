@@ -37,6 +37,8 @@ export { ReplicaLogs } from '../shell/partitions/replica-logs.ts';
 export { WatermarkFile } from '../shell/partitions/watermarks.ts';
 export { AckQueue } from '../shell/produce/ack-queue.ts';
 export { Producer } from '../shell/produce/producer.ts';
+export { QueuePeers } from '../shell/queues/queue-peers.ts';
+export { QueueRunner } from '../shell/queues/queue-runner.ts';
 export { CatchUpThrottles } from '../shell/replication/catch-up-throttles.ts';
 export { Feed } from '../shell/replication/feed.ts';
 export { ReplicationReceiver } from '../shell/replication/follower.ts';

@@ -1,7 +1,7 @@
 /** Opens production clients, each at its own address. */
 import type { Client } from '@fleetmq/client';
 import { type CoordinatorCalls, createSimClient, createSimCoordinatorCalls } from '@fleetmq/client/sim';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { type LaneTransport, nodeChecksum } from '@fleetmq/shared/runtime';
 import { SimProcess } from '../../process.ts';
 import { transportsOf } from '../transports.ts';
 import { clientAddress, clientListener, type FleetWorld, gatewayUrl, urlOf } from '../world.ts';
@@ -17,6 +17,19 @@ export function openClient(
   const auth = token === undefined ? {} : { auth: { token }, allowPlaintextAuth: true };
   const options = { clientId: `client-${number}`, timeoutMs: 10_000, ...auth };
   return createSimClient(options, { ...partsOf(world, number, viaGateway, process), checksum: nodeChecksum });
+}
+
+/** `onLane` receives each of the client's transports before its first call. */
+export function openObservedClient(
+  world: FleetWorld,
+  number: number,
+  viaGateway: boolean,
+  process: SimProcess,
+  onLane: (lane: LaneTransport) => void,
+): Client {
+  const transportAt = transportsOf(world, process, clientAddress + number, onLane);
+  const parts = { ...partsOf(world, number, viaGateway, process), transportAt, checksum: nodeChecksum };
+  return createSimClient({ clientId: `client-${number}` }, parts);
 }
 
 /** Through the gateway; to the brokers, any of them first; or to this one first. */

@@ -1,0 +1,87 @@
+/**
+ * Reports a worker's PollJobs calls to the ledger from beneath the client, which does not expose the time of each try or
+ * the verdict on each report.
+ */
+import { fromBinary } from '@bufbuild/protobuf';
+import {
+  JobOutcome,
+  type JobPosition,
+  type JobReport,
+  type PollJobsRequest,
+  PollJobsRequestSchema,
+  type PollJobsResponse,
+  PollJobsResponseSchema,
+  QueueService,
+} from '@fleetmq/gen/client/queue';
+import { ErrorCode } from '@fleetmq/gen/common/errors';
+import { durationFromProto } from '@fleetmq/metadata/wire';
+import type { LaneTransport } from '@fleetmq/shared/runtime';
+import type { FleetWorld } from '../world.ts';
+import type { JobLedger, Outcome, TrackedLease } from './ledger.ts';
+import { backoffMs } from './seed.ts';
+
+const outcomes: Readonly<Record<number, Outcome>> = {
+  [JobOutcome.COMPLETED]: 'completed',
+  [JobOutcome.FAILED]: 'failed',
+  [JobOutcome.REJECTED]: 'rejected',
+  [JobOutcome.RELEASED]: 'released',
+};
+
+/** Observes one incarnation of a worker. */
+export class PollTap {
+  readonly #world: FleetWorld;
+  readonly #ledger: JobLedger;
+  /** By `receiptOf`. */
+  readonly #leases = new Map<string, TrackedLease>();
+
+  constructor(world: FleetWorld, ledger: JobLedger) {
+    this.#world = world;
+    this.#ledger = ledger;
+  }
+
+  attach(lane: LaneTransport): void {
+    const real = lane.rawUnary.bind(lane);
+    const rawUnary: LaneTransport['rawUnary'] = async (method, bytes, call) => {
+      if (method !== QueueService.method.pollJobs) return await real(method, bytes, call);
+      const sentMs = this.#world.scheduler.time.nowMs;
+      const request = fromBinary(PollJobsRequestSchema, bytes as Uint8Array);
+      for (const report of request.reports) this.#onReport(report);
+      const response = await real(method, bytes, call);
+      this.#onResponse(request, fromBinary(PollJobsResponseSchema, response), sentMs);
+      return response;
+    };
+    Object.assign(lane, { rawUnary });
+  }
+
+  #onReport(report: JobReport): void {
+    const lease = this.#leaseOf(report);
+    const outcome = outcomes[report.outcome];
+    if (outcome === undefined || lease.settlement !== undefined) return;
+    this.#ledger.settles(lease, outcome, durationFromProto(report.retryAfter, 'retry_after') ?? backoffMs);
+  }
+
+  #onResponse({ requestId, reports }: PollJobsRequest, response: PollJobsResponse, sentMs: number): void {
+    if (response.errorCode !== ErrorCode.OK) return;
+    const leaseMs = durationFromProto(response.lease, 'lease') ?? 0;
+    for (const [index, report] of reports.entries()) {
+      if (response.refusedReports.includes(index)) this.#world.counts.add('jobs: reports refused');
+      else if (report.outcome === JobOutcome.RUNNING) this.#ledger.holds(this.#leaseOf(report), sentMs, leaseMs);
+      else this.#ledger.confirmed(this.#leaseOf(report));
+    }
+    for (const job of response.jobs) {
+      const position = { partition: job.partition, offset: Number(job.offset) };
+      const lease = this.#ledger.leased(this.#ledger.jobOf(job.record?.value), position, job.attempt, sentMs);
+      if (job.expiredLeases > 0) this.#world.counts.add('jobs: leased after an expiry');
+      this.#ledger.holds(lease, sentMs, leaseMs);
+      this.#leases.set(receiptOf(job, requestId), lease);
+    }
+  }
+
+  #leaseOf(report: JobReport): TrackedLease {
+    return this.#leases.get(receiptOf(report, report.leaseRequestId)) as TrackedLease;
+  }
+}
+
+function receiptOf({ partition, offset }: Pick<JobPosition, 'partition' | 'offset'>, requestId: number): string {
+  return `${partition}/${offset} ${requestId}`;
+}

@@ -1,0 +1,103 @@
+/** Adds bursts of jobs with the production client, some of them in transactions that are committed or aborted. */
+import type { AddOptions, Client, Receipt } from '@fleetmq/client';
+import { isDomainError } from '@fleetmq/shared';
+import { exponential } from '@fleetmq/testkit/harness';
+import { openClient } from '../clients/open-client.ts';
+import { attempt, oneOf } from '../operations.ts';
+import { clientNumberOf, queueName } from '../world.ts';
+import type { QueueContext } from './context.ts';
+import type { TrackedJob } from './ledger.ts';
+
+const burstMax = 12;
+const rates = { key: 0.6, delay: 0.2, id: 0.3, duplicate: 0.4, abort: 0.3 } as const;
+const timeouts = { deliveryTimeoutMs: 10_000, requestTimeoutMs: 4_000 };
+/** Fills segments, so that trimming deletes files. */
+const padding = 'x'.repeat(60);
+
+class Abandoned extends Error {}
+
+export class JobProducer {
+  readonly #context: QueueContext;
+  readonly #client: Client;
+  readonly #ids: string[] = [];
+  #count = 0;
+  #isIdle = false;
+
+  constructor(context: QueueContext) {
+    this.#context = context;
+    this.#client = openClient(context.world, clientNumberOf('job producer'), context.random.next() < 0.5);
+  }
+
+  /** Whether it has stopped, and no job is in flight. */
+  get isIdle(): boolean {
+    return this.#isIdle;
+  }
+
+  async run(): Promise<void> {
+    await Promise.all([this.#add(), this.#transact()]);
+    this.#isIdle = true;
+  }
+
+  async #add(): Promise<void> {
+    const { world, ledger } = this.#context;
+    const sends: Promise<void>[] = [];
+    while (await this.#pause()) {
+      for (const job of this.#draw(false)) {
+        sends.push(attempt(world, 'jobs: added', async () => ledger.stored(job, await this.#send(job))));
+      }
+    }
+    await Promise.all(sends);
+  }
+
+  async #transact(): Promise<void> {
+    const { world, ledger, random } = this.#context;
+    const options = { transactionalId: 'jobs', transactionTimeoutMs: world.seed.transactionTimeoutMs, ...timeouts };
+    let producer = this.#client.transactionalProducer(options);
+    while (await this.#pause()) {
+      const isAborted = random.next() < rates.abort;
+      const jobs = this.#draw(isAborted);
+      try {
+        const receipts = await producer.transaction(async (transaction) => {
+          const sent = await Promise.all(jobs.map((job) => this.#send(job, { transaction })));
+          await this.#pause();
+          if (isAborted) throw new Abandoned();
+          return sent;
+        });
+        for (const [index, job] of jobs.entries()) ledger.stored(job, receipts[index] as Receipt);
+        world.counts.add('jobs: added in transactions', jobs.length);
+      } catch (error) {
+        if (error instanceof Abandoned) world.counts.add('jobs: aborted', jobs.length);
+        else if (!isDomainError(error)) throw error;
+        else if (error.code === 'PRODUCER_FENCED') producer = this.#client.transactionalProducer(options);
+      }
+    }
+  }
+
+  #send({ name, key, id, delayMs }: TrackedJob, options: AddOptions = {}): Promise<Receipt> {
+    return this.#client.queue(queueName).add(`${name} ${padding}`, { key, jobId: id, delayMs, ...options });
+  }
+
+  /** Returns false once the faults have ended. */
+  async #pause(): Promise<boolean> {
+    const { world, random, seed, isCalm } = this.#context;
+    await world.scheduler.time.pass(exponential(random, seed.addEveryMs));
+    return !isCalm();
+  }
+
+  #draw(isAborted: boolean): TrackedJob[] {
+    const { ledger, random, seed } = this.#context;
+    const below = (limit: number): number => Math.floor(random.next() * limit);
+    return Array.from({ length: 1 + below(burstMax) }, () => {
+      const name = `j${this.#count++}`;
+      const hasId = random.next() < rates.id;
+      if (hasId && (this.#ids.length === 0 || random.next() >= rates.duplicate)) this.#ids.push(name);
+      return ledger.sends({
+        name,
+        key: random.next() < rates.key ? `k${below(seed.keys)}` : undefined,
+        id: !hasId ? undefined : this.#ids.at(-1) === name ? name : oneOf(random, this.#ids),
+        delayMs: random.next() < rates.delay ? 1 + below(oneOf(random, [500, 5_000, 15_000])) : 0,
+        isAborted,
+      });
+    });
+  }
+}

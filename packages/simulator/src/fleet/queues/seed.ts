@@ -1,0 +1,50 @@
+/** Turns a fleet seed into one of the "queues" scenario. */
+import { seededRandom } from '@fleetmq/shared';
+import { oneOf } from '../operations.ts';
+import { type FleetSeedPart, fleetSeed } from '../seed.ts';
+
+export interface QueueSeed {
+  readonly partitions: number;
+  /** The number of distinct keys. */
+  readonly keys: number;
+  /** The mean time between two bursts of jobs. */
+  readonly addEveryMs: number;
+  readonly attempts: number;
+  readonly leaseMs: number;
+  /** The fraction of the attempts that fail or are rejected. */
+  readonly failureRate: number;
+  /** The fraction of the handlers that take up to two leases. */
+  readonly slowRate: number;
+}
+
+export interface QueuesSeedPart extends FleetSeedPart {
+  readonly queue: QueueSeed;
+}
+
+/** The queue's `queue.backoff.ms`. */
+export const backoffMs = 400;
+
+/** Jobs take the place of the groups and of most of the other load. */
+export function queues(seed: number): QueuesSeedPart {
+  const random = seededRandom(seed ^ 0x9e0e5);
+  const pick = (...values: readonly number[]): number => oneOf(random, values);
+  return {
+    queue: {
+      partitions: pick(1, 2, 3),
+      keys: pick(6, 20, 100),
+      addEveryMs: pick(400, 1_000),
+      attempts: pick(2, 4),
+      leaseMs: pick(1_500, 4_000),
+      failureRate: pick(0.05, 0.25),
+      slowRate: 0.02,
+    },
+    // Jobs are due by the coordinator's wall clock, so one that jumps runs them early.
+    fleetFaults: [...new Set(fleetSeed(seed).fleetFaults.map((kind) => (kind === 'clock-jump' ? 'kill' : kind)))],
+    faultsMs: 30_000,
+    doubledRate: pick(0, 0.02, 0.1),
+    sendEveryMs: 2_000,
+    transactionalIds: 0,
+    groupMembers: 0,
+    groupPrograms: 0,
+  };
+}

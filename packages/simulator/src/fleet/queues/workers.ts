@@ -1,0 +1,90 @@
+/**
+ * Workers that use the production client. Their handlers complete, fail, postpone and reject jobs, and some outlast a
+ * lease. A worker is killed, is paused, or closes and releases its jobs, and then comes back.
+ */
+import { type Job, NonRetriableError, RetryLaterError } from '@fleetmq/client';
+import type { SimProcess } from '../../process.ts';
+import { Lives } from '../clients/lives.ts';
+import { openObservedClient } from '../clients/open-client.ts';
+import { attempt } from '../operations.ts';
+import { clientNumberOf, queueName } from '../world.ts';
+import type { QueueContext } from './context.ts';
+import type { TrackedJob } from './ledger.ts';
+import { PollTap } from './poll-tap.ts';
+
+export const workerNumbers: readonly number[] = (['worker 1', 'worker 2', 'worker 3'] as const).map(clientNumberOf);
+
+const handlerMaxMs = 100;
+
+interface Handling {
+  readonly job: TrackedJob;
+  readonly signal: AbortSignal;
+  readonly process: SimProcess;
+}
+
+export class Workers {
+  readonly #context: QueueContext;
+  readonly #lives: Lives[] = [];
+  readonly #handling = new Set<Handling>();
+
+  constructor(context: QueueContext) {
+    this.#context = context;
+  }
+
+  start(): void {
+    for (const number of workerNumbers) this.#start(number);
+  }
+
+  rest(): void {
+    for (const lives of this.#lives) lives.rest();
+  }
+
+  #start(number: number): void {
+    const { world, ledger, random } = this.#context;
+    const viaGateway = random.next() < 0.5;
+    const start = (): void => {
+      const process = lives.newProcess(`worker-${number}`);
+      const tap = new PollTap(world, ledger);
+      const client = openObservedClient(world, number, viaGateway, process, (lane) => tap.attach(lane));
+      const onError = ({ code }: { readonly code: string }): void => world.counts.add(`workers reported: ${code}`);
+      const worker = client.queue(queueName).work((job) => this.#handle(job, process), { concurrency: 8, onError });
+      const close = () => attempt(world, 'workers closed', () => worker.close({ timeoutMs: handlerMaxMs / 2 }));
+      lives.befall({ process, leave: () => process.run(() => void close()), end: () => undefined });
+      // No fault may end a worker, so a rejection fails the run.
+      void worker.done.then(() => lives.ended(process));
+    };
+    const lives = new Lives(world, { random, kind: 'workers', awayMaxMs: 4_000, hasDoubles: false, start });
+    this.#lives.push(lives);
+    start();
+  }
+
+  async #handle({ value, signal }: Job, process: SimProcess): Promise<void> {
+    const { ledger, random, seed, isCalm } = this.#context;
+    const handling = { job: ledger.jobOf(value), signal, process };
+    const isSlow = !isCalm() && random.next() < seed.slowRate;
+    this.#judgeStart(handling.job);
+    this.#handling.add(handling);
+    await new Promise<void>((resolve) =>
+      process.after(random.next() * (isSlow ? 2 * seed.leaseMs : handlerMaxMs), resolve),
+    );
+    this.#handling.delete(handling);
+    // Half of the handlers ignore their signal, so that stale completions reach the coordinator.
+    if (random.next() < 0.5) signal.throwIfAborted();
+    const fate = isCalm() ? 1 : random.next() / seed.failureRate;
+    if (fate < 0.15) throw new NonRetriableError('rejected');
+    if (fate < 0.5) throw new RetryLaterError('postponed', { delayMs: fate < 0.3 ? 0 : random.next() * 3_000 });
+    if (fate < 1) throw new Error('failed');
+    handling.job.isHandled = true;
+  }
+
+  /** A paused worker cannot signal its handlers, and a lease ends early on a broker whose clock runs fast. */
+  #judgeStart(job: TrackedJob): void {
+    const { world, ledger } = this.#context;
+    if (world.seed.clockDrift > 0) return;
+    for (const { job: other, signal, process } of this.#handling) {
+      const isRival = other === job || (job.key !== undefined && other.key === job.key);
+      if (!isRival || signal.aborted || !process.isAlive || process.isPaused) continue;
+      ledger.fail('a handler is aborted before its job or key is taken over', job, `${other.name} is still running`);
+    }
+  }
+}

@@ -1,0 +1,161 @@
+/** Mutants of job queues. */
+import { Fetcher, QueuePeers, QueueRunner } from '@fleetmq/broker/sim';
+import { LazyAbortController } from '@fleetmq/client/sim';
+import { Queue, QueueCoordinator } from '@fleetmq/coordinator';
+import { JobTable, Schedule } from '@fleetmq/coordinator/sim';
+import type { QueuesSeedPart } from '../fleet/queues/seed.ts';
+import { queueName } from '../fleet/world.ts';
+import type { FleetMutant } from './fleet-mutant.ts';
+import { method, patch, together } from './mutant.ts';
+
+const fixed: QueuesSeedPart = {
+  queue: { partitions: 2, keys: 6, addEveryMs: 500, attempts: 4, leaseMs: 1_500, failureRate: 0.25, slowRate: 0.02 },
+  fleetFaults: ['kill'],
+  faultsMs: 15_000,
+  faultLastsMs: 500,
+  sendEveryMs: 2_000,
+  clockDrift: 0,
+  doubledRate: 0,
+};
+
+/** The change is made in memory, but its page is not marked for storing. */
+function unstored(change: 'add' | 'delete'): () => void {
+  return patch(JobTable.prototype, change, (real) => {
+    return function (this: JobTable, job) {
+      const undo = patch(JobTable.prototype, 'touch', () => () => undefined);
+      Reflect.apply(real, this, [job]);
+      undo();
+    };
+  });
+}
+
+export const queueMutants: readonly FleetMutant[] = [
+  {
+    name: 'cursor-passes-unstored-jobs',
+    about: 'the cursor is stored without the new jobs, so a failover loses them',
+    caughtBy: 'no job is lost',
+    fixed,
+    // Otherwise the check of trimming would find the lost jobs first.
+    apply: () =>
+      together(
+        unstored('add'),
+        patch(QueuePeers.prototype, 'trim', () => async () => undefined),
+      ),
+  },
+  {
+    name: 'completion-not-stored',
+    about: 'a completed job is removed only from memory, so a failover brings it back',
+    caughtBy: 'no job runs after its completion was confirmed',
+    fixed,
+    apply: () => unstored('delete'),
+  },
+  {
+    name: 'polls-respond-before-commit',
+    about: 'the coordinator responds once a change is appended, although its successor may not have it',
+    caughtBy: 'no job runs after its completion was confirmed',
+    fixed: { ...fixed, fleetFaults: ['split'], faultLastsMs: 6_000 },
+    apply: () =>
+      patch(QueueRunner.prototype, 'commit', (real) => {
+        return async function (this: QueueRunner) {
+          (Reflect.apply(real, this, []) as Promise<void>).catch(() => undefined);
+        };
+      }),
+  },
+  {
+    name: 'trims-to-the-cursor',
+    about: 'records are deleted once they have been read, although their jobs may be unfinished',
+    caughtBy: 'no unfinished job is trimmed',
+    fixed,
+    apply: () => method(QueuePeers.prototype, 'trim').withArguments(([place]) => [place, 2 ** 40]),
+  },
+  {
+    name: 'delay-ends-early',
+    about: 'a delayed job is due 200 ms too soon',
+    caughtBy: 'no job runs before its delay has passed',
+    fixed,
+    apply: () =>
+      method(Queue.prototype, 'add').withArguments(([job]) => [{ ...job, dueMs: Math.max(0, job.dueMs - 200) }]),
+  },
+  {
+    name: 'retries-without-backoff',
+    about: 'a failed job is due at once',
+    caughtBy: 'no job runs before its backoff has passed',
+    fixed,
+    apply: () =>
+      method(Queue.prototype, 'report').withArguments(([workerId, report, moment]) => {
+        return [workerId, { ...report, retryAfterMs: 0 }, moment];
+      }),
+  },
+  {
+    name: 'backoff-frees-the-key',
+    about: 'a job gives up its key during its backoff, so later jobs overtake it',
+    caughtBy: 'the jobs of a key run in order',
+    fixed,
+    apply: () =>
+      patch(Schedule.prototype, 'add', (real) => {
+        return function (this: Schedule, job) {
+          if (job.state === 'available' && !this.isDue(job)) this.delayed.push(job);
+          else Reflect.apply(real, this, [job]);
+        };
+      }),
+  },
+  {
+    name: 'leases-end-early',
+    about: 'a lease expires a second before the time that the worker was promised',
+    caughtBy: 'a job or key has one worker at a time',
+    fixed,
+    apply: () =>
+      method(Queue.prototype, 'advance').withArguments(([moment]) => [{ ...moment, nowMs: moment.nowMs + 1_000 }]),
+  },
+  {
+    name: 'lost-lease-not-signalled',
+    about: 'a worker that has lost a lease does not abort the signal of its handler',
+    caughtBy: 'a handler is aborted before its job or key is taken over',
+    fixed: { ...fixed, queue: { ...fixed.queue, slowRate: 0.5 }, faultsMs: 30_000 } as QueuesSeedPart,
+    apply: () => patch(LazyAbortController.prototype, 'abort', () => () => undefined),
+  },
+  {
+    name: 'rejected-job-retried',
+    about: 'a job that has failed permanently is retried like any other',
+    caughtBy: 'no dead job runs',
+    fixed,
+    apply: () =>
+      method(Queue.prototype, 'report').withArguments(([workerId, report, moment]) => {
+        return [workerId, report.outcome === 'rejected' ? { ...report, outcome: 'failed' } : report, moment];
+      }),
+  },
+  {
+    name: 'failover-forgets-attempts',
+    about: 'a new coordinator counts the attempts of waiting jobs from 0',
+    caughtBy: 'every attempt is counted',
+    fixed,
+    apply: () =>
+      method(QueueCoordinator.prototype, 'open').withAnswer((table) => {
+        table.visit((job) => {
+          if (job.state === 'available') job.attempt = job.expirations = 0;
+        });
+        return table;
+      }),
+  },
+  {
+    name: 'queue-reads-uncommitted',
+    about: 'the coordinator reads jobs with READ_UNCOMMITTED',
+    caughtBy: 'no aborted job runs',
+    fixed,
+    apply: () =>
+      method(Fetcher.prototype, 'read').withArguments(([ask, maxBytes, context, mustFit]) => {
+        const isCommittedOnly = context.isCommittedOnly && ask.target.topic !== queueName;
+        return [ask, maxBytes, { ...context, isCommittedOnly }, mustFit];
+      }),
+  },
+  {
+    name: 'completed-ids-forgotten',
+    about: "a job's ID is free as soon as the job has completed",
+    caughtBy: 'no duplicate job runs',
+    fixed,
+    apply: () =>
+      method(Queue.prototype, 'advance').withArguments(([moment]) => {
+        return [{ ...moment, settings: { ...moment.settings, deduplicationMs: 0 } }];
+      }),
+  },
+];
