@@ -53,7 +53,7 @@ const retryMs = 250;
 const soonMs = 10_000;
 
 export class JobReader {
-  /** Why the last read failed. Undefined if it succeeded. */
+  /** Undefined if the last read succeeded. */
   problem: string | undefined;
   logStartOffset = 0;
   readonly #options: JobReaderOptions;
@@ -63,6 +63,7 @@ export class JobReader {
 
   constructor(options: JobReaderOptions) {
     this.#options = options;
+    this.problem = `partition ${options.partition} has not been read yet`;
   }
 
   /** The number of committed offsets that have not been read. */
