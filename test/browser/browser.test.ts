@@ -78,6 +78,14 @@ describe('a page in Chromium', needsChromium, () => {
       await tab.close();
     });
 
+    test(`adds and runs jobs over ${protocol}`, async () => {
+      const tab = await openTab(protocol, clientSite.url);
+      const name = `jobs-${protocol}`;
+      assert.deepEqual(await tab.evaluate((queue) => window.runJobs(queue), name), ['a 1', 'a 2', 'b 1']);
+      assert.deepEqual(await Array.fromAsync(fleet.client.admin.queues.jobs(name)), []);
+      await tab.close();
+    });
+
     test(`loads a File once over ${protocol}`, async () => {
       const tab = await openTab(protocol, clientSite.url);
       const topic = `load-${protocol}`;

@@ -1,5 +1,5 @@
 /** A page that uses `@fleetmq/client/web`: the same producer and consumer as in Node, over Connect or gRPC-Web. */
-import { connect } from '@fleetmq/client/web';
+import { codec, connect } from '@fleetmq/client/web';
 
 const query = new URLSearchParams(location.search);
 const protocol = query.get('protocol') === 'grpc-web' ? 'grpc-web' : 'connect';
@@ -39,4 +39,22 @@ async function loadTwice(topic: string, text: string): Promise<number[]> {
   return [await load(), await load()].map(({ records, earlierRecords }) => records - earlierRecords);
 }
 
-Object.assign(window, { roundTrip, join, loadTwice });
+/** Adds jobs with one key, of which the first fails once, and returns the attempts in the order in which they ran. */
+async function runJobs(name: string): Promise<string[]> {
+  await using mq = await connect({ url: query.get('gateway') ?? '', protocol });
+  await mq.admin.queues.create(name, { backoffMs: 10 });
+  const queue = mq.queue(name, { value: codec.string });
+  const attempts: string[] = [];
+  const worker = queue.work(
+    ({ value, attempt }) => {
+      if (attempts.push(`${value} ${attempt}`) === 1) throw new Error('not yet');
+      if (value === 'b') void worker.close();
+    },
+    { concurrency: 4 },
+  );
+  await queue.addMany(['a', 'b'].map((value) => ({ value, key: 'k' })));
+  await worker.done;
+  return attempts;
+}
+
+Object.assign(window, { runJobs, roundTrip, join, loadTwice });

@@ -81,7 +81,11 @@ describe('the manual', { timeout: 120_000 }, () => {
       const rows = tableRows(readPage('docs/reference/topic-settings.md'), 'Setting');
       const documented = rows.map(([name = '', value = '']) => `${namesIn(name)} ${namesIn(value)}`);
       await using client = await connect({ url: fleet.url });
-      const { config } = await client.admin.clusterConfig.describe();
+      const { config: defaults } = await client.admin.clusterConfig.describe();
+      // The settings of queues have no cluster-wide defaults.
+      await client.admin.queues.create('jobs');
+      const { config: ofQueue } = await client.admin.describeTopic('jobs');
+      const config = [...defaults, ...ofQueue.filter(({ name }) => name.startsWith('queue.'))];
       assert.deepEqual(documented.sort(), config.map(({ name, value }) => `${name} ${value}`).sort());
     });
 

@@ -75,6 +75,22 @@ test('two workers share the jobs, and the invalid job goes to the dead-letter to
   }
 });
 
+test('the queue keeps the order of a key across a retry, and the invalid job is dead', async (t) => {
+  const worker = start(t, 'queue/worker.ts');
+  await run('queue', process.execPath, 'add.ts');
+  await waitFor('only the dead job is left', async () => {
+    const { waiting, delayed, running, dead } = await fleet.client.admin.queues.describe('mail');
+    return waiting + delayed + running === 0 && dead === 1;
+  });
+  worker.child.kill('SIGINT');
+  assert.deepEqual(await worker.closed, [0, null]);
+  assert.deepEqual(worker.output.match(/Welcome.*|Receipt.*/g), [
+    'Welcome" to ada@example.com on attempt 2',
+    'Receipt" to ada@example.com on attempt 1',
+  ]);
+  assert.match(worker.output, /How was it/);
+});
+
 test('the pipeline writes each invoice once, despite a crash', async () => {
   await fleet.client.producer().send(['coffee', 'tea'].map((value) => ({ topic: 'sales', value })));
   await assert.rejects(run('exactly-once', process.execPath, 'pipeline.ts', '--crash'), { signal: 'SIGKILL' });

@@ -297,3 +297,15 @@ test('every role exports the metrics of /metrics', async () => {
     );
   }
 });
+
+test("a job's handler continues the trace that added it", async () => {
+  await fleet.client.admin.queues.create('jobs');
+  const queue = client.queue('jobs');
+  await queue.add('x');
+  const handled = Promise.withResolvers();
+  await using _worker = queue.work((job) => handled.resolve({ job, span: trace.getActiveSpan() }));
+  const { job, span } = await handled.promise;
+  const [, traceId, spanId] = headersOf(job).traceparent.split('-');
+  assert.deepEqual([span.name, span.spanContext().traceId], ['process jobs', traceId]);
+  assert.equal(span.links[0].context.spanId, spanId);
+});

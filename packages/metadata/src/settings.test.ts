@@ -87,10 +87,11 @@ describe('topic settings', () => {
       const { defaultValue }: TopicSetting = topicSettings[name];
       assert.equal(normalized(name, defaultValue), defaultValue);
     }
-    const described = describeTopicConfig(none, none, 3);
+    const namesOf = (topic) => describeTopicConfig(topic, none, 3).map((entry) => entry.name);
+    assert.deepEqual(namesOf(config({ 'cleanup.policy': 'queue' })), topicSettingNames);
     assert.deepEqual(
-      described.map((entry) => entry.name),
-      topicSettingNames,
+      namesOf(none),
+      topicSettingNames.filter((name) => !name.startsWith('queue.')),
     );
   });
 

@@ -1,0 +1,198 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DomainError } from '@fleetmq/shared';
+import { TestTime } from '../testing/test-time.ts';
+import { WorkerLoop } from './worker-loop.ts';
+
+/** A loop whose requests and handlers the test finishes. Jobs are named by their offsets. */
+async function start(concurrency, leaseMs = 30_000) {
+  const time = new TestTime();
+  const [calls, lost, ends] = [[], [], []];
+  const running = new Map();
+  const loop = new WorkerLoop(concurrency, {
+    clock: time.clock,
+    timers: time.timers,
+    later: (run) => time.timers.after(0, run),
+    poll: (request) =>
+      new Promise((resolve, reject) => calls.push({ request, resolve, reject, sentAtMs: time.clock.monotonicMs() })),
+    run: ({ offset }, abort) => new Promise((resolve) => running.set(offset, { resolve, abort })),
+    onLost: ({ offset }, why) => lost.push(`${offset} ${why}`),
+    onEnd: (error) => ends.push(error),
+  });
+  let seen = 0;
+  await time.pass(0);
+  return {
+    loop,
+    time,
+    calls,
+    running,
+    lost,
+    ends,
+    /** The requests since the last look. */
+    sent() {
+      const fresh = calls.slice(seen);
+      seen = calls.length;
+      return fresh.map(({ request: { reports, maxJobs, maxWaitMs, stopsWaiting } }) =>
+        [
+          ...reports.map(({ lease, outcome }) => `${lease.job.offset} ${outcome}`),
+          stopsWaiting ? 'stop' : `${maxWaitMs > 0 ? 'wait' : 'take'} ${maxJobs}`,
+        ].join(', '),
+      );
+    },
+    async respond(requestId, offsets = [], more = {}) {
+      const { resolve, sentAtMs } = calls.find(({ request }) => request.requestId === requestId);
+      const jobs = offsets.map((offset) => ({ partition: 0, offset }));
+      resolve({ jobs, leaseMs, refusedReports: [], sentAtMs, isRetry: false, ...more });
+      await time.pass(0);
+    },
+    async finish(outcome, ...offsets) {
+      for (const offset of offsets) running.get(offset).resolve(typeof outcome === 'string' ? { outcome } : outcome);
+      await time.pass(0);
+    },
+  };
+}
+
+test('with concurrency 1 and a backlog, each job takes one call', async () => {
+  const worker = await start(1);
+  for (const id of [1, 2, 3]) {
+    await worker.respond(id, [id]);
+    await worker.finish('completed', id);
+  }
+  await worker.respond(4);
+  assert.deepEqual(worker.sent(), [
+    'wait 1',
+    '1 completed, take 1',
+    '2 completed, take 1',
+    '3 completed, take 1',
+    'wait 1',
+  ]);
+  assert.equal(worker.calls[2].request.reports[0].lease.requestId, 2);
+});
+
+test('reports share requests, two are in flight, and no slot is asked for twice', async () => {
+  const worker = await start(8);
+  await worker.respond(1, [1, 2, 3, 4, 5]);
+  await worker.finish('completed', 1, 2);
+  for (const offset of [3, 4, 5]) await worker.finish('failed', offset);
+  assert.deepEqual(worker.sent(), ['wait 8', 'wait 3', '1 completed, 2 completed, take 2', '3 failed, take 1']);
+  await worker.respond(3, [6]);
+  assert.deepEqual(worker.sent(), ['4 failed, 5 failed, take 3']);
+  await worker.respond(4);
+  assert.deepEqual(worker.sent(), []);
+});
+
+test('a request stays within the limits on jobs and on the size of errors', async () => {
+  const worker = await start(1500);
+  const offsets = Array.from({ length: 1000 }, (_, index) => index);
+  await worker.respond(1, offsets);
+  assert.deepEqual(worker.sent(), ['wait 1000', 'wait 500']);
+  await worker.finish({ outcome: 'failed', error: 'x'.repeat(1000) }, ...offsets);
+  assert.deepEqual(
+    worker.calls.slice(2).map(({ request }) => `${request.reports.length} ${request.maxJobs}`),
+    ['100 100', '100 100'],
+  );
+});
+
+test('a lease is extended after a third, and runs out counted from when the extension was sent', async () => {
+  const worker = await start(1);
+  await worker.respond(1, [7]);
+  await worker.time.pass(9_999);
+  assert.deepEqual(worker.sent(), ['wait 1']);
+  await worker.time.pass(5_001);
+  await worker.respond(2);
+  await worker.time.pass(24_999);
+  assert.deepEqual(worker.sent(), ['7 running, take 0', '7 running, take 0']);
+  assert.equal(worker.running.get(7).abort.isAborted, false);
+  await worker.time.pass(1);
+  assert.equal(worker.running.get(7).abort.isAborted, true);
+  assert.deepEqual(worker.lost, ['7 expired']);
+
+  await worker.respond(3);
+  await worker.time.pass(60_000);
+  assert.deepEqual(worker.sent(), [], 'the slot stays taken');
+  await worker.finish('failed', 7);
+  assert.deepEqual(worker.sent(), ['7 released, take 1']);
+});
+
+test('a refused extension aborts the job, and a result is still offered', async () => {
+  const worker = await start(1);
+  await worker.respond(1, [7]);
+  await worker.time.pass(10_000);
+  await worker.respond(2, [], { refusedReports: [0] });
+  assert.equal(worker.running.get(7).abort.isAborted, true);
+  await worker.finish('completed', 7);
+  await worker.respond(3, [], { refusedReports: [0] });
+  assert.equal(worker.sent()[2], '7 completed, take 1');
+  assert.deepEqual(worker.lost, ['7 refused']);
+});
+
+test("a refusal that the worker's own reports explain is not a lost lease", async () => {
+  const worker = await start(2);
+  await worker.respond(1, [1, 2]);
+  await worker.time.pass(10_000);
+  await worker.finish('failed', 1, 2);
+  await worker.respond(2, [], { refusedReports: [0, 1] });
+  await worker.respond(3, [], { refusedReports: [0, 1], isRetry: true });
+  assert.deepEqual(worker.lost, []);
+});
+
+test('a job whose lease may be over starts only after an extension', async () => {
+  const worker = await start(2, 1000);
+  await worker.time.pass(5000);
+  await worker.respond(1, [1, 2]);
+  assert.deepEqual(worker.sent(), ['wait 2', '1 running, 2 running, take 0']);
+  assert.equal(worker.running.size, 0);
+  await worker.respond(2, [], { refusedReports: [0] });
+  assert.deepEqual([[...worker.running.keys()], worker.lost], [[2], []]);
+  assert.deepEqual(worker.sent(), ['1 released, take 1']);
+});
+
+test('a waiting request that returns at once is not repeated in a tight loop', async () => {
+  const worker = await start(1);
+  await worker.respond(1);
+  assert.deepEqual(worker.sent(), ['wait 1']);
+  await worker.time.pass(100);
+  assert.deepEqual(worker.sent(), ['wait 1']);
+});
+
+test('stop interrupts the wait, releases what arrives, and extends and reports the running jobs', async () => {
+  const worker = await start(3);
+  await worker.respond(1, [1]);
+  worker.loop.stop();
+  await worker.time.pass(0);
+  await worker.respond(3);
+  await worker.time.pass(100);
+  await worker.respond(2, [2]);
+  await worker.respond(5);
+  await worker.time.pass(10_000);
+  await worker.respond(6);
+  await worker.finish('completed', 1);
+  assert.deepEqual(worker.sent().slice(2), [
+    'stop',
+    'stop',
+    '2 released, take 0',
+    '1 running, take 0',
+    '1 completed, take 0',
+  ]);
+  assert.deepEqual([worker.ends, worker.running.has(2)], [[], false]);
+  await worker.respond(7);
+  assert.deepEqual(worker.ends, [undefined]);
+});
+
+test('stop gives up a waiting request that never returns', async () => {
+  const worker = await start(1);
+  worker.loop.stop();
+  await worker.time.pass(2000);
+  assert.deepEqual(worker.ends, [undefined]);
+});
+
+test('a call that fails permanently aborts the jobs and ends the loop', async () => {
+  const worker = await start(2);
+  await worker.respond(1, [1]);
+  const error = new DomainError('UNAUTHORIZED', 'denied');
+  worker.calls[1].reject(error);
+  await worker.time.pass(60_000);
+  assert.equal(worker.running.get(1).abort.signal.reason, error);
+  await worker.finish('completed', 1);
+  assert.deepEqual([worker.ends, worker.sent()], [[error], ['wait 2', 'wait 1']]);
+});
