@@ -9,8 +9,9 @@
 import { create, type DescMethod, fromBinary, type Message, toBinary } from '@bufbuild/protobuf';
 import { type Duration, DurationSchema, durationMs } from '@bufbuild/protobuf/wkt';
 import { createContextKey } from '@connectrpc/connect';
+import { QueueService } from '@fleetmq/gen/client/queue';
 import type { QuotaClient, QuotaLimit } from '@fleetmq/security';
-import { DomainError, pause, readBytes, visitFields, WireReader, whenAborted } from '@fleetmq/shared';
+import { concatBytes, DomainError, pause, readBytes, visitFields, WireReader, whenAborted } from '@fleetmq/shared';
 import { messageLength, type RawMessage } from '@fleetmq/shared/runtime';
 import type { AccessGate } from './access-gate.ts';
 import { type CallValues, callerOf, userOf } from './admission.ts';
@@ -60,13 +61,14 @@ class Meter {
 
   async unary(handler: Handler, request: unknown): Promise<unknown> {
     this.#request = request;
+    const reportsOnly = this.#reportsOnly(request);
     const { traffic } = ruleOf(this.#method);
     const { clock } = this.#gate.options;
-    await this.#wait(this.#unaryDelayMs(request));
+    await this.#wait(this.#unaryDelayMs(request, reportsOnly !== undefined));
     const startedAtMs = clock.monotonicMs();
     const chargeTime = () => this.#charge('requestMsPerSecond', clock.monotonicMs() - startedAtMs);
     try {
-      const pending = handler(request, this.#context);
+      const pending = handler(reportsOnly ?? request, this.#context);
       // Waiting for records or for acknowledgments costs the node nothing.
       if (traffic !== undefined) chargeTime();
       const response = await pending;
@@ -85,13 +87,30 @@ class Meter {
     return isProduce || !streamsResponses(this.#method) ? output : this.#meterResponses(output);
   }
 
+  /**
+   * If a worker is over its consume quota and reports on jobs or stops waiting, returns its request without the demand for more
+   * jobs. Delaying that request instead would make leases expire, and finished jobs would run again.
+   */
+  #reportsOnly(request: unknown): Uint8Array | undefined {
+    const { pollJobs } = QueueService.method;
+    if (this.#method !== pollJobs || this.#charge(byteLimits.consume, 0) === 0) return undefined;
+    const { reports, stopWaiting, maxJobs } = pollJobs.input.field;
+    let isUrgent = false;
+    visitFields(new WireReader(request as Uint8Array), (field) => {
+      isUrgent ||= field === reports.number || field === stopWaiting.number;
+    });
+    // This encodes max_jobs = 0, and the last value of a field wins.
+    const noJobs = Uint8Array.of(maxJobs.number << 3, 0);
+    return isUrgent ? concatBytes([request as Uint8Array, noJobs]) : undefined;
+  }
+
   /** Throws LIMIT_EXCEEDED, and charges nothing, if the call could not wait long enough. */
-  #unaryDelayMs(request: unknown): number {
+  #unaryDelayMs(request: unknown, ignoresBytes: boolean): number {
     const { traffic } = ruleOf(this.#method);
     const context = this.#context;
     const deadlineMs = (isRaw(context) ? context.deadlineMs : context.timeoutMs()) ?? Number.POSITIVE_INFINITY;
     const limitMs = Math.min(deadlineMs / 2, traffic === 'produce' ? delayMaxMs.produce : delayMaxMs.other);
-    const byteDebtMs = traffic === undefined ? 0 : this.#charge(byteLimits[traffic], 0);
+    const byteDebtMs = traffic === undefined || ignoresBytes ? 0 : this.#charge(byteLimits[traffic], 0);
     const debtMs = Math.max(byteDebtMs, this.#charge('requestMsPerSecond', 0));
     this.#requireWithin(limitMs, debtMs, debtMs === byteDebtMs ? traffic : 'request time');
     if (traffic !== 'produce') return debtMs;

@@ -45,6 +45,8 @@ const tryMs = 5_000;
 const tryMsMax = 60_000;
 /** `CoordinatorCalls` gives each try a third of the call's timeout. */
 const triesPerRound = 3;
+/** A quota's `retry_after` can be hours, and would keep the worker idle after the quota has been raised. */
+const pauseMsMax = 5_000;
 
 export class PollCalls {
   readonly #options: PollCallsOptions;
@@ -78,7 +80,7 @@ export class PollCalls {
         if (!error.retriable || signal.aborted) throw error;
         const text = `the worker of queue ${queue} keeps retrying a failed request: ${error.message}`;
         onOutage(new DomainError(error.code, text, { retriable: true, cause: error }));
-        await sleep(retryDelayMs(tries, error, random), timers, signal);
+        await sleep(Math.min(retryDelayMs(tries, error, random), pauseMsMax), timers, signal);
       }
     }
   }

@@ -1,0 +1,59 @@
+/** A queue has the ACLs and quotas of its topic. */
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { connect } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startAccessCluster } from '../security/testing/access-cluster.ts';
+
+const cluster = await startAccessCluster();
+after(() => cluster[Symbol.asyncDispose]());
+const { fleet } = cluster;
+const { queues } = fleet.client.admin;
+
+async function connectAs(name, ...grants) {
+  const { token } = await cluster.user(name, ...grants);
+  return await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth: { token } });
+}
+
+test('adding needs WRITE, and a worker stops when it loses READ', async () => {
+  await queues.create('guarded');
+  await using writer = await connectAs('writer', 'WRITE topic guarded');
+  await using reader = await connectAs('reader', 'READ topic guarded');
+  const quiet = { onError: () => undefined };
+  await assert.rejects(reader.queue('guarded').add('x'), { code: 'UNAUTHORIZED' });
+  await assert.rejects(writer.queue('guarded').work(assert.fail, quiet).done, { code: 'UNAUTHORIZED' });
+
+  let runs = 0;
+  const stopped = assert.rejects(reader.queue('guarded').work(() => runs++, quiet).done, { code: 'UNAUTHORIZED' });
+  await writer.queue('guarded').add('x');
+  await waitFor('the worker to wait again', async () => {
+    const { waiting, running, workers } = await queues.describe('guarded');
+    return waiting + running === 0 && workers === 1;
+  });
+  await cluster.revoke('reader', 'READ topic guarded');
+  await writer.queue('guarded').add('y');
+  await stopped;
+  assert.equal(runs, 1);
+});
+
+test('a worker over its consume quota gets no more jobs, but settles those that it has', async () => {
+  await queues.create('metered');
+  await fleet.client.queue('metered').addMany([1, 2].map(() => ({ value: 'x'.repeat(100_000) })));
+  await using client = await connectAs('greedy', 'READ topic metered');
+  const setQuota = (consumeBytesPerSecond) =>
+    cluster.root.admin.setQuotas({ quotas: [{ user: 'greedy', consumeBytesPerSecond }] });
+  await setQuota(100n);
+  const attempts = [];
+  await using _worker = client.queue('metered').work(({ attempt }) => attempts.push(attempt), {
+    onError: () => undefined,
+  });
+  const hasWaiting = (count) => async () => {
+    const { waiting, running } = await queues.describe('metered');
+    return waiting === count && running === 0;
+  };
+  await waitFor('the first job to complete', hasWaiting(1));
+  assert.deepEqual(attempts, [1]);
+  await setQuota(100_000_000n);
+  await waitFor('the second job to complete', hasWaiting(0));
+  assert.deepEqual(attempts, [1, 1]);
+});
