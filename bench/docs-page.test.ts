@@ -32,6 +32,7 @@ for (const suite of [
   'requests',
   'queries',
   'backup',
+  'queues',
   'load',
   'groups',
   'moves',

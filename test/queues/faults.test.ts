@@ -80,7 +80,8 @@ test("each job runs once and in its key's order when the coordinator's broker is
 test('an idle worker closes while the cluster is unreachable', async () => {
   await queues.create('unreachable', { replicationFactor: 2 });
   const worker = client.queue('unreachable').work(assert.fail);
-  await until('unreachable', ({ workers }) => workers === 1);
+  const hurried = client.queue('unreachable').work(assert.fail);
+  await until('unreachable', ({ workers }) => workers === 2);
   await fleet.processes.kill('gateway', 1);
-  await worker.close();
+  await Promise.all([worker.close(), hurried.close({ timeoutMs: 50 })]);
 });

@@ -22,6 +22,8 @@ interface AddOptions extends CommonOptions {
 
 export async function addJob(terminal: Terminal, name: string, value: string, options: AddOptions): Promise<void> {
   const { key, delay, id, header = [] } = options;
+  const reserved = header.find(([name]) => name === jobDelayHeader || name === jobIdHeader);
+  if (reserved !== undefined) throw new UsageError(`the header ${reserved[0]} is reserved: use --delay or --id`);
   const pairs = [...header];
   if (delay !== undefined) pairs.push([jobDelayHeader, String(delay)]);
   if (id !== undefined) pairs.push([jobIdHeader, id]);

@@ -55,6 +55,7 @@ test('jobs are paged, retried and discarded, and a skipped one fails the command
   await queue('create', 'work');
   for (const value of ['first', 'duplicate']) await queue('add', 'work', value, '--id', 'order-1');
   await queue('add', 'work', 'later', '--delay', '30d');
+  await assertFails(['add', 'work', 'x', '-H', 'fleetmq-delay-ms=abc'], 2, /reserved: use --delay/);
   await succeed(['produce', 'work', '-H', 'fleetmq-delay-ms=soon'], 'a\nb\nc');
   assert.deepEqual(await states('work'), ['0 waiting', '2 delayed', '3 dead', '4 dead', '5 dead']);
   const page = await execute(['queue', 'jobs', 'work', '--state', 'dead', '--from', '4', '-n', '1']);

@@ -108,6 +108,11 @@ export class WorkerLoop<Job extends JobPlace> {
     this.#schedule();
   }
 
+  /** Whether every job that it has leased is finished and reported. */
+  get isSettled(): boolean {
+    return this.#leases.size === 0 && this.#reports.length === 0 && this.#reportCalls === 0;
+  }
+
   /** Leases no more jobs, and ends once the running ones are finished and reported. */
   stop(): void {
     if (this.#stoppedAtMs !== undefined) return;
@@ -149,8 +154,7 @@ export class WorkerLoop<Job extends JobPlace> {
   }
 
   #stepStopping(nowMs: number, giveUpAtMs: number): void {
-    const isSettled = this.#leases.size === 0 && this.#reportCalls === 0;
-    if (isSettled && (!this.#isWaiting || this.#isPast(giveUpAtMs, nowMs))) {
+    if (this.isSettled && (!this.#isWaiting || this.#isPast(giveUpAtMs, nowMs))) {
       this.end();
     } else if (this.#isWaiting && !this.#isInterrupting && this.#isPast(this.#pausedUntilMs, nowMs)) {
       // It is repeated, because it may overtake the request that it is meant to end.

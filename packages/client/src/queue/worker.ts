@@ -110,7 +110,7 @@ export class Worker implements AsyncDisposable {
    * aborts, it aborts their signals, and briefly waits for the handlers to throw so that it can return their jobs. To close the
    * worker from a handler, call this without `await`, because it waits for that handler too.
    *
-   * @throws TIMEOUT or CANCELLED if it stops waiting. The worker is closed regardless.
+   * @throws TIMEOUT or CANCELLED if it stops waiting for a job. The worker is closed regardless.
    */
   async close(bounds: CallBounds = {}): Promise<void> {
     const { timeoutMs = this.#closeTimeoutMs, signal } = checkCloseBounds(bounds);
@@ -118,6 +118,8 @@ export class Worker implements AsyncDisposable {
     try {
       await withDeadline(this.#ended, `closing ${this.#name}`, this.#deps.ports.timers, { timeoutMs, signal });
     } catch (error) {
+      // Only a request for more jobs is left, which the cluster may be unable to end.
+      if (this.#loop.isSettled) return this.#loop.end();
       await this.#interrupt(error as DomainError, Math.min(releaseMs, timeoutMs / 5));
       throw error;
     }
