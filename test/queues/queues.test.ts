@@ -376,3 +376,66 @@ test('the records below the oldest unfinished job are deleted', async () => {
   await counts('trimmed');
   await startsAt(4);
 });
+
+test('a handler that returns because its signal has aborted has not completed its job', async () => {
+  const queue = await create('returning');
+  await queue.add(1);
+  const aborting = new AbortController();
+  const started = Promise.withResolvers();
+  const untilAborted = ({ signal }) =>
+    new Promise((resolve) => {
+      signal.addEventListener('abort', resolve);
+      started.resolve();
+    });
+  const worker = queue.work(untilAborted, { signal: aborting.signal });
+  await started.promise;
+  aborting.abort();
+  await worker.done;
+  assert.equal((await queues.describe('returning')).waiting, 1);
+});
+
+test('the jobs that an open transaction holds up count as waiting', async () => {
+  const queue = await create('held-up');
+  await using producer = client.transactionalProducer({ transactionalId: 'slow' });
+  await producer.transaction(async (transaction) => {
+    await queue.add(0, { transaction });
+    await queue.addMany([{ value: 1 }, { value: 2 }]);
+    const { waiting, unread } = await queues.describe('held-up');
+    assert.deepEqual([waiting, unread], [3, 3]);
+  });
+});
+
+test('a duplicate past the look-ahead is dropped, however long it has waited', async () => {
+  const queue = await create('backlog', { deduplicationMs: 1000 });
+  await queue.add('first', { jobId: 'a' });
+  for (let count = 0; count < 4; count++) {
+    await queue.addMany(Array.from({ length: 2000 }, () => ({ value: 'x'.repeat(100) })));
+  }
+  await queue.add('duplicate', { jobId: 'a' });
+  const values = [];
+  const first = queue.work(({ value }) => {
+    values.push(value);
+    void first.close();
+  });
+  await first.done;
+  fleet.clock.advance(5000);
+  await queue.add('later', { jobId: 'a' });
+  await using _worker = queue.work(({ value }) => values.push(value), { concurrency: 500 });
+  await counts('backlog');
+  assert.deepEqual(
+    values.filter((value) => !value.startsWith('x')),
+    ['first', 'later'],
+  );
+});
+
+test("a client's idle workers leave room on its connection for other calls", async () => {
+  await queues.create('idle');
+  await using own = await connect({ url: fleet.url });
+  for (let count = 0; count < 200; count++) own.queue('idle').work(assert.fail);
+  await waitFor('the waiting requests', async () => (await queues.describe('idle')).workers >= 64);
+  const queue = await create('busy');
+  await queue.add(1);
+  own.queue('busy').work(() => undefined);
+  await counts('busy');
+  assert.ok((await queues.describe('idle')).workers <= 64);
+});

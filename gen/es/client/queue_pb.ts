@@ -245,7 +245,8 @@ export type PollJobsRequest = Message<"rustmq.client.PollJobsRequest"> & {
   maxJobs: number;
 
   /**
-   * How long to wait for a first job. Default: 0, which responds immediately. Values above 30 s are reduced to 30 s.
+   * How long to wait for a first job. Values above 30 s are reduced to 30 s. Default: 0, which responds immediately,
+   * and without the jobs whose records the coordinator first has to read.
    *
    * @generated from field: google.protobuf.Duration max_wait = 8;
    */
@@ -463,8 +464,8 @@ export type DescribeQueueResponse = Message<"rustmq.client.DescribeQueueResponse
   deadJobs: bigint;
 
   /**
-   * The number of offsets past the coordinator's look-ahead. Some may prove to be delayed jobs, duplicates, aborted
-   * records or transaction markers. ListJobs does not show them.
+   * The number of offsets past the coordinator's look-ahead, or from the start of an open transaction on. Some may
+   * prove to be delayed jobs, duplicates, aborted records or transaction markers. ListJobs does not show them.
    *
    * @generated from field: uint64 unread_jobs = 7;
    */

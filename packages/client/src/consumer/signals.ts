@@ -38,6 +38,11 @@ export class LazyAbortController {
     return this.#isAborted;
   }
 
+  /** Whether it is aborted and anyone may have noticed. */
+  get isSeenAborted(): boolean {
+    return this.#isAborted && this.#controller !== undefined;
+  }
+
   get signal(): AbortSignal {
     if (this.#controller === undefined) {
       this.#controller = sharedAbortController();

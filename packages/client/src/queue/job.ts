@@ -24,7 +24,7 @@ export interface Job<Key = string, Value = Uint8Array> {
   readonly lastError: string | undefined;
   /**
    * Aborts when the handler should stop: the worker has lost the job's lease, `close` has timed out, or the worker has been
-   * aborted or has failed. An error that the handler throws afterwards does not count as a failure.
+   * aborted or has failed. The job then runs again, whether the handler returns or throws, and that is not a failure.
    */
   readonly signal: AbortSignal;
 }

@@ -48,6 +48,14 @@ const triesPerRound = 3;
 /** A quota's `retry_after` can be hours, and would keep the worker idle after the quota has been raised. */
 const pauseMsMax = 5_000;
 
+/**
+ * A gateway allows 128 calls per connection by default. If waiting requests took them all, no lease could be extended, so a
+ * client's further idle workers ask at an interval instead.
+ */
+const waitingCallsMax = 64;
+const shortPollMs = 1_000;
+const waitingCalls = new WeakMap<Metadata, { count: number }>();
+
 export class PollCalls {
   readonly #options: PollCallsOptions;
   readonly #coordinator: CoordinatorCalls;
@@ -62,6 +70,20 @@ export class PollCalls {
 
   /** Rejects with an error that is not retriable, or with CANCELLED. */
   async poll(poll: Poll): Promise<Polled<LeasedJob>> {
+    if (poll.maxWaitMs === 0) return await this.#send(poll);
+    const { metadata, signal } = this.#options;
+    const waiting = waitingCalls.get(metadata) ?? { count: 0 };
+    waitingCalls.set(metadata, waiting);
+    if (waiting.count < waitingCallsMax) {
+      waiting.count++;
+      return await this.#send(poll).finally(() => waiting.count--);
+    }
+    const polled = await this.#send({ ...poll, maxWaitMs: 0 });
+    if (polled.jobs.length === 0) await sleep(shortPollMs, metadata.ports.timers, signal);
+    return polled;
+  }
+
+  async #send(poll: Poll): Promise<Polled<LeasedJob>> {
     const { queue, signal, metadata, onOutage } = this.#options;
     const { clock, timers, random } = metadata.ports;
     const request = this.#encode(poll);

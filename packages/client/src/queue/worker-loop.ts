@@ -121,7 +121,7 @@ export class WorkerLoop<Job extends JobPlace> {
     this.#schedule();
   }
 
-  /** Aborts the signals of the running jobs. Those whose handlers then throw are released. */
+  /** Aborts the signals of the running jobs. Those whose handlers then stop are released. */
   abort(reason: unknown): void {
     for (const { abort } of this.#leases) abort.abort(reason);
   }
@@ -255,7 +255,9 @@ export class WorkerLoop<Job extends JobPlace> {
       }
       lease.state = 'running';
       void this.#ports.run(lease.job, lease.abort).then((outcome) => {
-        this.#finish(lease, lease.abort.isAborted && outcome.outcome !== 'completed' ? released : outcome);
+        // A handler that has used its signal may have returned early, without doing the job.
+        const { isAborted, isSeenAborted } = lease.abort;
+        this.#finish(lease, (outcome.outcome === 'completed' ? isSeenAborted : isAborted) ? released : outcome);
       });
     }
     this.#wakeAt(sentAtMs + leaseMs / 3);

@@ -107,7 +107,7 @@ export class Worker implements AsyncDisposable {
 
   /**
    * Stops leasing jobs, and waits until the running ones have finished and are reported. When `timeoutMs` expires or `signal`
-   * aborts, it aborts their signals, and briefly waits for the handlers to throw so that it can return their jobs. To close the
+   * aborts, it aborts their signals, and briefly waits for the handlers to stop so that it can return their jobs. To close the
    * worker from a handler, call this without `await`, because it waits for that handler too.
    *
    * @throws TIMEOUT or CANCELLED if it stops waiting for a job. The worker is closed regardless.

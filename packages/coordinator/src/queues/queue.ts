@@ -46,6 +46,7 @@ export class Queue {
   readonly #onEvent: (event: JobEvent) => void;
   readonly #ids = new Map<string, Job>();
   #textLength = 0;
+  #deduplicationMs: number;
   /** The partition whose turn it is. */
   #turn = 0;
 
@@ -53,6 +54,7 @@ export class Queue {
     this.table = table;
     this.#limits = limits;
     this.#onEvent = onEvent;
+    this.#deduplicationMs = moment.settings.deduplicationMs;
     this.schedule.advance(moment.wallMs);
     undoSecondStarts(table);
     table.visit((job) => {
@@ -85,7 +87,9 @@ export class Queue {
 
   /** Adds a job that was read at or after the cursor. Returns undefined for a duplicate. */
   add(fields: NewJob): Job | undefined {
-    if (this.#ids.has(fields.id)) {
+    const known = this.#ids.get(fields.id);
+    if (known?.state === 'acknowledged' && known.dueMs + this.#deduplicationMs <= fields.addedMs) this.#delete(known);
+    else if (known !== undefined) {
       this.#onEvent('duplicate');
       return undefined;
     }
@@ -115,7 +119,9 @@ export class Queue {
     while ((running.first?.lease?.expiresAtMs ?? Number.POSITIVE_INFINITY) <= moment.nowMs) {
       this.#expire(running.first as Job, moment);
     }
-    const forgottenMs = moment.wallMs - moment.settings.deduplicationMs;
+    this.#deduplicationMs = moment.settings.deduplicationMs;
+    // An ID must outlast its duplicates that are still in the backlog.
+    const forgottenMs = Math.min(moment.wallMs, moment.readUpToMs ?? moment.wallMs) - this.#deduplicationMs;
     while (remembered.size > this.#limits.rememberedMax || (remembered.first?.dueMs ?? Number.NaN) <= forgottenMs) {
       this.#delete(remembered.first as Job);
     }
@@ -202,9 +208,9 @@ export class Queue {
     running.push(job);
   }
 
-  #complete(job: Job, { wallMs, settings }: QueueMoment): void {
+  #complete(job: Job, { wallMs }: QueueMoment): void {
     this.#onEvent('completed');
-    if (job.id === '' || settings.deduplicationMs === 0) {
+    if (job.id === '') {
       this.#delete(job);
       return;
     }

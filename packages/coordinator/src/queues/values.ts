@@ -86,6 +86,8 @@ export interface QueueMoment {
   /** The wall-clock time, which delays use. */
   readonly wallMs: number;
   readonly settings: QueueSettings;
+  /** Every job that was appended before this time has been read. Default: `wallMs`. */
+  readonly readUpToMs?: number;
 }
 
 /** Each applies to one queue. Reading stops at a limit, and one read per partition may exceed it. */

@@ -127,12 +127,15 @@ export function queuePeerRoutes({ queues: { peers } }: RpcContext): ServiceRoute
         maxBytes,
         maxWaitMs: Math.min(maxWaitMs, waitMaxMs),
       };
-      const { batches, nextOffset, logStartOffset, lastStableOffset } = await peers.readLocal(read, [signal]);
+      const { batches, nextOffset, logStartOffset, lastStableOffset, highWatermark } = await peers.readLocal(read, [
+        signal,
+      ]);
       return {
         batches,
         nextOffset: BigInt(nextOffset),
         logStartOffset: BigInt(logStartOffset),
         lastStableOffset: BigInt(lastStableOffset),
+        highWatermark: BigInt(highWatermark),
       };
     },
     async trimJobs({ topicId, partition, beforeOffset }) {

@@ -26,7 +26,13 @@ async function start() {
     const end = log.frames.length;
     const from = Math.min(Math.max(offset, log.start), end);
     const batches = concatBytes(maxBytes === 0 ? [] : log.frames.slice(from));
-    return { batches, nextOffset: maxBytes === 0 ? from : end, logStartOffset: log.start, lastStableOffset: end };
+    return {
+      batches,
+      nextOffset: maxBytes === 0 ? from : end,
+      logStartOffset: log.start,
+      lastStableOffset: end,
+      highWatermark: end,
+    };
   };
   const note = (_fields, message) => messages.push(message);
   const reader = new JobReader({

@@ -56,8 +56,11 @@ export class JobReader {
   /** Undefined if the last read succeeded. */
   problem: string | undefined;
   logStartOffset = 0;
+  /** See `QueueMoment`. */
+  readUpToMs = 0;
   readonly #options: JobReaderOptions;
   #endOffset = 0;
+  #highWatermark = 0;
   #isPrefetching = false;
   #resume: (() => void) | undefined;
 
@@ -66,9 +69,9 @@ export class JobReader {
     this.problem = `partition ${options.partition} has not been read yet`;
   }
 
-  /** The number of committed offsets that have not been read. */
+  /** The number of offsets that have not been read, including those that an open transaction holds up. */
   get unreadCount(): number {
-    return Math.max(0, this.#endOffset - this.#cursor);
+    return Math.max(0, this.#highWatermark - this.#cursor);
   }
 
   get #cursor(): number {
@@ -153,12 +156,13 @@ export class JobReader {
       if (record.offset < this.#cursor) return;
       const job = queue.add(jobOfRecord(partition, record, addedMs));
       queue.table.setCursor(partition, record.offset + 1);
+      this.readUpToMs = addedMs;
       if (job !== undefined && this.#runsSoon(job)) cache.set(job, record.bytes.slice());
     });
     queue.table.setCursor(partition, Math.max(this.#cursor, nextOffset));
     onChange();
     // A backlog can be read from memory, which would not let the event loop turn.
-    if (this.unreadCount > 0) await pause(timers, 0, signal);
+    if (this.#cursor < this.#endOffset) await pause(timers, 0, signal);
   }
 
   #runsSoon({ state, dueMs }: Job): boolean {
@@ -167,7 +171,8 @@ export class JobReader {
 
   /** Reads from the leader, and drops the jobs that have turned out to be outside the log. */
   async #read(offset: number, maxBytes: number, maxWaitMs: number): Promise<ReadResult> {
-    const { peers, topicId, partition, queue, signal, logger } = this.#options;
+    const { peers, topicId, partition, queue, signal, clock, logger } = this.#options;
+    const sinceMs = clock.wallMs();
     const found = await peers.read({ topicId, partition, offset, maxBytes, maxWaitMs }, signal).catch((error) => {
       // A worker would take the leader's error for the coordinator's, and follow its hint or stop.
       throw isDomainError(error) ? notReadable(partition, error.message) : error;
@@ -176,6 +181,8 @@ export class JobReader {
     const { nextOffset, logStartOffset, lastStableOffset } = found;
     this.problem = undefined;
     this.#endOffset = lastStableOffset;
+    this.#highWatermark = found.highWatermark;
+    if (this.unreadCount === 0) this.readUpToMs = sinceMs;
     if (logStartOffset > this.logStartOffset) {
       this.logStartOffset = logStartOffset;
       const jobs = queue.drop(partition, 0, logStartOffset);

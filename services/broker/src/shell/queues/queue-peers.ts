@@ -38,6 +38,7 @@ export interface ReadResult {
   readonly nextOffset: number;
   readonly logStartOffset: number;
   readonly lastStableOffset: number;
+  readonly highWatermark: number;
 }
 
 const callTimeoutMs = 5_000;
@@ -67,6 +68,7 @@ export class QueuePeers {
       nextOffset: Number(found.nextOffset),
       logStartOffset: Number(found.logStartOffset),
       lastStableOffset: Number(found.lastStableOffset),
+      highWatermark: Number(found.highWatermark),
     };
   }
 

@@ -125,7 +125,11 @@ export class QueueRunner implements Disposable {
 
   moment(): QueueMoment & { readonly settings: QueueConfig } {
     const { clock, wall } = this.#options;
-    return { nowMs: clock.monotonicMs(), wallMs: wall.latestMs(), settings: this.#settings };
+    const readUpToMs = this.readers.reduce(
+      (least, reader) => Math.min(least, reader.readUpToMs),
+      Number.POSITIVE_INFINITY,
+    );
+    return { nowMs: clock.monotonicMs(), wallMs: wall.latestMs(), settings: this.#settings, readUpToMs };
   }
 
   /** Applies the topic's current settings and partition count. */
