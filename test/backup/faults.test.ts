@@ -123,14 +123,13 @@ test('while the store is down, writes succeed and retention waits', async () => 
   const store = join(parent.path, 'store');
   const config = { 'segment.bytes': '4 KiB', 'retention.bytes': '4 KiB' };
   await using fleet = await startBackedUp(store, {
-    topics: { orders: { config }, control: { config } },
+    topics: { orders: { config }, control: { config: { ...config, 'retention.bytes': '-1' } } },
     broker: eager,
   });
   const { client } = fleet;
   await write(client, 'control', numbered(0, 20, 800));
-  // Without this, retention might already have deleted everything that is backed up when the store fails.
-  await client.admin.backup.sync();
-  await waitFor('retention with a working store', async () => (await startOf(client, 'control')) > 0);
+  // A broker learns what it may delete in the round after the upload.
+  for (let round = 0; round < 2; round++) await client.admin.backup.sync();
 
   renameSync(store, `${store}.away`);
   writeFileSync(store, 'not a directory');
@@ -138,9 +137,8 @@ test('while the store is down, writes succeed and retention waits', async () => 
   await write(client, 'orders', numbered(0, 20, 800));
   await assert.rejects(client.admin.backup.sync(), { code: 'BACKUP_STORE_FAILED' });
   // This shows that retention has run since.
-  const before = await startOf(client, 'control');
   await client.admin.alterTopicConfig('control', { set: { 'retention.bytes': '1' } });
-  await waitFor('retention of what was backed up', async () => (await startOf(client, 'control')) > before);
+  await waitFor('retention of what was backed up', async () => (await startOf(client, 'control')) > 0);
   assert.equal(await startOf(client, 'orders'), 0);
 
   rmSync(store);

@@ -32,6 +32,8 @@ async function newLoad(format: string, text) {
   const input = Buffer.from(text);
   const header = { topic: `topic-${++topics}`, format, load_id: 'file' };
   await fleet.client.admin.createTopic(header.topic, { partitions: 2 });
+  // A plain gRPC client does not retry, so the broker must already know the topic.
+  await fleet.client.admin.listOffsets(header.topic, 'latest');
   const chunkOf = (position: number, end?: number) => {
     const data = input.subarray(position, end);
     return { position, data, crc32: crc32(data) };
