@@ -11,6 +11,7 @@ export {
   jobsFrom,
   overviewOf,
   type QueueOverview,
+  statusOf,
 } from './queues/overview.ts';
 export { type JobEvent, type JobReport, jobResponseBytes, Queue, queueLeaderLeaseMs } from './queues/queue.ts';
 export { decodeQueueRecord, encodeQueueRecord } from './queues/record-codec.ts';

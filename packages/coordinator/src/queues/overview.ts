@@ -18,7 +18,7 @@ export function statusOf({ schedule }: Queue, job: Job): JobStatus | undefined {
   return job.state === 'acquired' ? 'running' : job.state === 'archived' ? 'dead' : undefined;
 }
 
-/** Visits every job, which takes about 10 ms per million. */
+/** Visits every job. */
 export function overviewOf(queue: Queue, wallMs: number): QueueOverview {
   const counts = { waiting: 0, delayed: 0, running: 0, dead: 0 };
   let [dueMs, addedMs] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];

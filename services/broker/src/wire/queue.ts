@@ -26,9 +26,9 @@ import {
 } from '@fleetmq/shared';
 
 /** A job as it was when a request was decided. Only the fields of `job` that never change may be read. */
-export interface JobView extends Pick<Job, 'state' | 'dueMs' | 'attempt' | 'expirations' | 'error'> {
+export interface JobView extends Pick<Job, 'dueMs' | 'attempt' | 'expirations' | 'error'> {
   readonly job: Job;
-  readonly isDelayed: boolean;
+  readonly status: JobStatus;
   readonly workerId: string;
   readonly record: Uint8Array | undefined;
 }
@@ -52,16 +52,20 @@ const outcomes: Readonly<Record<number, JobReport['outcome']>> = {
   [JobOutcome.RELEASED]: 'released',
 };
 
-const statuses: Readonly<Record<number, JobStatus>> = {
-  [JobState.WAITING]: 'waiting',
-  [JobState.DELAYED]: 'delayed',
-  [JobState.RUNNING]: 'running',
-  [JobState.DEAD]: 'dead',
+const states: Readonly<Record<JobStatus, JobState>> = {
+  waiting: JobState.WAITING,
+  delayed: JobState.DELAYED,
+  running: JobState.RUNNING,
+  dead: JobState.DEAD,
 };
 
 /** Returns undefined for any state. */
 export function statusFromProto(state: JobState): JobStatus | undefined {
-  return state === JobState.UNSPECIFIED ? undefined : (statuses[state] ?? refuse(`invalid job state ${state}`));
+  if (state === JobState.UNSPECIFIED) return undefined;
+  return (
+    (Object.keys(states) as JobStatus[]).find((status) => states[status] === state) ??
+    refuse(`invalid job state ${state}`)
+  );
 }
 
 export function positionFromProto({ partition, offset }: Pick<PositionMessage, 'partition' | 'offset'>): JobPosition {
@@ -135,10 +139,9 @@ export function listResponse(jobs: readonly JobView[], next: JobPosition | undef
 function jobsWriter(jobs: readonly JobView[]): WireWriter {
   const writer = WireWriter.transient(jobs.reduce((sum, { record }) => sum + (record?.length ?? 0) + 128, 32));
   for (const view of jobs) {
-    const { job, state, isDelayed, dueMs, attempt, expirations, error, workerId, record } = view;
-    const available = isDelayed ? JobState.DELAYED : JobState.WAITING;
+    const { job, status, dueMs, attempt, expirations, error, workerId, record } = view;
     const head = positionWriter(job);
-    head.varintField(4, state === 'acquired' ? JobState.RUNNING : state === 'archived' ? JobState.DEAD : available);
+    head.varintField(4, states[status]);
     writeTime(head.varintField(5, attempt).varintField(6, expirations), 7, job.addedMs);
     if (dueMs > 0) writeTime(head, 8, dueMs);
     writeText(writeText(head, 9, error), 10, workerId);

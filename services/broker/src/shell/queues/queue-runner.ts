@@ -9,12 +9,14 @@ import {
   type Job,
   type JobEvent,
   type JobReport,
+  type JobStatus,
   type Lessee,
   Queue,
   type QueueCoordinator,
   type QueueLimits,
   type QueueMoment,
   type QueueRecord,
+  statusOf,
 } from '@fleetmq/coordinator';
 import { effectiveQueueConfig, type QueueConfig, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, pause, whenAborted } from '@fleetmq/shared';
@@ -201,12 +203,12 @@ export class QueueRunner implements Disposable {
     return { jobs, leaseMs: this.#settings.leaseMs, refusedReports };
   }
 
-  /** Copies the job, which may change before the response is sent. */
+  /** Copies an unfinished job, which may change before the response is sent. */
   view(job: Job): JobView {
-    const { state, dueMs, attempt, expirations, error, lease } = job;
-    const isDelayed = job.heap === this.queue.schedule.delayed;
+    const { dueMs, attempt, expirations, error, lease } = job;
+    const status = statusOf(this.queue, job) as JobStatus;
     const record = this.#options.cache.get(job);
-    return { job, state, isDelayed, dueMs, attempt, expirations, error, workerId: lease?.workerId ?? '', record };
+    return { job, status, dueMs, attempt, expirations, error, workerId: lease?.workerId ?? '', record };
   }
 
   /** Loads the missing records, and leaves out the jobs that have none. It stops once they have `bytesMax` bytes. */
