@@ -54,6 +54,9 @@ catalogs:
     pino:
       specifier: 10.4.0
       version: 10.4.0
+    re2js:
+      specifier: 2.10.0
+      version: 2.10.0
     yaml:
       specifier: 2.9.1
       version: 2.9.1
@@ -267,6 +270,9 @@ importers:
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../record
+      '@fleetmq/schema':
+        specifier: workspace:*
+        version: link:../schema
       '@fleetmq/security':
         specifier: workspace:*
         version: link:../security
@@ -362,9 +368,15 @@ importers:
 
   packages/query:
     dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../record
+      '@fleetmq/schema':
+        specifier: workspace:*
+        version: link:../schema
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../shared
@@ -375,15 +387,12 @@ importers:
         specifier: 'catalog:'
         version: 11.6.6
       re2js:
-        specifier: 2.10.0
+        specifier: 'catalog:'
         version: 2.10.0
     devDependencies:
       '@bufbuild/cel':
         specifier: 0.6.1
         version: 0.6.1(@bufbuild/protobuf@2.17.0)
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
@@ -441,6 +450,40 @@ importers:
       zstd-napi:
         specifier: 0.0.13
         version: 0.0.13
+
+  packages/schema:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@bufbuild/protovalidate':
+        specifier: 1.3.2
+        version: 1.3.2(@bufbuild/protobuf@2.17.0)
+      '@fleetmq/record':
+        specifier: workspace:*
+        version: link:../record
+      '@fleetmq/shared':
+        specifier: workspace:*
+        version: link:../shared
+      ajv:
+        specifier: 8.21.0
+        version: 8.21.0
+      ajv-formats:
+        specifier: 3.0.1
+        version: 3.0.1(ajv@8.21.0)
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.6
+      re2js:
+        specifier: 'catalog:'
+        version: 2.10.0
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
 
   packages/security:
     dependencies:
@@ -714,6 +757,9 @@ importers:
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../../packages/record
+      '@fleetmq/schema':
+        specifier: workspace:*
+        version: link:../../packages/schema
       '@fleetmq/security':
         specifier: workspace:*
         version: link:../../packages/security
@@ -754,6 +800,9 @@ importers:
       '@fleetmq/raft':
         specifier: workspace:*
         version: link:../../packages/raft
+      '@fleetmq/schema':
+        specifier: workspace:*
+        version: link:../../packages/schema
       '@fleetmq/security':
         specifier: workspace:*
         version: link:../../packages/security
@@ -1245,8 +1294,18 @@ packages:
     peerDependencies:
       '@bufbuild/protobuf': ^2.6.2
 
+  '@bufbuild/cel-spec@0.6.2':
+    resolution: {integrity: sha512-Zgs67gtVTIzva36INEeTWbk/UgMRWKwNk4kISaV3BuEH+Qv+HDBmfgGXRwSH99XC1WKx4CGfrjXnPdH92nM4Ow==}
+    peerDependencies:
+      '@bufbuild/protobuf': ^2.6.2
+
   '@bufbuild/cel@0.6.1':
     resolution: {integrity: sha512-tW7cvf5byb4zrVKsdkVk/UhD3dH6Q0hnfmeRyKaAGXx0pwebk7NjUgdR2GSwf74GXxkC7StMfgRLA2Ea/+zPKw==}
+    peerDependencies:
+      '@bufbuild/protobuf': ^2.6.2
+
+  '@bufbuild/cel@0.6.2':
+    resolution: {integrity: sha512-AcZd2OnTqtiViJw2U+UQdUxjKQn3MqK1i1QyJtG5+wUKRPS5LzdkXLV3bWbKysuuUlZGJECm6wl3uLp1Cy+eQA==}
     peerDependencies:
       '@bufbuild/protobuf': ^2.6.2
 
@@ -1266,8 +1325,16 @@ packages:
   '@bufbuild/protoplugin@2.17.0':
     resolution: {integrity: sha512-4ExU8AGygKkwIx3U8D5kyBOn9rcCM1qnj4wCP95RbP1CRe73QvVGHQ/lOp6IQiyvQMh9BGrYGht+ZDa8gwC2fg==}
 
+  '@bufbuild/protovalidate@1.3.2':
+    resolution: {integrity: sha512-eDdrHgQ185yazTNcayhRW+gJTSPu8IFTuTslXCulh0uKSkDHW0xpathkI7+Xl2lWvRayB9f3mjUFoRwtcb8aaw==}
+    peerDependencies:
+      '@bufbuild/protobuf': ^2.8.0
+
   '@bufbuild/re2@0.6.1':
     resolution: {integrity: sha512-VY7zV7bWKdAsf46epowVKidolEfMKw/FoHo2xYVDVzLj/hiP5qDL3nXqJt6seZClRYfG+uzAPFQBZBlj07wO5A==}
+
+  '@bufbuild/re2@0.6.2':
+    resolution: {integrity: sha512-/J0aKLB8jZSRe8P5h988GGA15pX/QTBcYvmUzvSdqSJlandchxDxbvykJf1RUpR4bgAEM3eobH8rarINw74bCQ==}
 
   '@colors/colors@1.5.0':
     resolution: {integrity: sha512-ooWCrlZP11i8GImSjTHYHLkvFDP48nS4+204nGb1RiX/WXYHmJA2III9/e2DWVabCESdW7hBAEzHRqUn9OUVvQ==}
@@ -2316,8 +2383,8 @@ packages:
       ajv:
         optional: true
 
-  ajv@8.20.0:
-    resolution: {integrity: sha512-Thbli+OlOj+iMPYFBVBfJ3OmCAnaSyNn4M1vz9T6Gka5Jt9ba/HIR56joy65tY6kx/FCF5VXNB819Y7/GUrBGA==}
+  ajv@8.21.0:
+    resolution: {integrity: sha512-Eyl0v5TPG03C86vR1zCZ0FWzVkgnLBKhjRcw9UgatB4nKgQtjdyJkfz2ZZtELcr8Mi/8hYgaHs8dDN5vRkwgTA==}
 
   ansi-escapes@7.3.0:
     resolution: {integrity: sha512-BvU8nYgGQBxcmMuEeUEmNTvrMVjJNSH7RgW24vXexN4Ven6qCvy4TntnvlnwnMLTVlcRQQdbRY8NKnaIoeWDNg==}
@@ -2558,6 +2625,9 @@ packages:
 
   fast-deep-equal@3.1.3:
     resolution: {integrity: sha512-f3qQ9oQy9j2AhBe/H9VC91wLmKBCCU/gDOnKNAYG5hswO7BLKj09Hc5HYNz9cGI++xlpDCIgDaitVs03ATR84Q==}
+
+  fast-deep-equal@3.1.5:
+    resolution: {integrity: sha512-FtbypQDYF6ec2oKHa0VSv9i/6OLyorn5YhL0q72e4VVu8Inec6UaCbRBhvEVluXXr6JO3Y/612ajh9VnS1N2wQ==}
 
   fast-json-stringify@7.3.6:
     resolution: {integrity: sha512-hXCpiZTZGiER/Xree1Tb4PY1DREPUnlWTP5Df9hgtoDnUppulV7Km8lh1/NEBuqz4JnNGSXghnABudfZ/iwIzg==}
@@ -3604,11 +3674,21 @@ snapshots:
     dependencies:
       '@bufbuild/protobuf': 2.17.0
 
+  '@bufbuild/cel-spec@0.6.2(@bufbuild/protobuf@2.17.0)':
+    dependencies:
+      '@bufbuild/protobuf': 2.17.0
+
   '@bufbuild/cel@0.6.1(@bufbuild/protobuf@2.17.0)':
     dependencies:
       '@bufbuild/cel-spec': 0.6.1(@bufbuild/protobuf@2.17.0)
       '@bufbuild/protobuf': 2.17.0
       '@bufbuild/re2': 0.6.1
+
+  '@bufbuild/cel@0.6.2(@bufbuild/protobuf@2.17.0)':
+    dependencies:
+      '@bufbuild/cel-spec': 0.6.2(@bufbuild/protobuf@2.17.0)
+      '@bufbuild/protobuf': 2.17.0
+      '@bufbuild/re2': 0.6.2
 
   '@bufbuild/protobuf@2.17.0': {}
 
@@ -3627,7 +3707,15 @@ snapshots:
     transitivePeerDependencies:
       - supports-color
 
+  '@bufbuild/protovalidate@1.3.2(@bufbuild/protobuf@2.17.0)':
+    dependencies:
+      '@bufbuild/cel': 0.6.2(@bufbuild/protobuf@2.17.0)
+      '@bufbuild/protobuf': 2.17.0
+      '@bufbuild/re2': 0.6.2
+
   '@bufbuild/re2@0.6.1': {}
+
+  '@bufbuild/re2@0.6.2': {}
 
   '@colors/colors@1.5.0':
     optional: true
@@ -3744,8 +3832,8 @@ snapshots:
 
   '@fastify/ajv-compiler@4.0.7':
     dependencies:
-      ajv: 8.20.0
-      ajv-formats: 3.0.1
+      ajv: 8.21.0
+      ajv-formats: 3.0.1(ajv@8.21.0)
       fast-uri: 4.2.3
 
   '@fastify/cors@11.4.3':
@@ -4402,13 +4490,13 @@ snapshots:
       mime-types: 2.1.35
       negotiator: 0.6.5
 
-  ajv-formats@3.0.1:
-    dependencies:
-      ajv: 8.20.0
+  ajv-formats@3.0.1(ajv@8.21.0):
+    optionalDependencies:
+      ajv: 8.21.0
 
-  ajv@8.20.0:
+  ajv@8.21.0:
     dependencies:
-      fast-deep-equal: 3.1.3
+      fast-deep-equal: 3.1.5
       fast-uri: 3.1.9
       json-schema-traverse: 1.0.0
       require-from-string: 2.0.2
@@ -4646,11 +4734,13 @@ snapshots:
 
   fast-deep-equal@3.1.3: {}
 
+  fast-deep-equal@3.1.5: {}
+
   fast-json-stringify@7.3.6:
     dependencies:
       '@fastify/merge-json-schemas': 0.2.2
-      ajv: 8.20.0
-      ajv-formats: 3.0.1
+      ajv: 8.21.0
+      ajv-formats: 3.0.1(ajv@8.21.0)
       fast-uri: 4.2.3
       json-schema-ref-resolver: 3.0.1
       rfdc: 1.4.1

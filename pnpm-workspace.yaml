@@ -37,5 +37,6 @@ catalog:
   fastify: 5.12.8
   lru-cache: 11.6.6
   pino: 10.4.0
+  re2js: 2.10.0
   yaml: 2.9.1
   zod: 4.6.7

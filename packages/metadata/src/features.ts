@@ -18,7 +18,7 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 11,
+    level: 12,
     brings: [
       'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
       'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
@@ -30,6 +30,7 @@ export const features = {
       'brokers sync the small writes of all partitions together, in a journal',
       'continuous backup, and restoring from it',
       'job queues',
+      'topic schemas and conditional appends',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -47,6 +48,9 @@ export const backupLevel = { name: 'metadata.version', level: 10, what: 'backup'
 
 /** The level that queues need. */
 export const queuesLevel = { name: 'metadata.version', level: 11, what: 'a queue' } as const;
+
+/** The level that topic schemas need. */
+export const schemasLevel = { name: 'metadata.version', level: 12, what: 'a schema' } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

@@ -208,6 +208,20 @@ export const errorCatalogue = {
     false,
     'restore an earlier time, or skip what is missing with a partial restore',
   ),
+  OFFSET_CONFLICT: entry(54, 'aborted', false, 'read the new records, then decide again; nothing was written'),
+  SCHEMA_NOT_FOUND: entry(55, 'not_found', false, 'list the schemas to see which topics and versions have one'),
+  SCHEMA_INCOMPATIBLE: entry(
+    56,
+    'failed_precondition',
+    false,
+    'undo the changes that the message names, or force the new version',
+  ),
+  SCHEMA_VIOLATION: entry(
+    57,
+    'invalid_argument',
+    false,
+    "correct the record so that it matches the topic's schema; its batch was not written",
+  ),
 } as const satisfies Record<string, ErrorEntry>;
 
 export type ErrorName = keyof typeof errorCatalogue;

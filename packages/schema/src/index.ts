@@ -1,0 +1,1 @@
+export type { SchemaDefinition, SchemaFinding, SchemaFormat } from './definition.ts';
