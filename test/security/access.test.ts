@@ -60,6 +60,7 @@ function requestFor(method, name: string) {
     query: { topics: [name] },
     action: { case: 'start', value: { topics: [name] } },
     part: { case: 'header', value: header },
+    condition: { case: 'anyOffset', value: true },
   };
 }
 

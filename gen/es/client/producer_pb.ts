@@ -18,7 +18,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file client/producer.proto.
  */
 export const file_client_producer: GenFile = /*@__PURE__*/
-  fileDesc("ChVjbGllbnQvcHJvZHVjZXIucHJvdG8SDXJ1c3RtcS5jbGllbnQioQQKDlByb2R1Y2VSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEjYKD3RvcGljX3BhcnRpdGlvbhgDIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SJgoHcmVjb3JkcxgEIAMoCzIVLnJ1c3RtcS5jb21tb24uUmVjb3JkEjAKBGFja3MYBSABKA4yIi5ydXN0bXEuY29tbW9uLkFja25vd2xlZGdtZW50TGV2ZWwSGAoQY3VzdG9tX2Fja19jb3VudBgGIAEoDRIqCgd0aW1lb3V0GAcgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhcKD2lkZW1wb3RlbmN5X2tleRgIIAEoCRIWCg5jb3JyZWxhdGlvbl9pZBgJIAEoBBITCgtwcm9kdWNlcl9pZBgKIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgLIAEoDRIVCg1iYXNlX3NlcXVlbmNlGAwgASgNEhUKDXRyYW5zYWN0aW9uYWwYDSABKAgSGAoQdHJhbnNhY3Rpb25hbF9pZBgOIAEoCRITCgt0cmFjZXBhcmVudBgPIAEoCRISCgp0cmFjZXN0YXRlGBAgASgJEikKBWJhdGNoGBEgASgLMhoucnVzdG1xLmNvbW1vbi5SZWNvcmRCYXRjaCKfAgoTUHJvZHVjZUJhdGNoUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRI3CgpwYXJ0aXRpb25zGAMgAygLMiMucnVzdG1xLmNsaWVudC5Qcm9kdWNlUGFydGl0aW9uRGF0YRIwCgRhY2tzGAQgASgOMiIucnVzdG1xLmNvbW1vbi5BY2tub3dsZWRnbWVudExldmVsEioKB3RpbWVvdXQYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SGAoQY3VzdG9tX2Fja19jb3VudBgGIAEoDRIYChB0cmFuc2FjdGlvbmFsX2lkGAcgASgJInkKFFByb2R1Y2VQYXJ0aXRpb25EYXRhEjYKD3RvcGljX3BhcnRpdGlvbhgBIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SKQoFYmF0Y2gYAiABKAsyGi5ydXN0bXEuY29tbW9uLlJlY29yZEJhdGNoIrECCg9Qcm9kdWNlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDgoGb2Zmc2V0GAMgASgEEi0KCXRpbWVzdGFtcBgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASFwoPbG9nX2FwcGVuZF90aW1lGAUgASgEEhEKCWxlYWRlcl9pZBgGIAEoCRIWCg5jb3JyZWxhdGlvbl9pZBgHIAEoBBIRCglyZXRyaWFibGUYCCABKAgSLgoLcmV0cnlfYWZ0ZXIYCSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEwoLbGVhZGVyX2hpbnQYCiABKAkimAEKFFByb2R1Y2VCYXRjaFJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEjsKCnBhcnRpdGlvbnMYAyADKAsyJy5ydXN0bXEuY2xpZW50LlByb2R1Y2VQYXJ0aXRpb25SZXNwb25zZSLIAgoYUHJvZHVjZVBhcnRpdGlvblJlc3BvbnNlEjYKD3RvcGljX3BhcnRpdGlvbhgBIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SLAoKZXJyb3JfY29kZRgCIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAyABKAkSDgoGb2Zmc2V0GAQgASgEEhoKEmxvZ19hcHBlbmRfdGltZV9tcxgFIAEoBBIYChBsb2dfc3RhcnRfb2Zmc2V0GAYgASgEEhEKCWxlYWRlcl9pZBgHIAEoCRITCgtsZWFkZXJfaGludBgIIAEoCRIRCglyZXRyaWFibGUYCSABKAgSLgoLcmV0cnlfYWZ0ZXIYCiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24i4gEKFkluaXRUcmFuc2FjdGlvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSGAoQdHJhbnNhY3Rpb25hbF9pZBgDIAEoCRIqCgd0aW1lb3V0GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhMKC3Byb2R1Y2VyX2lkGAUgASgEEhYKDnByb2R1Y2VyX2Vwb2NoGAYgASgNEhYKDmluY2FybmF0aW9uX2lkGAcgASgJIosBChdJbml0VHJhbnNhY3Rpb25SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRITCgtwcm9kdWNlcl9pZBgDIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgEIAEoDSKgAQoYQ29tbWl0VHJhbnNhY3Rpb25SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhgKEHRyYW5zYWN0aW9uYWxfaWQYAyABKAkSEwoLcHJvZHVjZXJfaWQYBCABKAQSFgoOcHJvZHVjZXJfZXBvY2gYBSABKA0ijQEKGUNvbW1pdFRyYW5zYWN0aW9uUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSEwoLcHJvZHVjZXJfaWQYAyABKAQSFgoOcHJvZHVjZXJfZXBvY2gYBCABKA0inwEKF0Fib3J0VHJhbnNhY3Rpb25SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhgKEHRyYW5zYWN0aW9uYWxfaWQYAyABKAkSEwoLcHJvZHVjZXJfaWQYBCABKAQSFgoOcHJvZHVjZXJfZXBvY2gYBSABKA0ijAEKGEFib3J0VHJhbnNhY3Rpb25SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRITCgtwcm9kdWNlcl9pZBgDIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgEIAEoDSKiAQoXTGlzdFRyYW5zYWN0aW9uc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDgoGcHJlZml4GAMgASgJEhEKCW9wZW5fb25seRgEIAEoCBIRCglwYWdlX3NpemUYBSABKA0SEgoKcGFnZV90b2tlbhgGIAEoCSKxAQoYTGlzdFRyYW5zYWN0aW9uc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEjcKDHRyYW5zYWN0aW9ucxgDIAMoCzIhLnJ1c3RtcS5jbGllbnQuVHJhbnNhY3Rpb25TdW1tYXJ5EhcKD25leHRfcGFnZV90b2tlbhgEIAEoCSK+AQoSVHJhbnNhY3Rpb25TdW1tYXJ5EhgKEHRyYW5zYWN0aW9uYWxfaWQYASABKAkSEwoLcHJvZHVjZXJfaWQYAiABKAQSFgoOcHJvZHVjZXJfZXBvY2gYAyABKA0SDQoFc3RhdGUYBCABKAkSKgoHdGltZW91dBgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhImCgNhZ2UYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24idQoaRGVzY3JpYmVUcmFuc2FjdGlvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSGAoQdHJhbnNhY3Rpb25hbF9pZBgDIAEoCSLdAQobRGVzY3JpYmVUcmFuc2FjdGlvblJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEjYKC3RyYW5zYWN0aW9uGAMgASgLMiEucnVzdG1xLmNsaWVudC5UcmFuc2FjdGlvblN1bW1hcnkSMQoKcGFydGl0aW9ucxgEIAMoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SDgoGZ3JvdXBzGAUgAygJIncKHEZvcmNlQWJvcnRUcmFuc2FjdGlvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSGAoQdHJhbnNhY3Rpb25hbF9pZBgDIAEoCSJ1Ch1Gb3JjZUFib3J0VHJhbnNhY3Rpb25SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIPCgdhYm9ydGVkGAMgASgIMogHCg9Qcm9kdWNlclNlcnZpY2USSAoHUHJvZHVjZRIdLnJ1c3RtcS5jbGllbnQuUHJvZHVjZVJlcXVlc3QaHi5ydXN0bXEuY2xpZW50LlByb2R1Y2VSZXNwb25zZRJXCgxQcm9kdWNlQmF0Y2gSIi5ydXN0bXEuY2xpZW50LlByb2R1Y2VCYXRjaFJlcXVlc3QaIy5ydXN0bXEuY2xpZW50LlByb2R1Y2VCYXRjaFJlc3BvbnNlElIKDVByb2R1Y2VTdHJlYW0SHS5ydXN0bXEuY2xpZW50LlByb2R1Y2VSZXF1ZXN0Gh4ucnVzdG1xLmNsaWVudC5Qcm9kdWNlUmVzcG9uc2UoATABEmAKD0luaXRUcmFuc2FjdGlvbhIlLnJ1c3RtcS5jbGllbnQuSW5pdFRyYW5zYWN0aW9uUmVxdWVzdBomLnJ1c3RtcS5jbGllbnQuSW5pdFRyYW5zYWN0aW9uUmVzcG9uc2USZgoRQ29tbWl0VHJhbnNhY3Rpb24SJy5ydXN0bXEuY2xpZW50LkNvbW1pdFRyYW5zYWN0aW9uUmVxdWVzdBooLnJ1c3RtcS5jbGllbnQuQ29tbWl0VHJhbnNhY3Rpb25SZXNwb25zZRJjChBBYm9ydFRyYW5zYWN0aW9uEiYucnVzdG1xLmNsaWVudC5BYm9ydFRyYW5zYWN0aW9uUmVxdWVzdBonLnJ1c3RtcS5jbGllbnQuQWJvcnRUcmFuc2FjdGlvblJlc3BvbnNlEmgKEExpc3RUcmFuc2FjdGlvbnMSJi5ydXN0bXEuY2xpZW50Lkxpc3RUcmFuc2FjdGlvbnNSZXF1ZXN0GicucnVzdG1xLmNsaWVudC5MaXN0VHJhbnNhY3Rpb25zUmVzcG9uc2UiA5ACARJxChNEZXNjcmliZVRyYW5zYWN0aW9uEikucnVzdG1xLmNsaWVudC5EZXNjcmliZVRyYW5zYWN0aW9uUmVxdWVzdBoqLnJ1c3RtcS5jbGllbnQuRGVzY3JpYmVUcmFuc2FjdGlvblJlc3BvbnNlIgOQAgEScgoVRm9yY2VBYm9ydFRyYW5zYWN0aW9uEisucnVzdG1xLmNsaWVudC5Gb3JjZUFib3J0VHJhbnNhY3Rpb25SZXF1ZXN0GiwucnVzdG1xLmNsaWVudC5Gb3JjZUFib3J0VHJhbnNhY3Rpb25SZXNwb25zZWIGcHJvdG8z", [file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChVjbGllbnQvcHJvZHVjZXIucHJvdG8SDXJ1c3RtcS5jbGllbnQioQQKDlByb2R1Y2VSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEjYKD3RvcGljX3BhcnRpdGlvbhgDIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SJgoHcmVjb3JkcxgEIAMoCzIVLnJ1c3RtcS5jb21tb24uUmVjb3JkEjAKBGFja3MYBSABKA4yIi5ydXN0bXEuY29tbW9uLkFja25vd2xlZGdtZW50TGV2ZWwSGAoQY3VzdG9tX2Fja19jb3VudBgGIAEoDRIqCgd0aW1lb3V0GAcgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhcKD2lkZW1wb3RlbmN5X2tleRgIIAEoCRIWCg5jb3JyZWxhdGlvbl9pZBgJIAEoBBITCgtwcm9kdWNlcl9pZBgKIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgLIAEoDRIVCg1iYXNlX3NlcXVlbmNlGAwgASgNEhUKDXRyYW5zYWN0aW9uYWwYDSABKAgSGAoQdHJhbnNhY3Rpb25hbF9pZBgOIAEoCRITCgt0cmFjZXBhcmVudBgPIAEoCRISCgp0cmFjZXN0YXRlGBAgASgJEikKBWJhdGNoGBEgASgLMhoucnVzdG1xLmNvbW1vbi5SZWNvcmRCYXRjaCKfAgoTUHJvZHVjZUJhdGNoUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRI3CgpwYXJ0aXRpb25zGAMgAygLMiMucnVzdG1xLmNsaWVudC5Qcm9kdWNlUGFydGl0aW9uRGF0YRIwCgRhY2tzGAQgASgOMiIucnVzdG1xLmNvbW1vbi5BY2tub3dsZWRnbWVudExldmVsEioKB3RpbWVvdXQYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SGAoQY3VzdG9tX2Fja19jb3VudBgGIAEoDRIYChB0cmFuc2FjdGlvbmFsX2lkGAcgASgJInkKFFByb2R1Y2VQYXJ0aXRpb25EYXRhEjYKD3RvcGljX3BhcnRpdGlvbhgBIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SKQoFYmF0Y2gYAiABKAsyGi5ydXN0bXEuY29tbW9uLlJlY29yZEJhdGNoIrECCg9Qcm9kdWNlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDgoGb2Zmc2V0GAMgASgEEi0KCXRpbWVzdGFtcBgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASFwoPbG9nX2FwcGVuZF90aW1lGAUgASgEEhEKCWxlYWRlcl9pZBgGIAEoCRIWCg5jb3JyZWxhdGlvbl9pZBgHIAEoBBIRCglyZXRyaWFibGUYCCABKAgSLgoLcmV0cnlfYWZ0ZXIYCSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEwoLbGVhZGVyX2hpbnQYCiABKAkimAEKFFByb2R1Y2VCYXRjaFJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEjsKCnBhcnRpdGlvbnMYAyADKAsyJy5ydXN0bXEuY2xpZW50LlByb2R1Y2VQYXJ0aXRpb25SZXNwb25zZSLIAgoYUHJvZHVjZVBhcnRpdGlvblJlc3BvbnNlEjYKD3RvcGljX3BhcnRpdGlvbhgBIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SLAoKZXJyb3JfY29kZRgCIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAyABKAkSDgoGb2Zmc2V0GAQgASgEEhoKEmxvZ19hcHBlbmRfdGltZV9tcxgFIAEoBBIYChBsb2dfc3RhcnRfb2Zmc2V0GAYgASgEEhEKCWxlYWRlcl9pZBgHIAEoCRITCgtsZWFkZXJfaGludBgIIAEoCRIRCglyZXRyaWFibGUYCSABKAgSLgoLcmV0cnlfYWZ0ZXIYCiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24i4gEKFkluaXRUcmFuc2FjdGlvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSGAoQdHJhbnNhY3Rpb25hbF9pZBgDIAEoCRIqCgd0aW1lb3V0GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhMKC3Byb2R1Y2VyX2lkGAUgASgEEhYKDnByb2R1Y2VyX2Vwb2NoGAYgASgNEhYKDmluY2FybmF0aW9uX2lkGAcgASgJIosBChdJbml0VHJhbnNhY3Rpb25SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRITCgtwcm9kdWNlcl9pZBgDIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgEIAEoDSKgAQoYQ29tbWl0VHJhbnNhY3Rpb25SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhgKEHRyYW5zYWN0aW9uYWxfaWQYAyABKAkSEwoLcHJvZHVjZXJfaWQYBCABKAQSFgoOcHJvZHVjZXJfZXBvY2gYBSABKA0ijQEKGUNvbW1pdFRyYW5zYWN0aW9uUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSEwoLcHJvZHVjZXJfaWQYAyABKAQSFgoOcHJvZHVjZXJfZXBvY2gYBCABKA0inwEKF0Fib3J0VHJhbnNhY3Rpb25SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhgKEHRyYW5zYWN0aW9uYWxfaWQYAyABKAkSEwoLcHJvZHVjZXJfaWQYBCABKAQSFgoOcHJvZHVjZXJfZXBvY2gYBSABKA0ijAEKGEFib3J0VHJhbnNhY3Rpb25SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRITCgtwcm9kdWNlcl9pZBgDIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgEIAEoDSKiAQoXTGlzdFRyYW5zYWN0aW9uc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDgoGcHJlZml4GAMgASgJEhEKCW9wZW5fb25seRgEIAEoCBIRCglwYWdlX3NpemUYBSABKA0SEgoKcGFnZV90b2tlbhgGIAEoCSKxAQoYTGlzdFRyYW5zYWN0aW9uc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEjcKDHRyYW5zYWN0aW9ucxgDIAMoCzIhLnJ1c3RtcS5jbGllbnQuVHJhbnNhY3Rpb25TdW1tYXJ5EhcKD25leHRfcGFnZV90b2tlbhgEIAEoCSK+AQoSVHJhbnNhY3Rpb25TdW1tYXJ5EhgKEHRyYW5zYWN0aW9uYWxfaWQYASABKAkSEwoLcHJvZHVjZXJfaWQYAiABKAQSFgoOcHJvZHVjZXJfZXBvY2gYAyABKA0SDQoFc3RhdGUYBCABKAkSKgoHdGltZW91dBgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhImCgNhZ2UYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24idQoaRGVzY3JpYmVUcmFuc2FjdGlvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSGAoQdHJhbnNhY3Rpb25hbF9pZBgDIAEoCSLdAQobRGVzY3JpYmVUcmFuc2FjdGlvblJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEjYKC3RyYW5zYWN0aW9uGAMgASgLMiEucnVzdG1xLmNsaWVudC5UcmFuc2FjdGlvblN1bW1hcnkSMQoKcGFydGl0aW9ucxgEIAMoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SDgoGZ3JvdXBzGAUgAygJIncKHEZvcmNlQWJvcnRUcmFuc2FjdGlvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSGAoQdHJhbnNhY3Rpb25hbF9pZBgDIAEoCSJ1Ch1Gb3JjZUFib3J0VHJhbnNhY3Rpb25SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIPCgdhYm9ydGVkGAMgASgIIocDCg1BcHBlbmRSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEjYKD3RvcGljX3BhcnRpdGlvbhgDIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SJgoHcmVjb3JkcxgEIAMoCzIVLnJ1c3RtcS5jb21tb24uUmVjb3JkEioKB3RpbWVvdXQYByABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFwoPaWRlbXBvdGVuY3lfa2V5GAggASgJEhMKC3Byb2R1Y2VyX2lkGAogASgEEhYKDnByb2R1Y2VyX2Vwb2NoGAsgASgNEhUKDWJhc2Vfc2VxdWVuY2UYDCABKA0SGQoPZXhwZWN0ZWRfb2Zmc2V0GB4gASgESAASFAoKYW55X29mZnNldBgfIAEoCEgAEhAKCHRvcGljX2lkGCAgASgJQgsKCWNvbmRpdGlvbiLrAQoOQXBwZW5kUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDgoGb2Zmc2V0GAMgASgEEhcKD2xvZ19hcHBlbmRfdGltZRgFIAEoBBIRCglyZXRyaWFibGUYCCABKAgSLgoLcmV0cnlfYWZ0ZXIYCSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEwoLbGVhZGVyX2hpbnQYCiABKAkSEwoLbmV4dF9vZmZzZXQYHiABKAQyzwcKD1Byb2R1Y2VyU2VydmljZRJICgdQcm9kdWNlEh0ucnVzdG1xLmNsaWVudC5Qcm9kdWNlUmVxdWVzdBoeLnJ1c3RtcS5jbGllbnQuUHJvZHVjZVJlc3BvbnNlElcKDFByb2R1Y2VCYXRjaBIiLnJ1c3RtcS5jbGllbnQuUHJvZHVjZUJhdGNoUmVxdWVzdBojLnJ1c3RtcS5jbGllbnQuUHJvZHVjZUJhdGNoUmVzcG9uc2USUgoNUHJvZHVjZVN0cmVhbRIdLnJ1c3RtcS5jbGllbnQuUHJvZHVjZVJlcXVlc3QaHi5ydXN0bXEuY2xpZW50LlByb2R1Y2VSZXNwb25zZSgBMAESYAoPSW5pdFRyYW5zYWN0aW9uEiUucnVzdG1xLmNsaWVudC5Jbml0VHJhbnNhY3Rpb25SZXF1ZXN0GiYucnVzdG1xLmNsaWVudC5Jbml0VHJhbnNhY3Rpb25SZXNwb25zZRJmChFDb21taXRUcmFuc2FjdGlvbhInLnJ1c3RtcS5jbGllbnQuQ29tbWl0VHJhbnNhY3Rpb25SZXF1ZXN0GigucnVzdG1xLmNsaWVudC5Db21taXRUcmFuc2FjdGlvblJlc3BvbnNlEmMKEEFib3J0VHJhbnNhY3Rpb24SJi5ydXN0bXEuY2xpZW50LkFib3J0VHJhbnNhY3Rpb25SZXF1ZXN0GicucnVzdG1xLmNsaWVudC5BYm9ydFRyYW5zYWN0aW9uUmVzcG9uc2USaAoQTGlzdFRyYW5zYWN0aW9ucxImLnJ1c3RtcS5jbGllbnQuTGlzdFRyYW5zYWN0aW9uc1JlcXVlc3QaJy5ydXN0bXEuY2xpZW50Lkxpc3RUcmFuc2FjdGlvbnNSZXNwb25zZSIDkAIBEnEKE0Rlc2NyaWJlVHJhbnNhY3Rpb24SKS5ydXN0bXEuY2xpZW50LkRlc2NyaWJlVHJhbnNhY3Rpb25SZXF1ZXN0GioucnVzdG1xLmNsaWVudC5EZXNjcmliZVRyYW5zYWN0aW9uUmVzcG9uc2UiA5ACARJyChVGb3JjZUFib3J0VHJhbnNhY3Rpb24SKy5ydXN0bXEuY2xpZW50LkZvcmNlQWJvcnRUcmFuc2FjdGlvblJlcXVlc3QaLC5ydXN0bXEuY2xpZW50LkZvcmNlQWJvcnRUcmFuc2FjdGlvblJlc3BvbnNlEkUKBkFwcGVuZBIcLnJ1c3RtcS5jbGllbnQuQXBwZW5kUmVxdWVzdBodLnJ1c3RtcS5jbGllbnQuQXBwZW5kUmVzcG9uc2ViBnByb3RvMw", [file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * Records for one partition.
@@ -1056,6 +1056,189 @@ export const ForceAbortTransactionResponseSchema: GenMessage<ForceAbortTransacti
   messageDesc(file_client_producer, 18);
 
 /**
+ * Records for one partition, and the condition under which they are written. The fields that ProduceRequest has too
+ * keep their numbers, so that servers read both messages with the same code.
+ *
+ * @generated from message rustmq.client.AppendRequest
+ */
+export type AppendRequest = Message<"rustmq.client.AppendRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * Identifies the calling application. At most 249 bytes.
+   *
+   * @generated from field: string client_id = 2;
+   */
+  clientId: string;
+
+  /**
+   * The partition to append to.
+   *
+   * @generated from field: rustmq.common.TopicPartition topic_partition = 3;
+   */
+  topicPartition?: TopicPartition | undefined;
+
+  /**
+   * 1 to 100,000 records. Fails with RECORD_TOO_LARGE if together they exceed the topic's max.message.bytes.
+   *
+   * @generated from field: repeated rustmq.common.Record records = 4;
+   */
+  records: Record[];
+
+  /**
+   * How long to wait until the records, or those that they conflict with, are committed. Default: 30 s. Maximum: 10
+   * min. After TIMEOUT, the outcome is unknown.
+   *
+   * @generated from field: google.protobuf.Duration timeout = 7;
+   */
+  timeout?: Duration | undefined;
+
+  /**
+   * See RecordBatch.idempotency_key. Without this or producer_id, a retry can conflict with its own first attempt.
+   *
+   * @generated from field: string idempotency_key = 8;
+   */
+  idempotencyKey: string;
+
+  /**
+   * See RecordBatch.producer_id. 0 means none.
+   *
+   * @generated from field: uint64 producer_id = 10;
+   */
+  producerId: bigint;
+
+  /**
+   * See RecordBatch.producer_epoch. A caller that uses the next epoch and sequence number 0 for each append, and sends
+   * one append at a time per partition, has no sequence to repair after a failure.
+   *
+   * @generated from field: uint32 producer_epoch = 11;
+   */
+  producerEpoch: number;
+
+  /**
+   * See RecordBatch.base_sequence. Only records that are written use up sequence numbers.
+   *
+   * @generated from field: uint32 base_sequence = 12;
+   */
+  baseSequence: number;
+
+  /**
+   * Required. A request with neither field fails with INVALID_REQUEST.
+   *
+   * @generated from oneof rustmq.client.AppendRequest.condition
+   */
+  condition: {
+    /**
+     * The offset that the first record must get. Transaction markers and aborted records occupy offsets too. Fails
+     * with OFFSET_CONFLICT if the offset is taken, and with OFFSET_OUT_OF_RANGE if it is past the end of the log.
+     *
+     * @generated from field: uint64 expected_offset = 30;
+     */
+    value: bigint;
+    case: "expectedOffset";
+  } | {
+    /**
+     * If true, the records are written wherever the partition ends.
+     *
+     * @generated from field: bool any_offset = 31;
+     */
+    value: boolean;
+    case: "anyOffset";
+  } | { case: undefined; value?: undefined };
+
+  /**
+   * The ID of the topic that is meant. Fails with TOPIC_NOT_FOUND if the topic has since been deleted and recreated.
+   * Empty means any topic with that name.
+   *
+   * @generated from field: string topic_id = 32;
+   */
+  topicId: string;
+};
+
+/**
+ * Describes the message rustmq.client.AppendRequest.
+ * Use `create(AppendRequestSchema)` to create a new message.
+ */
+export const AppendRequestSchema: GenMessage<AppendRequest> = /*@__PURE__*/
+  messageDesc(file_client_producer, 19);
+
+/**
+ * The response of Append. The fields that ProduceResponse has too keep their numbers.
+ *
+ * @generated from message rustmq.client.AppendResponse
+ */
+export type AppendResponse = Message<"rustmq.client.AppendResponse"> & {
+  /**
+   * OK, or the reason why this attempt wrote nothing. After TIMEOUT, it may have. Only OFFSET_CONFLICT also proves that
+   * no other attempt with the same producer fields or idempotency key was written, or ever will be.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * Describes the failure. Empty if and only if error_code is OK.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * The offset of the first record.
+   *
+   * @generated from field: uint64 offset = 3;
+   */
+  offset: bigint;
+
+  /**
+   * The time at which the leader appended the batch, in milliseconds since the Unix epoch.
+   *
+   * @generated from field: uint64 log_append_time = 5;
+   */
+  logAppendTime: bigint;
+
+  /**
+   * Whether the same request may succeed if retried.
+   *
+   * @generated from field: bool retriable = 8;
+   */
+  retriable: boolean;
+
+  /**
+   * How long to wait before retrying.
+   *
+   * @generated from field: google.protobuf.Duration retry_after = 9;
+   */
+  retryAfter?: Duration | undefined;
+
+  /**
+   * With NOT_LEADER: the current leader as "id@host:port", if known.
+   *
+   * @generated from field: string leader_hint = 10;
+   */
+  leaderHint: string;
+
+  /**
+   * With OK: the offset after the last record. With OFFSET_CONFLICT: the partition's high watermark.
+   *
+   * @generated from field: uint64 next_offset = 30;
+   */
+  nextOffset: bigint;
+};
+
+/**
+ * Describes the message rustmq.client.AppendResponse.
+ * Use `create(AppendResponseSchema)` to create a new message.
+ */
+export const AppendResponseSchema: GenMessage<AppendResponse> = /*@__PURE__*/
+  messageDesc(file_client_producer, 20);
+
+/**
  * Writes records. A broker serves the partitions that it leads, and returns NOT_LEADER with a hint for others. A
  * gateway serves all partitions: it finds the leader and retries after NOT_LEADER.
  *
@@ -1153,6 +1336,17 @@ export const ProducerService: GenService<{
     methodKind: "unary";
     input: typeof ForceAbortTransactionRequestSchema;
     output: typeof ForceAbortTransactionResponseSchema;
+  },
+  /**
+   * Appends records to one partition as one batch, only if the partition ends at the expected offset. It is
+   * acknowledged as ACK_ALL, and is never part of a transaction. It needs metadata.version 12.
+   *
+   * @generated from rpc rustmq.client.ProducerService.Append
+   */
+  append: {
+    methodKind: "unary";
+    input: typeof AppendRequestSchema;
+    output: typeof AppendResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_client_producer, 0);

@@ -24,6 +24,8 @@ import type { GroupConsumerOptions } from './consumer/group/options.ts';
 import type { ConsumerOptions } from './consumer/options.ts';
 import { type CallBounds, type Entrance, Metadata } from './metadata.ts';
 import { ambientPorts, type ClientPorts } from './ports.ts';
+import { type AppendOptions, type AppendRecord, checkAppend } from './producer/append.ts';
+import { Appender, type AppendReceipt } from './producer/appender.ts';
 import type { Later } from './producer/budget.ts';
 import type { ProducerOptions } from './producer/options.ts';
 import { Producer, type ProducerDeps } from './producer/producer.ts';
@@ -126,6 +128,7 @@ export class Client implements AsyncDisposable {
   readonly #closedKinds = new Set<ChildKind>();
   /** Shared by all queues, and created for the first job. */
   #jobProducer: Producer | undefined;
+  #appender: Appender | undefined;
   #closed: Promise<void> | undefined;
 
   constructor(options: ClientOptions, deps: ClientDeps) {
@@ -255,6 +258,29 @@ export class Client implements AsyncDisposable {
     options: TransactionalOptions<Key, Value>,
   ): TransactionalProducer<Key, Value> {
     return this.#own('transactional', (deps) => new TransactionalProducer<Key, Value>(options, deps));
+  }
+
+  /**
+   * Writes records as one atomic batch, only if the partition ends at `expectedOffset`, and waits for all in-sync replicas.
+   * Retries never write them twice. One client's appends to a partition run in the order of the calls.
+   *
+   * @throws OffsetConflictError if another record has that offset. The records were not written, and never will be.
+   * @throws OFFSET_OUT_OF_RANGE if the offset is past the end of the partition.
+   * @throws Any error with `outcomeUnknown` if the records may have been written.
+   * @example
+   * const { nextOffset } = await client.append('ledger', 0, [{ value: 'opened' }], { expectedOffset: 0 });
+   */
+  async append<Key = Plain, Value = Plain>(
+    topic: string,
+    partition: number,
+    records: readonly AppendRecord<NoInfer<Key>, NoInfer<Value>>[],
+    options: AppendOptions<Key, Value>,
+  ): Promise<AppendReceipt> {
+    const defaults = { timeoutMs: this.#timeoutMs, nowMs: this.#ports.clock.wallMs() };
+    const append = checkAppend({ topic, partition, records }, options, defaults);
+    if (this.#closedKinds.has('producer')) throw new DomainError('CANCELLED', 'the client is closed');
+    this.#appender ??= this.#own('producer', (deps) => new Appender(deps));
+    return await this.#appender.append(append);
   }
 
   /**

@@ -7,6 +7,7 @@ export {
   isDomainError,
   murmur2,
   type Offset,
+  OffsetConflictError,
   partitionOfKey,
   toOffset,
 } from '@fleetmq/shared';
@@ -107,6 +108,8 @@ export { type OnUnreadable, UnreadableBatchError } from './consumer/unreadable.t
 export { headerBytes, headerText } from './headers.ts';
 export type { CallBounds, Entrance } from './metadata.ts';
 export type { Isolation, PartitionListing, PartitionRef, Position } from './offsets.ts';
+export type { AppendOptions, AppendRecord } from './producer/append.ts';
+export type { AppendReceipt } from './producer/appender.ts';
 export type { CompressionName, DeliveryReport, ProducerOptions, RetryReport } from './producer/options.ts';
 export type { Partitioner } from './producer/partitioner.ts';
 export { Producer } from './producer/producer.ts';

@@ -107,10 +107,14 @@ export class Log implements PartitionLog {
   }
 
   appendAsLeader(batch: ValidatedBatch, at: LeaderStamp, lease?: Lease): AppendOutcome {
+    return this.findDuplicate(batch, at) ?? this.#append(batch, at, lease);
+  }
+
+  findDuplicate(batch: ValidatedBatch, at: LeaderStamp): AppendOutcome | undefined {
     this.#state.checkWritable();
     this.#state.checkLeaderEpoch(at.leaderEpoch);
     const earlier = this.#state.parts.producers.check(batch, at);
-    return earlier === undefined ? this.#append(batch, at, lease) : repeated(earlier);
+    return earlier && repeated(earlier);
   }
 
   endTransaction(end: EndOfTransaction, at: LeaderStamp): AppendOutcome {

@@ -135,6 +135,11 @@ export interface PartitionLog {
    */
   appendAsLeader(batch: ValidatedBatch, at: LeaderStamp, lease?: Lease): AppendOutcome;
   /**
+   * Returns what `appendAsLeader` would if the batch is a duplicate, and otherwise undefined. It appends nothing, and
+   * throws if the log is not writable or the producer checks fail.
+   */
+  findDuplicate(batch: ValidatedBatch, at: LeaderStamp): AppendOutcome | undefined;
+  /**
    * Appends frames exactly as the leader sent them, either all or none, and returns the new end offset. `lease` works
    * as in `appendAsLeader`. Throws CORRUPT_BATCH, OFFSET_OUT_OF_RANGE (the frames do not start at this log's end),
    * STALE_EPOCH (an epoch decreases), RECORD_TOO_LARGE, LIMIT_EXCEEDED, DISK_FULL, NOT_AVAILABLE, STORAGE_FAILED or

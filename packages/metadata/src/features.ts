@@ -52,6 +52,9 @@ export const queuesLevel = { name: 'metadata.version', level: 11, what: 'a queue
 /** The level that topic schemas need. */
 export const schemasLevel = { name: 'metadata.version', level: 12, what: 'a schema' } as const;
 
+/** The level that conditional appends need. */
+export const appendLevel = { name: 'metadata.version', level: 12, what: 'a conditional append' } as const;
+
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(
   Object.entries(features)

@@ -3,6 +3,7 @@ export { CursorEncoder, type CursorEntry, cursorEntriesMax, decodeCursor, encode
 export { equalValues } from './equal.ts';
 export { differenceOf, type MetadataEvent, partitionKey } from './events.ts';
 export {
+  appendLevel,
   backupLevel,
   type FeatureLevels,
   type FeatureName,

@@ -84,6 +84,7 @@ const clientRules = [
     produce,
     produceBatch: produce,
     produceStream: produce,
+    append: { ...produce, each: [['WRITE', 'topic']] },
     initTransaction: needs(['WRITE', 'transactional_id', (r) => ifSet(r.transactionalId)]),
     commitTransaction: onTransaction('WRITE'),
     abortTransaction: onTransaction('WRITE'),

@@ -113,6 +113,21 @@ describe('producing through the gateway', () => {
     });
   }
 
+  for (const [refusal, errorCode] of [
+    ['OFFSET_CONFLICT', ErrorCode.OFFSET_CONFLICT],
+    ['OFFSET_OUT_OF_RANGE', ErrorCode.TIMEOUT],
+  ] as const) {
+    test(`P27: only a conflict settles an earlier attempt of an append, tried with ${refusal}`, async () => {
+      await using bench = await benchWithTopic();
+      const broker = bench.cluster.broker(1);
+      broker.before = async () => {
+        throw new DomainError(broker.calls.length === 1 ? 'TIMEOUT' : refusal, 'not written by this attempt');
+      };
+      const response = await bench.producer.append({ topicPartition: first, records: [record('a')], producerId: 7n });
+      assert.deepEqual([response.errorCode, broker.calls.length], [errorCode, 2]);
+    });
+  }
+
   test('in a batch each entry decides for itself whether it may be repeated', async () => {
     await using bench = await benchWithTopic();
     const broker = bench.cluster.broker(1);

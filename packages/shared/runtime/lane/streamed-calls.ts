@@ -21,6 +21,7 @@ export const streamedCallBytesMax = 64 * 1024;
 /** Their responses are small, and they need no cancellation. */
 const streamedPaths: ReadonlySet<string> = new Set([
   '/rustmq.client.ProducerService/ProduceBatch',
+  '/rustmq.client.ProducerService/Append',
   '/rustmq.client.ConsumerService/CommitOffsets',
 ]);
 

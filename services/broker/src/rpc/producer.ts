@@ -1,4 +1,4 @@
-/** Serves ProducerService. The three produce calls use raw bytes, and the others use generated types. */
+/** Serves ProducerService. The produce calls and Append use raw bytes, and the others use generated types. */
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { rightsOf } from '@fleetmq/security/gate';
@@ -7,12 +7,14 @@ import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/sha
 import { spanOf, streamTraceOf } from '@fleetmq/telemetry';
 import { assertEntryCount } from '../domain/produce.ts';
 import { runProduceStream } from '../shell/produce/produce-stream.ts';
+import { decodeAppend, encodeAppendResponse } from '../wire/append.ts';
 import {
   decodeProduce,
   decodeProduceBatch,
   encodeProduceAnswer,
   encodeProduceBatchAnswer,
   type ProduceOutcome,
+  type ProduceParams,
 } from '../wire/produce.ts';
 import type { RpcContext } from './context.ts';
 import { transactionCalls } from './transactions.ts';
@@ -24,18 +26,11 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
     {
       produce(request: Uint8Array, call: RawContext) {
         const ask = decodeProduce(request);
-        return new Promise<Uint8Array>((resolve) => {
-          const caller = { callMs: call.deadlineMs, listener, rights: rightsOf(call), span: spanOf(call) };
-          const lease = buffers.leaseOf(request);
-          producer.appendRecords(
-            ask,
-            caller,
-            (outcome) => resolve(encodeProduceAnswer(outcome, ask.correlationId)),
-            lease,
-          );
-          // Unbatched records have been copied, and the log has retained the lease on a prebuilt batch.
-          lease?.release();
-        });
+        return produceOne(context, ask, call, (outcome) => encodeProduceAnswer(outcome, ask.correlationId));
+      },
+      append(request: Uint8Array, call: RawContext) {
+        const ask = decodeAppend(request);
+        return produceOne(context, ask, call, (outcome) => encodeAppendResponse(outcome, ask.records.entries));
       },
       produceBatch(request: Uint8Array, call: RawContext) {
         const ask = decodeProduceBatch(request, assertEntryCount);
@@ -79,4 +74,19 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
     },
     transactionCalls(context),
   );
+}
+
+function produceOne(
+  { producer, listener, buffers }: RpcContext,
+  ask: ProduceParams,
+  call: RawContext,
+  encode: (outcome: ProduceOutcome) => Uint8Array,
+): Promise<Uint8Array> {
+  return new Promise((resolve) => {
+    const caller = { callMs: call.deadlineMs, listener, rights: rightsOf(call), span: spanOf(call) };
+    const lease = buffers.leaseOf(ask.request);
+    producer.appendRecords(ask, caller, (outcome) => resolve(encode(outcome)), lease);
+    // Unbatched records have been copied, and the log has retained the lease on a prebuilt batch.
+    lease?.release();
+  });
 }

@@ -23,6 +23,7 @@ import { ReaderAdmission } from './fetch/reader-admission.ts';
 import { RecordAges } from './fetch/record-ages.ts';
 import type { RemovableEnd } from './maintenance/log-ages.ts';
 import type { Partitions } from './partitions/partitions.ts';
+import { AppendConditions } from './produce/append-conditions.ts';
 import { Producer } from './produce/producer.ts';
 import { ProducerIds } from './produce/producer-ids.ts';
 import { VerificationQueue } from './produce/verification-queue.ts';
@@ -50,6 +51,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
   const peers = new TransactionPeers({ localId, brokers, local: () => handlers });
   const enlister = new Enlister(brokers, peers, options.latest);
   const producer = new Producer({
+    conditions: new AppendConditions({ image: watch.image, partitions, latest: options.latest }),
     enlister,
     verification: new VerificationQueue({ codecs: nodeCodecs, inflater: options.inflater, timers, logger }),
     localId,

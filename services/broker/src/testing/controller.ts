@@ -82,6 +82,11 @@ export class TestController implements AsyncDisposable {
     return `${host}:${port}`;
   }
 
+  setLevel(level: number): void {
+    const features = new Map([['metadata.version', level]]);
+    this.#apply([{ kind: 'cluster-changed', cluster: { ...this.image.cluster, features } }]);
+  }
+
   /** Creates a topic whose partitions all have these replicas, with the first as the leader. */
   createTopic(
     name: string,

@@ -36,6 +36,7 @@ export { Replica } from '../shell/partitions/replica.ts';
 export { ReplicaLogs } from '../shell/partitions/replica-logs.ts';
 export { WatermarkFile } from '../shell/partitions/watermarks.ts';
 export { AckQueue } from '../shell/produce/ack-queue.ts';
+export { AppendConditions } from '../shell/produce/append-conditions.ts';
 export { Producer } from '../shell/produce/producer.ts';
 export { QueuePeers } from '../shell/queues/queue-peers.ts';
 export { QueueRunner } from '../shell/queues/queue-runner.ts';

@@ -28,6 +28,7 @@ import {
   writeError,
   writeText,
 } from '@fleetmq/shared';
+import type { AppendCondition } from '../domain/append-condition.ts';
 import { type LooseRecords, peekTimestampMs } from '../domain/produce.ts';
 import { headFields } from './head.ts';
 
@@ -50,6 +51,8 @@ export interface ProduceParams {
   readonly transactional: boolean;
   /** Empty unless the producer is transactional. */
   readonly transactionalId: string;
+  /** Present only in an Append. */
+  readonly condition?: AppendCondition;
 }
 
 /** This exceeds any valid ID, so that the coordinator can give a specific error. */

@@ -6,14 +6,14 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import type { Random } from '@fleetmq/shared';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
-import { produceBatch, produceOne } from '../shell/produce/produce-calls.ts';
+import { append, produceBatch, produceOne } from '../shell/produce/produce-calls.ts';
 import type { ProduceMultiplexer } from '../shell/produce/produce-multiplexer.ts';
 import { produceStream, type StreamWindow } from '../shell/produce/produce-stream.ts';
 import { callAnyBroker } from '../shell/routing/broker-calls.ts';
 import { callCoordinator, idOf } from '../shell/routing/coordinator-calls.ts';
 import { listTransactions } from '../shell/routing/transaction-list.ts';
 import type { Upstreams } from '../shell/routing/upstreams.ts';
-import { readProduce } from '../wire/produce.ts';
+import { readAppend, readProduce } from '../wire/produce.ts';
 
 export interface ProducerDeps {
   readonly upstreams: Upstreams;
@@ -36,6 +36,7 @@ export function producerRoutes({ upstreams, multiplexer, partitionsMax, window, 
         produceBatch(upstreams, request, context, partitionsMax),
       produceStream: (requests: AsyncIterable<Uint8Array>, context: RawContext) =>
         produceStream(upstreams, requests, context, window, random),
+      append: async (request: Uint8Array, context: RawContext) => append(upstreams, readAppend(request), context),
       initTransaction: (request: Uint8Array, context: RawContext) =>
         idOf(request) === ''
           ? callAnyBroker(upstreams, method.initTransaction, request, context)

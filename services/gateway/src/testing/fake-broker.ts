@@ -119,6 +119,11 @@ export class FakeBroker {
           await this.afterAppend();
           return toBinary(ProduceBatchResponseSchema, create(ProduceBatchResponseSchema, { partitions }));
         },
+        // An AppendRequest can be read as a ProduceRequest, which ignores its condition.
+        append: async (bytes: Uint8Array, context: RawContext) => {
+          await this.#enter(context);
+          return this.#produce(bytes);
+        },
         initTransaction: async (_: Uint8Array, context: RawContext) => {
           await this.#enter(context);
           const producerId = this.#logs.nextProducerId++;

@@ -15,6 +15,7 @@ import {
   readMessage,
   readTopicPartition,
   readUint64,
+  text,
   visitFields,
   WireReader,
   WireWriter,
@@ -48,6 +49,20 @@ export function readProduce(request: Uint8Array): ProduceHead {
   });
   const { topic, partition } = target;
   return { topic, partition, request, timeoutMs: boundTimeout(timeoutMs), correlationId, isSafe };
+}
+
+export interface AppendHead extends ProduceHead {
+  /** Empty unless the caller means one particular topic with that name. */
+  readonly topicId: string;
+}
+
+/** Reads an AppendRequest, which shares its field numbers with ProduceRequest. Throws like `readProduce`. */
+export function readAppend(request: Uint8Array): AppendHead {
+  let topicId = '';
+  visitFields(new WireReader(request), (field, reader) => {
+    if (field === 32) topicId = text(64)(reader, 'topic_id');
+  });
+  return { ...readProduce(request), topicId };
 }
 
 export interface ProduceBatchParams extends SplitRequest {

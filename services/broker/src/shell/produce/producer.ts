@@ -29,6 +29,7 @@ import {
   WireReader,
 } from '@fleetmq/shared';
 import type { RequestSpan } from '@fleetmq/telemetry';
+import type { AppendCondition } from '../../domain/append-condition.ts';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { type AckRule, ackLevel, ackRule } from '../../domain/custom-acks.ts';
 import type { LeaderState } from '../../domain/leader.ts';
@@ -46,6 +47,7 @@ import type { Enlister } from '../coordinators/enlister.ts';
 import type { DiskHeadroom } from '../disk-headroom.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
+import type { AppendConditions } from './append-conditions.ts';
 import { traceAppend } from './append-events.ts';
 import type { VerificationQueue } from './verification-queue.ts';
 
@@ -59,6 +61,7 @@ export interface ProducerOptions {
   readonly bounds: ProduceBounds;
   readonly enlister: Pick<Enlister, 'enlistPartition'>;
   readonly verification: Pick<VerificationQueue, 'admit'>;
+  readonly conditions: Pick<AppendConditions, 'admit'>;
   /** The limits on a batch other than its size, which is a topic setting. */
   readonly batchLimits: BatchLimits;
   /** Throws NOT_AVAILABLE while this broker is catching up or fenced, and SHUTTING_DOWN while it is stopping. */
@@ -96,6 +99,8 @@ export interface AppendCommand {
    * is enlisted when necessary.
    */
   readonly enlistedTopicId?: string;
+  /** Present only in an Append. */
+  readonly condition?: AppendCondition | undefined;
 }
 
 export type TellOutcome = (outcome: ProduceOutcome) => void;
@@ -123,9 +128,20 @@ export class Producer {
       return buildLooseBatch(new WireReader(ask.request), ask.records, ask, this.#wall.latestMs());
     };
     // Spreading two objects takes V8's slow path, which is noticeable when each request has one record.
-    const { target, acks, customAckCount, timeoutMs, transactionalId } = ask;
+    const { target, acks, customAckCount, timeoutMs, transactionalId, condition } = ask;
     const { callMs, listener, rights, span } = context;
-    const command = { target, acks, customAckCount, timeoutMs, transactionalId, callMs, listener, rights, span };
+    const command = {
+      target,
+      acks,
+      customAckCount,
+      timeoutMs,
+      transactionalId,
+      callMs,
+      listener,
+      rights,
+      span,
+      condition,
+    };
     if (ask.batch === undefined) this.#submit(command, batchOf, tell);
     else this.appendBatch({ ...command, isTranscoded: context.isTranscoded }, ask.batch, tell, lease);
   }
@@ -185,6 +201,11 @@ export class Producer {
     this.#report(error, tell);
   }
 
+  /** A closure in `#append` itself would make every call of it allocate a context. */
+  #refuser(tell: TellOutcome): (error: DomainError) => void {
+    return (error) => this.#refuse(error, tell);
+  }
+
   #report(outcome: ProduceOutcome, tell: TellOutcome): void {
     this.#options.onWrite(isDomainError(outcome) ? outcome.code : 'OK');
     tell(outcome);
@@ -219,6 +240,13 @@ export class Producer {
     this.#options.headroom?.admit(ask.isOwn === true ? 'internal' : 'producer', batch.bytes.length);
     const ledMs = this.#options.clock.monotonicMs() - Math.max(leader.sinceMs, this.#wall.jumpedAtMs);
     const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs, ledMs };
+    const { condition } = ask;
+    if (condition !== undefined) {
+      const { clock, bounds, conditions } = this.#options;
+      const deadlineMs = clock.monotonicMs() + ackTimeoutMs(ask.timeoutMs, ask.callMs, bounds);
+      const duplicate = log.findDuplicate(batch, stamp);
+      if (!conditions.admit({ condition, replica, duplicate, rule, deadlineMs, refuse: this.#refuser(tell) })) return;
+    }
     const appended = log.appendAsLeader(batch, stamp, lease);
     if (appended.kind === 'appended') this.#options.onProduced(replica.topic, batch.recordCount, batch.bytes.length);
     this.#answer(replica, rule, ask, appended, tell);

@@ -1,4 +1,4 @@
-/** Forwards Produce and ProduceBatch to the leaders. Record bytes pass through unchanged. */
+/** Forwards Produce, ProduceBatch and Append to the leaders. Record bytes pass through unchanged. */
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { rightsOf } from '@fleetmq/security/gate';
@@ -16,8 +16,14 @@ import {
   readResult,
   splitAnswer,
 } from '../../wire/entries.ts';
-import { isSafeEntry, produceError, readProduceBatch, readProduceCode } from '../../wire/produce.ts';
-import { budgetMs, callLeaders, type PartOutcome } from '../routing/leader-calls.ts';
+import { type AppendHead, isSafeEntry, produceError, readProduceBatch, readProduceCode } from '../../wire/produce.ts';
+import {
+  type AttemptOptions,
+  budgetMs,
+  callLeaders,
+  type LeaderCall,
+  type PartOutcome,
+} from '../routing/leader-calls.ts';
 import { forwardedHeaders, type Upstreams } from '../routing/upstreams.ts';
 import type { ProduceMultiplexer } from './produce-multiplexer.ts';
 
@@ -29,22 +35,46 @@ const graceMs = 1_000;
 type CallContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'>;
 
 /** Forwards one ProduceRequest. Failures are returned in the ProduceResponse. */
-export async function produceOne(
+export function produceOne(
   upstreams: Upstreams,
   multiplexer: ProduceMultiplexer,
   head: ProduceHead,
   context: CallContext,
 ): Promise<Uint8Array> {
   const headers = forwardedHeaders(context);
+  return writeOne(upstreams, head, context, (leader, options) => multiplexer.send(leader, head, headers, options));
+}
+
+/** Forwards one AppendRequest. Failures are returned in the AppendResponse. */
+export function append(upstreams: Upstreams, head: AppendHead, context: CallContext): Promise<Uint8Array> {
+  const headers = forwardedHeaders(context);
+  const send: SendOne = (leader, options) =>
+    upstreams.transportTo(leader).rawUnary(ProducerService.method.append, head.request, { ...options, headers });
+  // After an offset past the end, for example, a delayed attempt can still be written once the log has grown (P27).
+  const isFinal = (code: string): boolean => code === 'OFFSET_CONFLICT';
+  return writeOne(upstreams, head, context, send, { topicId: head.topicId, isFinal });
+}
+
+type SendOne = (leader: Leader, options: AttemptOptions) => Promise<Uint8Array>;
+
+async function writeOne(
+  upstreams: Upstreams,
+  head: ProduceHead,
+  context: CallContext,
+  send: SendOne,
+  rules?: Pick<LeaderCall<ProduceHead>, 'topicId' | 'isFinal'>,
+): Promise<Uint8Array> {
   const { signal } = context;
   const deadlineMs = budgetMs(context.deadlineMs, deadlineDefaultMs);
   const [answer] = await callLeaders(upstreams, {
     parts: [head],
+    topicId: rules?.topicId,
     denial: (topic) => rightsOf(context).denial('WRITE', 'topic', topic),
     isWrite: true,
     isSafe: () => head.isSafe,
+    isFinal: rules?.isFinal,
     async send(leader: Leader, _, options) {
-      const content = await multiplexer.send(leader, head, headers, options);
+      const content = await send(leader, options);
       return [{ ...readProduceCode(content), content }];
     },
     refuse: produceError,

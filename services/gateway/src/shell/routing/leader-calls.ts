@@ -34,6 +34,8 @@ export interface AttemptOptions {
 
 export interface LeaderCall<Part extends TopicPartitionName> {
   readonly parts: readonly Part[];
+  /** The ID that the parts' topic must have. By default, any topic with that name matches. */
+  readonly topicId?: string | undefined;
   /** Returns the error for a topic that the caller may not use. Its parts are not even looked up. */
   readonly denial: (topic: string) => DomainError | undefined;
   /** Whether the call has side effects, so that an unknown outcome matters. */
@@ -45,6 +47,8 @@ export interface LeaderCall<Part extends TopicPartitionName> {
   readonly failsWhole?: boolean;
   /** Whether a part may be retried after an attempt with an unknown outcome. */
   readonly isSafe: (part: Part) => boolean;
+  /** Whether an error from a retry also applies to an earlier attempt with an unknown outcome. Default: `isFinal`. */
+  readonly isFinal?: ((code: ErrorName) => boolean) | undefined;
   /**
    * Makes one attempt and returns the outcomes in the order of `parts`. Throws a DomainError if the leader rejected the
    * whole request or was unreachable.
@@ -128,9 +132,10 @@ class CallRun<Part extends TopicPartitionName> {
   #groupByLeader(pending: readonly Pending<Part>[]): Group<Part>[] {
     const groups = new Map<string | undefined, Group<Part>>();
     for (const each of pending) {
-      const location = this.#upstreams.locate(each.part);
+      const location = this.#upstreams.locate(each.part, this.#call.topicId);
       if (location.kind === 'missing') {
-        this.results[each.index] = this.#call.refuse(each.part, location.error);
+        if (each.isOpen && !this.#isFinal(location.error.code)) this.#giveUp(each);
+        else this.results[each.index] = this.#call.refuse(each.part, location.error);
         continue;
       }
       const leader = location.kind === 'leader' ? location.leader : undefined;
@@ -175,7 +180,7 @@ class CallRun<Part extends TopicPartitionName> {
     each.failure = failure;
     each.isOpen = this.#call.isWrite && (wasOpen || isOpen(failure));
     if (step === 'retry') return false;
-    if (step === 'unknown' || (wasOpen && !isFinal(failure.code))) this.#giveUp(each);
+    if (step === 'unknown' || (wasOpen && !this.#isFinal(failure.code))) this.#giveUp(each);
     else this.results[index] = content ?? this.#call.refuse(part, asDomainError(failure));
     return true;
   }
@@ -186,6 +191,10 @@ class CallRun<Part extends TopicPartitionName> {
       ? unknownError(nameOf(part), failure.message)
       : unansweredError(nameOf(part), this.#spentMs(), failure.message);
     this.results[index] = this.#call.refuse(part, error);
+  }
+
+  #isFinal(code: ErrorName): boolean {
+    return (this.#call.isFinal ?? isFinal)(code);
   }
 
   #spentMs(): number {
