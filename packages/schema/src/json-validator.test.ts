@@ -27,6 +27,8 @@ test('a mismatch names the field and the reason', () => {
     [{ propertyNames: { maxLength: 1 } }, { ab: 1 }, 'ab: is not an allowed property name'],
     [{ dependentRequired: { a: ['b'] } }, { a: 1 }, 'b: is required when "a" is present'],
     [{ format: 'date-time' }, 'yesterday', ': must match format "date-time"'],
+    [{ oneOf: [{ properties: { a: { const: 0 } } }, {}], patternProperties: { '^a': {} } }, { a: 1 }, undefined],
+    [{ allOf: [{ properties: { a: true } }], unevaluatedProperties: false }, { a: 1, b: 1 }, 'b: is not allowed'],
     [{ multipleOf: 0.01 }, 19.99, undefined],
     [{ multipleOf: 0.01 }, 19.991, ': must be a multiple of 0.01'],
     [{ required: ['constructor'] }, {}, 'constructor: is required'],

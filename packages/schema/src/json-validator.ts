@@ -83,6 +83,8 @@ function compile(root: unknown): ValidateFunction {
   }
   for (const schema of schemas.keys()) enforceProtoProperty(schema);
   dropRepeatedIds(schemas.keys());
+  // Ajv's tracking of evaluated properties can throw where patternProperties is next to a union, and few schemas need it.
+  ajv.opts.unevaluated &&= /"unevaluated(Items|Properties)":/.test(JSON.stringify(root));
   return ajv.compile(root as JsonObject | boolean);
 }
 
