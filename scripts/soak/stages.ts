@@ -39,6 +39,7 @@ export const stages: readonly Stage[] = [
   simulation('kafka', 2),
   simulation('backup', 2),
   simulation('queues', 2),
+  simulation('tables', 1),
   properties(2),
   chaos('controllers', missingChaosRequirement, (seed) => ['--controllers', seed % 2 === 0 ? '3' : '5']),
   chaos('fleet', missingFleetRequirement, () => []),

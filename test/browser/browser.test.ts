@@ -86,6 +86,13 @@ describe('a page in Chromium', needsChromium, () => {
       await tab.close();
     });
 
+    test(`updates a table over ${protocol}`, async () => {
+      const tab = await openTab(protocol, clientSite.url);
+      const result = await tab.evaluate((topic) => window.raceCounter(topic, 3), `table-${protocol}`);
+      assert.deepEqual(result, { count: 6, seen: [1, 2, 3, 4, 5, 6] });
+      await tab.close();
+    });
+
     test(`loads a File once over ${protocol}`, async () => {
       const tab = await openTab(protocol, clientSite.url);
       const topic = `load-${protocol}`;

@@ -57,4 +57,19 @@ async function runJobs(name: string): Promise<string[]> {
   return attempts;
 }
 
-Object.assign(window, { runJobs, roundTrip, join, loadTwice });
+/** Increments one counter from two tables at once, and returns its value and the changes that the first table saw. */
+async function raceCounter(topic: string, rounds: number): Promise<{ count: unknown; seen: unknown[] }> {
+  await using mq = await connect({ url: query.get('gateway') ?? '', protocol });
+  await mq.admin.createTopic(topic, { config: { 'cleanup.policy': 'compact' } });
+  const open = () => mq.table(topic, { value: codec.json<number>() });
+  const [first, second] = [await open(), await open()];
+  const seen: unknown[] = [];
+  first.on('change', ({ value }) => seen.push(value));
+  for (let round = 0; round < rounds; round++) {
+    await Promise.all([first, second].map((table) => table.update('n', (count = 0) => count + 1)));
+  }
+  await first.sync();
+  return { count: first.get('n'), seen };
+}
+
+Object.assign(window, { raceCounter, runJobs, roundTrip, join, loadTwice });

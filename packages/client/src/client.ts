@@ -44,6 +44,8 @@ import { Query } from './streaming/query.ts';
 import type { QueryRecord } from './streaming/record.ts';
 import type { QueryRow } from './streaming/row.ts';
 import { type QueryValidation, validateQuery } from './streaming/validate.ts';
+import { checkTableOptions, type TableOptions } from './table/options.ts';
+import { Table } from './table/table.ts';
 import type { TracingHooks } from './tracing/hooks.ts';
 
 /** The options that every `connect` accepts. */
@@ -344,6 +346,24 @@ export class Client implements AsyncDisposable {
       producer: () => (this.#jobProducer ??= this.producer()),
       own: (create) => this.#own('consumer', create),
     });
+  }
+
+  /**
+   * Loads a compacted topic into a map that follows the topic until it is closed.
+   *
+   * @throws INVALID_CONFIG if the topic is not compacted, or for an invalid or misspelled option.
+   * @throws InvalidRecordError for a record that the table cannot use, and LIMIT_EXCEEDED above `maxBytes`.
+   * @example
+   * await using stock = await client.table('stock', { value: codec.json<number>() });
+   * await stock.update('coffee', (count = 0) => count + 1);
+   */
+  async table<Key = string, Value = Uint8Array>(
+    topic: string,
+    options: TableOptions<Key, Value> = {},
+  ): Promise<Table<Key, Value>> {
+    const settings = checkTableOptions(topic, options, this.#timeoutMs);
+    // It closes with the producers, so that a consumer's last handlers can still use it.
+    return await Table.open(this.#own('producer', (deps) => new Table(settings, deps)));
   }
 
   /**

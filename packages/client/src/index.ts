@@ -148,3 +148,7 @@ export { QueryRecord } from './streaming/record.ts';
 export { compareValues, type QueryColumn, type QueryRow } from './streaming/row.ts';
 export type { QueryValidation } from './streaming/validate.ts';
 export { InvalidExpressionError, type QueryShape } from './streaming/wire.ts';
+export type { TableChange } from './table/entries.ts';
+export { InvalidRecordError, type TableOptions } from './table/options.ts';
+export type { Table, TableEvents } from './table/table.ts';
+export type { Updater } from './table/write-plan.ts';

@@ -53,6 +53,8 @@ export interface TopicView {
   readonly batchBytesMax: number;
   /** The topic's `cleanup.policy`. */
   readonly cleanupPolicy: string;
+  /** The topic's `delete.retention.ms`. */
+  readonly deleteRetentionMs: number;
 }
 
 /** Limits how long one call may take. */
@@ -66,6 +68,7 @@ export interface CallBounds {
 }
 
 const topicsMaxDefault = 10_000;
+const dayMs = 86_400_000;
 
 export class Metadata {
   readonly #options: MetadataOptions;
@@ -266,6 +269,7 @@ export class Metadata {
       batchBytesMax: result.topic.maxMessageBytes || Number.POSITIVE_INFINITY,
       // Brokers of 0.2.0 report only a policy that is set on the topic itself.
       cleanupPolicy: result.topic.cleanupPolicy || (result.topic.config['cleanup.policy'] ?? 'delete'),
+      deleteRetentionMs: Number(result.topic.deleteRetentionMs ?? result.topic.config['delete.retention.ms'] ?? dayMs),
     };
     this.#remember(view);
     return view;

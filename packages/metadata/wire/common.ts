@@ -32,7 +32,7 @@ export function checkVersion(version: Pick<ApiVersion, 'major'> | undefined): vo
 }
 
 export function topicToProto(image: MetadataImage, topic: TopicImage): TopicMetadata {
-  const { maxMessageBytes, compacts, deletes } = effectiveTopicConfig(topic, image.cluster, 1);
+  const { maxMessageBytes, compacts, deletes, deleteRetentionMs } = effectiveTopicConfig(topic, image.cluster, 1);
   return create(TopicMetadataSchema, {
     name: topic.name,
     topicId: topic.topicId,
@@ -42,6 +42,7 @@ export function topicToProto(image: MetadataImage, topic: TopicImage): TopicMeta
     config: Object.fromEntries(topic.config),
     maxMessageBytes,
     cleanupPolicy: [...(compacts ? ['compact'] : []), ...(deletes ? ['delete'] : [])].join(','),
+    deleteRetentionMs: BigInt(deleteRetentionMs),
   });
 }
 

@@ -5,12 +5,14 @@ import { catchFleetMutant } from './fleet/catch-mutant.ts';
 import { queues } from './fleet/queues/seed.ts';
 import { runFleet } from './fleet/run.ts';
 import { backup, kafka, secured } from './fleet/seed.ts';
+import { tables } from './fleet/tables/seed.ts';
 import { accessMutants } from './mutants/access.ts';
 import { backupMutants } from './mutants/backup.ts';
 import type { CatchOptions, CatchResult } from './mutants/catch.ts';
 import { fleetMutants } from './mutants/fleet.ts';
 import { kafkaMutants } from './mutants/kafka.ts';
 import { queueMutants } from './mutants/queues.ts';
+import { tableMutants } from './mutants/tables.ts';
 import { mutants } from './mutants.ts';
 import type { RunResult } from './run-result.ts';
 
@@ -66,6 +68,12 @@ export const scenarios: readonly Scenario[] = [
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...queues(seed), ...lasting(faultsMs) }, print }),
     mutants: queueMutants,
     catchMutant: (name, options) => catchFleetMutant(named(queueMutants, name), options),
+  },
+  {
+    name: 'tables',
+    run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...tables(seed), ...lasting(faultsMs) }, print }),
+    mutants: tableMutants,
+    catchMutant: (name, options) => catchFleetMutant(named(tableMutants, name), options),
   },
 ];
 

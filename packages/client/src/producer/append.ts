@@ -1,7 +1,7 @@
 /** Validates and encodes the arguments of `client.append`. Mistakes are INVALID_REQUEST, and nothing is sent. */
 import { isTopicName } from '@fleetmq/shared';
 import { checkArgument, checkCall } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
+import { is, type Rule } from '../check-options.ts';
 import { wholeNumber } from '../consumer/arguments.ts';
 import type { CallBounds } from '../metadata.ts';
 import { type Plain, plainSerde, type Serde } from '../serde.ts';
@@ -35,7 +35,7 @@ export interface AppendOptions<Key = Plain, Value = Plain> extends CallBounds {
   readonly value?: Serde<Value> | undefined;
 }
 
-const topicName = is.rule('a topic name', (value) => typeof value === 'string' && isTopicName(value));
+export const topicName: Rule = is.rule('a topic name', (value) => typeof value === 'string' && isTopicName(value));
 const recordList = is.rule(
   'a list of 1 to 100,000 records',
   (value) => Array.isArray(value) && value.length > 0 && value.length <= 100_000,

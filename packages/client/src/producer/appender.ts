@@ -17,13 +17,14 @@ import {
   OffsetConflictError,
   toOffset,
   topicReplaced,
-  whenAborted,
 } from '@fleetmq/shared';
+import { sharedAbortController } from '../consumer/signals.ts';
 import type { CallBounds } from '../metadata.ts';
 import { type PartitionRef, unroutable } from '../offsets.ts';
 import type { UnaryCall } from '../rpc/channel.ts';
 import { asRetriable, errorOfResult, isOutcomeUnknown, toClientError, toDuration } from '../rpc/errors.ts';
 import { withDeadline, withRetries } from '../rpc/retry.ts';
+import { withSignal } from '../rpc/with-signal.ts';
 import type { OutgoingRecord } from './batch.ts';
 import { IdentitySource } from './identity.ts';
 import type { ProducerDeps } from './producer.ts';
@@ -71,7 +72,7 @@ export class Appender {
   readonly #deps: ProducerDeps;
   /** For each partition with appends in flight, resolves when they have all settled. */
   readonly #tails = new Map<string, Promise<unknown>>();
-  readonly #closing = new AbortController();
+  readonly #closing = sharedAbortController();
   #identities: IdentitySource | undefined;
   #epoch = 0;
   #pending = 0;
@@ -86,7 +87,7 @@ export class Appender {
     }
     const name = formatTopicPartition(append.topic, append.partition);
     const before = this.#tails.get(name);
-    const appended = this.#run(append, before);
+    const appended = withSignal([this.#closing.signal, append.signal], (signal) => this.#run(append, before, signal));
     const tail = Promise.allSettled([before, appended]).then(() => {
       this.#pending--;
       if (this.#tails.get(name) === tail) this.#tails.delete(name);
@@ -105,25 +106,17 @@ export class Appender {
     }
   }
 
-  async #run(append: Append, before: Promise<unknown> | undefined): Promise<AppendReceipt> {
+  async #run(append: Append, before: Promise<unknown> | undefined, signal: AbortSignal): Promise<AppendReceipt> {
     const { ports } = this.#deps;
     const timeoutMs = Math.min(append.timeoutMs, timeoutMsMax);
     const deadlineMs = ports.clock.monotonicMs() + timeoutMs;
     const attempts: Attempts = { append, deadlineMs, topicId: append.topicId, mayBeWritten: false };
-    const cancelling = new AbortController();
-    const { signal } = cancelling;
-    const unlinks = [this.#closing.signal, append.signal].map((source) => {
-      if (source?.aborted) cancelling.abort(source.reason);
-      return source && whenAborted(source, () => cancelling.abort(source.reason));
-    });
     try {
       if (before !== undefined) await withDeadline(before, 'an earlier append', ports.timers, { timeoutMs, signal });
       const retries = { timeoutMs: deadlineMs - ports.clock.monotonicMs(), attemptTimeoutMs, signal };
       return await withRetries((call) => this.#attempt(attempts, call), retries, ports);
     } catch (thrown) {
       throw thrown instanceof OffsetConflictError ? thrown : withOutcome(toClientError(thrown), attempts.mayBeWritten);
-    } finally {
-      for (const unlink of unlinks) unlink?.();
     }
   }
 
@@ -204,7 +197,7 @@ export class Appender {
 }
 
 /** Returns the error with the given `outcomeUnknown`, which may depend on earlier attempts. */
-function withOutcome(error: DomainError, outcomeUnknown: boolean): DomainError {
+export function withOutcome(error: DomainError, outcomeUnknown: boolean): DomainError {
   if (error.outcomeUnknown === outcomeUnknown) return error;
   const text = `${error.message}; ${outcomeUnknown ? 'an attempt may still have been written' : 'nothing was written'}`;
   return new DomainError(error.code, text, { retriable: error.retriable, outcomeUnknown, cause: error });

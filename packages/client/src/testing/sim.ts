@@ -45,6 +45,7 @@ function poolOf({ transportAt }: Pick<SimClientParts, 'transportAt'>): ChannelPo
 export { ReceiveBuffer } from '../consumer/buffer.ts';
 export { PartitionProgress } from '../consumer/progress.ts';
 export { LazyAbortController } from '../consumer/signals.ts';
+export { Metadata } from '../metadata.ts';
 export type { ClientPorts } from '../ports.ts';
 export { PartitionQueue } from '../producer/partition-queue.ts';
 export { RequestDispatcher, RequestDispatcher as Carrier } from '../producer/request-dispatcher.ts';

@@ -1,7 +1,7 @@
 /**
  * Duplicates calls up to a few seconds later, after whatever has happened since, as a proxy or client does when it
- * retries a request that it believes was lost. Only transaction, group and queue calls are duplicated, since all of
- * them promise to be safe to retry.
+ * retries a request that it believes was lost. Only transaction, group and queue calls and appends are duplicated, since
+ * all of them promise to be safe to retry.
  */
 import type { LaneTransport } from '@fleetmq/shared/runtime';
 import type { SimProcess } from '../process.ts';
@@ -15,6 +15,7 @@ const repeatable: ReadonlySet<string> = new Set([
   'GroupHeartbeat',
   'CommitOffsets',
   'RetryJobs',
+  'Append',
 ]);
 /** Most come soon, and some when much has changed. */
 const lateMaxMs = 10_000;

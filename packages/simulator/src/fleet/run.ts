@@ -43,6 +43,8 @@ import type { QueuesSeedPart } from './queues/seed.ts';
 import { QueueWorkload } from './queues/workload.ts';
 import { fleetSeed } from './seed.ts';
 import { type FleetScript, Stage } from './stage.ts';
+import type { TablesSeedPart } from './tables/seed.ts';
+import { TableWorkload } from './tables/workload.ts';
 import { ThrottledMoves } from './throttled-moves.ts';
 import { type FleetWorld, firstMember, firstProgram, firstTransactor, outputName } from './world.ts';
 
@@ -54,7 +56,7 @@ export interface FleetRunOptions {
   /** What a mutant changes. */
   readonly twists?: FleetTwists;
   /** Instead of what the seed draws. */
-  readonly fixed?: Partial<QueuesSeedPart> | undefined;
+  readonly fixed?: Partial<QueuesSeedPart & TablesSeedPart> | undefined;
   /** Instead of the faults that the seed draws. */
   readonly script?: FleetScript | undefined;
 }
@@ -109,6 +111,7 @@ class FleetRun {
   readonly #secured: SecuredWorkload | undefined;
   readonly #kafka: KafkaWorkload | undefined;
   readonly #queue: QueueWorkload | undefined;
+  readonly #table: TableWorkload | undefined;
   readonly #store: SimStore | undefined;
   readonly #backup: BackupWatch | undefined;
   readonly #script: FleetScript | undefined;
@@ -188,6 +191,7 @@ class FleetRun {
     this.#kafka =
       seed.kafkaClients && new KafkaWorkload(world, seed.kafkaClients, { ...watchers, ...checks, reference });
     this.#queue = seed.queue && new QueueWorkload(world, seed.queue, { ...targets, ...checks, deletions });
+    this.#table = seed.table && new TableWorkload(world, seed.table, { ...targets, ...checks });
   }
 
   get #hasGroup(): boolean {
@@ -199,7 +203,7 @@ class FleetRun {
     const watchers = this.#programs.length > 0 ? [this.#programWatcher] : [];
     const clients = [...this.#producers, ...this.#consumers, ...this.#transactors, ...this.#members, ...this.#programs];
     const others = [this.#remade, this.#keyedCaller, this.#lateTopic, this.#resets];
-    const scenarios = [this.#secured, this.#kafka, this.#queue];
+    const scenarios = [this.#secured, this.#kafka, this.#queue, this.#table];
     return [...clients, ...auditors, ...watchers, ...others, ...scenarios].filter((each) => each !== undefined);
   }
 
@@ -270,6 +274,7 @@ class FleetRun {
     await this.#secured?.prepare();
     await this.#operator.createTopic();
     await this.#queue?.prepare();
+    await this.#table?.prepare();
     if (this.#hasGroup) await this.#operator.createGroup();
     for (const each of this.#load) each.start();
   }
@@ -338,6 +343,7 @@ class FleetRun {
     if (this.#kafka !== undefined) yield this.#kafka.stablePhase(elapsedMs);
     if (this.#backup !== undefined) yield this.#backup.catchUpPhase(elapsedMs);
     if (this.#queue !== undefined) yield this.#queue.drainPhase(elapsedMs);
+    if (this.#table !== undefined) yield this.#table.settlePhase(elapsedMs);
   }
 
   #newMoveTrial(): MoveTrial {
@@ -359,6 +365,7 @@ class FleetRun {
     if (this.#kafka !== undefined) needed.push('kafka: assignments');
     if (this.#backup !== undefined) needed.push('backup: points');
     if (this.#queue !== undefined) needed.push('jobs: confirmed');
+    if (this.#table !== undefined) needed.push('updates: confirmed');
     return resultOf(this.world, needed);
   }
 }

@@ -34,6 +34,9 @@ export const remadeName = 'again';
 /** The job queue of the "queues" scenario. */
 export const queueName = 'jobs';
 
+/** The compacted topic of the "tables" scenario. */
+export const tableName = 'counters';
+
 /** A partition of a topic. */
 export interface PartitionId {
   readonly topic: string;
@@ -94,6 +97,9 @@ const others = [
   'worker 1',
   'worker 2',
   'worker 3',
+  'counter 1',
+  'counter 2',
+  'counter 3',
 ] as const;
 const firstOther = 60;
 

@@ -1,0 +1,87 @@
+/** A table's options, with their defaults and limits. They are validated once, when the table is opened. */
+import { DomainError, formatTopicPartition } from '@fleetmq/shared';
+import { checkArgument } from '../call-bounds.ts';
+import { checkOptions, is, type Rules } from '../check-options.ts';
+import type { PartitionRef } from '../offsets.ts';
+import { topicName } from '../producer/append.ts';
+import type { Partitioner } from '../producer/partitioner.ts';
+import { codec, plainSerde, type Serde } from '../serde.ts';
+
+/** The options of `client.table`. */
+export interface TableOptions<Key, Value> {
+  /** Encodes and decodes keys. Two keys are equal if their bytes are. Default: `codec.string`. */
+  readonly key?: Serde<Key> | undefined;
+  /** Encodes and decodes values. By default, values are bytes. */
+  readonly value?: Serde<Value> | undefined;
+  /** Chooses the partition that a key is written to. It must agree with the topic's other writers. Default: the producer's. */
+  readonly partitioner?: Partitioner | undefined;
+  /**
+   * The table fails with LIMIT_EXCEEDED above this size, which counts the encoded keys and values and 128 bytes per entry.
+   * Decoded objects can take several times as much memory, and a reload holds a second copy. Default 256 MiB, at most 2 GiB.
+   */
+  readonly maxBytes?: number | undefined;
+  /**
+   * Called for a record that the table cannot use. If it returns, the record is skipped, and the key of an undecodable
+   * value counts as deleted. If it throws, the table fails. Default: the table fails.
+   */
+  readonly onInvalid?: ((error: InvalidRecordError) => void) | undefined;
+  /** How long the first load may take. Default 120,000 ms. */
+  readonly timeoutMs?: number | undefined;
+  /** Cancels the first load. It has no effect on the table afterwards. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A record has no key, cannot be decoded, or has a key that is also in another partition. `code` is `INVALID_REQUEST`. */
+export class InvalidRecordError extends DomainError {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+
+  constructor(
+    { topic, partition, offset }: PartitionRef & { readonly offset: number },
+    reason: string,
+    cause?: unknown,
+  ) {
+    const text = `the record at offset ${offset} of ${formatTopicPartition(topic, partition)} ${reason}`;
+    super('INVALID_REQUEST', text, { cause });
+    this.topic = topic;
+    this.partition = partition;
+    this.offset = offset;
+  }
+}
+
+export interface TableSettings<Key, Value> extends TableOptions<Key, Value> {
+  readonly topic: string;
+  readonly key: Serde<Key>;
+  readonly value: Serde<Value>;
+  readonly maxBytes: number;
+  readonly timeoutMs: number;
+  /** The client's timeout, which applies to each request and is the default of each call. */
+  readonly callTimeoutMs: number;
+}
+
+const serde = is.objectWith('a codec, such as codec.string or codec.json()', 'encode', 'decode');
+
+const rules: Rules<TableOptions<never, never>> = {
+  key: serde,
+  value: serde,
+  partitioner: is.function,
+  // At 128 bytes per entry, the maximum keeps a table within the 2^24 entries that a Map can hold.
+  maxBytes: is.integer(1, 2 ** 31),
+  onInvalid: is.function,
+  timeoutMs: is.number(1),
+  signal: is.signal,
+};
+
+/** Throws INVALID_REQUEST for an invalid topic name, and INVALID_CONFIG for an invalid or misspelled option. */
+export function checkTableOptions<Key, Value>(
+  topic: string,
+  given: TableOptions<Key, Value>,
+  callTimeoutMs: number,
+): TableSettings<Key, Value> {
+  checkArgument('topic', topic, topicName);
+  const options = checkOptions('table()', given, rules);
+  const { key = codec.string as Serde<never>, value = plainSerde as Serde<never> } = options;
+  const { maxBytes = 256 * 1024 * 1024, timeoutMs = 120_000 } = options;
+  return { ...options, topic, key, value, maxBytes, timeoutMs, callTimeoutMs };
+}

@@ -1,0 +1,185 @@
+/**
+ * One read of a table's topic, from its start onward, with the entries that result. A scan ends as soon as its entries may
+ * differ from those of a new scan, and the table then replaces it.
+ *
+ * Compaction keeps a tombstone for `delete.retention.ms` after the records that it deletes are gone. A scan that began or
+ * was at the end of the log within that time has therefore missed none, and neither has one that skipped no offset.
+ */
+import { DomainError, isDomainError, isGone, type Offset, topicReplaced } from '@fleetmq/shared';
+import { timerMsMax } from '../check-options.ts';
+import type { ConsumerDeps } from '../consumer/options.ts';
+import { PartitionProgress } from '../consumer/progress.ts';
+import { type OpenedBatch, RecordReader } from '../consumer/reader.ts';
+import { sharedAbortController } from '../consumer/signals.ts';
+import type { TopicView } from '../metadata.ts';
+import { findOffsets, type Isolation } from '../offsets.ts';
+import { toClientError } from '../rpc/errors.ts';
+import { describeThrown } from '../thrown.ts';
+import { Entries, type TableChange } from './entries.ts';
+import type { TableSettings } from './options.ts';
+import { Waiters } from './waiters.ts';
+
+interface Instant {
+  readonly monotonicMs: number;
+  readonly wallMs: number;
+}
+
+export class Scan<Key, Value> {
+  readonly view: TopicView;
+  readonly entries: Entries<Key, Value>;
+  /** Receives the changes of each batch, once all of it is applied. */
+  onChanges: ((changes: readonly TableChange<Key, Value>[]) => void) | undefined;
+  readonly #settings: TableSettings<Key, Value>;
+  readonly #deps: ConsumerDeps;
+  readonly #reader: RecordReader<unknown, unknown>;
+  readonly #waiters: Waiters;
+  readonly #ending = sharedAbortController();
+  #partitions: readonly PartitionProgress[] = [];
+  #startOffsets: readonly number[] = [];
+  #deleteRetentionMs: number;
+  /** When the scan began, or a later time before which it has read everything. */
+  #freshAt: Instant;
+
+  constructor(view: TopicView, settings: TableSettings<Key, Value>, deps: ConsumerDeps) {
+    this.view = view;
+    this.entries = new Entries(settings);
+    this.#settings = settings;
+    this.#deps = deps;
+    this.#reader = new RecordReader({ unavailableTimeoutMs: timerMsMax }, deps);
+    this.#waiters = new Waiters(deps.ports.timers);
+    this.#deleteRetentionMs = view.deleteRetentionMs;
+    this.#freshAt = this.#now();
+  }
+
+  /** Aborts with a DomainError when the scan ends. OFFSET_OUT_OF_RANGE and TOPIC_NOT_FOUND mean that it is outdated. */
+  get ended(): AbortSignal {
+    return this.#ending.signal;
+  }
+
+  /** How often to call `refresh`, so that an idle scan is not taken for one that has fallen behind. */
+  get refreshEveryMs(): number {
+    return Math.min(30_000, Math.max(100, this.#deleteRetentionMs / 4));
+  }
+
+  /** The offset before which the entries reflect every record of the partition. */
+  position(partition: number): number {
+    return (this.#partitions[partition] as PartitionProgress).position;
+  }
+
+  /** Starts reading, and resolves at the end offsets that it finds, however much is written meanwhile. */
+  async load(): Promise<void> {
+    const { name, topicId } = this.view;
+    this.#startOffsets = await this.#list('earliest', 'committed', this.ended);
+    this.#partitions = this.#startOffsets.map(
+      (start, partition) => new PartitionProgress(name, partition, start, undefined, topicId),
+    );
+    for (const progress of this.#partitions) this.#reader.add(progress);
+    void this.#read();
+    await this.#catchUp('committed', this.ended);
+    // During a long load, compaction may have removed a key's record in favor of one past those end offsets.
+    await this.#catchUp('committed', this.ended);
+  }
+
+  /**
+   * Looks for changes to the topic, and reads to its end. With `committed`, that is before the oldest open transaction, and
+   * with `uncommitted` it waits for the open transactions.
+   */
+  async refresh(isolation: Isolation, signal: AbortSignal): Promise<void> {
+    const { name, topicId, partitions } = this.view;
+    try {
+      const view = await this.#deps.metadata.refresh(name, { signal });
+      if (view.topicId !== topicId) throw topicReplaced(name);
+      if (view.partitions.length > partitions.length) throw outdated(`partitions were added to ${name}`);
+      this.#deleteRetentionMs = view.deleteRetentionMs;
+      this.#dropDeleted(await this.#list('earliest', isolation, signal));
+      await this.#catchUp(isolation, signal);
+    } catch (thrown) {
+      const error = toClientError(thrown);
+      if (isOutdated(error)) this.end(error);
+      throw error;
+    }
+  }
+
+  /** Resolves when the partition has been read up to `offset`, which defaults to its high watermark. */
+  async reach(partition: number, offset: number | undefined, signal: AbortSignal): Promise<void> {
+    const [end = 0] =
+      offset === undefined ? await this.#list('latest', 'uncommitted', signal, [{ partition }]) : [offset];
+    await this.#waiters.until(() => this.position(partition) >= end, signal);
+  }
+
+  end(reason: DomainError): void {
+    this.#ending.abort(reason);
+    void this.#reader.close();
+  }
+
+  async #catchUp(isolation: Isolation, signal: AbortSignal): Promise<void> {
+    const askedAt = this.#now();
+    const ends = await this.#list('latest', isolation, signal);
+    for (const [partition, end] of ends.entries()) await this.reach(partition, end, signal);
+    if (askedAt.monotonicMs >= this.#freshAt.monotonicMs) this.#freshAt = askedAt;
+  }
+
+  #list(
+    position: 'earliest' | 'latest',
+    isolation: Isolation,
+    signal: AbortSignal,
+    partitions: readonly { readonly partition: number }[] = this.view.partitions,
+  ): Promise<Offset[]> {
+    const { topic, callTimeoutMs: timeoutMs } = this.#settings;
+    const questions = partitions.map(({ partition }) => ({ topic, partition, position }));
+    return findOffsets(this.#deps.metadata, this.#deps.clientId, questions, { timeoutMs, signal, isolation });
+  }
+
+  /** Uses the reader directly, because a consumer's loop does not see the position pass a transaction marker. */
+  async #read(): Promise<void> {
+    try {
+      for (let batch = await this.#reader.next(); batch !== undefined; batch = await this.#reader.next()) {
+        if (!this.ended.aborted) this.#apply(batch);
+      }
+    } catch (cause) {
+      const text = `onInvalid failed: ${describeThrown(cause)}`;
+      this.end(isDomainError(cause) ? cause : new DomainError('UNKNOWN_ERROR', text, { cause }));
+    }
+  }
+
+  #apply({ buffered: { progress, endOffset }, records }: OpenedBatch<unknown, unknown>): void {
+    const skipsOffsets = records.length < endOffset - progress.position;
+    if (skipsOffsets && this.#ageMs() > this.#deleteRetentionMs) {
+      const text = `reading ${this.view.name} took longer than its delete.retention.ms (${this.#deleteRetentionMs}), so deletions may have been missed: raise that setting`;
+      throw outdated(text);
+    }
+    const changes = this.onChanges && [];
+    for (const record of records) this.entries.apply(record, changes);
+    progress.deliver(endOffset);
+    if (changes !== undefined) this.onChanges?.(changes);
+    this.#waiters.check();
+  }
+
+  #dropDeleted(startOffsets: readonly number[]): void {
+    if (startOffsets.every((start, partition) => start === this.#startOffsets[partition])) return;
+    this.#startOffsets = startOffsets;
+    const changes: TableChange<Key, Value>[] = [];
+    this.entries.dropBefore(startOffsets, changes);
+    this.onChanges?.(changes);
+  }
+
+  /** The monotonic clock stops while a laptop sleeps, and the wall clock can be set back. */
+  #ageMs(): number {
+    const { monotonicMs, wallMs } = this.#now();
+    return Math.max(monotonicMs - this.#freshAt.monotonicMs, wallMs - this.#freshAt.wallMs);
+  }
+
+  #now(): Instant {
+    const { clock } = this.#deps.ports;
+    return { monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() };
+  }
+}
+
+function outdated(message: string): DomainError {
+  return new DomainError('OFFSET_OUT_OF_RANGE', message);
+}
+
+/** Whether a new scan may succeed where one has ended with this error. */
+export function isOutdated(error: DomainError): boolean {
+  return error.code === 'OFFSET_OUT_OF_RANGE' || isGone(error);
+}

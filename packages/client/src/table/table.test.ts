@@ -1,0 +1,113 @@
+/** Tests the pure parts of a table: its entries, and the planning of its writes. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { codec } from '../serde.ts';
+import { Entries, idOf } from './entries.ts';
+import { planBatch, recordOf } from './write-plan.ts';
+
+const bytesOf = (text) => (typeof text === 'string' ? new TextEncoder().encode(text) : text);
+const record = (offset, key, value, partition = 0) => {
+  return { topic: 't', partition, offset, keyBytes: bytesOf(key), valueBytes: bytesOf(value) };
+};
+const settings = { topic: 't', key: codec.string, value: codec.json(), maxBytes: 1e6 };
+
+function entriesOf(records, options = {}) {
+  const entries = new Entries({ ...settings, ...options });
+  for (const each of records) entries.apply(each, undefined);
+  return entries;
+}
+
+test('keys are compared by their bytes', () => {
+  const keys = ['', 'a', 'é', 'Ã©', 'x'.repeat(200_000), `${'x'.repeat(199_999)}y`];
+  const entries = entriesOf(keys.map((key, index) => record(index, key, String(index))));
+  for (const [index, key] of keys.entries())
+    assert.deepEqual([entries.find(key).key, entries.find(key).value], [key, index]);
+  assert.equal(entriesOf([record(0, '{"a":1}', '2')], { key: codec.json() }).find({ a: 1 }).value, 2);
+});
+
+test('entries share no memory with the batch', () => {
+  const batch = Buffer.from('keyvalue');
+  const options = { key: codec.bytes, value: { encode: ({ view }) => view, decode: (view) => ({ view }) } };
+  const entries = entriesOf([record(0, batch.subarray(0, 3), batch.subarray(3))], options);
+  const { key, value } = entries.find(bytesOf('key'));
+  assert.deepEqual([key.buffer.byteLength, value.view.buffer.byteLength], [3, 5]);
+});
+
+test('the size limit counts only the current values', () => {
+  const records = [record(0, 'a', '1'), record(1, 'a', '2'), record(2, 'a', undefined), record(3, 'b', '3')];
+  const entries = entriesOf(records, { maxBytes: 130 });
+  assert.throws(() => entries.apply(record(4, 'b', '33')), { code: 'LIMIT_EXCEEDED', message: /raise maxBytes/ });
+});
+
+for (const [invalid, message, left] of [
+  [record(1, undefined, '2'), /offset 1 of t.0 has no key/, 1],
+  [record(1, 'a', '{'), /cannot be decoded \(SyntaxError/, undefined],
+  [record(1, 'a', '2', 1), /also in partition 0/, 1],
+]) {
+  test(`a record that ${message} fails the table, or is reported and skipped`, () => {
+    const records = [record(0, 'a', '1'), invalid];
+    assert.throws(() => entriesOf(records), { message, offset: 1 });
+    const reported = [];
+    const entries = entriesOf(records, { onInvalid: (error) => reported.push(error.offset) });
+    assert.deepEqual([reported, entries.find('a')?.value], [[1], left]);
+  });
+}
+
+test('a reload reports only what differs, and offsets mean nothing in another topic', () => {
+  const old = entriesOf([record(0, 'same', '1'), record(1, 'gone', '2'), record(2, 'changed', '3')]);
+  const now = entriesOf([record(0, 'same', '1'), record(5, 'changed', '4'), record(6, 'new', '5')]);
+  assert.deepEqual(now.changesSince(old, true), [
+    { key: 'gone', value: undefined, previous: 2 },
+    { key: 'changed', value: 4, previous: 3 },
+    { key: 'new', value: 5, previous: undefined },
+  ]);
+  assert.equal(now.changesSince(old, false).length, 4);
+});
+
+const write = (key, change, isAlone = false) => ({ id: idOf(bytesOf(key)), keyBytes: bytesOf(key), change, isAlone });
+const plan = (writes, entries = entriesOf([]), bytesMax = 1e6) =>
+  planBatch(writes, { settings, entries, partition: 0, bytesMax, nowMs: 1 });
+
+test('each update sees the ones before it, and none can change the table in place', () => {
+  const entries = entriesOf([record(0, 'a', '[1]')]);
+  const push = (list = []) => list.push(list.length + 1) && list;
+  const fail = (list) => assert.fail(`refused ${push(list)}`);
+  const updaters = [push, fail, () => undefined, push, () => null, push, async () => []];
+  const steps = plan(
+    updaters.map((updater) => write('a', updater)),
+    entries,
+  );
+  assert.deepEqual(
+    steps.map((step) => [step.error?.message.slice(0, 13) ?? step.value, step.record !== undefined]),
+    [
+      [[1, 2], true],
+      ['refused 1,2,3', false],
+      [[1, 2], false],
+      [[1, 2, 3], true],
+      [undefined, true],
+      [[1], true],
+      ['the function ', false],
+    ],
+  );
+  assert.deepEqual(entries.find('a').value, [1]);
+});
+
+test('a batch ends at its size limit, at another kind of write, and at a write that must be alone', () => {
+  const update = write('a', () => 1);
+  const set = write('a', recordOf(settings, bytesOf('a'), 1, 1));
+  const alone = { ...update, isAlone: true };
+  const batches = [
+    [update, update, set],
+    [set, set, update],
+    [update, alone],
+    [alone, update],
+  ];
+  assert.deepEqual(
+    batches.map((writes) => plan(writes).length),
+    [2, 2, 1, 1],
+  );
+  assert.deepEqual(
+    [1, 140].map((bytesMax) => plan([set, set, set], undefined, bytesMax).length),
+    [1, 2],
+  );
+});

@@ -1,0 +1,221 @@
+/** The public table. Reads come from memory, `follower.ts` keeps that up to date, and `writer.ts` makes the writes. */
+import { DomainError, whenAborted } from '@fleetmq/shared';
+import { checkArgument, checkBounds, checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
+import { is } from '../check-options.ts';
+import type { CallBounds } from '../metadata.ts';
+import type { ProducerDeps } from '../producer/producer.ts';
+import { cancelled } from '../rpc/errors.ts';
+import { withDeadline } from '../rpc/retry.ts';
+import { withSignal } from '../rpc/with-signal.ts';
+import { type Entries, idOf, type TableChange } from './entries.ts';
+import { Follower } from './follower.ts';
+import type { TableSettings } from './options.ts';
+import type { Scan } from './scan.ts';
+import { recordOf, type Updater } from './write-plan.ts';
+import { TableWriter } from './writer.ts';
+
+/** The events of `table.on`, with their payloads. */
+export interface TableEvents<Key, Value> {
+  /** A key was written or deleted, by this table or anyone else. The table already shows the change. */
+  readonly change: TableChange<Key, Value>;
+  /** The table has stopped following its topic. From now on, its methods throw this error. */
+  readonly error: DomainError;
+}
+
+const isPresent = (value: unknown): boolean => value !== undefined && value !== null;
+const keyRule = is.rule('a key', isPresent);
+const valueRule = is.rule('a value (use delete() to remove a key)', isPresent);
+
+/**
+ * A live map of a compacted topic. Open it with `client.table()`. Reads are synchronous and may lag the topic slightly, except
+ * that they include this table's own finished writes. Treat the keys and values that it returns as read-only.
+ * Kafka Streams: `GlobalKTable`.
+ */
+export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, Value]>, AsyncDisposable {
+  readonly #settings: TableSettings<Key, Value>;
+  readonly #deps: ProducerDeps;
+  readonly #follower: Follower<Key, Value>;
+  readonly #writer: TableWriter<Key, Value>;
+  readonly #listeners = { change: new Set<(event: never) => void>(), error: new Set<(event: never) => void>() };
+  readonly #closedError = new DomainError('CANCELLED', 'the table is closed');
+  #isClosing = false;
+  #failure: DomainError | undefined;
+
+  /** Waits for the first load, and closes the table if that fails. */
+  static async open<Key, Value>(table: Table<Key, Value>): Promise<Table<Key, Value>> {
+    const { topic, timeoutMs, signal } = table.#settings;
+    table.#follower.start();
+    try {
+      await table.#use(`loading the table of ${topic}`, { timeoutMs, signal }, () => undefined);
+      return table;
+    } catch (error) {
+      await table.close();
+      throw error;
+    }
+  }
+
+  constructor(settings: TableSettings<Key, Value>, deps: ProducerDeps) {
+    this.#settings = settings;
+    this.#deps = deps;
+    this.#follower = new Follower(settings, deps, (changes) => this.#emit('change', changes));
+    this.#writer = new TableWriter(settings, deps, this.#follower);
+    const { stopped } = this.#follower;
+    whenAborted(stopped, () => {
+      void this.#writer.close();
+      deps.onClosed?.();
+      if (stopped.reason === this.#closedError) return;
+      this.#failure = stopped.reason;
+      const isUnnoticed = this.#listeners.error.size === 0 && this.#follower.current !== undefined;
+      if (isUnnoticed) console.warn(`fleetmq: the table of ${settings.topic} has stopped: ${stopped.reason.message}`);
+      this.#emit('error', [stopped.reason]);
+    });
+  }
+
+  /** The number of keys. */
+  get size(): number {
+    return this.#entries.byId.size;
+  }
+
+  /** Returns the key's value, or undefined if it has none. */
+  get(key: Key): Value | undefined {
+    return this.#entries.find(key)?.value;
+  }
+
+  has(key: Key): boolean {
+    return this.#entries.find(key) !== undefined;
+  }
+
+  /** Iterates over the keys and values, in no particular order. A loop that awaits can see later changes. */
+  *entries(): IterableIterator<[Key, Value]> {
+    for (const { key, value } of this.#entries.byId.values()) yield [key, value];
+  }
+
+  *keys(): IterableIterator<Key> {
+    for (const { key } of this.#entries.byId.values()) yield key;
+  }
+
+  *values(): IterableIterator<Value> {
+    for (const { value } of this.#entries.byId.values()) yield value;
+  }
+
+  [Symbol.iterator](): IterableIterator<[Key, Value]> {
+    return this.entries();
+  }
+
+  /**
+   * Adds a listener, and returns a function that removes it. If a listener throws, that is an uncaught exception.
+   *
+   * @example
+   * table.on('change', ({ key, value, previous }) => console.log(key, previous, value));
+   */
+  on<Name extends keyof TableEvents<Key, Value>>(
+    name: Name,
+    listener: (event: TableEvents<Key, Value>[Name]) => void,
+  ): () => void {
+    checkArgument('event', name, is.oneOf('change', 'error'));
+    checkArgument('listener', listener, is.function);
+    this.#listeners[name].add(listener);
+    return () => void this.#listeners[name].delete(listener);
+  }
+
+  /**
+   * Resolves when the table shows every write that was acknowledged by all replicas before the call. It also waits for the
+   * transactions that are open in the topic.
+   */
+  async sync(bounds: CallBounds = {}): Promise<void> {
+    const { timeoutMs = this.#settings.callTimeoutMs, signal } = checkReadBounds('sync()', bounds);
+    await this.#use('sync()', { timeoutMs, signal }, (scan, valid) => scan.refresh('uncommitted', valid));
+  }
+
+  /**
+   * Writes a value whatever the current one is, and resolves when the table has read it back.
+   *
+   * @throws Any error with `outcomeUnknown` if the value may have been written.
+   */
+  async set(key: Key, value: Value, bounds: CallBounds = {}): Promise<void> {
+    checkArgument('value', value, valueRule);
+    await this.#write(key, { value }, checkBounds('set()', bounds));
+  }
+
+  /** Deletes a key by writing a tombstone, and resolves when the table has read that back. It throws like `set`. */
+  async delete(key: Key, bounds: CallBounds = {}): Promise<void> {
+    await this.#write(key, { value: null }, checkBounds('delete()', bounds));
+  }
+
+  /**
+   * Changes a key atomically, and resolves with its new value. `updater` gets a copy of the current value, and returns the new
+   * one, `null` to delete the key, or `undefined` to write nothing. It runs again whenever someone else has written to the
+   * key's partition first, so it must be synchronous and free of side effects.
+   *
+   * @throws Whatever `updater` throws for the up-to-date value.
+   * @throws OFFSET_CONFLICT if other writers win until the timeout. Nothing was written.
+   * @throws Any error with `outcomeUnknown` if the update may have been applied.
+   * @example
+   * const visits = await table.update('home', (count = 0) => count + 1);
+   */
+  async update(key: Key, updater: Updater<Value>, bounds: CallBounds = {}): Promise<Value | undefined> {
+    checkArgument('updater', updater, is.function);
+    return await this.#write(key, updater, checkBounds('update()', bounds));
+  }
+
+  /**
+   * Waits for the pending writes, and stops following the topic. The last contents stay readable. If `timeoutMs` expires or
+   * `signal` aborts first, the remaining writes fail with CANCELLED.
+   */
+  async close(bounds: CallBounds = {}): Promise<void> {
+    const checked = checkCloseBounds(bounds);
+    this.#isClosing = true;
+    // The writes report their own failures.
+    await withDeadline(this.#writer.idle(), 'closing', this.#deps.ports.timers, checked).catch(() => undefined);
+    this.#follower.stop(this.#closedError);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  get #entries(): Entries<Key, Value> {
+    if (this.#failure !== undefined) throw this.#failure;
+    return (this.#follower.current as Scan<Key, Value>).entries;
+  }
+
+  #write(key: Key, what: Updater<Value> | { value: Value | null }, bounds: CallBounds): Promise<Value | undefined> {
+    if (this.#failure !== undefined || this.#isClosing) throw this.#failure ?? this.#closedError;
+    if (bounds.signal?.aborted) throw cancelled(bounds.signal.reason);
+    checkArgument('key', key, keyRule);
+    const keyBytes = new Uint8Array(this.#settings.key.encode(key));
+    const nowMs = this.#deps.ports.clock.wallMs();
+    const change = typeof what === 'function' ? what : recordOf(this.#settings, keyBytes, what.value, nowMs);
+    return this.#writer.write({ id: idOf(keyBytes), keyBytes, change }, bounds);
+  }
+
+  #use(
+    what: string,
+    bounds: CallBounds,
+    work: (scan: Scan<Key, Value>, signal: AbortSignal) => unknown,
+  ): Promise<unknown> {
+    const { timeoutMs, signal } = bounds;
+    return withSignal([signal], (wanted) =>
+      withDeadline(this.#follower.use(wanted, work), what, this.#deps.ports.timers, { timeoutMs }),
+    );
+  }
+
+  #emit<Name extends keyof TableEvents<Key, Value>>(
+    name: Name,
+    events: readonly TableEvents<Key, Value>[Name][],
+  ): void {
+    const listeners = [...this.#listeners[name]];
+    for (const event of events) {
+      for (const listener of listeners) {
+        try {
+          if (this.#listeners[name].has(listener)) listener(event as never);
+        } catch (error) {
+          // Thrown from here, it would stop the table and hide the event from the other listeners.
+          queueMicrotask(() => {
+            throw error;
+          });
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * Turns the oldest waiting writes of one partition into one batch. Pure. Each update sees the results of the writes before
+ * it, so calls in one process never conflict with each other.
+ */
+import { DomainError } from '@fleetmq/shared';
+import type { OutgoingRecord } from '../producer/batch.ts';
+import { acceptRecord, keepRecord } from '../producer/record.ts';
+import { codec } from '../serde.ts';
+import { copyingDecoder, type Entries, partitionerAdvice } from './entries.ts';
+import type { TableSettings } from './options.ts';
+
+/** Returns the key's new value, `null` to delete the key, or `undefined` to leave it as it is. */
+export type Updater<Value> = (current: Value | undefined) => Value | null | undefined;
+
+export interface Write<Value> {
+  readonly id: string;
+  readonly keyBytes: Uint8Array;
+  /** An update's function, or the finished record of a `set` or `delete`. */
+  readonly change: Updater<Value> | OutgoingRecord;
+  /** It was in a batch that was refused, and gets its own to find out whether it was the cause. */
+  isAlone: boolean;
+}
+
+/** What a write amounts to, provided that the entries are up to date. */
+export type Step<Planned, Value> = { readonly write: Planned; readonly record?: OutgoingRecord } & (
+  | { readonly value: Value | undefined }
+  | { readonly error: unknown }
+);
+
+type Settings<Value> = Pick<TableSettings<unknown, Value>, 'topic' | 'value'>;
+
+export interface PlanContext<Value> {
+  readonly settings: Settings<Value>;
+  readonly entries: Pick<Entries<unknown, Value>, 'byId'>;
+  readonly partition: number;
+  readonly bytesMax: number;
+  readonly nowMs: number;
+}
+
+const writesMax = 1000;
+
+export function isUpdate<Value>({ change }: Write<Value>): boolean {
+  return typeof change === 'function';
+}
+
+/** Throws INVALID_REQUEST, RECORD_TOO_LARGE, or whatever the codec throws. */
+export function recordOf<Value>(
+  { topic, value: serde }: Settings<Value>,
+  key: Uint8Array,
+  value: Value | null,
+  nowMs: number,
+): OutgoingRecord {
+  return keepRecord(acceptRecord(topic, value, { key }, { key: codec.bytes, value: serde }, nowMs));
+}
+
+/** Plans at least the first write. Updates are never batched with the other writes, which need no condition. */
+export function planBatch<Value, Planned extends Write<Value>>(
+  writes: Iterable<Planned>,
+  context: PlanContext<Value>,
+): Step<Planned, Value>[] {
+  const steps: Step<Planned, Value>[] = [];
+  const planned = new Map<string, OutgoingRecord>();
+  let bytes = 0;
+  for (const write of writes) {
+    const first = steps[0]?.write;
+    const mayJoin = first === undefined || (!first.isAlone && !write.isAlone && isUpdate(first) === isUpdate(write));
+    if (!mayJoin || steps.length === writesMax) break;
+    try {
+      const step = { write, ...stepOf(write, planned.get(write.id), context) };
+      bytes += step.record?.cost ?? 0;
+      if (first !== undefined && bytes > context.bytesMax) break;
+      if (step.record !== undefined) planned.set(write.id, step.record);
+      steps.push(step);
+    } catch (error) {
+      steps.push({ write, error });
+    }
+  }
+  return steps;
+}
+
+function stepOf<Value>(
+  { id, keyBytes, change }: Write<Value>,
+  earlier: OutgoingRecord | undefined,
+  { settings, entries, partition, nowMs }: PlanContext<Value>,
+): { readonly value: Value | undefined; readonly record?: OutgoingRecord } {
+  const entry = entries.byId.get(id);
+  if (entry !== undefined && entry.partition !== partition) {
+    const text = `the key is in partition ${entry.partition} of ${settings.topic}, but the partitioner chooses ${partition}: ${partitionerAdvice}`;
+    throw new DomainError('INVALID_CONFIG', text);
+  }
+  if (typeof change !== 'function') return { value: undefined, record: change };
+  // The function gets a copy, because a change in place would outlive an attempt that conflicts.
+  const bytes = earlier === undefined ? entry && settings.value.encode(entry.value) : earlier.value;
+  const decode = copyingDecoder(settings.value);
+  const value = change(bytes && decode(bytes));
+  if (value === undefined) return { value: bytes && decode(bytes) };
+  if (typeof (value as Partial<PromiseLike<unknown>> | null)?.then === 'function') {
+    throw new DomainError(
+      'INVALID_REQUEST',
+      'the function given to update() returned a promise: it must be synchronous',
+    );
+  }
+  return { value: value ?? undefined, record: recordOf(settings, keyBytes, value, nowMs) };
+}

@@ -1,0 +1,265 @@
+/** `client.table` on a cluster, through a gateway and directly. */
+import assert from 'node:assert/strict';
+import { after, describe, test } from 'node:test';
+import { codec, connect, InvalidRecordError, partitionOfKey } from '@fleetmq/client/node';
+import { connect as connectWeb } from '@fleetmq/client/web';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startFleet } from '@fleetmq/testkit';
+
+const fleet = await startFleet({ controllers: 1, settings: { broker: { 'broker.compaction-check-ms': 100 } } });
+const direct = await connect({ brokers: fleet.brokers });
+after(async () => {
+  await direct.close();
+  await fleet[Symbol.asyncDispose]();
+});
+const { admin } = fleet.client;
+const json = { value: codec.json() };
+const producer = fleet.client.producer(json);
+const increment = (count = 0) => count + 1;
+
+let topics = 0;
+async function newTopic(partitions = 1, config = {}, name = `t${++topics}`) {
+  await admin.createTopic(name, { partitions, config: { 'cleanup.policy': 'compact', ...config } });
+  return name;
+}
+
+const put = (topic, values) => producer.send(Object.entries(values).map(([key, value]) => ({ topic, key, value })));
+const contentsOf = (table) => Object.fromEntries(table);
+const recordsOf = (topic) =>
+  Array.fromAsync(direct.consumer({ topic, from: 'earliest', until: 'end', key: codec.string }));
+
+function changesOf(table) {
+  const changes = [];
+  table.on('change', ({ key, previous, value }) => changes.push(`${key}: ${previous} -> ${value}`));
+  return changes;
+}
+
+for (const [route, client] of Object.entries({ gateway: fleet.client, direct })) {
+  describe(route, () => {
+    test('loads, follows and writes to the partitions that a producer uses', async () => {
+      const topic = await newTopic(3);
+      await put(topic, { a: 1, b: 2, c: 3 });
+      await put(topic, { b: null });
+      await using table = await client.table(topic, json);
+      assert.deepEqual([contentsOf(table), table.size, table.has('b')], [{ a: 1, c: 3 }, 2, false]);
+      const changes = changesOf(table);
+      await put(topic, { a: 4 });
+      await table.sync();
+      await table.set('d', 5);
+      assert.equal(table.get('d'), 5);
+      await table.delete('c');
+      assert.equal(table.has('c'), false);
+      assert.deepEqual([await table.update('a', increment), table.get('a')], [5, 5]);
+      assert.deepEqual(changes, ['a: 1 -> 4', 'd: undefined -> 5', 'c: 3 -> undefined', 'a: 4 -> 5']);
+      for (const { keyBytes, partition } of await recordsOf(topic))
+        assert.equal(partition, partitionOfKey(keyBytes, 3));
+    });
+
+    test('calls in one process keep their order and never conflict, and closing waits for them', async () => {
+      const table = await client.table(await newTopic(), json);
+      let calls = 0;
+      const counted = (count) => ++calls && increment(count);
+      const updates = Array.from({ length: 2000 }, () => table.update('n', counted));
+      const rest = [table.set('n', 0), table.update('n', counted), table.close()];
+      assert.deepEqual(
+        await Promise.all(updates),
+        Array.from(updates, (_, index) => index + 1),
+      );
+      await Promise.all(rest);
+      assert.deepEqual([table.get('n'), calls], [1, 2001]);
+      await assert.rejects(table.set('n', 2), { code: 'CANCELLED' });
+    });
+
+    test('reads only committed transactions, and an update waits for an open one', async () => {
+      const topic = await newTopic();
+      await using transactions = client.transactionalProducer({ transactionalId: topic, ...json });
+      const aborting = transactions.transaction(async (transaction) => {
+        await transaction.send(topic, 100, { key: 'aborted' });
+        throw new Error('on purpose');
+      });
+      await assert.rejects(aborting, /on purpose/);
+      const { table, updated } = await transactions.transaction(async (transaction) => {
+        await transaction.send(topic, 10, { key: 'n' });
+        const table = await client.table(topic, json);
+        assert.equal(table.size, 0);
+        await assert.rejects(table.sync({ timeoutMs: 200 }), { code: 'TIMEOUT' });
+        return { table, updated: table.update('n', increment) };
+      });
+      assert.deepEqual([await updated, contentsOf(table)], [11, { n: 11 }]);
+      await table.close();
+    });
+
+    test('reloads a recreated topic, and reports the difference', async () => {
+      const topic = await newTopic(2);
+      await put(topic, { gone: 1, kept: 2 });
+      await using table = await client.table(topic, json);
+      const changes = changesOf(table);
+      await admin.deleteTopic(topic);
+      await newTopic(2, {}, topic);
+      assert.equal(await table.update('kept', increment), 1);
+      assert.deepEqual(contentsOf(table), { kept: 1 });
+      assert.deepEqual(changes.toSorted(), ['gone: 1 -> undefined', 'kept: 2 -> undefined', 'kept: undefined -> 1']);
+    });
+  });
+}
+
+test('becomes ready while the topic is being written', async () => {
+  const topic = await newTopic(2);
+  let written = 0;
+  let isBusy = true;
+  const writing = Array.from({ length: 8 }, async () => {
+    while (isBusy) await put(topic, { [`k${written++}`]: 1 });
+  });
+  await waitFor('some writes', () => written > 100);
+  await using table = await direct.table(topic, json);
+  isBusy = false;
+  assert.ok(table.size > 90);
+  await Promise.all(writing);
+});
+
+test('forgets the keys whose records were deleted', async () => {
+  const topic = await newTopic(1, { 'cleanup.policy': 'compact,delete' });
+  await put(topic, { old: 1, recent: 2 });
+  await using table = await direct.table(topic, json);
+  const changes = changesOf(table);
+  await admin.deleteRecords([{ topic, partition: 0, beforeOffset: 1 }]);
+  await table.sync();
+  assert.deepEqual([contentsOf(table), changes], [{ recent: 2 }, ['old: 1 -> undefined']]);
+});
+
+test('one record that is refused does not fail the others in its batch', async () => {
+  await using table = await direct.table(await newTopic(1, { 'max.message.bytes': '2048' }), json);
+  const results = await Promise.allSettled([table.set('a', 1), table.set('b', 'x'.repeat(3000)), table.set('c', 3)]);
+  assert.deepEqual(
+    results.map(({ reason }) => reason?.code),
+    [undefined, 'RECORD_TOO_LARGE', undefined],
+  );
+  assert.deepEqual(contentsOf(table), { a: 1, c: 3 });
+});
+
+test('refuses other topics and bad arguments', async () => {
+  await assert.rejects(direct.table(await newTopic(1, { 'cleanup.policy': 'delete' })), /needs a compacted topic/);
+  await assert.rejects(direct.table('absent'), { code: 'TOPIC_NOT_FOUND' });
+  const topic = await newTopic();
+  await assert.rejects(direct.table(topic, { maxbytes: 1 }), /did you mean maxBytes/);
+  await assert.rejects(direct.table(topic, { signal: AbortSignal.abort() }), { code: 'CANCELLED' });
+  await using table = await direct.table(topic, json);
+  await assert.rejects(table.set('a', undefined), /use delete\(\)/);
+  await assert.rejects(table.set(undefined, 1), /key is undefined/);
+  await assert.rejects(
+    table.update('a', async () => 1),
+    /must be synchronous/,
+  );
+  assert.deepEqual(await recordsOf(topic), []);
+});
+
+test('a record that it cannot use stops the table, unless onInvalid skips it', async () => {
+  const topic = await newTopic();
+  await using table = await direct.table(topic, json);
+  const stopped = new Promise((resolve) => table.on('error', resolve));
+  await producer.send(topic, 1);
+  await put(topic, { a: 1 });
+  assert.ok((await stopped) instanceof InvalidRecordError);
+  assert.throws(() => table.get('a'), /offset 0 of .* has no key; to skip it, set onInvalid/);
+  await assert.rejects(direct.table(topic, json), InvalidRecordError);
+  const onInvalid = () => undefined;
+  await using lenient = await direct.table(topic, { ...json, onInvalid });
+  assert.deepEqual(contentsOf(lenient), { a: 1 });
+  await assert.rejects(direct.table(topic, { ...json, onInvalid, maxBytes: 100 }), { code: 'LIMIT_EXCEEDED' });
+});
+
+test('after partitions are added, a key that would move is refused until the partitioner is pinned', async () => {
+  const topic = await newTopic(1);
+  const [moved, added] = [...'abcdefgh'].filter((key) => partitionOfKey(codec.string.encode(key), 2) === 1);
+  await using table = await fleet.client.table(topic, json);
+  await table.set(moved, 1);
+  await admin.addPartitions(topic, 2);
+  await producer.send(topic, 7, { key: added, partition: 1 });
+  await table.sync();
+  assert.deepEqual(contentsOf(table), { [moved]: 1, [added]: 7 });
+  await assert.rejects(table.update(moved, increment), /a partitioner that uses the old count/);
+  await using pinned = await direct.table(topic, { ...json, partitioner: ({ key }) => partitionOfKey(key, 1) });
+  assert.equal(await pinned.update(moved, increment), 2);
+});
+
+/** Opens a table whose subscription can be cut, and whose other calls pass through `onCall`. */
+async function openCuttable(topic, onCall = () => undefined) {
+  let line = new AbortController();
+  const cuttable = async (url, init) => {
+    if (String(url).endsWith('/Subscribe')) {
+      return fetch(url, { ...init, signal: AbortSignal.any([init.signal, line.signal]) });
+    }
+    await onCall(String(url).split('/').at(-1));
+    return fetch(url, init);
+  };
+  const client = await connectWeb({ url: fleet.url, fetch: cuttable });
+  return {
+    table: await client.table(topic, json),
+    cut: () => line.abort(new TypeError('fetch failed')),
+    mend() {
+      line = new AbortController();
+    },
+    [Symbol.asyncDispose]: () => client.close(),
+  };
+}
+
+test('an update that writes nothing, or throws, has still seen the newest value', async () => {
+  const topic = await newTopic();
+  let onCall = () => undefined;
+  await using opened = await openCuttable(topic, (name) => onCall(name));
+  const { table, cut, mend } = opened;
+  for (const [value, updater] of [
+    [1, (current) => (current === 1 ? 'saw it' : undefined)],
+    [2, (current) => (current === 2 ? 'saw it' : assert.fail('stale'))],
+  ]) {
+    cut();
+    await put(topic, { a: value });
+    onCall = (name) => name === 'ListOffsets' && mend();
+    assert.equal(await table.update('a', updater), 'saw it');
+  }
+});
+
+test('an update that never wins fails without an unknown outcome', async () => {
+  const topic = await newTopic();
+  await using opened = await openCuttable(topic, (name) => name === 'Append' && put(topic, { rival: 1 }));
+  const failure = await opened.table.update('a', increment, { timeoutMs: 4000 }).catch((error) => error);
+  assert.deepEqual([failure.code, failure.outcomeUnknown], ['OFFSET_CONFLICT', false]);
+  assert.equal(opened.table.has('a'), false);
+});
+
+test('reloads after missing a tombstone', async () => {
+  const topic = await newTopic(1, { 'segment.bytes': '4096', 'delete.retention.ms': '1500' });
+  await put(topic, { deleted: 1, kept: 2 });
+  await using opened = await openCuttable(topic);
+  const { table, cut, mend } = opened;
+  const changes = changesOf(table);
+  cut();
+  await put(topic, { deleted: null });
+  await waitFor(
+    'compaction removes the tombstone',
+    async () => {
+      await put(topic, { filler: 'x'.repeat(1000) });
+      return (await recordsOf(topic)).every(({ key }) => key !== 'deleted');
+    },
+    { timeoutMs: 30_000 },
+  );
+  await put(topic, { filler: 3 });
+  mend();
+  await table.sync();
+  assert.deepEqual(contentsOf(table), { kept: 2, filler: 3 });
+  assert.deepEqual(changes, ['deleted: 1 -> undefined', 'filler: undefined -> 3']);
+});
+
+test('reloads after records that it has not read were deleted', async () => {
+  const topic = await newTopic(1, { 'cleanup.policy': 'compact,delete' });
+  await put(topic, { a: 1 });
+  await using opened = await openCuttable(topic);
+  const { table, cut, mend } = opened;
+  const changes = changesOf(table);
+  cut();
+  await put(topic, { unseen: 2, b: 3 });
+  await admin.deleteRecords([{ topic, partition: 0, beforeOffset: 2 }]);
+  mend();
+  await waitFor('the reload', () => table.has('b'));
+  assert.deepEqual(changes, ['a: 1 -> undefined', 'b: undefined -> 3']);
+});
