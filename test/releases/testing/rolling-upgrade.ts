@@ -65,7 +65,11 @@ export function testUpgradeFrom(version, commit) {
     if (level < 6) await assert.rejects(admin.acls.create(acl), { code: 'UNSUPPORTED_VERSION' });
     else await admin.acls.create(acl);
     await admin.createTopic('created-in-between');
+    // No mix of versions may write a conditional append unconditionally.
+    const append = () => client.append('created-in-between', 0, [{ value: 'a' }], { expectedOffset: 5 });
+    await assert.rejects(append(), { code: 'UNIMPLEMENTED', message: /cluster upgrade/ });
     await roll(mainOf, [...controllers.slice(1), ...brokers, gateway]);
+    await assert.rejects(append(), { code: 'UNSUPPORTED_VERSION', message: /cluster upgrade/ });
 
     // The release could not replay a journal.
     const hasJournal = () => existsSync(join(fleet.dataFolder, 'broker-1', 'journal'));
