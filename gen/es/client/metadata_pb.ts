@@ -10,6 +10,8 @@ import type { ErrorCode } from "../common/errors_pb.ts";
 import { file_common_errors } from "../common/errors_pb.ts";
 import type { BrokerMetadata, PartitionMetadata, TopicMetadata } from "../common/metadata_pb.ts";
 import { file_common_metadata } from "../common/metadata_pb.ts";
+import type { SchemaVersion } from "../common/schema_pb.ts";
+import { file_common_schema } from "../common/schema_pb.ts";
 import type { ApiVersion, TopicPartition } from "../common/types_pb.ts";
 import { file_common_types } from "../common/types_pb.ts";
 import type { Duration } from "@bufbuild/protobuf/wkt";
@@ -20,7 +22,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file client/metadata.proto.
  */
 export const file_client_metadata: GenFile = /*@__PURE__*/
-  fileDesc("ChVjbGllbnQvbWV0YWRhdGEucHJvdG8SDXJ1c3RtcS5jbGllbnQimgEKF0dldFRvcGljTWV0YWRhdGFSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg4KBnRvcGljcxgDIAMoCRIcChRtaW5fbWV0YWRhdGFfdmVyc2lvbhgEIAEoBBISCgpjbHVzdGVyX2lkGAUgASgJIpUBChNUb3BpY01ldGFkYXRhUmVzdWx0EgwKBG5hbWUYASABKAkSLAoKZXJyb3JfY29kZRgCIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAyABKAkSKwoFdG9waWMYBCABKAsyHC5ydXN0bXEuY29tbW9uLlRvcGljTWV0YWRhdGEi8QEKGEdldFRvcGljTWV0YWRhdGFSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIyCgZ0b3BpY3MYAyADKAsyIi5ydXN0bXEuY2xpZW50LlRvcGljTWV0YWRhdGFSZXN1bHQSLgoHYnJva2VycxgEIAMoCzIdLnJ1c3RtcS5jb21tb24uQnJva2VyTWV0YWRhdGESGAoQbWV0YWRhdGFfdmVyc2lvbhgFIAEoBBISCgpjbHVzdGVyX2lkGAYgASgJIqMBChFMaXN0VG9waWNzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIOCgZwcmVmaXgYAyABKAkSGAoQaW5jbHVkZV9pbnRlcm5hbBgEIAEoCBIRCglwYWdlX3NpemUYBSABKA0SEgoKcGFnZV90b2tlbhgGIAEoCSJ1CgxUb3BpY1N1bW1hcnkSDAoEbmFtZRgBIAEoCRIQCgh0b3BpY19pZBgCIAEoCRIXCg9wYXJ0aXRpb25fY291bnQYAyABKA0SGgoScmVwbGljYXRpb25fZmFjdG9yGAQgASgNEhAKCGludGVybmFsGAUgASgIIrkBChJMaXN0VG9waWNzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSKwoGdG9waWNzGAMgAygLMhsucnVzdG1xLmNsaWVudC5Ub3BpY1N1bW1hcnkSFwoPbmV4dF9wYWdlX3Rva2VuGAQgASgJEhgKEG1ldGFkYXRhX3ZlcnNpb24YBSABKAQiVQoUR2V0QnJva2VyTGlzdFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkipgEKFUdldEJyb2tlckxpc3RSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIuCgdicm9rZXJzGAMgAygLMh0ucnVzdG1xLmNvbW1vbi5Ccm9rZXJNZXRhZGF0YRIYChBtZXRhZGF0YV92ZXJzaW9uGAQgASgEIpIBChlHZXRQYXJ0aXRpb25MZWFkZXJSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEjYKD3RvcGljX3BhcnRpdGlvbhgDIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24i3wEKGkdldFBhcnRpdGlvbkxlYWRlclJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEi0KBmxlYWRlchgDIAEoCzIdLnJ1c3RtcS5jb21tb24uQnJva2VyTWV0YWRhdGESMwoJcGFydGl0aW9uGAQgASgLMiAucnVzdG1xLmNvbW1vbi5QYXJ0aXRpb25NZXRhZGF0YRIYChBtZXRhZGF0YV92ZXJzaW9uGAUgASgEIloKGUdldENsdXN0ZXJNZXRhZGF0YVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkiUwoOQ29udHJvbGxlck5vZGUSFQoNY29udHJvbGxlcl9pZBgBIAEoDRIMCgRob3N0GAIgASgJEgwKBHBvcnQYAyABKA0SDgoGbGVhZGVyGAQgASgIIoMDChpHZXRDbHVzdGVyTWV0YWRhdGFSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRISCgpjbHVzdGVyX2lkGAMgASgJEi4KB2Jyb2tlcnMYBCADKAsyHS5ydXN0bXEuY29tbW9uLkJyb2tlck1ldGFkYXRhEjIKC2NvbnRyb2xsZXJzGAUgAygLMh0ucnVzdG1xLmNsaWVudC5Db250cm9sbGVyTm9kZRIVCg1zZWN1cml0eV9tb2RlGAYgASgJEhgKEG1ldGFkYXRhX3ZlcnNpb24YByABKAQSLwoMbWV0YWRhdGFfYWdlGAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi4KC2FwaV92ZXJzaW9uGAkgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhYKDnNlcnZlcl92ZXJzaW9uGAogASgJMvsDCg9NZXRhZGF0YVNlcnZpY2USYwoQR2V0VG9waWNNZXRhZGF0YRImLnJ1c3RtcS5jbGllbnQuR2V0VG9waWNNZXRhZGF0YVJlcXVlc3QaJy5ydXN0bXEuY2xpZW50LkdldFRvcGljTWV0YWRhdGFSZXNwb25zZRJRCgpMaXN0VG9waWNzEiAucnVzdG1xLmNsaWVudC5MaXN0VG9waWNzUmVxdWVzdBohLnJ1c3RtcS5jbGllbnQuTGlzdFRvcGljc1Jlc3BvbnNlEloKDUdldEJyb2tlckxpc3QSIy5ydXN0bXEuY2xpZW50LkdldEJyb2tlckxpc3RSZXF1ZXN0GiQucnVzdG1xLmNsaWVudC5HZXRCcm9rZXJMaXN0UmVzcG9uc2USaQoSR2V0UGFydGl0aW9uTGVhZGVyEigucnVzdG1xLmNsaWVudC5HZXRQYXJ0aXRpb25MZWFkZXJSZXF1ZXN0GikucnVzdG1xLmNsaWVudC5HZXRQYXJ0aXRpb25MZWFkZXJSZXNwb25zZRJpChJHZXRDbHVzdGVyTWV0YWRhdGESKC5ydXN0bXEuY2xpZW50LkdldENsdXN0ZXJNZXRhZGF0YVJlcXVlc3QaKS5ydXN0bXEuY2xpZW50LkdldENsdXN0ZXJNZXRhZGF0YVJlc3BvbnNlYgZwcm90bzM", [file_common_errors, file_common_metadata, file_common_types, file_google_protobuf_duration]);
+  fileDesc("ChVjbGllbnQvbWV0YWRhdGEucHJvdG8SDXJ1c3RtcS5jbGllbnQimgEKF0dldFRvcGljTWV0YWRhdGFSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg4KBnRvcGljcxgDIAMoCRIcChRtaW5fbWV0YWRhdGFfdmVyc2lvbhgEIAEoBBISCgpjbHVzdGVyX2lkGAUgASgJIpUBChNUb3BpY01ldGFkYXRhUmVzdWx0EgwKBG5hbWUYASABKAkSLAoKZXJyb3JfY29kZRgCIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAyABKAkSKwoFdG9waWMYBCABKAsyHC5ydXN0bXEuY29tbW9uLlRvcGljTWV0YWRhdGEi8QEKGEdldFRvcGljTWV0YWRhdGFSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIyCgZ0b3BpY3MYAyADKAsyIi5ydXN0bXEuY2xpZW50LlRvcGljTWV0YWRhdGFSZXN1bHQSLgoHYnJva2VycxgEIAMoCzIdLnJ1c3RtcS5jb21tb24uQnJva2VyTWV0YWRhdGESGAoQbWV0YWRhdGFfdmVyc2lvbhgFIAEoBBISCgpjbHVzdGVyX2lkGAYgASgJIqMBChFMaXN0VG9waWNzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIOCgZwcmVmaXgYAyABKAkSGAoQaW5jbHVkZV9pbnRlcm5hbBgEIAEoCBIRCglwYWdlX3NpemUYBSABKA0SEgoKcGFnZV90b2tlbhgGIAEoCSKjAQoMVG9waWNTdW1tYXJ5EgwKBG5hbWUYASABKAkSEAoIdG9waWNfaWQYAiABKAkSFwoPcGFydGl0aW9uX2NvdW50GAMgASgNEhoKEnJlcGxpY2F0aW9uX2ZhY3RvchgEIAEoDRIQCghpbnRlcm5hbBgFIAEoCBIsCgZzY2hlbWEYBiABKAsyHC5ydXN0bXEuY29tbW9uLlNjaGVtYVZlcnNpb24iuQEKEkxpc3RUb3BpY3NSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIrCgZ0b3BpY3MYAyADKAsyGy5ydXN0bXEuY2xpZW50LlRvcGljU3VtbWFyeRIXCg9uZXh0X3BhZ2VfdG9rZW4YBCABKAkSGAoQbWV0YWRhdGFfdmVyc2lvbhgFIAEoBCJVChRHZXRCcm9rZXJMaXN0UmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCSKmAQoVR2V0QnJva2VyTGlzdFJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEi4KB2Jyb2tlcnMYAyADKAsyHS5ydXN0bXEuY29tbW9uLkJyb2tlck1ldGFkYXRhEhgKEG1ldGFkYXRhX3ZlcnNpb24YBCABKAQikgEKGUdldFBhcnRpdGlvbkxlYWRlclJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSNgoPdG9waWNfcGFydGl0aW9uGAMgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbiLfAQoaR2V0UGFydGl0aW9uTGVhZGVyUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSLQoGbGVhZGVyGAMgASgLMh0ucnVzdG1xLmNvbW1vbi5Ccm9rZXJNZXRhZGF0YRIzCglwYXJ0aXRpb24YBCABKAsyIC5ydXN0bXEuY29tbW9uLlBhcnRpdGlvbk1ldGFkYXRhEhgKEG1ldGFkYXRhX3ZlcnNpb24YBSABKAQiWgoZR2V0Q2x1c3Rlck1ldGFkYXRhUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCSJTCg5Db250cm9sbGVyTm9kZRIVCg1jb250cm9sbGVyX2lkGAEgASgNEgwKBGhvc3QYAiABKAkSDAoEcG9ydBgDIAEoDRIOCgZsZWFkZXIYBCABKAgigwMKGkdldENsdXN0ZXJNZXRhZGF0YVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhIKCmNsdXN0ZXJfaWQYAyABKAkSLgoHYnJva2VycxgEIAMoCzIdLnJ1c3RtcS5jb21tb24uQnJva2VyTWV0YWRhdGESMgoLY29udHJvbGxlcnMYBSADKAsyHS5ydXN0bXEuY2xpZW50LkNvbnRyb2xsZXJOb2RlEhUKDXNlY3VyaXR5X21vZGUYBiABKAkSGAoQbWV0YWRhdGFfdmVyc2lvbhgHIAEoBBIvCgxtZXRhZGF0YV9hZ2UYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLgoLYXBpX3ZlcnNpb24YCSABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SFgoOc2VydmVyX3ZlcnNpb24YCiABKAkidwoQR2V0U2NoZW1hUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIMCgRuYW1lGAMgASgJEhYKDnNjaGVtYV92ZXJzaW9uGAQgASgNIrYBChFHZXRTY2hlbWFSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIsCgZzY2hlbWEYAyABKAsyHC5ydXN0bXEuY29tbW9uLlNjaGVtYVZlcnNpb24SLgoIdmVyc2lvbnMYBCADKAsyHC5ydXN0bXEuY29tbW9uLlNjaGVtYVZlcnNpb24y0AQKD01ldGFkYXRhU2VydmljZRJjChBHZXRUb3BpY01ldGFkYXRhEiYucnVzdG1xLmNsaWVudC5HZXRUb3BpY01ldGFkYXRhUmVxdWVzdBonLnJ1c3RtcS5jbGllbnQuR2V0VG9waWNNZXRhZGF0YVJlc3BvbnNlElEKCkxpc3RUb3BpY3MSIC5ydXN0bXEuY2xpZW50Lkxpc3RUb3BpY3NSZXF1ZXN0GiEucnVzdG1xLmNsaWVudC5MaXN0VG9waWNzUmVzcG9uc2USWgoNR2V0QnJva2VyTGlzdBIjLnJ1c3RtcS5jbGllbnQuR2V0QnJva2VyTGlzdFJlcXVlc3QaJC5ydXN0bXEuY2xpZW50LkdldEJyb2tlckxpc3RSZXNwb25zZRJpChJHZXRQYXJ0aXRpb25MZWFkZXISKC5ydXN0bXEuY2xpZW50LkdldFBhcnRpdGlvbkxlYWRlclJlcXVlc3QaKS5ydXN0bXEuY2xpZW50LkdldFBhcnRpdGlvbkxlYWRlclJlc3BvbnNlEmkKEkdldENsdXN0ZXJNZXRhZGF0YRIoLnJ1c3RtcS5jbGllbnQuR2V0Q2x1c3Rlck1ldGFkYXRhUmVxdWVzdBopLnJ1c3RtcS5jbGllbnQuR2V0Q2x1c3Rlck1ldGFkYXRhUmVzcG9uc2USUwoJR2V0U2NoZW1hEh8ucnVzdG1xLmNsaWVudC5HZXRTY2hlbWFSZXF1ZXN0GiAucnVzdG1xLmNsaWVudC5HZXRTY2hlbWFSZXNwb25zZSIDkAIBYgZwcm90bzM", [file_common_errors, file_common_metadata, file_common_schema, file_common_types, file_google_protobuf_duration]);
 
 /**
  * The request of GetTopicMetadata.
@@ -267,6 +269,13 @@ export type TopicSummary = Message<"rustmq.client.TopicSummary"> & {
    * @generated from field: bool internal = 5;
    */
   internal: boolean;
+
+  /**
+   * The newest version of the topic's schema, without its content. Absent if the topic has none.
+   *
+   * @generated from field: rustmq.common.SchemaVersion schema = 6;
+   */
+  schema?: SchemaVersion | undefined;
 };
 
 /**
@@ -634,6 +643,90 @@ export const GetClusterMetadataResponseSchema: GenMessage<GetClusterMetadataResp
   messageDesc(file_client_metadata, 12);
 
 /**
+ * The request of GetSchema. Fails with TOPIC_NOT_FOUND or SCHEMA_NOT_FOUND.
+ *
+ * @generated from message rustmq.client.GetSchemaRequest
+ */
+export type GetSchemaRequest = Message<"rustmq.client.GetSchemaRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * Identifies the calling application.
+   *
+   * @generated from field: string client_id = 2;
+   */
+  clientId: string;
+
+  /**
+   * The topic name.
+   *
+   * @generated from field: string name = 3;
+   */
+  name: string;
+
+  /**
+   * The version of the schema. Default: the newest.
+   *
+   * @generated from field: uint32 schema_version = 4;
+   */
+  schemaVersion: number;
+};
+
+/**
+ * Describes the message rustmq.client.GetSchemaRequest.
+ * Use `create(GetSchemaRequestSchema)` to create a new message.
+ */
+export const GetSchemaRequestSchema: GenMessage<GetSchemaRequest> = /*@__PURE__*/
+  messageDesc(file_client_metadata, 13);
+
+/**
+ * The response of GetSchema.
+ *
+ * @generated from message rustmq.client.GetSchemaResponse
+ */
+export type GetSchemaResponse = Message<"rustmq.client.GetSchemaResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * Describes the failure. Empty if and only if error_code is OK.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * The requested version.
+   *
+   * @generated from field: rustmq.common.SchemaVersion schema = 3;
+   */
+  schema?: SchemaVersion | undefined;
+
+  /**
+   * All the stored versions without their content, oldest first.
+   *
+   * @generated from field: repeated rustmq.common.SchemaVersion versions = 4;
+   */
+  versions: SchemaVersion[];
+};
+
+/**
+ * Describes the message rustmq.client.GetSchemaResponse.
+ * Use `create(GetSchemaResponseSchema)` to create a new message.
+ */
+export const GetSchemaResponseSchema: GenMessage<GetSchemaResponse> = /*@__PURE__*/
+  messageDesc(file_client_metadata, 14);
+
+/**
  * Describes the cluster. Gateways and brokers respond from their copy of the controllers' metadata, which is normally
  * milliseconds old. Every response includes the metadata version that it reflects.
  *
@@ -689,6 +782,16 @@ export const MetadataService: GenService<{
     methodKind: "unary";
     input: typeof GetClusterMetadataRequestSchema;
     output: typeof GetClusterMetadataResponseSchema;
+  },
+  /**
+   * Returns one version of a topic's schema, and lists the others.
+   *
+   * @generated from rpc rustmq.client.MetadataService.GetSchema
+   */
+  getSchema: {
+    methodKind: "unary";
+    input: typeof GetSchemaRequestSchema;
+    output: typeof GetSchemaResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_client_metadata, 0);

@@ -9,6 +9,8 @@ import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
 import type { BrokerState as BrokerState$1, Endpoint, PartitionMetadata } from "../common/metadata_pb.ts";
 import { file_common_metadata } from "../common/metadata_pb.ts";
+import type { SchemaVersion } from "../common/schema_pb.ts";
+import { file_common_schema } from "../common/schema_pb.ts";
 import type { RaftMembership } from "./raft_pb.ts";
 import { file_controller_raft } from "./raft_pb.ts";
 import type { AlterSecurityCommand, SecurityEntry } from "./security_state_pb.ts";
@@ -19,7 +21,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/metadata_log.proto.
  */
 export const file_controller_metadata_log: GenFile = /*@__PURE__*/
-  fileDesc("Ch1jb250cm9sbGVyL21ldGFkYXRhX2xvZy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIikwsKD01ldGFkYXRhQ29tbWFuZBJDCg9yZWdpc3Rlcl9icm9rZXIYASABKAsyKC5ydXN0bXEuY29udHJvbGxlci5SZWdpc3RlckJyb2tlckNvbW1hbmRIABI9CgxmZW5jZV9icm9rZXIYAiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GZW5jZUJyb2tlckNvbW1hbmRIABJBCg51bmZlbmNlX2Jyb2tlchgDIAEoCzInLnJ1c3RtcS5jb250cm9sbGVyLlVuZmVuY2VCcm9rZXJDb21tYW5kSAASRwoRdW5yZWdpc3Rlcl9icm9rZXIYBCABKAsyKi5ydXN0bXEuY29udHJvbGxlci5VbnJlZ2lzdGVyQnJva2VyQ29tbWFuZEgAEj0KDGRyYWluX2Jyb2tlchgFIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRyYWluQnJva2VyQ29tbWFuZEgAEj0KDGNyZWF0ZV90b3BpYxgGIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkNyZWF0ZVRvcGljQ29tbWFuZEgAEj0KDGRlbGV0ZV90b3BpYxgHIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRlbGV0ZVRvcGljQ29tbWFuZEgAEkEKDmFkZF9wYXJ0aXRpb25zGAggASgLMicucnVzdG1xLmNvbnRyb2xsZXIuQWRkUGFydGl0aW9uc0NvbW1hbmRIABI9CgxhbHRlcl9jb25maWcYCSABKAsyJS5ydXN0bXEuY29udHJvbGxlci5BbHRlckNvbmZpZ0NvbW1hbmRIABI5CgpjaGFuZ2VfaXNyGAogASgLMiMucnVzdG1xLmNvbnRyb2xsZXIuQ2hhbmdlSXNyQ29tbWFuZEgAEj0KDGVsZWN0X2xlYWRlchgLIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkVsZWN0TGVhZGVyQ29tbWFuZEgAEk4KFWFsbG9jYXRlX3Byb2R1Y2VyX2lkcxgMIAEoCzItLnJ1c3RtcS5jb250cm9sbGVyLkFsbG9jYXRlUHJvZHVjZXJJZHNDb21tYW5kSAASQAoOc2V0X2NsdXN0ZXJfaWQYDSABKAsyJi5ydXN0bXEuY29udHJvbGxlci5TZXRDbHVzdGVySWRDb21tYW5kSAASSQoSc3RhcnRfcmVhc3NpZ25tZW50GA4gASgLMisucnVzdG1xLmNvbnRyb2xsZXIuU3RhcnRSZWFzc2lnbm1lbnRDb21tYW5kSAASSwoTY2FuY2VsX3JlYXNzaWdubWVudBgPIAEoCzIsLnJ1c3RtcS5jb250cm9sbGVyLkNhbmNlbFJlYXNzaWdubWVudENvbW1hbmRIABI9CgxzZXRfZmVhdHVyZXMYECABKAsyJS5ydXN0bXEuY29udHJvbGxlci5TZXRGZWF0dXJlc0NvbW1hbmRIABI9CgxlbGVjdF9wcm92ZW4YESABKAsyJS5ydXN0bXEuY29udHJvbGxlci5FbGVjdFByb3ZlbkNvbW1hbmRIABI9CgxmYWlsX3JlcGxpY2EYEiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GYWlsUmVwbGljYUNvbW1hbmRIABI/Cg1lbGVjdF91bmNsZWFuGBMgASgLMiYucnVzdG1xLmNvbnRyb2xsZXIuRWxlY3RVbmNsZWFuQ29tbWFuZEgAEkEKDmFsdGVyX3NlY3VyaXR5GBQgASgLMicucnVzdG1xLmNvbnRyb2xsZXIuQWx0ZXJTZWN1cml0eUNvbW1hbmRIABJBCg5maW5pc2hfcmVzdG9yZRgVIAEoCzInLnJ1c3RtcS5jb250cm9sbGVyLkZpbmlzaFJlc3RvcmVDb21tYW5kSABCCQoHY29tbWFuZCLCAgoVUmVnaXN0ZXJCcm9rZXJDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIWCg5pbmNhcm5hdGlvbl9pZBgCIAEoCRIPCgdyYWNrX2lkGAMgASgJEioKCWVuZHBvaW50cxgEIAMoCzIXLnJ1c3RtcS5jb21tb24uRW5kcG9pbnQSDwoHZGlza19pZBgFIAEoCRIWCg5jbGVhbl9zaHV0ZG93bhgGIAEoCBJICghmZWF0dXJlcxgHIAMoCzI2LnJ1c3RtcS5jb250cm9sbGVyLlJlZ2lzdGVyQnJva2VyQ29tbWFuZC5GZWF0dXJlc0VudHJ5Eh0KFXByZXZpb3VzX2Jyb2tlcl9lcG9jaBgIIAEoBBovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEiPQoSRmVuY2VCcm9rZXJDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQiVQoUVW5mZW5jZUJyb2tlckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBBIUCgxjYW5jZWxfZHJhaW4YAyABKAgiLAoXVW5yZWdpc3RlckJyb2tlckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNIl0KEkRyYWluQnJva2VyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhAKCHN0b3BwaW5nGAMgASgIEgwKBGtlZXAYBCABKAgihwIKEkNyZWF0ZVRvcGljQ29tbWFuZBIMCgRuYW1lGAEgASgJEhAKCHRvcGljX2lkGAIgASgJEjkKC2Fzc2lnbm1lbnRzGAMgAygLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVwbGljYUFzc2lnbm1lbnQSQQoGY29uZmlnGAQgAygLMjEucnVzdG1xLmNvbnRyb2xsZXIuQ3JlYXRlVG9waWNDb21tYW5kLkNvbmZpZ0VudHJ5EhAKCGludGVybmFsGAUgASgIEhIKCnJlc3RvcmVfaWQYBiABKAkaLQoLQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASIqChRGaW5pc2hSZXN0b3JlQ29tbWFuZBISCgpyZXN0b3JlX2lkGAEgASgJIiUKEVJlcGxpY2FBc3NpZ25tZW50EhAKCHJlcGxpY2FzGAEgAygNIiYKEkRlbGV0ZVRvcGljQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCSJ6ChRBZGRQYXJ0aXRpb25zQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCRIVCg1jdXJyZW50X2NvdW50GAIgASgNEjkKC2Fzc2lnbm1lbnRzGAMgAygLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVwbGljYUFzc2lnbm1lbnQiuQEKEkFsdGVyQ29uZmlnQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCRI7CgNzZXQYAiADKAsyLi5ydXN0bXEuY29udHJvbGxlci5BbHRlckNvbmZpZ0NvbW1hbmQuU2V0RW50cnkSDgoGcmVtb3ZlGAMgAygJEhgKEGV4cGVjdGVkX3ZlcnNpb24YBCABKAQaKgoIU2V0RW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASLMAQoQQ2hhbmdlSXNyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhAKCHRvcGljX2lkGAMgASgJEhEKCXBhcnRpdGlvbhgEIAEoDRIUCgxsZWFkZXJfZXBvY2gYBSABKA0SFwoPcGFydGl0aW9uX2Vwb2NoGAYgASgNEjsKEGluX3N5bmNfcmVwbGljYXMYByADKAsyIS5ydXN0bXEuY29udHJvbGxlci5Jc3JNZW1iZXJTdGF0ZSI5Cg5Jc3JNZW1iZXJTdGF0ZRIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEImIKEkVsZWN0TGVhZGVyQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SEQoJdGFyZ2V0X2lkGAMgASgNEhQKDGxlYWRlcl9lcG9jaBgEIAEoDSJUChpBbGxvY2F0ZVByb2R1Y2VySWRzQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEg0KBWNvdW50GAMgASgNIr0BChNTZXRDbHVzdGVySWRDb21tYW5kEhIKCmNsdXN0ZXJfaWQYASABKAkSRgoIZmVhdHVyZXMYAiADKAsyNC5ydXN0bXEuY29udHJvbGxlci5TZXRDbHVzdGVySWRDb21tYW5kLkZlYXR1cmVzRW50cnkSGQoRZmlyc3RfcHJvZHVjZXJfaWQYAyABKAQaLwoNRmVhdHVyZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKA06AjgBIoABChhTdGFydFJlYXNzaWdubWVudENvbW1hbmQSFwoPcmVhc3NpZ25tZW50X2lkGAEgASgJEi0KBW1vdmVzGAIgAygLMh4ucnVzdG1xLmNvbnRyb2xsZXIuUmVwbGljYU1vdmUSHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYAyABKAQiZAoLUmVwbGljYU1vdmUSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhcKD3RhcmdldF9yZXBsaWNhcxgDIAMoDRIXCg9zb3VyY2VfcmVwbGljYXMYBCADKA0iNAoZQ2FuY2VsUmVhc3NpZ25tZW50Q29tbWFuZBIXCg9yZWFzc2lnbm1lbnRfaWQYASABKAkihgEKElNldEZlYXR1cmVzQ29tbWFuZBJBCgZsZXZlbHMYASADKAsyMS5ydXN0bXEuY29udHJvbGxlci5TZXRGZWF0dXJlc0NvbW1hbmQuTGV2ZWxzRW50cnkaLQoLTGV2ZWxzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASJIChJFbGVjdFByb3ZlbkNvbW1hbmQSMgoIcmVwbGljYXMYASADKAsyIC5ydXN0bXEuY29udHJvbGxlci5Qcm92ZW5SZXBsaWNhInMKDVByb3ZlblJlcGxpY2ESEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhQKDGxlYWRlcl9lcG9jaBgDIAEoDRIRCglicm9rZXJfaWQYBCABKA0SFAoMYnJva2VyX2Vwb2NoGAUgASgEIpABChJGYWlsUmVwbGljYUNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBBIQCgh0b3BpY19pZBgDIAEoCRIRCglwYXJ0aXRpb24YBCABKA0SFwoPbmVlZHNfbmV3X2Vwb2NoGAUgASgIEhMKC2Fsc29fZmFpbGVkGAYgAygNImYKE0VsZWN0VW5jbGVhbkNvbW1hbmQSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhEKCXRhcmdldF9pZBgDIAEoDRIXCg9wYXJ0aXRpb25fZXBvY2gYBCABKA0i+QMKDU1ldGFkYXRhRXZlbnQSOAoOYnJva2VyX2NoYW5nZWQYASABKAsyHi5ydXN0bXEuY29udHJvbGxlci5Ccm9rZXJTdGF0ZUgAEhgKDmJyb2tlcl9yZW1vdmVkGAIgASgNSAASNgoNdG9waWNfY2hhbmdlZBgDIAEoCzIdLnJ1c3RtcS5jb250cm9sbGVyLlRvcGljU3RhdGVIABIXCg10b3BpY19yZW1vdmVkGAQgASgJSAASPgoRcGFydGl0aW9uX2NoYW5nZWQYBSABKAsyIS5ydXN0bXEuY29udHJvbGxlci5QYXJ0aXRpb25TdGF0ZUgAEjoKD2NsdXN0ZXJfY2hhbmdlZBgGIAEoCzIfLnJ1c3RtcS5jb250cm9sbGVyLkNsdXN0ZXJTdGF0ZUgAEkQKFHJlYXNzaWdubWVudF9jaGFuZ2VkGAcgASgLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVhc3NpZ25tZW50U3RhdGVIABIeChRyZWFzc2lnbm1lbnRfcmVtb3ZlZBgIIAEoCUgAEjwKEHNlY3VyaXR5X2NoYW5nZWQYCSABKAsyIC5ydXN0bXEuY29udHJvbGxlci5TZWN1cml0eUVudHJ5SAASGgoQc2VjdXJpdHlfcmVtb3ZlZBgKIAEoCUgAQgcKBWV2ZW50IvACCgtCcm9rZXJTdGF0ZRIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhYKDmluY2FybmF0aW9uX2lkGAMgASgJEg8KB3JhY2tfaWQYBCABKAkSKgoJZW5kcG9pbnRzGAUgAygLMhcucnVzdG1xLmNvbW1vbi5FbmRwb2ludBIpCgVzdGF0ZRgGIAEoDjIaLnJ1c3RtcS5jb21tb24uQnJva2VyU3RhdGUSDwoHZGlza19pZBgHIAEoCRI+CghmZWF0dXJlcxgIIAMoCzIsLnJ1c3RtcS5jb250cm9sbGVyLkJyb2tlclN0YXRlLkZlYXR1cmVzRW50cnkSEwoLY2xlYW5fc3RhcnQYCSABKAgSDwoHZHJhaW5lZBgKIAEoCBIQCghzdG9wcGluZxgLIAEoCBovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEi1QEKClRvcGljU3RhdGUSEAoIdG9waWNfaWQYASABKAkSDAoEbmFtZRgCIAEoCRI5CgZjb25maWcYAyADKAsyKS5ydXN0bXEuY29udHJvbGxlci5Ub3BpY1N0YXRlLkNvbmZpZ0VudHJ5EhAKCGludGVybmFsGAQgASgIEhcKD3BhcnRpdGlvbl9jb3VudBgFIAEoDRISCgpyZXN0b3JlX2lkGAYgASgJGi0KC0NvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEihwEKDlBhcnRpdGlvblN0YXRlEhAKCHRvcGljX2lkGAEgASgJEjMKCXBhcnRpdGlvbhgCIAEoCzIgLnJ1c3RtcS5jb21tb24uUGFydGl0aW9uTWV0YWRhdGESLgoEbW92ZRgDIAEoCzIgLnJ1c3RtcS5jb250cm9sbGVyLlBhcnRpdGlvbk1vdmUiWgoNUGFydGl0aW9uTW92ZRIXCg9yZWFzc2lnbm1lbnRfaWQYASABKAkSFwoPc291cmNlX3JlcGxpY2FzGAIgAygNEhcKD3RhcmdldF9yZXBsaWNhcxgDIAMoDSLHAQoRUmVhc3NpZ25tZW50U3RhdGUSFwoPcmVhc3NpZ25tZW50X2lkGAEgASgJEhUKDXN0YXJ0ZWRfYXRfbXMYAiABKAQSGAoQdG90YWxfcGFydGl0aW9ucxgDIAEoDRIXCg9kb25lX3BhcnRpdGlvbnMYBCABKA0SHAoUY2FuY2VsbGVkX3BhcnRpdGlvbnMYBSABKA0SEwoLZW5kZWRfYXRfbXMYBiABKAQSHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYByABKAQisgIKDENsdXN0ZXJTdGF0ZRISCgpjbHVzdGVyX2lkGAEgASgJEjsKBmNvbmZpZxgCIAMoCzIrLnJ1c3RtcS5jb250cm9sbGVyLkNsdXN0ZXJTdGF0ZS5Db25maWdFbnRyeRIYChBuZXh0X3Byb2R1Y2VyX2lkGAMgASgEEj8KCGZlYXR1cmVzGAQgAygLMi0ucnVzdG1xLmNvbnRyb2xsZXIuQ2x1c3RlclN0YXRlLkZlYXR1cmVzRW50cnkSFgoOY29uZmlnX3ZlcnNpb24YBSABKAQaLQoLQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ARovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEilAMKEE1ldGFkYXRhU25hcHNob3QSDwoHdmVyc2lvbhgBIAEoBBIwCgdjbHVzdGVyGAIgASgLMh8ucnVzdG1xLmNvbnRyb2xsZXIuQ2x1c3RlclN0YXRlEi8KB2Jyb2tlcnMYAyADKAsyHi5ydXN0bXEuY29udHJvbGxlci5Ccm9rZXJTdGF0ZRItCgZ0b3BpY3MYBCADKAsyHS5ydXN0bXEuY29udHJvbGxlci5Ub3BpY1N0YXRlEjUKCnBhcnRpdGlvbnMYBSADKAsyIS5ydXN0bXEuY29udHJvbGxlci5QYXJ0aXRpb25TdGF0ZRI1CgptZW1iZXJzaGlwGAYgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUmFmdE1lbWJlcnNoaXASOwoNcmVhc3NpZ25tZW50cxgHIAMoCzIkLnJ1c3RtcS5jb250cm9sbGVyLlJlYXNzaWdubWVudFN0YXRlEjIKCHNlY3VyaXR5GAggAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuU2VjdXJpdHlFbnRyeWIGcHJvdG8z", [file_common_metadata, file_controller_raft, file_controller_security_state]);
+  fileDesc("Ch1jb250cm9sbGVyL21ldGFkYXRhX2xvZy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIi1AsKD01ldGFkYXRhQ29tbWFuZBJDCg9yZWdpc3Rlcl9icm9rZXIYASABKAsyKC5ydXN0bXEuY29udHJvbGxlci5SZWdpc3RlckJyb2tlckNvbW1hbmRIABI9CgxmZW5jZV9icm9rZXIYAiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GZW5jZUJyb2tlckNvbW1hbmRIABJBCg51bmZlbmNlX2Jyb2tlchgDIAEoCzInLnJ1c3RtcS5jb250cm9sbGVyLlVuZmVuY2VCcm9rZXJDb21tYW5kSAASRwoRdW5yZWdpc3Rlcl9icm9rZXIYBCABKAsyKi5ydXN0bXEuY29udHJvbGxlci5VbnJlZ2lzdGVyQnJva2VyQ29tbWFuZEgAEj0KDGRyYWluX2Jyb2tlchgFIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRyYWluQnJva2VyQ29tbWFuZEgAEj0KDGNyZWF0ZV90b3BpYxgGIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkNyZWF0ZVRvcGljQ29tbWFuZEgAEj0KDGRlbGV0ZV90b3BpYxgHIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRlbGV0ZVRvcGljQ29tbWFuZEgAEkEKDmFkZF9wYXJ0aXRpb25zGAggASgLMicucnVzdG1xLmNvbnRyb2xsZXIuQWRkUGFydGl0aW9uc0NvbW1hbmRIABI9CgxhbHRlcl9jb25maWcYCSABKAsyJS5ydXN0bXEuY29udHJvbGxlci5BbHRlckNvbmZpZ0NvbW1hbmRIABI5CgpjaGFuZ2VfaXNyGAogASgLMiMucnVzdG1xLmNvbnRyb2xsZXIuQ2hhbmdlSXNyQ29tbWFuZEgAEj0KDGVsZWN0X2xlYWRlchgLIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkVsZWN0TGVhZGVyQ29tbWFuZEgAEk4KFWFsbG9jYXRlX3Byb2R1Y2VyX2lkcxgMIAEoCzItLnJ1c3RtcS5jb250cm9sbGVyLkFsbG9jYXRlUHJvZHVjZXJJZHNDb21tYW5kSAASQAoOc2V0X2NsdXN0ZXJfaWQYDSABKAsyJi5ydXN0bXEuY29udHJvbGxlci5TZXRDbHVzdGVySWRDb21tYW5kSAASSQoSc3RhcnRfcmVhc3NpZ25tZW50GA4gASgLMisucnVzdG1xLmNvbnRyb2xsZXIuU3RhcnRSZWFzc2lnbm1lbnRDb21tYW5kSAASSwoTY2FuY2VsX3JlYXNzaWdubWVudBgPIAEoCzIsLnJ1c3RtcS5jb250cm9sbGVyLkNhbmNlbFJlYXNzaWdubWVudENvbW1hbmRIABI9CgxzZXRfZmVhdHVyZXMYECABKAsyJS5ydXN0bXEuY29udHJvbGxlci5TZXRGZWF0dXJlc0NvbW1hbmRIABI9CgxlbGVjdF9wcm92ZW4YESABKAsyJS5ydXN0bXEuY29udHJvbGxlci5FbGVjdFByb3ZlbkNvbW1hbmRIABI9CgxmYWlsX3JlcGxpY2EYEiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GYWlsUmVwbGljYUNvbW1hbmRIABI/Cg1lbGVjdF91bmNsZWFuGBMgASgLMiYucnVzdG1xLmNvbnRyb2xsZXIuRWxlY3RVbmNsZWFuQ29tbWFuZEgAEkEKDmFsdGVyX3NlY3VyaXR5GBQgASgLMicucnVzdG1xLmNvbnRyb2xsZXIuQWx0ZXJTZWN1cml0eUNvbW1hbmRIABJBCg5maW5pc2hfcmVzdG9yZRgVIAEoCzInLnJ1c3RtcS5jb250cm9sbGVyLkZpbmlzaFJlc3RvcmVDb21tYW5kSAASPwoNYWx0ZXJfc2NoZW1hcxgWIAEoCzImLnJ1c3RtcS5jb250cm9sbGVyLkFsdGVyU2NoZW1hc0NvbW1hbmRIAEIJCgdjb21tYW5kIsICChVSZWdpc3RlckJyb2tlckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhYKDmluY2FybmF0aW9uX2lkGAIgASgJEg8KB3JhY2tfaWQYAyABKAkSKgoJZW5kcG9pbnRzGAQgAygLMhcucnVzdG1xLmNvbW1vbi5FbmRwb2ludBIPCgdkaXNrX2lkGAUgASgJEhYKDmNsZWFuX3NodXRkb3duGAYgASgIEkgKCGZlYXR1cmVzGAcgAygLMjYucnVzdG1xLmNvbnRyb2xsZXIuUmVnaXN0ZXJCcm9rZXJDb21tYW5kLkZlYXR1cmVzRW50cnkSHQoVcHJldmlvdXNfYnJva2VyX2Vwb2NoGAggASgEGi8KDUZlYXR1cmVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASI9ChJGZW5jZUJyb2tlckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBCJVChRVbmZlbmNlQnJva2VyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhQKDGNhbmNlbF9kcmFpbhgDIAEoCCIsChdVbnJlZ2lzdGVyQnJva2VyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0iXQoSRHJhaW5Ccm9rZXJDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQSEAoIc3RvcHBpbmcYAyABKAgSDAoEa2VlcBgEIAEoCCKHAgoSQ3JlYXRlVG9waWNDb21tYW5kEgwKBG5hbWUYASABKAkSEAoIdG9waWNfaWQYAiABKAkSOQoLYXNzaWdubWVudHMYAyADKAsyJC5ydXN0bXEuY29udHJvbGxlci5SZXBsaWNhQXNzaWdubWVudBJBCgZjb25maWcYBCADKAsyMS5ydXN0bXEuY29udHJvbGxlci5DcmVhdGVUb3BpY0NvbW1hbmQuQ29uZmlnRW50cnkSEAoIaW50ZXJuYWwYBSABKAgSEgoKcmVzdG9yZV9pZBgGIAEoCRotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIn0KE0FsdGVyU2NoZW1hc0NvbW1hbmQSEAoIdG9waWNfaWQYASABKAkSGQoRZXhwZWN0ZWRfdmVyc2lvbnMYAiADKA0SKQoDYWRkGAMgAygLMhwucnVzdG1xLmNvbW1vbi5TY2hlbWFWZXJzaW9uEg4KBnJlbW92ZRgEIAMoDSIqChRGaW5pc2hSZXN0b3JlQ29tbWFuZBISCgpyZXN0b3JlX2lkGAEgASgJIiUKEVJlcGxpY2FBc3NpZ25tZW50EhAKCHJlcGxpY2FzGAEgAygNIiYKEkRlbGV0ZVRvcGljQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCSJ6ChRBZGRQYXJ0aXRpb25zQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCRIVCg1jdXJyZW50X2NvdW50GAIgASgNEjkKC2Fzc2lnbm1lbnRzGAMgAygLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVwbGljYUFzc2lnbm1lbnQiuQEKEkFsdGVyQ29uZmlnQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCRI7CgNzZXQYAiADKAsyLi5ydXN0bXEuY29udHJvbGxlci5BbHRlckNvbmZpZ0NvbW1hbmQuU2V0RW50cnkSDgoGcmVtb3ZlGAMgAygJEhgKEGV4cGVjdGVkX3ZlcnNpb24YBCABKAQaKgoIU2V0RW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASLMAQoQQ2hhbmdlSXNyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhAKCHRvcGljX2lkGAMgASgJEhEKCXBhcnRpdGlvbhgEIAEoDRIUCgxsZWFkZXJfZXBvY2gYBSABKA0SFwoPcGFydGl0aW9uX2Vwb2NoGAYgASgNEjsKEGluX3N5bmNfcmVwbGljYXMYByADKAsyIS5ydXN0bXEuY29udHJvbGxlci5Jc3JNZW1iZXJTdGF0ZSI5Cg5Jc3JNZW1iZXJTdGF0ZRIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEImIKEkVsZWN0TGVhZGVyQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SEQoJdGFyZ2V0X2lkGAMgASgNEhQKDGxlYWRlcl9lcG9jaBgEIAEoDSJUChpBbGxvY2F0ZVByb2R1Y2VySWRzQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEg0KBWNvdW50GAMgASgNIr0BChNTZXRDbHVzdGVySWRDb21tYW5kEhIKCmNsdXN0ZXJfaWQYASABKAkSRgoIZmVhdHVyZXMYAiADKAsyNC5ydXN0bXEuY29udHJvbGxlci5TZXRDbHVzdGVySWRDb21tYW5kLkZlYXR1cmVzRW50cnkSGQoRZmlyc3RfcHJvZHVjZXJfaWQYAyABKAQaLwoNRmVhdHVyZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKA06AjgBIoABChhTdGFydFJlYXNzaWdubWVudENvbW1hbmQSFwoPcmVhc3NpZ25tZW50X2lkGAEgASgJEi0KBW1vdmVzGAIgAygLMh4ucnVzdG1xLmNvbnRyb2xsZXIuUmVwbGljYU1vdmUSHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYAyABKAQiZAoLUmVwbGljYU1vdmUSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhcKD3RhcmdldF9yZXBsaWNhcxgDIAMoDRIXCg9zb3VyY2VfcmVwbGljYXMYBCADKA0iNAoZQ2FuY2VsUmVhc3NpZ25tZW50Q29tbWFuZBIXCg9yZWFzc2lnbm1lbnRfaWQYASABKAkihgEKElNldEZlYXR1cmVzQ29tbWFuZBJBCgZsZXZlbHMYASADKAsyMS5ydXN0bXEuY29udHJvbGxlci5TZXRGZWF0dXJlc0NvbW1hbmQuTGV2ZWxzRW50cnkaLQoLTGV2ZWxzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASJIChJFbGVjdFByb3ZlbkNvbW1hbmQSMgoIcmVwbGljYXMYASADKAsyIC5ydXN0bXEuY29udHJvbGxlci5Qcm92ZW5SZXBsaWNhInMKDVByb3ZlblJlcGxpY2ESEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhQKDGxlYWRlcl9lcG9jaBgDIAEoDRIRCglicm9rZXJfaWQYBCABKA0SFAoMYnJva2VyX2Vwb2NoGAUgASgEIpABChJGYWlsUmVwbGljYUNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBBIQCgh0b3BpY19pZBgDIAEoCRIRCglwYXJ0aXRpb24YBCABKA0SFwoPbmVlZHNfbmV3X2Vwb2NoGAUgASgIEhMKC2Fsc29fZmFpbGVkGAYgAygNImYKE0VsZWN0VW5jbGVhbkNvbW1hbmQSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhEKCXRhcmdldF9pZBgDIAEoDRIXCg9wYXJ0aXRpb25fZXBvY2gYBCABKA0i+QMKDU1ldGFkYXRhRXZlbnQSOAoOYnJva2VyX2NoYW5nZWQYASABKAsyHi5ydXN0bXEuY29udHJvbGxlci5Ccm9rZXJTdGF0ZUgAEhgKDmJyb2tlcl9yZW1vdmVkGAIgASgNSAASNgoNdG9waWNfY2hhbmdlZBgDIAEoCzIdLnJ1c3RtcS5jb250cm9sbGVyLlRvcGljU3RhdGVIABIXCg10b3BpY19yZW1vdmVkGAQgASgJSAASPgoRcGFydGl0aW9uX2NoYW5nZWQYBSABKAsyIS5ydXN0bXEuY29udHJvbGxlci5QYXJ0aXRpb25TdGF0ZUgAEjoKD2NsdXN0ZXJfY2hhbmdlZBgGIAEoCzIfLnJ1c3RtcS5jb250cm9sbGVyLkNsdXN0ZXJTdGF0ZUgAEkQKFHJlYXNzaWdubWVudF9jaGFuZ2VkGAcgASgLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVhc3NpZ25tZW50U3RhdGVIABIeChRyZWFzc2lnbm1lbnRfcmVtb3ZlZBgIIAEoCUgAEjwKEHNlY3VyaXR5X2NoYW5nZWQYCSABKAsyIC5ydXN0bXEuY29udHJvbGxlci5TZWN1cml0eUVudHJ5SAASGgoQc2VjdXJpdHlfcmVtb3ZlZBgKIAEoCUgAQgcKBWV2ZW50IvACCgtCcm9rZXJTdGF0ZRIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhYKDmluY2FybmF0aW9uX2lkGAMgASgJEg8KB3JhY2tfaWQYBCABKAkSKgoJZW5kcG9pbnRzGAUgAygLMhcucnVzdG1xLmNvbW1vbi5FbmRwb2ludBIpCgVzdGF0ZRgGIAEoDjIaLnJ1c3RtcS5jb21tb24uQnJva2VyU3RhdGUSDwoHZGlza19pZBgHIAEoCRI+CghmZWF0dXJlcxgIIAMoCzIsLnJ1c3RtcS5jb250cm9sbGVyLkJyb2tlclN0YXRlLkZlYXR1cmVzRW50cnkSEwoLY2xlYW5fc3RhcnQYCSABKAgSDwoHZHJhaW5lZBgKIAEoCBIQCghzdG9wcGluZxgLIAEoCBovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEioQIKClRvcGljU3RhdGUSEAoIdG9waWNfaWQYASABKAkSDAoEbmFtZRgCIAEoCRI5CgZjb25maWcYAyADKAsyKS5ydXN0bXEuY29udHJvbGxlci5Ub3BpY1N0YXRlLkNvbmZpZ0VudHJ5EhAKCGludGVybmFsGAQgASgIEhcKD3BhcnRpdGlvbl9jb3VudBgFIAEoDRISCgpyZXN0b3JlX2lkGAYgASgJEi0KB3NjaGVtYXMYByADKAsyHC5ydXN0bXEuY29tbW9uLlNjaGVtYVZlcnNpb24SGwoTbGFzdF9zY2hlbWFfdmVyc2lvbhgIIAEoDRotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIocBCg5QYXJ0aXRpb25TdGF0ZRIQCgh0b3BpY19pZBgBIAEoCRIzCglwYXJ0aXRpb24YAiABKAsyIC5ydXN0bXEuY29tbW9uLlBhcnRpdGlvbk1ldGFkYXRhEi4KBG1vdmUYAyABKAsyIC5ydXN0bXEuY29udHJvbGxlci5QYXJ0aXRpb25Nb3ZlIloKDVBhcnRpdGlvbk1vdmUSFwoPcmVhc3NpZ25tZW50X2lkGAEgASgJEhcKD3NvdXJjZV9yZXBsaWNhcxgCIAMoDRIXCg90YXJnZXRfcmVwbGljYXMYAyADKA0ixwEKEVJlYXNzaWdubWVudFN0YXRlEhcKD3JlYXNzaWdubWVudF9pZBgBIAEoCRIVCg1zdGFydGVkX2F0X21zGAIgASgEEhgKEHRvdGFsX3BhcnRpdGlvbnMYAyABKA0SFwoPZG9uZV9wYXJ0aXRpb25zGAQgASgNEhwKFGNhbmNlbGxlZF9wYXJ0aXRpb25zGAUgASgNEhMKC2VuZGVkX2F0X21zGAYgASgEEhwKFGJ5dGVzX3Blcl9zZWNvbmRfbWF4GAcgASgEIrICCgxDbHVzdGVyU3RhdGUSEgoKY2x1c3Rlcl9pZBgBIAEoCRI7CgZjb25maWcYAiADKAsyKy5ydXN0bXEuY29udHJvbGxlci5DbHVzdGVyU3RhdGUuQ29uZmlnRW50cnkSGAoQbmV4dF9wcm9kdWNlcl9pZBgDIAEoBBI/CghmZWF0dXJlcxgEIAMoCzItLnJ1c3RtcS5jb250cm9sbGVyLkNsdXN0ZXJTdGF0ZS5GZWF0dXJlc0VudHJ5EhYKDmNvbmZpZ192ZXJzaW9uGAUgASgEGi0KC0NvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEaLwoNRmVhdHVyZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKA06AjgBIpQDChBNZXRhZGF0YVNuYXBzaG90Eg8KB3ZlcnNpb24YASABKAQSMAoHY2x1c3RlchgCIAEoCzIfLnJ1c3RtcS5jb250cm9sbGVyLkNsdXN0ZXJTdGF0ZRIvCgdicm9rZXJzGAMgAygLMh4ucnVzdG1xLmNvbnRyb2xsZXIuQnJva2VyU3RhdGUSLQoGdG9waWNzGAQgAygLMh0ucnVzdG1xLmNvbnRyb2xsZXIuVG9waWNTdGF0ZRI1CgpwYXJ0aXRpb25zGAUgAygLMiEucnVzdG1xLmNvbnRyb2xsZXIuUGFydGl0aW9uU3RhdGUSNQoKbWVtYmVyc2hpcBgGIAEoCzIhLnJ1c3RtcS5jb250cm9sbGVyLlJhZnRNZW1iZXJzaGlwEjsKDXJlYXNzaWdubWVudHMYByADKAsyJC5ydXN0bXEuY29udHJvbGxlci5SZWFzc2lnbm1lbnRTdGF0ZRIyCghzZWN1cml0eRgIIAMoCzIgLnJ1c3RtcS5jb250cm9sbGVyLlNlY3VyaXR5RW50cnliBnByb3RvMw", [file_common_metadata, file_common_schema, file_controller_raft, file_controller_security_state]);
 
 /**
  * A command for the metadata state machine, whose only clock is LogEntry.timestamp.
@@ -199,6 +201,14 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
      */
     value: FinishRestoreCommand;
     case: "finishRestore";
+  } | {
+    /**
+     * Adds or deletes versions of a topic's schema. Requires metadata.version 12.
+     *
+     * @generated from field: rustmq.controller.AlterSchemasCommand alter_schemas = 22;
+     */
+    value: AlterSchemasCommand;
+    case: "alterSchemas";
   } | { case: undefined; value?: undefined };
 };
 
@@ -463,6 +473,48 @@ export const CreateTopicCommandSchema: GenMessage<CreateTopicCommand> = /*@__PUR
   messageDesc(file_controller_metadata_log, 6);
 
 /**
+ * Adds or deletes versions of a topic's schema.
+ *
+ * @generated from message rustmq.controller.AlterSchemasCommand
+ */
+export type AlterSchemasCommand = Message<"rustmq.controller.AlterSchemasCommand"> & {
+  /**
+   * The topic ID.
+   *
+   * @generated from field: string topic_id = 1;
+   */
+  topicId: string;
+
+  /**
+   * The command applies only if the topic has exactly these versions, which it was planned for.
+   *
+   * @generated from field: repeated uint32 expected_versions = 2;
+   */
+  expectedVersions: number[];
+
+  /**
+   * The versions to add, in ascending order. Their numbers must be above the topic's last_schema_version.
+   *
+   * @generated from field: repeated rustmq.common.SchemaVersion add = 3;
+   */
+  add: SchemaVersion[];
+
+  /**
+   * The versions to delete.
+   *
+   * @generated from field: repeated uint32 remove = 4;
+   */
+  remove: number[];
+};
+
+/**
+ * Describes the message rustmq.controller.AlterSchemasCommand.
+ * Use `create(AlterSchemasCommandSchema)` to create a new message.
+ */
+export const AlterSchemasCommandSchema: GenMessage<AlterSchemasCommand> = /*@__PURE__*/
+  messageDesc(file_controller_metadata_log, 7);
+
+/**
  * Opens a restore's topics to clients.
  *
  * @generated from message rustmq.controller.FinishRestoreCommand
@@ -481,7 +533,7 @@ export type FinishRestoreCommand = Message<"rustmq.controller.FinishRestoreComma
  * Use `create(FinishRestoreCommandSchema)` to create a new message.
  */
 export const FinishRestoreCommandSchema: GenMessage<FinishRestoreCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 7);
+  messageDesc(file_controller_metadata_log, 8);
 
 /**
  * The replicas of one partition.
@@ -502,7 +554,7 @@ export type ReplicaAssignment = Message<"rustmq.controller.ReplicaAssignment"> &
  * Use `create(ReplicaAssignmentSchema)` to create a new message.
  */
 export const ReplicaAssignmentSchema: GenMessage<ReplicaAssignment> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 8);
+  messageDesc(file_controller_metadata_log, 9);
 
 /**
  * Deletes a topic.
@@ -523,7 +575,7 @@ export type DeleteTopicCommand = Message<"rustmq.controller.DeleteTopicCommand">
  * Use `create(DeleteTopicCommandSchema)` to create a new message.
  */
 export const DeleteTopicCommandSchema: GenMessage<DeleteTopicCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 9);
+  messageDesc(file_controller_metadata_log, 10);
 
 /**
  * Adds partitions to a topic.
@@ -558,7 +610,7 @@ export type AddPartitionsCommand = Message<"rustmq.controller.AddPartitionsComma
  * Use `create(AddPartitionsCommandSchema)` to create a new message.
  */
 export const AddPartitionsCommandSchema: GenMessage<AddPartitionsCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 10);
+  messageDesc(file_controller_metadata_log, 11);
 
 /**
  * Changes settings.
@@ -601,7 +653,7 @@ export type AlterConfigCommand = Message<"rustmq.controller.AlterConfigCommand">
  * Use `create(AlterConfigCommandSchema)` to create a new message.
  */
 export const AlterConfigCommandSchema: GenMessage<AlterConfigCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 11);
+  messageDesc(file_controller_metadata_log, 12);
 
 /**
  * Changes an ISR.
@@ -664,7 +716,7 @@ export type ChangeIsrCommand = Message<"rustmq.controller.ChangeIsrCommand"> & {
  * Use `create(ChangeIsrCommandSchema)` to create a new message.
  */
 export const ChangeIsrCommandSchema: GenMessage<ChangeIsrCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 12);
+  messageDesc(file_controller_metadata_log, 13);
 
 /**
  * A member of an ISR.
@@ -692,7 +744,7 @@ export type IsrMemberState = Message<"rustmq.controller.IsrMemberState"> & {
  * Use `create(IsrMemberStateSchema)` to create a new message.
  */
 export const IsrMemberStateSchema: GenMessage<IsrMemberState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 13);
+  messageDesc(file_controller_metadata_log, 14);
 
 /**
  * Transfers a partition's leadership.
@@ -734,7 +786,7 @@ export type ElectLeaderCommand = Message<"rustmq.controller.ElectLeaderCommand">
  * Use `create(ElectLeaderCommandSchema)` to create a new message.
  */
 export const ElectLeaderCommandSchema: GenMessage<ElectLeaderCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 14);
+  messageDesc(file_controller_metadata_log, 15);
 
 /**
  * Reserves a block of producer IDs.
@@ -769,7 +821,7 @@ export type AllocateProducerIdsCommand = Message<"rustmq.controller.AllocateProd
  * Use `create(AllocateProducerIdsCommandSchema)` to create a new message.
  */
 export const AllocateProducerIdsCommandSchema: GenMessage<AllocateProducerIdsCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 15);
+  messageDesc(file_controller_metadata_log, 16);
 
 /**
  * Initializes the cluster.
@@ -805,7 +857,7 @@ export type SetClusterIdCommand = Message<"rustmq.controller.SetClusterIdCommand
  * Use `create(SetClusterIdCommandSchema)` to create a new message.
  */
 export const SetClusterIdCommandSchema: GenMessage<SetClusterIdCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 16);
+  messageDesc(file_controller_metadata_log, 17);
 
 /**
  * Starts a reassignment.
@@ -840,7 +892,7 @@ export type StartReassignmentCommand = Message<"rustmq.controller.StartReassignm
  * Use `create(StartReassignmentCommandSchema)` to create a new message.
  */
 export const StartReassignmentCommandSchema: GenMessage<StartReassignmentCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 17);
+  messageDesc(file_controller_metadata_log, 18);
 
 /**
  * The new replicas of one partition.
@@ -882,7 +934,7 @@ export type ReplicaMove = Message<"rustmq.controller.ReplicaMove"> & {
  * Use `create(ReplicaMoveSchema)` to create a new message.
  */
 export const ReplicaMoveSchema: GenMessage<ReplicaMove> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 18);
+  messageDesc(file_controller_metadata_log, 19);
 
 /**
  * Cancels a reassignment.
@@ -903,7 +955,7 @@ export type CancelReassignmentCommand = Message<"rustmq.controller.CancelReassig
  * Use `create(CancelReassignmentCommandSchema)` to create a new message.
  */
 export const CancelReassignmentCommandSchema: GenMessage<CancelReassignmentCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 19);
+  messageDesc(file_controller_metadata_log, 20);
 
 /**
  * Raises feature levels.
@@ -924,7 +976,7 @@ export type SetFeaturesCommand = Message<"rustmq.controller.SetFeaturesCommand">
  * Use `create(SetFeaturesCommandSchema)` to create a new message.
  */
 export const SetFeaturesCommandSchema: GenMessage<SetFeaturesCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 20);
+  messageDesc(file_controller_metadata_log, 21);
 
 /**
  * Elects leaders for partitions that have none.
@@ -945,7 +997,7 @@ export type ElectProvenCommand = Message<"rustmq.controller.ElectProvenCommand">
  * Use `create(ElectProvenCommandSchema)` to create a new message.
  */
 export const ElectProvenCommandSchema: GenMessage<ElectProvenCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 21);
+  messageDesc(file_controller_metadata_log, 22);
 
 /**
  * An in-sync or eligible replica whose log was found to be intact.
@@ -994,7 +1046,7 @@ export type ProvenReplica = Message<"rustmq.controller.ProvenReplica"> & {
  * Use `create(ProvenReplicaSchema)` to create a new message.
  */
 export const ProvenReplicaSchema: GenMessage<ProvenReplica> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 22);
+  messageDesc(file_controller_metadata_log, 23);
 
 /**
  * Marks a replica as failed. It stops leading if another replica can take over, and is not eligible while the partition
@@ -1051,7 +1103,7 @@ export type FailReplicaCommand = Message<"rustmq.controller.FailReplicaCommand">
  * Use `create(FailReplicaCommandSchema)` to create a new message.
  */
 export const FailReplicaCommandSchema: GenMessage<FailReplicaCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 23);
+  messageDesc(file_controller_metadata_log, 24);
 
 /**
  * Performs an unclean election.
@@ -1093,7 +1145,7 @@ export type ElectUncleanCommand = Message<"rustmq.controller.ElectUncleanCommand
  * Use `create(ElectUncleanCommandSchema)` to create a new message.
  */
 export const ElectUncleanCommandSchema: GenMessage<ElectUncleanCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 24);
+  messageDesc(file_controller_metadata_log, 25);
 
 /**
  * A metadata change, which carries the complete new value of one entity.
@@ -1192,7 +1244,7 @@ export type MetadataEvent = Message<"rustmq.controller.MetadataEvent"> & {
  * Use `create(MetadataEventSchema)` to create a new message.
  */
 export const MetadataEventSchema: GenMessage<MetadataEvent> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 25);
+  messageDesc(file_controller_metadata_log, 26);
 
 /**
  * A broker's metadata.
@@ -1284,7 +1336,7 @@ export type BrokerState = Message<"rustmq.controller.BrokerState"> & {
  * Use `create(BrokerStateSchema)` to create a new message.
  */
 export const BrokerStateSchema: GenMessage<BrokerState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 26);
+  messageDesc(file_controller_metadata_log, 27);
 
 /**
  * A topic's metadata.
@@ -1333,6 +1385,20 @@ export type TopicState = Message<"rustmq.controller.TopicState"> & {
    * @generated from field: string restore_id = 6;
    */
   restoreId: string;
+
+  /**
+   * The versions of the topic's schema, oldest first. Requires metadata.version 12.
+   *
+   * @generated from field: repeated rustmq.common.SchemaVersion schemas = 7;
+   */
+  schemas: SchemaVersion[];
+
+  /**
+   * The highest schema version that the topic has ever had.
+   *
+   * @generated from field: uint32 last_schema_version = 8;
+   */
+  lastSchemaVersion: number;
 };
 
 /**
@@ -1340,7 +1406,7 @@ export type TopicState = Message<"rustmq.controller.TopicState"> & {
  * Use `create(TopicStateSchema)` to create a new message.
  */
 export const TopicStateSchema: GenMessage<TopicState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 27);
+  messageDesc(file_controller_metadata_log, 28);
 
 /**
  * A partition's metadata.
@@ -1375,7 +1441,7 @@ export type PartitionState = Message<"rustmq.controller.PartitionState"> & {
  * Use `create(PartitionStateSchema)` to create a new message.
  */
 export const PartitionStateSchema: GenMessage<PartitionState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 28);
+  messageDesc(file_controller_metadata_log, 29);
 
 /**
  * A partition's running reassignment. Meanwhile, its replicas are the new ones followed by the old ones.
@@ -1410,7 +1476,7 @@ export type PartitionMove = Message<"rustmq.controller.PartitionMove"> & {
  * Use `create(PartitionMoveSchema)` to create a new message.
  */
 export const PartitionMoveSchema: GenMessage<PartitionMove> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 29);
+  messageDesc(file_controller_metadata_log, 30);
 
 /**
  * A set of replica moves that were requested together.
@@ -1474,7 +1540,7 @@ export type ReassignmentState = Message<"rustmq.controller.ReassignmentState"> &
  * Use `create(ReassignmentStateSchema)` to create a new message.
  */
 export const ReassignmentStateSchema: GenMessage<ReassignmentState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 30);
+  messageDesc(file_controller_metadata_log, 31);
 
 /**
  * Cluster-wide values.
@@ -1523,7 +1589,7 @@ export type ClusterState = Message<"rustmq.controller.ClusterState"> & {
  * Use `create(ClusterStateSchema)` to create a new message.
  */
 export const ClusterStateSchema: GenMessage<ClusterState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 31);
+  messageDesc(file_controller_metadata_log, 32);
 
 /**
  * All metadata as of one version.
@@ -1593,5 +1659,5 @@ export type MetadataSnapshot = Message<"rustmq.controller.MetadataSnapshot"> & {
  * Use `create(MetadataSnapshotSchema)` to create a new message.
  */
 export const MetadataSnapshotSchema: GenMessage<MetadataSnapshot> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 32);
+  messageDesc(file_controller_metadata_log, 33);
 

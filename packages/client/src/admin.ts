@@ -28,6 +28,7 @@ import { Metrics } from './admin/metrics.ts';
 import { Queues } from './admin/queues.ts';
 import { Quotas } from './admin/quotas.ts';
 import { Reassignments } from './admin/reassignments.ts';
+import { Schemas } from './admin/schemas.ts';
 import { Transactions } from './admin/transactions.ts';
 import type {
   AddControllerOptions,
@@ -80,6 +81,8 @@ export class Admin {
   readonly groups: Groups;
   /** Creates and describes job queues, and lists, retries and discards their jobs. */
   readonly queues: Queues;
+  /** Sets, checks, reads and deletes the schemas of topics. */
+  readonly schemas: Schemas;
   /** Creates, lists and deletes the users who log in with a password. */
   readonly users: Users;
   /** Creates, lists, tests and deletes access rules. */
@@ -102,6 +105,7 @@ export class Admin {
     this.transactions = new Transactions(this.#calls, deps.metadata);
     this.groups = new Groups(this.#calls, deps.metadata);
     this.queues = new Queues(this.#calls, deps.metadata, this);
+    this.schemas = new Schemas(this.#calls, deps.metadata, this);
     this.users = new Users(this.#calls);
     this.acls = new Acls(this.#calls);
     this.quotas = new Quotas(this.#calls);

@@ -67,6 +67,15 @@ export type {
   StartReassignmentOptions,
   WantedReplicas,
 } from './admin/reassignments.ts';
+export type {
+  SchemaCheck,
+  SchemaFinding,
+  SchemaSource,
+  SchemaSummary,
+  Schemas,
+  SetSchemaResult,
+  TopicSchema,
+} from './admin/schemas.ts';
 export type { ListTransactionsOptions, Transactions } from './admin/transactions.ts';
 export type {
   AddControllerOptions,

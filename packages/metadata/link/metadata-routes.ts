@@ -13,6 +13,7 @@ import {
   clusterMetadataAnswer,
   listTopicsAnswer,
   partitionLeaderAnswer,
+  schemaAnswer,
   type TopicAccess,
   topicMetadataAnswer,
 } from '@fleetmq/metadata/wire';
@@ -69,6 +70,12 @@ export function metadataRoutes(options: MetadataRoutesOptions): ServiceImpl<type
     async getPartitionLeader(request, context) {
       await enter(request.version, context);
       return ofNewest(() => partitionLeaderAnswer(image, request, listener, accessOf?.(context)), isMissing);
+    },
+    async getSchema(request, context) {
+      await enter(request.version, context);
+      // Another server may have added or deleted a version a moment ago.
+      await latest.reach();
+      return schemaAnswer(image, request);
     },
     async getClusterMetadata(request, context) {
       await enter(request.version, context);

@@ -1,8 +1,11 @@
-/** Whether two metadata values are equal: plain objects, arrays, maps and primitives, compared by content. */
+/** Whether two metadata values are equal: plain objects, arrays, maps, bytes and primitives, compared by content. */
 export function equalValues(left: unknown, right: unknown): boolean {
   if (left === right) return true;
   if (typeof left !== 'object' || typeof right !== 'object' || left === null || right === null) return false;
   if (left instanceof Map && right instanceof Map) return equalMaps(left, right);
+  if (left instanceof Uint8Array && right instanceof Uint8Array) {
+    return left.length === right.length && left.every((byte, index) => byte === right[index]);
+  }
   if (Array.isArray(left) && Array.isArray(right)) {
     return left.length === right.length && left.every((item, index) => equalValues(item, right[index]));
   }

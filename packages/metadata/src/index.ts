@@ -12,6 +12,7 @@ export {
   levelOf,
   queuesLevel,
   requireLevel,
+  schemasLevel,
   supportedFeatures,
   unsupportedFeature,
   whatLevelBrings,
@@ -21,6 +22,7 @@ export { MetadataImage } from './image.ts';
 export { groupsTopic, isInternalTopic, partitionOfId, transactionsTopic } from './internal-topics.ts';
 export { joinSnapshotParts, snapshotParts } from './parts.ts';
 export { effectiveQueueConfig, type QueueConfig } from './queues.ts';
+export * from './schemas.ts';
 export * from './security.ts';
 export type { SecurityView } from './security-image.ts';
 export {
@@ -63,6 +65,7 @@ export {
   type ReassignmentImage,
   removingReplicas,
   replicationFactorOf,
+  type SchemaVersion,
   type TopicImage,
   type UncleanElection,
   urlOfEndpoint,

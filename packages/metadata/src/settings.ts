@@ -8,7 +8,7 @@
  * so that a topic with one replica stays writable.
  */
 import { DomainError, isDomainError, jobDelayMaxMs, parseByteSize, parseCount, parseDuration } from '@fleetmq/shared';
-import { queuesLevel } from './features.ts';
+import { queuesLevel, schemasLevel } from './features.ts';
 import type { ClusterImage, TopicImage } from './values.ts';
 
 const quantities = {
@@ -145,6 +145,14 @@ export const topicSettings = {
     description:
       "Rejects a batch whose newest timestamp is this many milliseconds ahead of the broker's clock. -1 is unlimited.",
   },
+  'schema.enforce': {
+    kind: 'choice',
+    choices: ['false', 'true'],
+    defaultValue: 'false',
+    level: schemasLevel.level,
+    description:
+      "If true, the leader refuses records that do not match the topic's schema, and all records while the topic has none.",
+  },
   'queue.attempts': {
     kind: 'count',
     min: 1,
@@ -218,6 +226,7 @@ export interface TopicConfig {
   readonly flushIntervalMs: number;
   readonly timestampBeforeMaxMs: number | undefined;
   readonly timestampAfterMaxMs: number | undefined;
+  readonly enforcesSchema: boolean;
 }
 
 /** A setting's value and where it was set. */
@@ -261,6 +270,7 @@ export function normalizeTopicConfig(config: ReadonlyMap<string, string>): Map<s
 export function validateClusterConfig(config: ReadonlyMap<string, string>): void {
   for (const [name, value] of normalizeTopicConfig(config)) {
     if (isOfQueue(name, value)) throw invalid(name, value, 'cannot be a cluster-wide default: set it on each queue');
+    if (name === 'schema.enforce') throw invalid(name, value, 'cannot be a cluster-wide default: set it on each topic');
   }
 }
 
@@ -307,6 +317,7 @@ export function effectiveTopicConfig(
     flushIntervalMs: Number(text('flush.interval.ms')),
     timestampBeforeMaxMs: limitOf(text('message.timestamp.before.max.ms')),
     timestampAfterMaxMs: limitOf(text('message.timestamp.after.max.ms')),
+    enforcesSchema: text('schema.enforce') === 'true',
   };
 }
 
@@ -326,7 +337,8 @@ export function describeTopicConfig(
 
 /** Returns the cluster-wide defaults with their sources, sorted by name. */
 export function describeClusterConfig(cluster: Pick<ClusterImage, 'config'>): TopicConfigEntry[] {
-  return describeTopicConfig({ config: new Map() }, cluster, Number.POSITIVE_INFINITY);
+  const entries = describeTopicConfig({ config: new Map() }, cluster, Number.POSITIVE_INFINITY);
+  return entries.filter(({ name }) => name !== 'schema.enforce');
 }
 
 function lookUp(

@@ -78,6 +78,20 @@ export interface TopicImage {
   readonly partitionCount: number;
   /** Set while a restore fills the topic, which clients can neither read nor write. Requires metadata.version 10. */
   readonly restoreId?: string;
+  /** Oldest first. Absent if the topic has no schema. Requires metadata.version 12. */
+  readonly schemas?: readonly SchemaVersion[];
+  /** The highest schema version that the topic has ever had, so that no number is reused. */
+  readonly lastSchemaVersion?: number;
+}
+
+/** One version of the schema of a topic's values. `common/schema.proto` describes the fields. */
+export interface SchemaVersion {
+  readonly version: number;
+  readonly format: 'protobuf' | 'json-schema';
+  readonly content: Uint8Array;
+  readonly message: string;
+  readonly createdAtMs: number;
+  readonly forced: boolean;
 }
 
 export interface PartitionImage {

@@ -14,6 +14,9 @@ import {
   type GetPartitionLeaderRequest,
   type GetPartitionLeaderResponse,
   GetPartitionLeaderResponseSchema,
+  type GetSchemaRequest,
+  type GetSchemaResponse,
+  GetSchemaResponseSchema,
   type GetTopicMetadataRequest,
   type GetTopicMetadataResponse,
   GetTopicMetadataResponseSchema,
@@ -26,9 +29,17 @@ import {
 } from '@fleetmq/gen/client/metadata';
 import type { ErrorCode } from '@fleetmq/gen/common/errors';
 import type { BrokerMetadata } from '@fleetmq/gen/common/metadata';
-import { apiVersion, endpointOf, type ListenerName, type MetadataImage, type TopicImage } from '@fleetmq/metadata';
+import {
+  apiVersion,
+  endpointOf,
+  type ListenerName,
+  type MetadataImage,
+  requireSchema,
+  type TopicImage,
+} from '@fleetmq/metadata';
 import { DomainError, type ErrorName, isTopicName, toResultError } from '@fleetmq/shared';
 import { brokerToProto, durationToProto, topicToProto } from './common.ts';
+import { newestSchemaToProto, schemaSummaryToProto, schemaToProto } from './schemas.ts';
 import { partitionToProto } from './values.ts';
 
 /** The maximum number of topic names in one GetTopicMetadata request. */
@@ -107,6 +118,7 @@ export function listTopicsAnswer(
         partitionCount: topic.partitionCount,
         replicationFactor: image.replicationFactor(topic.topicId),
         internal: topic.internal,
+        schema: newestSchemaToProto(topic),
       }),
     ),
     nextPageToken: hasMore ? `${tokenPrefix}${page.at(-1)?.name}` : '',
@@ -182,6 +194,16 @@ export function partitionLeaderAnswer(
     return create(GetPartitionLeaderResponseSchema, { ...inBand('NOT_AVAILABLE', text), ...found });
   }
   return create(GetPartitionLeaderResponseSchema, { leader: brokerToProto(broker, listener), ...found });
+}
+
+/** Throws TOPIC_NOT_FOUND or SCHEMA_NOT_FOUND. */
+export function schemaAnswer(image: MetadataImage, { name, schemaVersion }: GetSchemaRequest): GetSchemaResponse {
+  const topic = image.topicByName(name);
+  if (topic === undefined) throw new DomainError('TOPIC_NOT_FOUND', `there is no topic ${name.slice(0, 260)}`);
+  return create(GetSchemaResponseSchema, {
+    schema: schemaToProto(requireSchema(topic, schemaVersion)),
+    versions: topic.schemas?.map(schemaSummaryToProto) ?? [],
+  });
 }
 
 /** What a GetClusterMetadata response needs besides the image. */

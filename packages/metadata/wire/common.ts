@@ -24,6 +24,7 @@ import type {
 } from '@fleetmq/metadata';
 import { assertMajor, effectiveTopicConfig, endpointOf } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
+import { newestSchemaToProto } from './schemas.ts';
 import { brokerStateToProto, endpointToProto, partitionToProto } from './values.ts';
 
 /** Throws UNSUPPORTED_VERSION for a major version above ours. An absent version, or a major of 0, means 1.0.0. */
@@ -39,6 +40,7 @@ export function topicToProto(image: MetadataImage, topic: TopicImage): TopicMeta
     partitions: image.partitions(topic.topicId).map(partitionToProto),
     internal: topic.internal,
     restoring: topic.restoreId !== undefined,
+    schema: newestSchemaToProto(topic),
     config: Object.fromEntries(topic.config),
     maxMessageBytes,
     cleanupPolicy: [...(compacts ? ['compact'] : []), ...(deletes ? ['delete'] : [])].join(','),

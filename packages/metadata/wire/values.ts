@@ -49,6 +49,7 @@ import {
   type TopicId,
   toSafeInteger,
 } from '@fleetmq/shared';
+import { schemaFromProto, schemaToProto } from './schemas.ts';
 
 const protoStates: Readonly<Record<BrokerState, ProtoState>> = {
   fenced: ProtoState.FENCED,
@@ -128,7 +129,11 @@ export function brokerIdFromProto(brokerId: number): BrokerId {
 }
 
 export function topicStateMessage(topic: TopicImage): TopicState {
-  return create(TopicStateSchema, { ...topic, config: Object.fromEntries(topic.config) });
+  return create(TopicStateSchema, {
+    ...topic,
+    config: Object.fromEntries(topic.config),
+    schemas: topic.schemas?.map(schemaToProto) ?? [],
+  });
 }
 
 export function topicFromMessage(message: TopicState): TopicImage {
@@ -139,6 +144,8 @@ export function topicFromMessage(message: TopicState): TopicImage {
     internal: message.internal,
     partitionCount: message.partitionCount,
     ...(message.restoreId !== '' && { restoreId: message.restoreId }),
+    ...(message.schemas.length > 0 && { schemas: message.schemas.map(schemaFromProto) }),
+    ...(message.lastSchemaVersion > 0 && { lastSchemaVersion: message.lastSchemaVersion }),
   };
 }
 

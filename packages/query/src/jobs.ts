@@ -2,15 +2,26 @@
  * The Evaluator port and its jobs. Jobs and results are plain data, because they cross a process boundary. Each job
  * carries its whole query, so an evaluator keeps no state and can be replaced between any two jobs.
  */
+import type { IdentifiedSchema } from '@fleetmq/schema';
 import type { Aggregate, Group } from './aggregates.ts';
+import type { ExpressionPosition } from './expression-error.ts';
 
 export interface Jobs {
   /** Checks a query and describes its results. */
-  readonly plan: { readonly input: QueryText; readonly result: QueryPlan };
+  readonly plan: { readonly input: PlanJob; readonly result: QueryPlan };
   readonly scan: { readonly input: ScanJob; readonly result: ScanResult };
   /** Use `evaluateKeys`, which continues a job that has used up its time slice. */
   readonly keys: { readonly input: KeysJob; readonly result: KeysResult };
 }
+
+/** The jobs as a child process runs them. An ExpressionError cannot cross to the parent, so it is a kind of result. */
+export type ChildJobs = Record<
+  keyof Jobs,
+  {
+    readonly input: Jobs[keyof Jobs]['input'];
+    readonly result: { readonly result?: unknown; readonly invalid?: ExpressionPosition };
+  }
+>;
 
 export interface Evaluator {
   /**
@@ -27,6 +38,11 @@ export interface QueryText {
   readonly groupBy: readonly string[];
   /** 0 for no window. */
   readonly windowMs: number;
+}
+
+export interface PlanJob extends QueryText {
+  /** Given if every topic of the query has a schema. A field that none of them has is then a mistake. */
+  readonly schemas?: readonly IdentifiedSchema[] | undefined;
 }
 
 export interface Column {
@@ -52,6 +68,8 @@ export interface Chunk {
   readonly frames: Uint8Array;
   readonly low: number;
   readonly high: number;
+  /** The topic's newest schema, if it has one. */
+  readonly schema?: IdentifiedSchema | undefined;
 }
 
 /** The record timestamps from `fromMs` up to, but not including, `untilMs`. An undefined side is open. */

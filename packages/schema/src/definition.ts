@@ -10,6 +10,11 @@ export interface SchemaDefinition {
   readonly message: string;
 }
 
+export interface IdentifiedSchema extends SchemaDefinition {
+  /** Two schemas with the same ID are equal, so it is the key under which a compiled schema is cached. */
+  readonly id: string;
+}
+
 /** A difference between two versions that stands in the way of the newer one. */
 export interface SchemaFinding {
   /** `undecided` means that the change is outside the subset of JSON Schema that can be judged. */

@@ -267,6 +267,23 @@ export class OffsetConflictError extends DomainError {
   }
 }
 
+/** What is wrong with one record of a batch. */
+export interface RecordError {
+  /** The record's index in its batch. */
+  readonly index: number;
+  readonly message: string;
+}
+
+/** A batch was refused because some of its records do not match the topic's schema. */
+export class InvalidRecords extends DomainError {
+  readonly records: readonly RecordError[];
+
+  constructor(message: string, records: readonly RecordError[]) {
+    super('SCHEMA_VIOLATION', message);
+    this.records = records;
+  }
+}
+
 export function isDomainError(error: unknown): error is DomainError {
   return error instanceof DomainError;
 }

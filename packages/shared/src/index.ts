@@ -24,6 +24,7 @@ export { Ring } from './ring.ts';
 export { Semaphore } from './semaphore.ts';
 export { Slabs, transientBytes } from './slabs.ts';
 export * from './statuses.ts';
+export { suggestion } from './suggestion.ts';
 export { TokenBucket, type TokenRate } from './token-bucket.ts';
 export * from './trace-context.ts';
 export { parseByteRate, parseByteSize, parseCount, parseDuration } from './units.ts';

@@ -10,6 +10,7 @@
 
 import { type EndpointImage, urlOfEndpoint } from '@fleetmq/metadata';
 import { defaultInflationLimits } from '@fleetmq/record';
+import { processChecker } from '@fleetmq/schema/process';
 import {
   type BrokerId,
   type Clock,
@@ -125,6 +126,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
       checksum: nodeChecksum,
       transportAt: (url) => pool.get(url),
       inflater,
+      schemaChecker: opened.use(processChecker({ owner: 'broker', timers: nodeTimers, logger })),
       backupStore,
       later: setImmediate,
       metrics: watching.registry,

@@ -3,6 +3,8 @@
  * runs in reverse: report not ready, transfer leadership, end the watches, close the listeners and then close the node.
  * Apart from the OTEL_* variables of its telemetry, it reads no environment variables and keeps no global state.
  */
+
+import { processChecker } from '@fleetmq/schema/process';
 import {
   type Clock,
   type Disk,
@@ -92,7 +94,9 @@ export async function createController(
   const security = opened.use(await openTransportSecurity({ settings: config.security, node: self, logger }));
   const transportAt = openPool(config, security, opened);
   const folder = await openFolder(config, ports, opened);
-  const node = opened.use(await createNode(config, folder, peers, { ...ports, checksum: nodeChecksum, transportAt }));
+  const schemaChecker = opened.use(processChecker({ owner: 'controller', timers: nodeTimers, logger }));
+  const allPorts = { ...ports, checksum: nodeChecksum, transportAt, schemaChecker };
+  const node = opened.use(await createNode(config, folder, peers, allPorts));
 
   const metrics = new MetricsRegistry();
   opened.use(addProcessMetrics(metrics, { service: 'controller', version: releaseVersion }));

@@ -7,3 +7,4 @@ export { describeReading } from './load-report.ts';
 export { countOf, formatBytes, formatDuration } from './quantities.ts';
 export { formatJob, queueStateOf } from './queue.ts';
 export { bytesToJson, fromBase64, isExport, readExportedRecord, recordToJson, toBase64 } from './record-json.ts';
+export { type DecodedValue, type ValueCodec, valueCodecOf } from './schema.ts';

@@ -249,9 +249,9 @@ export class Sender {
   #isWorthSplitting({ code, outcomeUnknown }: DomainError): boolean {
     if (outcomeUnknown || this.#closing.signal.aborted) return false;
     if (sizeCodes.has(code)) return true;
-    // Any other rule that one record can break, such as a topic's timestamp limits, is an INVALID_REQUEST. It aborts a
+    // One record can also break a schema or, as an INVALID_REQUEST, a topic's timestamp limits. That aborts a
     // transaction anyway. CORRUPT_BATCH is never split, because that would give corrupt bytes a valid checksum.
-    return code === 'INVALID_REQUEST' && this.#options.transactionalId === undefined;
+    return (code === 'INVALID_REQUEST' || code === 'SCHEMA_VIOLATION') && this.#options.transactionalId === undefined;
   }
 
   #giveUp(entry: Part['entry']): void {

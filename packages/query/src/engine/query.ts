@@ -6,6 +6,7 @@ import { ExpressionError, type Source, type Span } from '../expression-error.ts'
 import type { Column, QueryPlan, QueryText } from '../jobs.ts';
 import { queryLimits } from '../limits.ts';
 import { compileExpression, type Expression, parse } from './expression.ts';
+import { checkFields, type Shapes } from './field-check.ts';
 
 export interface CompiledQuery {
   readonly plan: QueryPlan;
@@ -44,6 +45,22 @@ export function compileQuery(text: QueryText): CompiledQuery {
   const columns: Column[] = [];
   for (const [index, entry] of select.entries()) addColumn(columns, entry, { isKey: false, index });
   return { filter, plan: { columns, isAggregate: false, functions: [] }, values: select.map(compile), operands: [] };
+}
+
+/** Throws an ExpressionError if a query that compiles reads a field of `value` that is not in its shapes. */
+export function checkQueryFields({ filter, select, groupBy }: QueryText, shapes: Shapes): void {
+  const keys = entriesOf('group_by', groupBy, queryLimits.groupByEntries);
+  const columns = entriesOf('select', select, queryLimits.selectEntries).filter(
+    (entry) => entry.expression !== 'count(*)' && !keys.some((key) => repeats(entry, key)),
+  );
+  const entries = [...columns, ...keys];
+  const whole = {
+    source: { field: 'filter', index: 0, text: filter },
+    span: { start: 0, end: filter.length },
+  } as const;
+  for (const { source, span } of filter.trim() === '' ? entries : [whole, ...entries]) {
+    checkFields(source, parse(source, span).ast, new Map([['value', shapes]]));
+  }
 }
 
 function compileAggregate(select: Entry[], groupBy: Entry[], hasWindow: boolean): Omit<CompiledQuery, 'filter'> {

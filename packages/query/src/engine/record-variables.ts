@@ -2,6 +2,7 @@
 import { type OpenBatch, RecordView, recordBytesField, recordField } from '@fleetmq/record';
 import type { Chunk } from '../jobs.ts';
 import { parseJson } from './json.ts';
+import { type TypedValues, typedValuesOf } from './typed-values.ts';
 
 /** Where a Record message is within its batch. */
 export interface RecordPosition {
@@ -17,15 +18,17 @@ export class RecordVariables {
   readonly topic: string;
   readonly partition: bigint;
   readonly #batch: OpenBatch;
+  readonly #typed: TypedValues | undefined;
   #position: RecordPosition = { start: 0, end: 0, offset: 0 };
   #text: string | null | undefined;
   /** Undefined if the value is not JSON. */
   #value: unknown = unparsed;
 
-  constructor({ topic, partition }: Chunk, batch: OpenBatch) {
+  constructor({ topic, partition, schema }: Chunk, batch: OpenBatch) {
     this.topic = topic;
     this.partition = BigInt(partition);
     this.#batch = batch;
+    this.#typed = schema && typedValuesOf(schema);
   }
 
   moveTo(position: RecordPosition): void {
@@ -43,9 +46,16 @@ export class RecordVariables {
     return this.#value === undefined;
   }
 
+  /** Throws if the topic has a schema and the value does not decode. */
   get value(): unknown {
-    if (this.#value === unparsed) this.#value = this.text === null ? undefined : parseJson(this.text);
+    if (this.#value === unparsed) this.#value = this.#decode();
     return this.#value ?? null;
+  }
+
+  #decode(): unknown {
+    if (this.#typed === undefined) return this.text === null ? undefined : parseJson(this.text);
+    const bytes = this.field(recordField.value);
+    return bytes === undefined ? null : this.#typed.decode(bytes);
   }
 
   get text(): string | null {

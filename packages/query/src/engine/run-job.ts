@@ -1,11 +1,13 @@
 /** Runs one job synchronously. Compiled queries are cached, which changes no result. */
 import type { Clock } from '@fleetmq/shared';
-import type { Jobs, KeysJob, KeysResult, QueryText } from '../jobs.ts';
+import type { Jobs, KeysJob, KeysResult, PlanJob, QueryPlan, QueryText } from '../jobs.ts';
 import { cached } from './cached.ts';
 import { compileExpression, reasonOf } from './expression.ts';
+import { allKnown } from './field-check.ts';
 import { parseJson, toJson } from './json.ts';
-import { compileQuery } from './query.ts';
+import { checkQueryFields, compileQuery } from './query.ts';
 import { scan } from './scan.ts';
+import { typedValuesOf } from './typed-values.ts';
 
 /** A job returns what it has after this time, so that slow queries take turns with the others. */
 const timeSliceMs = 200;
@@ -16,7 +18,7 @@ const keyExpressionOf = cached(64, (text) => compileExpression({ field: 'key', i
 
 const handlers: { [Name in keyof Jobs]: (input: Jobs[Name]['input'], isOver: () => boolean) => Jobs[Name]['result'] } =
   {
-    plan: (text) => queryOf(text).plan,
+    plan: planOf,
     scan: (job, isOver) => scan(queryOf(job.query), job, isOver),
     keys: computeKeys,
   };
@@ -28,6 +30,13 @@ export function runJob<Name extends keyof Jobs>(
 ): Jobs[Name]['result'] {
   const endMs = clock.monotonicMs() + timeSliceMs;
   return handlers[name](input, () => clock.monotonicMs() >= endMs);
+}
+
+function planOf({ schemas = [], ...text }: PlanJob): QueryPlan {
+  const { plan } = queryOf(text);
+  const shapes = allKnown(schemas.map((schema) => typedValuesOf(schema).shape));
+  if (shapes !== undefined) checkQueryFields(text, shapes);
+  return plan;
 }
 
 function computeKeys({ expression, values }: KeysJob, isOver: () => boolean): KeysResult {

@@ -4,10 +4,10 @@
  * value means the same here as in a flag: `rack: 01` is the text "01", and `port: "7600"` is a number.
  */
 import { readFileSync } from 'node:fs';
-import { DomainError } from '@fleetmq/shared';
+import { DomainError, suggestion } from '@fleetmq/shared';
 import { type Document, isMap, isScalar, LineCounter, parseDocument, visit } from 'yaml';
 import type { Setting } from './config-schema.ts';
-import { type Found, messageOf, type SourceResult, suggestion } from './config-sources.ts';
+import { type Found, messageOf, type SourceResult } from './config-sources.ts';
 import { expandHome } from './home-path.ts';
 
 /** Throws INVALID_CONFIG if the file cannot be read or parsed, since every required setting would then look missing. */

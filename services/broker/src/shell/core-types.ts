@@ -1,6 +1,7 @@
 /** The options and parts of the broker core that core.ts builds. */
 
 import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
+import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { AccessGate } from '@fleetmq/security/gate';
 import type { AnswerMemory, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
 import type { LaneTransport, MetricsRegistry } from '@fleetmq/shared/runtime';
@@ -49,6 +50,8 @@ export interface CoreOptions {
   readonly checksum: Checksum;
   readonly buffers: BufferPool;
   readonly inflater: BatchInflater;
+  /** Simulations have none. */
+  readonly schemaChecker?: SchemaChecker | undefined;
   readonly watch: MetadataWatch;
   readonly gate: AccessGate;
   readonly calls: ControllerCalls;

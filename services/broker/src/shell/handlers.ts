@@ -26,6 +26,7 @@ import type { Partitions } from './partitions/partitions.ts';
 import { AppendConditions } from './produce/append-conditions.ts';
 import { Producer } from './produce/producer.ts';
 import { ProducerIds } from './produce/producer-ids.ts';
+import { SchemaEnforcer } from './produce/schema-enforcer.ts';
 import { VerificationQueue } from './produce/verification-queue.ts';
 import { QueuePeers } from './queues/queue-peers.ts';
 import { Queues } from './queues/queues.ts';
@@ -54,6 +55,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     conditions: new AppendConditions({ image: watch.image, partitions, latest: options.latest }),
     enlister,
     verification: new VerificationQueue({ codecs: nodeCodecs, inflater: options.inflater, timers, logger }),
+    schemas: new SchemaEnforcer(watch.image, options.schemaChecker),
     localId,
     partitions,
     checksum,

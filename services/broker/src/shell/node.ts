@@ -17,6 +17,7 @@ import {
   MetadataWatch,
   parseControllers,
 } from '@fleetmq/metadata/link';
+import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
 import {
   type BrokerEpoch,
@@ -62,6 +63,8 @@ export interface BrokerNodePorts extends Pick<ClientAccessDeps, 'deriveCredentia
   /** Returns the transport to the controller or broker at `http://host:port`. It is called again for each operation. */
   readonly transportAt: (url: string) => LaneTransport;
   readonly inflater: BatchInflater;
+  /** Simulations have none. */
+  readonly schemaChecker?: SchemaChecker | undefined;
   /** The store that `backup.url` names. */
   readonly backupStore?: ObjectStore | undefined;
   /** Measures the data directory's file system. Without it, as for an in-memory disk, no headroom is kept. */

@@ -9,6 +9,7 @@ import {
   encodeMs,
   encodeTopicPartition,
   type FieldTable,
+  InvalidRecords,
   noTopicPartition,
   property,
   readBool,
@@ -200,11 +201,19 @@ function isError(outcome: ProduceOutcome): outcome is DomainError {
   return outcome instanceof Error;
 }
 
+/** The field has the same number in ProduceResponse and ProducePartitionResponse. */
+function writeRecordErrors(writer: WireWriter, error: DomainError): void {
+  for (const { index, message } of error instanceof InvalidRecords ? error.records : []) {
+    writer.bytesField(11, writeText(new WireWriter(128).varintField(1, index), 2, message).finish());
+  }
+}
+
 /** Encodes a ProduceResponse. */
 export function encodeProduceAnswer(outcome: ProduceOutcome, correlationId: bigint): Uint8Array {
   const writer = WireWriter.transient(96);
   if (isError(outcome)) {
     writeError(writer, outcome, { code: 1, message: 2, retriable: 8, retryAfter: 9, hint: 10 });
+    writeRecordErrors(writer, outcome);
   } else {
     writer.varintField(3, outcome.offset);
     writer.bytesField(4, encodeMs(outcome.appendTimeMs));
@@ -231,6 +240,7 @@ function encodePartitionOutcome(target: TopicPartitionName, outcome: ProduceOutc
   writer.bytesField(1, encodeTopicPartition(target));
   if (isError(outcome)) {
     writeError(writer, outcome, { code: 2, message: 3, hint: 8, retriable: 9, retryAfter: 10 });
+    writeRecordErrors(writer, outcome);
   } else {
     writer.varintField(4, outcome.offset);
     writer.varintField(5, outcome.appendTimeMs);

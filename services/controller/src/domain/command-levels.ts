@@ -6,7 +6,13 @@
  * A new command or kind of security entry does not compile until it has a level here. A new field needs one too,
  * unless every controller ignores it below that level. A new topic setting states its level in `topicSettings`.
  */
-import { type FeatureLevels, requireLevel, type SecurityEntry, topicSettingLevel } from '@fleetmq/metadata';
+import {
+  type FeatureLevels,
+  requireLevel,
+  type SecurityEntry,
+  schemasLevel,
+  topicSettingLevel,
+} from '@fleetmq/metadata';
 import { queuesTopic, unreachable } from '@fleetmq/shared';
 import type { MetadataCommand } from './commands.ts';
 
@@ -52,6 +58,8 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
       ];
     case 'finish-restore':
       return [{ level: 10, what: 'a restore' }];
+    case 'alter-schemas':
+      return [schemasLevel];
     case 'alter-config':
       return [
         ...settingRequirements(command.set),

@@ -6,7 +6,7 @@
  * command carries everything that depended on randomness or a clock when it was proposed, such as IDs and assignments,
  * so that every node reaches the same result.
  */
-import type { EndpointImage, FeatureLevels, PartitionImage, SecurityEntry } from '@fleetmq/metadata';
+import type { EndpointImage, FeatureLevels, PartitionImage, SchemaVersion, SecurityEntry } from '@fleetmq/metadata';
 import type {
   BrokerEpoch,
   BrokerId,
@@ -104,6 +104,15 @@ export interface AlterConfig {
   readonly remove: readonly string[];
   /** Optional precondition, for cluster defaults only: they have not changed after this version. */
   readonly expectedVersion?: MetadataVersion | undefined;
+}
+
+export interface AlterSchemas {
+  readonly kind: 'alter-schemas';
+  readonly topicId: TopicId;
+  /** Precondition: the topic has exactly these versions, and has never had one that is added. */
+  readonly expectedVersions: readonly number[];
+  readonly add: readonly SchemaVersion[];
+  readonly remove: readonly number[];
 }
 
 export interface ChangeIsr extends BrokerLife {
@@ -230,6 +239,7 @@ export type MetadataCommand =
   | ElectUnclean
   | FailReplica
   | AlterSecurity
+  | AlterSchemas
   | FinishRestore;
 
 export interface ProducerIdBlock {

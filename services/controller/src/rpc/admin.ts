@@ -23,7 +23,6 @@ import {
   TransferControllerResponseSchema,
   UpdateFeaturesResponseSchema,
 } from '@fleetmq/gen/controller/admin';
-import type { MetadataImage } from '@fleetmq/metadata';
 import { brokerIdFromProto } from '@fleetmq/metadata/wire';
 import { DomainError } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
@@ -57,10 +56,10 @@ import {
 import { featuresToProto } from '../wire/features.ts';
 import { electedLeaderToProto, leaderChoiceFromProto } from '../wire/leaders.ts';
 import { listReassignments, plannedMoveToProto, wishFromProto } from '../wire/reassignments.ts';
+import { type SchemaCallsOptions, schemaCalls } from './admin-schemas.ts';
 import { type SecurityCallsOptions, securityCalls } from './admin-security.ts';
 
-export interface AdminRoutesOptions extends SecurityCallsOptions {
-  readonly image: () => MetadataImage;
+export interface AdminRoutesOptions extends SecurityCallsOptions, SchemaCallsOptions {
   readonly topics: TopicAdmin;
   readonly sessions: BrokerSessions;
   readonly removal: BrokerRemoval;
@@ -123,6 +122,8 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
     async alterTopicConfig(request, { signal }) {
       const change = { name: request.name, set: toMap(request.set), remove: request.remove };
       const answer = await topics.alterTopicConfig(change, { signal, validateOnly: request.validateOnly });
+      // The caller may rely on enforcement having started, or ended, as soon as it has the response.
+      if ([...change.set.keys(), ...change.remove].includes('schema.enforce')) await sessions.versions.catchUp(signal);
       return create(AlterTopicConfigResponseSchema, {
         config: topicConfigToProto(image(), answer),
         metadataVersion: BigInt(answer.version),
@@ -157,6 +158,7 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
       });
     },
     ...securityCalls(options),
+    ...schemaCalls(options),
   });
 }
 

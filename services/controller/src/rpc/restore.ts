@@ -2,8 +2,10 @@
 import type { ServiceImpl } from '@connectrpc/connect';
 import type { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { type MetadataImage, securityKey } from '@fleetmq/metadata';
-import { securityEntryFromProto } from '@fleetmq/metadata/wire';
+import { schemaFromProto, securityEntryFromProto } from '@fleetmq/metadata/wire';
 import { DomainError } from '@fleetmq/shared';
+import { requireTopicByName } from '../domain/planning/plan.ts';
+import { planAddSchemas } from '../domain/planning/plan-schemas.ts';
 import type { TopicAdmin } from '../shell/metadata/topic-admin.ts';
 import type { Proposals } from '../shell/raft/propose.ts';
 
@@ -37,6 +39,11 @@ export function restoreCalls({ image, proposals, topics }: RestoreCallsOptions):
           { name, partitionCount, replicationFactor, config: settings, assignments: [], requestId: '', restoreId },
           call,
         );
+      }
+      for (const { name, schemas } of request.newTopics) {
+        const topic = requireTopicByName(image(), name);
+        if (schemas.length === 0 || topic.lastSchemaVersion !== undefined) continue;
+        await proposals.propose(planAddSchemas(image(), topic, schemas.map(schemaFromProto)), signal);
       }
       return { metadataVersion: BigInt(image().version) };
     },

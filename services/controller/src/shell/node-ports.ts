@@ -1,6 +1,7 @@
 /** The ports that a controller node depends on, and the context that its startup steps share. */
 import type { Transport } from '@connectrpc/connect';
 import type { RaftOptions } from '@fleetmq/raft';
+import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { Checksum, Clock, Logger, Random, Timers } from '@fleetmq/shared';
 import type { DataFolder } from '@fleetmq/shared/runtime';
 import type { ControllerConfig } from '../config.ts';
@@ -20,6 +21,8 @@ export interface NodePorts {
   readonly transportTo?: ((controllerId: number) => Transport) | undefined;
   /** Reaches the controller at an address, whether or not it is a member. */
   readonly transportAt: (address: Pick<PeerAddress, 'host' | 'port'>) => Transport;
+  /** Simulations have none. */
+  readonly schemaChecker?: SchemaChecker | undefined;
   /** Overrides options of the Raft core, for tests. */
   readonly raftOptions?: Partial<Pick<RaftOptions, RaftRule>> | undefined;
 }

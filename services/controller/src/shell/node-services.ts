@@ -12,6 +12,7 @@ import { LeaderView } from './metadata/leader-view.ts';
 import { LostMetadata } from './metadata/lost-metadata.ts';
 import { MetadataFeed } from './metadata/metadata-feed.ts';
 import { ReassignmentAdmin } from './metadata/reassignment-admin.ts';
+import { SchemaAdmin } from './metadata/schema-admin.ts';
 import { SecurityMaintenance } from './metadata/security-maintenance.ts';
 import type { StateMachine } from './metadata/state-machine.ts';
 import { TopicAdmin } from './metadata/topic-admin.ts';
@@ -21,6 +22,7 @@ import type { RaftParts } from './node-raft.ts';
 export interface ServiceParts {
   readonly leader: LeaderView;
   readonly topics: TopicAdmin;
+  readonly schemas: SchemaAdmin;
   readonly reassignments: ReassignmentAdmin;
   readonly features: FeatureAdmin;
   readonly sessions: BrokerSessions;
@@ -68,6 +70,7 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
       handOver: () => quorum.handOver(),
     }),
   );
+  const schemas = new SchemaAdmin({ ...common, brokers: sessions.versions, checker: ports.schemaChecker, clock });
   const lostMetadata = new LostMetadata({ leader, feed, proposals, clock, logger, sessionTimeoutMs });
   const removal = new BrokerRemoval({ leader, proposals, logger });
   const leaders = opened.use(
@@ -94,7 +97,7 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
     logger,
   });
   maintainSecurity(start, stateMachine, raft);
-  return { leader, feed, lostMetadata, gateways, topics, reassignments, features, sessions, removal, leaders };
+  return { leader, feed, lostMetadata, gateways, topics, schemas, reassignments, features, sessions, removal, leaders };
 }
 
 function createFeed({ config, ports }: Start, stateMachine: StateMachine, raft: RaftParts): MetadataFeed {

@@ -7,7 +7,7 @@ import { type ConfigEntry, type TopicMetadata, TopicMetadataSchema } from '@flee
 import type { TopicPartition as TopicPartitionMessage } from '@fleetmq/gen/common/types';
 import type { AlterClusterConfigRequest, CreateTopicRequest } from '@fleetmq/gen/controller/admin';
 import { describeClusterConfig, describeTopicConfig, type MetadataImage, replicationFactorOf } from '@fleetmq/metadata';
-import { configEntryToProto, partitionToProto } from '@fleetmq/metadata/wire';
+import { configEntryToProto, newestSchemaToProto, partitionToProto } from '@fleetmq/metadata/wire';
 import { DomainError, type PartitionId, type TopicPartition } from '@fleetmq/shared';
 import type { AlterConfig } from '../domain/commands.ts';
 import type { CreateTopicPlan } from '../domain/planning/plan.ts';
@@ -37,6 +37,7 @@ export function topicAnswerToProto({ topic, partitions }: TopicAnswer): TopicMet
     partitions: partitions.map(partitionToProto),
     internal: topic.internal,
     restoring: topic.restoreId !== undefined,
+    schema: newestSchemaToProto(topic),
     config: Object.fromEntries(topic.config),
   });
 }

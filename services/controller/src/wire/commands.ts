@@ -7,6 +7,7 @@ import { create, fromBinary, type MessageInitShape, toBinary } from '@bufbuild/p
 import {
   type ChangeIsrCommand,
   type MetadataCommand as CommandMessage,
+  type CreateTopicCommand,
   type ElectLeaderCommand,
   type ElectUncleanCommand,
   type FailReplicaCommand,
@@ -40,6 +41,7 @@ import type {
   Assignment,
   BrokerLife,
   ChangeIsr,
+  CreateTopic,
   DrainBroker,
   ElectLeader,
   MetadataCommand,
@@ -48,6 +50,7 @@ import type {
   ReplicaMove,
   StartReassignment,
 } from '../domain/commands.ts';
+import { schemasFromProto, schemasToProto } from './schemas.ts';
 
 type CommandCase = NonNullable<MessageInitShape<typeof MetadataCommandSchema>['command']>;
 
@@ -72,14 +75,8 @@ function commandCase(command: MetadataCommand): CommandCase {
       return { case: 'unregisterBroker', value: { brokerId: command.brokerId } };
     case 'drain-broker':
       return { case: 'drainBroker', value: drainToProto(command) };
-    case 'create-topic': {
-      const { name, topicId, config, internal, restoreId = '' } = command;
-      const assignments = command.assignments.map(assignmentToProto);
-      return {
-        case: 'createTopic',
-        value: { name, topicId, assignments, config: toObject(config), internal, restoreId },
-      };
-    }
+    case 'create-topic':
+      return { case: 'createTopic', value: createTopicToProto(command) };
     case 'finish-restore':
       return { case: 'finishRestore', value: { restoreId: command.restoreId } };
     case 'delete-topic':
@@ -136,6 +133,8 @@ function commandCase(command: MetadataCommand): CommandCase {
       const { topicId, partition, targetId, partitionEpoch } = command;
       return { case: 'electUnclean', value: { topicId, partition, targetId, partitionEpoch } };
     }
+    case 'alter-schemas':
+      return { case: 'alterSchemas', value: schemasToProto(command) };
     case 'alter-security':
       return { case: 'alterSecurity', value: securityToProto(command) };
     case 'set-features':
@@ -167,20 +166,8 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
         ...(command.value.stopping ? { stopping: true } : {}),
         ...(command.value.keep ? { keep: true } : {}),
       };
-    case 'createTopic': {
-      const { name, assignments, config, internal, restoreId } = command.value;
-      const topicId = topicIdFromProto(command.value.topicId);
-      const replicas = assignments.map(assignmentFromProto);
-      return {
-        kind: 'create-topic',
-        name,
-        topicId,
-        assignments: replicas,
-        config: toMap(config),
-        internal,
-        ...(restoreId !== '' && { restoreId }),
-      };
-    }
+    case 'createTopic':
+      return createTopicFromProto(command.value);
     case 'finishRestore':
       return { kind: 'finish-restore', restoreId: command.value.restoreId };
     case 'deleteTopic':
@@ -222,6 +209,8 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
       return failureFromProto(command.value);
     case 'electUnclean':
       return uncleanFromProto(command.value);
+    case 'alterSchemas':
+      return schemasFromProto(command.value);
     case 'alterSecurity':
       return securityFromProto(command.value);
     case 'setFeatures':
@@ -234,6 +223,36 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
     default:
       return unreachable(command);
   }
+}
+
+function createTopicToProto({ name, topicId, assignments, config, internal, restoreId = '' }: CreateTopic) {
+  return {
+    name,
+    topicId,
+    assignments: assignments.map(assignmentToProto),
+    config: toObject(config),
+    internal,
+    restoreId,
+  };
+}
+
+function createTopicFromProto({
+  name,
+  topicId,
+  assignments,
+  config,
+  internal,
+  restoreId,
+}: CreateTopicCommand): CreateTopic {
+  return {
+    kind: 'create-topic',
+    name,
+    topicId: topicIdFromProto(topicId),
+    assignments: assignments.map(assignmentFromProto),
+    config: toMap(config),
+    internal,
+    ...(restoreId !== '' && { restoreId }),
+  };
 }
 
 function registerToProto({ endpoints, features, previousBrokerEpoch, ...rest }: RegisterBroker) {

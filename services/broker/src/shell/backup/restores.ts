@@ -237,8 +237,8 @@ export class Restores {
   ): Promise<void> {
     const { calls, watch } = this.#options;
     const newTopics = planned.map(({ topic }) => {
-      const { name = '', partitionCount = 0, config = {} } = topic?.state ?? {};
-      return { name, partitionCount, config, replicationFactor: topic?.replicationFactor ?? 1 };
+      const { name = '', partitionCount = 0, config = {}, schemas = [] } = topic?.state ?? {};
+      return { name, partitionCount, config, schemas, replicationFactor: topic?.replicationFactor ?? 1 };
     });
     const entries = isFirst ? chunksOf(plan.security, 1_000).map((security) => ({ security })) : [];
     for (const part of [...entries, { newTopics, ...(isFirst && { clusterConfig: plan.clusterConfig }) }]) {

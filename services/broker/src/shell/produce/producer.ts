@@ -49,6 +49,7 @@ import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { AppendConditions } from './append-conditions.ts';
 import { traceAppend } from './append-events.ts';
+import type { SchemaEnforcer } from './schema-enforcer.ts';
 import type { VerificationQueue } from './verification-queue.ts';
 
 export interface ProducerOptions {
@@ -62,6 +63,7 @@ export interface ProducerOptions {
   readonly enlister: Pick<Enlister, 'enlistPartition'>;
   readonly verification: Pick<VerificationQueue, 'admit'>;
   readonly conditions: Pick<AppendConditions, 'admit'>;
+  readonly schemas: Pick<SchemaEnforcer, 'check'>;
   /** The limits on a batch other than its size, which is a topic setting. */
   readonly batchLimits: BatchLimits;
   /** Throws NOT_AVAILABLE while this broker is catching up or fenced, and SHUTTING_DOWN while it is stopping. */
@@ -166,7 +168,7 @@ export class Producer {
   }
 
   #submit(ask: AppendCommand, batchOf: (replica: Replica) => Uint8Array, tell: TellOutcome, lease?: Lease): void {
-    const { clock, verification } = this.#options;
+    const { clock, verification, schemas } = this.#options;
     try {
       ask.rights?.require('WRITE', 'topic', ask.target.topic);
       if (ask.transactionalId) ask.rights?.require('WRITE', 'transactional_id', ask.transactionalId);
@@ -179,7 +181,9 @@ export class Producer {
         if (refusal === undefined) this.#resume({ ...ask, callMs }, batch, tell, lease);
         else this.#refuse(refusal, tell);
       };
-      if (verification.admit(replica.name, batch, lease, proceed)) this.#append(replica, rule, ask, batch, tell, lease);
+      const check = replica.config.enforcesSchema ? () => schemas.check(replica.topicId, batch.bytes) : undefined;
+      if (verification.admit(replica.name, batch, lease, proceed, check))
+        this.#append(replica, rule, ask, batch, tell, lease);
     } catch (error) {
       this.#refuse(error, tell);
     }

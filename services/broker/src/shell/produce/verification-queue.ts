@@ -1,8 +1,8 @@
 /**
- * Verifies compressed batches before they are appended (`verifyCompressed`), without changing the order of a
- * partition's batches. Frame headers are checked at once, and so are small batches, within an allowance per turn of the
- * event loop. The others go to a worker thread. While one is there, every later batch for its partition waits,
- * compressed or not.
+ * Verifies batches before they are appended, without changing the order of a partition's batches. Of a compressed batch
+ * (`verifyCompressed`), frame headers are checked at once, and so are small batches, within an allowance per turn of the
+ * event loop. The others go to a worker thread. A batch may also need a check of its records, such as against a schema.
+ * While one batch is being verified, every later batch for its partition waits.
  *
  * Whatever is refused here has not been written.
  */
@@ -52,12 +52,19 @@ export class VerificationQueue {
   /**
    * Returns true if the batch may be appended at once. Otherwise it retains `lease` and calls `proceed` later, in the
    * order of the calls for that partition. Throws the errors of `verifyCompressed` that it finds at once, and
-   * LIMIT_EXCEEDED.
+   * LIMIT_EXCEEDED. `checkRecords` runs once the batch is known to be well formed, and rejects to refuse it.
    */
-  admit(partition: string, batch: ValidatedBatch, lease: Lease | undefined, proceed: Proceed): boolean {
+  admit(
+    partition: string,
+    batch: ValidatedBatch,
+    lease: Lease | undefined,
+    proceed: Proceed,
+    checkRecords?: () => Promise<void>,
+  ): boolean {
     const { compressed, bytes } = batch;
     const unverified = compressed === undefined || this.#verifyInline(compressed) ? undefined : compressed;
-    if (unverified === undefined && !this.#lanes.has(partition)) return true;
+    const isVerified = unverified === undefined && checkRecords === undefined;
+    if (isVerified && !this.#lanes.has(partition)) return true;
 
     const lane = this.#lanes.get(partition) ?? { size: 0, last: Promise.resolve() };
     if (lane.size >= waitingPerPartitionMax || !this.#waiting.fits(bytes.length)) {
@@ -68,7 +75,8 @@ export class VerificationQueue {
     lane.size++;
     this.#waiting.adjust(bytes.length);
     lease?.retain();
-    lane.last = Promise.all([unverified && this.#verifyOnThread(unverified, lane), lane.last]).then(([refusal]) => {
+    const verdict = isVerified ? undefined : this.#verify(unverified, lane, checkRecords);
+    lane.last = Promise.all([verdict, lane.last]).then(([refusal]) => {
       this.#waiting.release(bytes.length);
       proceed(refusal);
       lease?.release();
@@ -98,9 +106,14 @@ export class VerificationQueue {
     this.#inlineBytes = 0;
   };
 
-  async #verifyOnThread(records: CompressedRecords, lane: Lane): Promise<DomainError | undefined> {
+  async #verify(
+    records: CompressedRecords | undefined,
+    lane: Lane,
+    checkRecords: (() => Promise<void>) | undefined,
+  ): Promise<DomainError | undefined> {
     try {
-      await this.#options.inflater.verify(records, lane);
+      if (records !== undefined) await this.#options.inflater.verify(records, lane);
+      await checkRecords?.();
       return undefined;
     } catch (error) {
       if (isDomainError(error)) return error;

@@ -24,7 +24,15 @@ import {
   type PartitionId,
   type TopicId,
 } from '@fleetmq/shared';
-import type { AddPartitions, AlterConfig, Assignment, CreateTopic, DeleteTopic, FinishRestore } from '../commands.ts';
+import type {
+  AddPartitions,
+  AlterConfig,
+  AlterSchemas,
+  Assignment,
+  CreateTopic,
+  DeleteTopic,
+  FinishRestore,
+} from '../commands.ts';
 import { chooseLeader, membersOf } from '../elect.ts';
 import { MoveTally } from '../moves.ts';
 import type { Applied, ApplyContext, MetadataView } from '../view.ts';
@@ -97,6 +105,24 @@ export function applyAlterConfig(view: MetadataView, command: AlterConfig, conte
   const config = alteredConfig(topic.config, command);
   if (equalValues(config, topic.config)) return { events: [], result: undefined };
   return { events: [{ kind: 'topic-changed', topic: { ...topic, config } }], result: undefined };
+}
+
+export function applyAlterSchemas(view: MetadataView, command: AlterSchemas): Applied<undefined> {
+  const { schemas: before = [], lastSchemaVersion = 0, ...rest } = requireTopic(view, command.topicId);
+  const isAsPlanned = equalValues(
+    before.map(({ version }) => version),
+    command.expectedVersions,
+  );
+  if (!isAsPlanned || command.add.some(({ version }) => version <= lastSchemaVersion)) {
+    throw new DomainError('STALE_EPOCH', `the schema of topic ${rest.name} was changed by another request`);
+  }
+  const schemas = [...before.filter(({ version }) => !command.remove.includes(version)), ...command.add];
+  const topic = {
+    ...rest,
+    ...(schemas.length > 0 && { schemas }),
+    lastSchemaVersion: command.add.at(-1)?.version ?? lastSchemaVersion,
+  };
+  return { events: [{ kind: 'topic-changed', topic }], result: undefined };
 }
 
 function alterClusterConfig(

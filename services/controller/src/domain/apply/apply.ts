@@ -29,6 +29,7 @@ import { applyAlterSecurity } from './apply-security.ts';
 import {
   applyAddPartitions,
   applyAlterConfig,
+  applyAlterSchemas,
   applyCreateTopic,
   applyDeleteTopic,
   applyFinishRestore,
@@ -86,6 +87,8 @@ function decide(view: MetadataView, command: MetadataCommand, context: ApplyCont
       return applyAddPartitions(view, command);
     case 'alter-config':
       return applyAlterConfig(view, command, context);
+    case 'alter-schemas':
+      return applyAlterSchemas(view, command);
     case 'change-isr':
       return applyChangeIsr(view, command, context);
     case 'elect-leader':

@@ -27,6 +27,7 @@ import { type LogEnd, ProvenLogs } from '../../domain/proven-logs.ts';
 import { type MetadataView, metadataLevel } from '../../domain/view.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { Proposals } from '../raft/propose.ts';
+import { BrokerVersions } from './broker-versions.ts';
 import { inTurns } from './in-turns.ts';
 import type { LeaderView } from './leader-view.ts';
 
@@ -55,6 +56,7 @@ export interface BrokerSessionsOptions {
 const roundSessions = 10;
 
 export class BrokerSessions implements Disposable {
+  readonly versions: BrokerVersions;
   readonly #options: BrokerSessionsOptions;
   readonly #liveness: Liveness;
   readonly #provenLogs = new ProvenLogs();
@@ -78,6 +80,7 @@ export class BrokerSessions implements Disposable {
 
   constructor(options: BrokerSessionsOptions) {
     this.#options = options;
+    this.versions = new BrokerVersions(options.view, options.timers);
     this.#liveness = new Liveness(options);
     this.#checkMs = Math.max(10, options.sessionTimeoutMs / 10);
     this.#checkedAtMs = options.clock.monotonicMs();
@@ -105,6 +108,7 @@ export class BrokerSessions implements Disposable {
     const { view, leader, clock } = this.#options;
     const before = await leader.plan({ signal, validateOnly: false }, (image) => requireLife(image, beat));
     this.#heard(beat);
+    this.versions.note(beat.brokerId, beat.metadataVersion);
     this.#noteFailures(beat);
     // A dead disk fails every log at once. Handling them sequentially would exceed the heartbeat's deadline.
     await inTurns(beat.failedPartitions, (failed) => this.#giveUp(beat, failed, signal));

@@ -13,7 +13,7 @@
  * has a stamp, the timestamp of its log entry, and a watcher with another stamp gets no events. A Raft snapshot stores no
  * stamp, so a watcher that cannot be checked gets a snapshot, which is correct whatever it had before.
  */
-import type { MetadataEvent } from '@fleetmq/metadata';
+import { type MetadataEvent, schemaBytesOf } from '@fleetmq/metadata';
 import { encodeEvents, type SnapshotPages } from '@fleetmq/metadata/wire';
 import { assert, DomainError, type Logger, type MetadataVersion, type Timers } from '@fleetmq/shared';
 import { differentHistory, olderMetadata } from '../../domain/history-mismatch.ts';
@@ -73,6 +73,11 @@ interface Change {
 const sliceItems = 2_000;
 const slicePauseMs = 1;
 
+/** The limits on the history and on a response count events, so one that carries schemas counts as many. */
+function weightOf(event: MetadataEvent): number {
+  return event.kind === 'topic-changed' ? 1 + Math.floor(schemaBytesOf(event.topic) / 256) : 1;
+}
+
 export class MetadataFeed {
   readonly #options: MetadataFeedOptions;
   /** Sorted by version. The first `#dropped` entries have been evicted. */
@@ -99,8 +104,9 @@ export class MetadataFeed {
 
   /** Records events that the state machine has applied. */
   add(events: readonly MetadataEvent[], version: MetadataVersion, stamp: number): void {
-    this.#history.push({ version, stamp, eventCount: events.length, events });
-    this.#eventCount += events.length;
+    const eventCount = events.reduce((sum, event) => sum + weightOf(event), 0);
+    this.#history.push({ version, stamp, eventCount, events });
+    this.#eventCount += eventCount;
     while (this.#eventCount > this.#options.historyEventsMax && this.#dropped < this.#history.length) {
       const oldest = this.#history[this.#dropped++] as Change;
       this.#eventCount -= oldest.eventCount;

@@ -1,10 +1,13 @@
 /** Writes a Kafka connection's batches on one ProduceStream, which keeps them in order per partition across failovers. */
+import { fromBinary } from '@bufbuild/protobuf';
+import { ProduceResponseSchema } from '@fleetmq/gen/client/producer';
 import {
   concatBytes,
   DomainError,
   type ErrorName,
   encodeMs,
   encodeTopicPartition,
+  InvalidRecords,
   readErrorCode,
   readErrorMessage,
   readUint53,
@@ -121,5 +124,8 @@ function decodeResponse(response: Uint8Array): { readonly id: number; readonly r
     else if (field === 3) offset = readUint53(reader, 'offset');
     else if (field === 7) id = readUint53(reader, 'correlation_id');
   });
+  if (code === 'SCHEMA_VIOLATION') {
+    return { id, result: new InvalidRecords(message, fromBinary(ProduceResponseSchema, response).recordErrors) };
+  }
   return { id, result: code === undefined ? offset : new DomainError(code, message) };
 }

@@ -18,7 +18,13 @@ import {
 import type { ProduceRequest, ProduceResponse } from '@fleetmq/kafka/messages';
 import { effectiveTopicConfig, type TopicConfig } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
-import { DomainError, formatTopicPartition, isDomainError, type TopicPartitionName } from '@fleetmq/shared';
+import {
+  DomainError,
+  formatTopicPartition,
+  InvalidRecords,
+  isDomainError,
+  type TopicPartitionName,
+} from '@fleetmq/shared';
 import { isKnown, locate } from '../../domain/locate.ts';
 import { BatchStream, type WriteResult } from './batch-stream.ts';
 import { assertPossible, topicNames, unknownTopicId } from './partitions.ts';
@@ -38,6 +44,8 @@ const produceErrors: ErrorTable = {
   ...partitionErrors,
   CORRUPT_BATCH: 'INVALID_RECORD',
   INVALID_REQUEST: 'INVALID_RECORD',
+  SCHEMA_VIOLATION: 'INVALID_RECORD',
+  SCHEMA_NOT_FOUND: 'INVALID_RECORD',
   RECORD_TOO_LARGE: 'MESSAGE_TOO_LARGE',
   UNSUPPORTED_CODEC: 'UNSUPPORTED_COMPRESSION_TYPE',
   NOT_ENOUGH_REPLICAS: 'NOT_ENOUGH_REPLICAS',
@@ -209,7 +217,13 @@ export class KafkaProducer {
       this.#retrying.add(key);
     const failure = failureOf(outcome, isGap ? { UNKNOWN_PRODUCER: 'OUT_OF_ORDER_SEQUENCE_NUMBER' } : errors);
     // Without a log start offset, Java's producer retries UNKNOWN_PRODUCER_ID forever.
-    return { index, ...failure, baseOffset: -1n, logStartOffset: outcome.code === 'UNKNOWN_PRODUCER' ? 0n : -1n };
+    const logStartOffset = outcome.code === 'UNKNOWN_PRODUCER' ? 0n : -1n;
+    // They tell a client which records of the batch it can send again (KIP-467).
+    const recordErrors = (outcome instanceof InvalidRecords ? outcome.records : []).map((record) => ({
+      batchIndex: record.index,
+      batchIndexErrorMessage: record.message,
+    }));
+    return { index, ...failure, baseOffset: -1n, logStartOffset, recordErrors };
   }
 }
 

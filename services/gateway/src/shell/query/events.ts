@@ -12,7 +12,7 @@ import { encodeEvent, encodeRecordEvent } from '../../wire/query.ts';
 import { subscribeToGroups } from './group-changes.ts';
 import { drained, type OpenCall, type Queries } from './queries.ts';
 import { isolationLevelOf } from './query-spec.ts';
-import { Scanner } from './scanner.ts';
+import { planQuery, Scanner } from './scanner.ts';
 import { latest } from './selection.ts';
 
 const defaultRate = 1_000;
@@ -30,7 +30,7 @@ export async function* subscribeToEvents(
   const { topics, filter, start = latest, cursor: token, clusterEvents: categories } = request;
   using call = queries.open(context, request.clientId);
   const query = { filter, select: [], groupBy: [], windowMs: 0 };
-  if (filter !== '') await deps.evaluator.run('plan', query);
+  if (filter !== '') await planQuery(deps, query, topics);
   const isolationLevel = isolationLevelOf(request);
   const params = { topics, partitions: [], start, until: undefined, token, mode: 'live', isolationLevel } as const;
   const records = new RecordFeed(await Scanner.open(deps, call, query, params), call, clock, request);

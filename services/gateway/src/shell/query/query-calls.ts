@@ -18,7 +18,7 @@ import { drained, type Queries } from './queries.ts';
 import { QueryControl } from './query-control.ts';
 import { QueryRun } from './query-run.ts';
 import { budgetsOf, queryTextOf, selectionOf } from './query-spec.ts';
-import { Scanner } from './scanner.ts';
+import { planQuery, Scanner } from './scanner.ts';
 import { Selection } from './selection.ts';
 
 interface Query {
@@ -122,7 +122,7 @@ async function* run(queries: Queries, { spec, clientId, control }: Query, contex
   using call = queries.open(context, clientId, control);
   const text = queryTextOf(spec);
   const budgets = budgetsOf(spec, deps.settings['scan-bytes']);
-  const plan = await deps.evaluator.run('plan', text);
+  const plan = await planQuery(deps, text, spec.topics);
   const params = selectionOf(spec, plan);
   const columns = plan.columns.map(({ name, isKey }) => ({ name, isKey }));
   const started = { case: 'started', value: { columns, aggregate: plan.isAggregate } } as const;

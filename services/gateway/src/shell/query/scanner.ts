@@ -5,7 +5,8 @@
  * History and live data differ only in how they are fetched. Both advance the same offsets, so no record can be missed
  * or duplicated between them, and a failed fetch, as in a leader change, is simply retried from those offsets.
  */
-import type { Chunk, Evaluator, Match, QueryText, ScanResult } from '@fleetmq/query';
+import { newestSchema } from '@fleetmq/metadata';
+import type { Chunk, Evaluator, Match, QueryPlan, QueryText, ScanResult } from '@fleetmq/query';
 import { DomainError, isDomainError, whenAborted } from '@fleetmq/shared';
 import { firstInOrder, PartitionScan } from '../../domain/query/partition-scan.ts';
 import type { FetchContext } from '../fetch/fetch-calls.ts';
@@ -42,6 +43,16 @@ const lingerMs = 20;
 const retryMs = 100;
 /** How long a partition may be unreadable before the scan fails. A failover takes much less. */
 const outageMaxMs = 30_000;
+
+/** Checks a query, including its fields if all its topics have schemas. Rejects as `Evaluator.run` does. */
+export function planQuery(
+  { evaluator, upstreams }: ScannerDeps,
+  text: QueryText,
+  topics: readonly string[],
+): Promise<QueryPlan> {
+  const schemas = [...new Set(topics)].map((topic) => newestSchema(upstreams.image.topicByName(topic)));
+  return evaluator.run('plan', { ...text, schemas: schemas.every((each) => each !== undefined) ? schemas : undefined });
+}
 
 export class Scanner {
   readonly totals = {
@@ -179,10 +190,11 @@ export class Scanner {
   }
 
   async #evaluate(chunks: ReadonlyMap<PartitionScan, Chunk>, options: ReadOptions): Promise<ScanResult> {
+    const { image } = this.#deps.upstreams;
     const sharers = this.isLive ? 1 : this.#scans.length;
     const result = await this.#deps.evaluator.run('scan', {
       query: this.#query,
-      chunks: [...chunks.values()],
+      chunks: [...chunks.values()].map((chunk) => ({ ...chunk, schema: newestSchema(image.topicByName(chunk.topic)) })),
       times: this.#selection.times,
       isBackward: this.#selection.params.mode === 'backward',
       matchesMax: options.matchesMax(),

@@ -1,0 +1,71 @@
+/** Describes which fields the values of a schema can have, so that a misspelled one is found before a record is read. */
+import type { DescField, DescMessage } from '@bufbuild/protobuf';
+import { hasCustomJsonRepresentation } from '@bufbuild/protobuf/wkt';
+
+/** Where a function returns undefined instead of a shape, the value could be anything. */
+export interface Shape {
+  /** The names that may follow a dot. Undefined if any name may. */
+  readonly fields: readonly string[] | undefined;
+  /** Whether the value may have other fields too, which the index syntax can then read. */
+  readonly isOpen: boolean;
+  /** Returns the shape of a field, or of an item if there is no name. */
+  child(name: string | undefined): Shape | undefined;
+}
+
+const scalar: Shape = { fields: [], isOpen: false, child: () => undefined };
+
+export function shapeOfMessage(desc: DescMessage): Shape | undefined {
+  if (hasCustomJsonRepresentation(desc))
+    return /\.(Any|Struct|Value|ListValue)$/.test(desc.typeName) ? undefined : scalar;
+  return {
+    fields: desc.fields.map(({ name }) => name),
+    isOpen: false,
+    child(name) {
+      const field = desc.fields.find((each) => each.name === name);
+      return field && shapeOfField(field);
+    },
+  };
+}
+
+function shapeOfField({ fieldKind, message }: DescField): Shape | undefined {
+  const item = (): Shape | undefined => (message === undefined ? scalar : shapeOfMessage(message));
+  if (fieldKind === 'list') return { fields: [], isOpen: false, child: item };
+  return fieldKind === 'map' ? { fields: undefined, isOpen: true, child: item } : item();
+}
+
+/** With any of these, an object's fields are not all in its own `properties`. */
+const addsFields = [
+  'allOf',
+  'anyOf',
+  'oneOf',
+  'if',
+  'patternProperties',
+  'dependencies',
+  'dependentSchemas',
+  '$dynamicRef',
+];
+
+/** `hops` counts the references that were followed to get here, because they may form a cycle. */
+export function shapeOfJsonSchema(root: unknown, schema: unknown = root, hops = 0): Shape | undefined {
+  const keywords: Record<string, unknown> = Object(schema);
+  const { $ref, properties, additionalProperties, items, prefixItems } = keywords;
+  if (hops > 20 || addsFields.some((keyword) => keyword in keywords)) return undefined;
+  if (typeof $ref === 'string')
+    return properties === undefined ? shapeOfJsonSchema(root, resolve(root, $ref) ?? true, hops + 1) : undefined;
+  if (properties === undefined) {
+    if (items === undefined || prefixItems !== undefined) return undefined;
+    return { fields: undefined, isOpen: true, child: () => shapeOfJsonSchema(root, items) };
+  }
+  const declared = new Map(Object.entries(Object(properties)));
+  return {
+    fields: additionalProperties ? undefined : [...declared.keys()],
+    isOpen: additionalProperties !== false,
+    child: (name) => shapeOfJsonSchema(root, declared.get(name ?? '') ?? true),
+  };
+}
+
+/** Follows only a plain JSON pointer within the document. */
+function resolve(root: unknown, reference: string): unknown {
+  const [anchor, ...names] = reference.split('/');
+  return anchor === '#' ? names.reduce((schema, name) => Object(schema)[name], root) : undefined;
+}

@@ -1,0 +1,47 @@
+/**
+ * The SchemaChecker port and its jobs. Schemas come from users, and compiling or evaluating one can take any amount of
+ * time and memory, so servers run these jobs in a child process.
+ */
+import type { RecordError } from '@fleetmq/shared';
+import type { IdentifiedSchema, SchemaDefinition, SchemaFinding } from './definition.ts';
+
+export interface SchemaJobs {
+  /** Checks a new version, and compares it with earlier ones. Throws INVALID_REQUEST if it is not a usable schema. */
+  readonly review: { readonly input: ReviewJob; readonly result: Review };
+  /** Checks the values of a batch. */
+  readonly validate: { readonly input: ValidateJob; readonly result: Validation };
+}
+
+export interface SchemaChecker {
+  /** The input must not change until the promise settles. The caller limits how many jobs it has waiting. */
+  run<Name extends keyof SchemaJobs>(name: Name, input: SchemaJobs[Name]['input']): Promise<SchemaJobs[Name]['result']>;
+}
+
+export interface ReviewJob {
+  readonly candidate: SchemaDefinition;
+  /** The newest comes first. */
+  readonly earlier: readonly (SchemaDefinition & { readonly version: number })[];
+}
+
+export interface Review {
+  /** The candidate in the form in which it is stored. */
+  readonly definition: SchemaDefinition;
+  /** Whether it equals the newest earlier version. */
+  readonly isUnchanged: boolean;
+  /** Each is reported once, for the newest version that it applies to. */
+  readonly findings: readonly (SchemaFinding & { readonly version: number })[];
+}
+
+export interface ValidateJob {
+  readonly schema: IdentifiedSchema;
+  /** A RecordBatch as its producer sent it. */
+  readonly batch: Uint8Array;
+  /** The index of the first record to check. */
+  readonly from: number;
+}
+
+export interface Validation {
+  readonly faults: readonly RecordError[];
+  /** The index at which to continue, if the job has used up its time slice. */
+  readonly next: number | undefined;
+}

@@ -1,0 +1,32 @@
+/** Runs the jobs of a SchemaChecker in a child process, which exists only while schemas are being checked. */
+import { DomainError, type Logger, type Timers } from '@fleetmq/shared';
+import { JobProcess } from '@fleetmq/shared/runtime/job-process';
+import type { SchemaJobs } from './jobs.ts';
+
+export interface ProcessCheckerOptions {
+  readonly owner: 'broker' | 'controller';
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+/** A broker's jobs end after a short time slice, so only a single slow record reaches its deadline. */
+const limits = {
+  broker: { deadlineMs: 5_000, code: 'SCHEMA_VIOLATION', subject: 'checking one record against the schema' },
+  controller: { deadlineMs: 20_000, code: 'INVALID_REQUEST', subject: 'checking the schema' },
+} as const;
+const heapBytes = 512 * 1024 * 1024;
+
+export function processChecker(options: ProcessCheckerOptions): JobProcess<SchemaJobs> {
+  const { deadlineMs, code, subject } = limits[options.owner];
+  return new JobProcess({
+    ...options,
+    name: 'schema checker',
+    entry: new URL('./child.ts', import.meta.url),
+    deadlineMs,
+    heapBytes,
+    onAborted(excess) {
+      const amount = excess === 'time' ? `${deadlineMs} ms` : `${heapBytes} bytes of memory`;
+      return new DomainError(code, `${subject} took more than ${amount}`);
+    },
+  });
+}

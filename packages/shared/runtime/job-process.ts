@@ -1,0 +1,179 @@
+/**
+ * Runs jobs that users define, such as expressions, in a child process, one at a time and in order of arrival. A worker
+ * thread would not be enough: an allocation that exceeds its heap limit can abort the whole process.
+ *
+ * The child starts with the first job and is stopped when it has been idle for a while. A job that overruns its deadline
+ * or crashes the child fails alone, and the next job starts a new child.
+ */
+import { type ChildProcess, fork } from 'node:child_process';
+import { createContext, Script } from 'node:vm';
+import { DomainError, type ErrorName, isDomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
+
+/** The input and the result of each kind of job. Both are plain data. */
+export type JobTable<Jobs> = { readonly [Name in keyof Jobs]: { readonly input: unknown; readonly result: unknown } };
+
+export interface JobProcessOptions {
+  /** What messages call the child, such as "query evaluator", and the service that it belongs to. */
+  readonly name: string;
+  readonly owner: string;
+  /** The module that calls `serveJobs`. */
+  readonly entry: URL;
+  /** How long one job may run. */
+  readonly deadlineMs: number;
+  readonly heapBytes: number;
+  /** Returns the error of a job that overran its deadline or crashed the child. */
+  readonly onAborted: (excess: 'time' | 'memory') => DomainError;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+interface JobMessage {
+  readonly name: PropertyKey;
+  readonly input: unknown;
+  readonly deadlineMs: number;
+}
+
+type Reply =
+  | { readonly kind: 'ready' }
+  | { readonly kind: 'done'; readonly result: unknown }
+  | { readonly kind: 'failed'; readonly code: ErrorName; readonly message: string; readonly retriable: boolean };
+
+type Outcome = Reply | { readonly kind: 'overdue' } | { readonly kind: 'exited'; readonly cause: string };
+
+const startMs = 30_000;
+const idleMs = 60_000;
+
+export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
+  /** The number of jobs that overran their deadline or crashed the child. */
+  abortedJobs = 0;
+  readonly #options: JobProcessOptions;
+  #child: ChildProcess | undefined;
+  #lastJob: Promise<unknown> = Promise.resolve();
+  #onOutcome: ((outcome: Outcome) => void) | undefined;
+  #idleTimer: Timer | undefined;
+  #isDisposed = false;
+
+  constructor(options: JobProcessOptions) {
+    this.#options = options;
+  }
+
+  /** The child's process ID, while there is one. */
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
+  run<Name extends keyof Jobs>(name: Name, input: Jobs[Name]['input']): Promise<Jobs[Name]['result']> {
+    const job = this.#lastJob.then(() => this.#execute({ name, input, deadlineMs: this.#options.deadlineMs }));
+    // Keeping the result or the error here would keep its memory until the next job.
+    const forget = (): void => undefined;
+    this.#lastJob = job.then(forget, forget);
+    return job;
+  }
+
+  [Symbol.dispose](): void {
+    this.#isDisposed = true;
+    this.#stop();
+    this.#onOutcome?.({ kind: 'exited', cause: 'shutdown' });
+  }
+
+  async #execute(job: JobMessage): Promise<unknown> {
+    const isNewChild = this.#child === undefined;
+    this.#idleTimer?.cancel();
+    const child = this.#child ?? (await this.#start());
+    child.send(job);
+    const outcome = await this.#nextOutcome(job.deadlineMs);
+    if (outcome.kind === 'overdue' || outcome.kind === 'exited') {
+      this.#stop();
+      this.#assertOpen();
+      // An earlier job may have filled the heap, or something else may have killed the child.
+      if (outcome.kind === 'exited' && !isNewChild) return this.#execute(job);
+      throw this.#aborted(outcome.kind === 'exited' ? outcome.cause : undefined);
+    }
+    if (!this.#isDisposed) this.#idleTimer = this.#options.timers.after(idleMs, () => this.#stop());
+    if (outcome.kind === 'failed') throw new DomainError(outcome.code, outcome.message, outcome);
+    return (outcome as Extract<Reply, { kind: 'done' }>).result;
+  }
+
+  async #start(): Promise<ChildProcess> {
+    this.#assertOpen();
+    const { name, owner, entry, heapBytes, logger } = this.#options;
+    const child = fork(entry, {
+      // Node 24 would grow the young generation throughout a long scan. A smaller one than this slows scans.
+      execArgv: ['--max-semi-space-size=16', `--max-old-space-size=${Math.ceil(heapBytes / 2 ** 20)}`],
+      // cel-js converts between time zones by way of local time, which is exact only if that has no daylight saving.
+      env: { TZ: 'UTC' },
+      serialization: 'advanced',
+      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+    });
+    this.#child = child;
+    const report = (outcome: Outcome): void => {
+      if (this.#child !== child) return;
+      if (outcome.kind === 'exited') this.#stop();
+      this.#onOutcome?.(outcome);
+    };
+    child.on('message', (reply: Reply) => report(reply));
+    child.on('error', (error) => report({ kind: 'exited', cause: error.message }));
+    child.on('exit', (code, signal) => report({ kind: 'exited', cause: signal ?? `exit code ${code}` }));
+    const outcome = await this.#nextOutcome(startMs);
+    this.#assertOpen();
+    if (outcome.kind === 'ready') return child;
+    this.#stop();
+    const cause = outcome.kind === 'exited' ? outcome.cause : `no response in ${startMs} ms`;
+    logger.error({ cause }, `the ${name} did not start`);
+    throw new DomainError('NOT_AVAILABLE', `the ${owner} could not start its ${name} (${cause})`);
+  }
+
+  #nextOutcome(withinMs: number): Promise<Outcome> {
+    return new Promise((resolve) => {
+      const timer = this.#options.timers.after(withinMs, () => this.#onOutcome?.({ kind: 'overdue' }));
+      this.#onOutcome = (outcome) => {
+        timer.cancel();
+        this.#onOutcome = undefined;
+        resolve(outcome);
+      };
+    });
+  }
+
+  #aborted(exitCause: string | undefined): DomainError {
+    const { name, onAborted, logger } = this.#options;
+    this.abortedJobs++;
+    logger.warn({ cause: exitCause ?? 'deadline' }, `the ${name} aborted a job`);
+    return onAborted(exitCause === undefined ? 'time' : 'memory');
+  }
+
+  #assertOpen(): void {
+    if (this.#isDisposed) throw new DomainError('SHUTTING_DOWN', `the ${this.#options.owner} is shutting down`);
+  }
+
+  #stop(): void {
+    this.#idleTimer?.cancel();
+    this.#child?.kill('SIGKILL');
+    this.#child = undefined;
+  }
+}
+
+/** Makes this process the child of a JobProcess. It runs one job per message, and exits when its parent disconnects. */
+export function serveJobs<Jobs extends JobTable<Jobs>>(
+  run: <Name extends keyof Jobs>(name: Name, input: Jobs[Name]['input']) => Jobs[Name]['result'],
+): void {
+  // A job may fail for every record, and capturing the stack is most of the cost of an error.
+  Error.stackTraceLimit = 0;
+  const replyTo = ({ name, input }: JobMessage): Reply => {
+    try {
+      return { kind: 'done', result: run(name as keyof Jobs, input) };
+    } catch (error) {
+      const { code, message, retriable } = isDomainError(error)
+        ? error
+        : new DomainError('UNKNOWN_ERROR', `the ${String(name)} job failed: ${error}`);
+      return { kind: 'failed', code, message, retriable };
+    }
+  };
+  const context = createContext({ run: undefined });
+  const script = new Script('run()');
+  process.on('message', (job: JobMessage) => {
+    context['run'] = () => replyTo(job);
+    // The parent kills this process at the deadline. This timeout ends it if the parent itself has been killed.
+    process.send?.(script.runInContext(context, { timeout: 2 * job.deadlineMs }));
+  });
+  process.send?.({ kind: 'ready' } satisfies Reply);
+}
