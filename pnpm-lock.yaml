@@ -904,6 +904,9 @@ importers:
       '@fleetmq/kafka':
         specifier: workspace:*
         version: link:../packages/kafka
+      '@fleetmq/schema':
+        specifier: workspace:*
+        version: link:../packages/schema
       '@fleetmq/security':
         specifier: workspace:*
         version: link:../packages/security

@@ -8,6 +8,7 @@ import {
   type ChangeIsrCommand,
   type MetadataCommand as CommandMessage,
   type CreateTopicCommand,
+  type DrainBrokerCommand,
   type ElectLeaderCommand,
   type ElectUncleanCommand,
   type FailReplicaCommand,
@@ -160,12 +161,7 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
     case 'unregisterBroker':
       return { kind: 'unregister-broker', brokerId: brokerIdFromProto(command.value.brokerId) };
     case 'drainBroker':
-      return {
-        kind: 'drain-broker',
-        ...lifeFromProto(command.value),
-        ...(command.value.stopping ? { stopping: true } : {}),
-        ...(command.value.keep ? { keep: true } : {}),
-      };
+      return drainFromProto(command.value);
     case 'createTopic':
       return createTopicFromProto(command.value);
     case 'finishRestore':
@@ -189,13 +185,15 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
       return electFromProto(command.value);
     case 'allocateProducerIds':
       return { kind: 'allocate-producer-ids', ...lifeFromProto(command.value), count: command.value.count };
-    case 'setClusterId':
+    case 'setClusterId': {
+      const { clusterId, features, firstProducerId } = command.value;
       return {
         kind: 'set-cluster-id',
-        clusterId: command.value.clusterId,
-        features: toMap(command.value.features),
-        firstProducerId: command.value.firstProducerId || undefined,
+        clusterId,
+        features: toMap(features),
+        firstProducerId: firstProducerId || undefined,
       };
+    }
     case 'startReassignment': {
       const { reassignmentId, moves, bytesPerSecondMax } = command.value;
       const throttle = throttleFromProto(bytesPerSecondMax);
@@ -274,6 +272,10 @@ function securityFromProto({ put, remove, onlyIfNoUsers }: AlterSecurityCommand)
 
 function drainToProto(command: DrainBroker) {
   return { ...lifeToProto(command), stopping: command.stopping ?? false, keep: command.keep ?? false };
+}
+
+function drainFromProto({ stopping, keep, ...life }: DrainBrokerCommand): DrainBroker {
+  return { kind: 'drain-broker', ...lifeFromProto(life), ...(stopping && { stopping }), ...(keep && { keep }) };
 }
 
 function registerFromProto(message: RegisterBrokerCommand): RegisterBroker {

@@ -1,0 +1,245 @@
+/** Schemas as an application uses them: versions, enforcement on every path, queries and backups. */
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { valueCodecOf } from '@fleetmq/client/formats';
+import { codec, connect } from '@fleetmq/client/node';
+import { Produce } from '@fleetmq/kafka/messages';
+import { kafkaBatch } from '@fleetmq/kafka/testing/batches';
+import { buildOrder } from '@fleetmq/schema/testing';
+import { restore, startBackedUp, storeDirectory } from '../backup/cluster.ts';
+import { connectWire, errorOf } from '../kafka/testing/wire-client.ts';
+
+const store = storeDirectory();
+const fleet = await startBackedUp(store.path);
+after(async () => {
+  await fleet[Symbol.asyncDispose]();
+  store.remove();
+});
+const { client } = fleet;
+const { admin } = client;
+const { schemas } = admin;
+
+const fields = 'uint64 id = 1; int32 quantity = 2 [(buf.validate.field).int32.gt = 0];';
+const v1 = buildOrder(fields);
+const v2 = buildOrder(`${fields} string note = 3;`);
+const order = valueCodecOf({ format: 'protobuf', content: v2.protobuf, message: v2.message });
+const encode = (value) => order.encode(JSON.stringify(value));
+
+async function create(topic, schema, config = { 'schema.enforce': 'true' }) {
+  await admin.createTopic(topic, { partitions: 1, config });
+  if (schema !== undefined) await schemas.set(topic, schema);
+}
+
+function storedIds(topic) {
+  const records = client.consumer({ topic, from: 'earliest', until: 'end' });
+  return Array.fromAsync(
+    records,
+    ({ valueBytes }) => valueBytes && Number(JSON.parse(order.decode(valueBytes).json).id),
+  );
+}
+
+test('versions are added, compared with all earlier ones, forced and deleted', async () => {
+  await create('versions', v1, {});
+  const numbers = async () => (await schemas.versions('versions')).map(({ version }) => version);
+  assert.equal((await schemas.set('versions', buildOrder(`// a comment\n${fields}`))).unchanged, true);
+  assert.equal((await schemas.set('versions', v2)).version, 2);
+
+  const { compatible, findings, newestVersion } = await schemas.check('versions', v1);
+  assert.deepEqual(
+    [compatible, newestVersion, findings[0].version, findings[0].field],
+    [false, 2, 2, 'shop.Order.note'],
+  );
+  await assert.rejects(schemas.set('versions', v1), { code: 'SCHEMA_INCOMPATIBLE', message: /note/ });
+  await assert.rejects(schemas.set('versions', { jsonSchema: {} }), { message: /format changed/ });
+  assert.deepEqual(await numbers(), [1, 2]);
+
+  assert.equal((await schemas.set('versions', v1, { force: true })).forced, true);
+  assert.equal((await schemas.set('versions', buildOrder(`${fields} bool gift = 3;`))).version, 4);
+  await schemas.delete('versions', { version: 4 });
+  assert.equal((await schemas.get('versions')).version, 3);
+  await assert.rejects(schemas.get('versions', { version: 4 }), {
+    code: 'SCHEMA_NOT_FOUND',
+    message: /it has 1, 2, 3/,
+  });
+  assert.deepEqual(
+    (await schemas.list()).map(({ topic, message }) => [topic, message]),
+    [['versions', 'shop.Order']],
+  );
+
+  await schemas.delete('versions');
+  assert.equal((await admin.describeTopic('versions')).topic.schema, undefined);
+  assert.equal((await schemas.set('versions', v1)).version, 5);
+});
+
+test('of two racing versions that conflict with each other, one is refused', async () => {
+  await create('race', v1, {});
+  const results = await Promise.allSettled(
+    [v2, buildOrder(`${fields} bool gift = 3;`)].map((each) => schemas.set('race', each)),
+  );
+  assert.deepEqual(results.map(({ value, reason }) => value?.version ?? reason.code).sort(), [
+    2,
+    'SCHEMA_INCOMPATIBLE',
+  ]);
+});
+
+test('what cannot be stored is refused with its cause', async () => {
+  await create('refusals');
+  const refuses = (jsonSchema, code, message) =>
+    assert.rejects(schemas.set('refusals', { jsonSchema }), { code, message });
+  await refuses('{', 'INVALID_REQUEST', /not JSON/);
+  await refuses({ description: 'x'.repeat(300_000) }, 'LIMIT_EXCEEDED', /the limit is 262144/);
+  await assert.rejects(schemas.set('missing', v1), { code: 'TOPIC_NOT_FOUND' });
+  await assert.rejects(schemas.set('refusals', { protobuf: 'text' }), { code: 'INVALID_REQUEST' });
+  await assert.rejects(admin.clusterConfig.alter({ set: { 'schema.enforce': 'true' } }), { code: 'INVALID_CONFIG' });
+
+  await using producer = client.producer();
+  await assert.rejects(producer.send({ topic: 'refusals', value: 'x' }), {
+    code: 'SCHEMA_NOT_FOUND',
+    message: /but no schema/,
+  });
+  for (const letter of 'abcd') await schemas.set('refusals', { jsonSchema: { description: letter.repeat(250_000) } });
+  await refuses({ description: 'e'.repeat(250_000) }, 'LIMIT_EXCEEDED', /delete old versions/);
+  await assert.rejects(schemas.delete('refusals'), { message: /schema.enforce=false first/ });
+});
+
+for (const [path, compression] of [
+  ['gateway', 'none'],
+  ['direct', 'none'],
+  ['direct', 'zstd'],
+]) {
+  test(`only the invalid records of a producer fail (${path}, ${compression})`, async () => {
+    const topic = `enforced-${path}-${compression}`;
+    await create(topic, v1);
+    await using own = connect(path === 'gateway' ? { url: fleet.url } : { brokers: fleet.brokerAddresses });
+    await using producer = own.producer({ compression });
+    const ids = Array.from({ length: 3_000 }, (_, id) => id);
+    const isBad = (id) => id % 700 === 3;
+    const sends = ids.map((id) => producer.send({ topic, value: encode({ id, quantity: isBad(id) ? 0 : 1 }) }));
+    const failures = (await Promise.allSettled(sends)).flatMap(({ reason }, id) => (reason ? [[id, reason.code]] : []));
+    assert.deepEqual(
+      failures,
+      ids.filter(isBad).map((id) => [id, 'SCHEMA_VIOLATION']),
+    );
+    await assert.rejects(sends[3], /version 1 of the schema of .*: field quantity breaks the rule int32.gt/);
+    assert.deepEqual(
+      await storedIds(topic),
+      ids.filter((id) => !isBad(id)),
+    );
+  });
+}
+
+test('a new version and the setting are in effect when their calls return, and tombstones always pass', async () => {
+  await create('timing', v1);
+  await using producer = client.producer();
+  const send = (value) => producer.send({ topic: 'timing', key: 'k', value });
+  await assert.rejects(send(encode({ id: 1, quantity: 1, note: 'n' })), /field number 3/);
+  await schemas.set('timing', v2);
+  await send(encode({ id: 2, quantity: 1, note: 'n' }));
+  await send(null);
+  await admin.alterTopicConfig('timing', { set: { 'schema.enforce': 'false' } });
+  await send(encode({ id: 3 }));
+  assert.deepEqual(await storedIds('timing'), [2, undefined, 3]);
+});
+
+test('a Kafka producer learns which records of its batch are at fault', async () => {
+  await create('kafka', v1);
+  const wire = await connectWire(fleet.url);
+  const records = [1, 0, 1, 0].map((quantity, id) => ({ value: encode({ id, quantity }) }));
+  const topicData = [{ name: 'kafka', partitionData: [{ index: 0, records: kafkaBatch(records) }] }];
+  const [result] = (await wire.call(Produce, { acks: -1, timeoutMs: 20_000, topicData }, 11)).responses[0]
+    .partitionResponses;
+  assert.equal(errorOf(result), 'INVALID_RECORD');
+  assert.match(result.errorMessage, /^record 1 of the batch .* field quantity/);
+  assert.deepEqual(
+    result.recordErrors.map(({ batchIndex }) => batchIndex),
+    [1, 3],
+  );
+  assert.equal(await wire.produce('kafka', [records[0], records[2]]), 0);
+  wire.socket.destroy();
+});
+
+test('a retry of a stored batch gets its first result, although the schema now refuses it', async () => {
+  await create('retry', v2);
+  const wire = await connectWire(fleet.url);
+  const write = () =>
+    wire.produce('retry', [{ value: encode({ quantity: 1, note: 'n' }) }], {
+      producerId: 77n,
+      producerEpoch: 0,
+      baseSequence: 0,
+    });
+  assert.equal(await write(), 0);
+  await schemas.set('retry', v1, { force: true });
+  assert.equal(await write(), 0);
+  wire.socket.destroy();
+});
+
+test('a JSON Schema is enforced', async () => {
+  const jsonSchema = { properties: { items: { items: { properties: { price: { minimum: 0 } } } } } };
+  await create('json', { jsonSchema });
+  await using producer = client.producer();
+  await producer.send({ topic: 'json', value: '{"items": [{"price": 1}]}' });
+  await assert.rejects(
+    producer.send({ topic: 'json', value: '{"items": [{}, {"price": -1}]}' }),
+    /field items\[1\].price /,
+  );
+  await assert.rejects(producer.send({ topic: 'json', value: 'text' }), /is not JSON/);
+});
+
+test('a rule that never ends refuses its record, while other topics keep working', async () => {
+  const expression = 'this.n.all(a, this.n.all(b, this.n.all(c, this.n.all(d, a + b + c + d >= 0))))';
+  await create(
+    'slow',
+    buildOrder(
+      `repeated int32 n = 1; option (buf.validate.message).cel = { id: "slow", expression: "${expression}" };`,
+    ),
+  );
+  await create('plain', undefined, {});
+  const slow = valueCodecOf(await schemas.get('slow'));
+  await using producer = client.producer({ value: codec.bytes });
+  let isRefused = false;
+  const refusal = assert
+    .rejects(producer.send({ topic: 'slow', value: slow.encode(`{"n": [${Array(2_000).fill(1)}]}`) }), {
+      code: 'SCHEMA_VIOLATION',
+      message: /took more than 5000 ms/,
+    })
+    .then(() => (isRefused = true));
+  for (let i = 0; i < 5; i++) await producer.send({ topic: 'plain', value: new Uint8Array(1) });
+  assert.equal(isRefused, false);
+  await refusal;
+  await producer.send({ topic: 'slow', value: slow.encode('{"n": [1]}') });
+});
+
+test('a query decodes by the schema, counts what does not decode, and refuses a misspelled field', async () => {
+  await create('queried', v1, {});
+  await using producer = client.producer();
+  const values = [
+    encode({ id: '9007199254740993', quantity: 2 }),
+    'not protobuf',
+    encode({ id: '9007199254740992', quantity: 3 }),
+    null,
+  ];
+  await producer.send(values.map((value) => ({ topic: 'queried', key: 'k', value })));
+  const query = client.query({
+    topic: 'queried',
+    filter: 'value != null && value.id > 9007199254740992',
+    select: ['value.id as id'],
+  });
+  assert.deepEqual(await Array.fromAsync(query, (row) => row.json), ['{"id":9007199254740993}']);
+  assert.equal(query.progress.failedRecords, 1);
+  assert.match(query.progress.firstFailure, /^offset 1 of queried-0: /);
+  await assert.rejects(
+    Array.fromAsync(client.query({ topic: 'queried', filter: 'value.quantiy > 0' })),
+    /did you mean quantity/,
+  );
+});
+
+test('a restored topic has its versions and enforces them', async () => {
+  await create('saved', v1);
+  await schemas.set('saved', v2);
+  await admin.backup.sync();
+  await restore(client, { topic: 'saved', newName: 'restored' });
+  const withoutTopic = async (topic) => (await schemas.versions(topic)).map(({ topic: _, ...version }) => version);
+  assert.deepEqual(await withoutTopic('restored'), await withoutTopic('saved'));
+  await using producer = client.producer();
+  await assert.rejects(producer.send({ topic: 'restored', value: encode({}) }), { code: 'SCHEMA_VIOLATION' });
+});
