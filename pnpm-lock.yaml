@@ -186,6 +186,9 @@ importers:
       '@fleetmq/metadata':
         specifier: workspace:*
         version: link:../packages/metadata
+      '@fleetmq/schema':
+        specifier: workspace:*
+        version: link:../packages/schema
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../packages/shared

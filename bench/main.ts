@@ -2,14 +2,15 @@
  * `npm run bench`: measures the product on this machine, with real processes on a real disk. The suites: `data` is what one
  * client gets out of brokers and gateway, `peers` the same for other systems beside it, `apps` the loads of typical applications,
  * `requests` callers that await each record or commit, `backup` backing up and restoring, `queues` jobs compared with BullMQ,
- * `tables` loading and updating tables, `security` the cost of TLS and ACLs, `ci` a check of a minute against
+ * `tables` loading and updating tables, `schemas` queries on protobuf and the cost of enforcement,
+ * `security` the cost of TLS and ACLs, `ci` a check of a minute against
  * committed ratios, `controllers` the metadata quorum, `moves` what clients feel while replicas move and brokers restart, `hostile`
  * what they feel beside callers that mean harm, `groups` consumer groups and transactions beside Kafka, `queries` scans at a gateway,
  * `load` bulk loads, `kafka` Kafka clients at a gateway, and `plots` regenerates the charts and figures of docs/benchmarks.md and the README from results.
  * Figures are printed and written below `bench/results`, pictures below `docs/img`;
  * those of a run that is not the whole suite below `bench/results/scratch`.
  *
- *   npm run bench -- [--suite data|peers|apps|requests|backup|queues|tables|security|ci|controllers|moves|hostile|groups|queries|load|kafka|footprint|plots] [--only CASE,...] [--quick] [--runs 3] [--scale 1]
+ *   npm run bench -- [--suite data|peers|apps|requests|backup|queues|tables|schemas|security|ci|controllers|moves|hostile|groups|queries|load|kafka|footprint|plots] [--only CASE,...] [--quick] [--runs 3] [--scale 1]
  *                    [--out DIR] [--plots DIR] [--folder DIR] [--update] [--server-node-options=OPTIONS]
  */
 
@@ -38,6 +39,7 @@ import { endChildren } from './processes.ts';
 import { queriesSuite } from './queries/suite.ts';
 import { queuesSuite } from './queues.ts';
 import { requestsSuite } from './requests/suite.ts';
+import { schemasSuite } from './schemas.ts';
 import { securitySuite } from './security.ts';
 import type { SuiteOptions } from './suite.ts';
 import { tablesSuite } from './tables.ts';
@@ -51,6 +53,7 @@ const suites: Readonly<Record<string, (options: SuiteOptions) => Promise<void>>>
   backup: (options) => runCases(backupSuite, options),
   queues: (options) => runCases(queuesSuite, options),
   tables: (options) => runCases(tablesSuite, options),
+  schemas: (options) => runCases(schemasSuite, options),
   ci: checkRatios,
   controllers: (options) => runParts(controllersSuite, options),
   moves: (options) => runParts(movesSuite, options),

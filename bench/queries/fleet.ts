@@ -64,7 +64,7 @@ export class QueryFleet implements AsyncDisposable {
   }
 }
 
-function* orders(
+export function* orders(
   topic: string,
   count: number,
 ): Iterable<{ topic: string; partition: number; key: string; value: string }> {

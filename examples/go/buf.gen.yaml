@@ -2,6 +2,7 @@ version: v2
 inputs:
   - directory: ../../proto
     paths: [../../proto/client, ../../proto/common]
+  - directory: ../proto
 managed:
   enabled: true
   override:

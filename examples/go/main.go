@@ -1,4 +1,4 @@
-// Writes a record to the topic "greetings", then prints all records of that topic.
+// Writes a protobuf message to the topic "postcards", then prints all records of that topic.
 package main
 
 import (
@@ -7,18 +7,22 @@ import (
 	"crypto/rand"
 	"fmt"
 	"log"
+	mathrand "math/rand/v2"
 	"os"
 	"strings"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"example.com/greetings/stubs/client"
 	"example.com/greetings/stubs/common"
+	"example.com/greetings/stubs/example"
 )
 
-const topic = "greetings"
+const topic = "postcards"
 
 type result interface {
 	GetErrorCode() common.ErrorCode
@@ -35,10 +39,14 @@ func check(r result, err error) {
 	}
 }
 
-func produce(ctx context.Context, conn *grpc.ClientConn, value string) uint64 {
+func produce(ctx context.Context, conn *grpc.ClientConn, postcard *example.Postcard) uint64 {
+	value, err := proto.Marshal(postcard)
+	if err != nil {
+		log.Fatal(err)
+	}
 	response, err := client.NewProducerServiceClient(conn).Produce(ctx, &client.ProduceRequest{
 		TopicPartition: &common.TopicPartition{Topic: topic, Partition: 0},
-		Records:        []*common.Record{{Value: []byte(value)}},
+		Records:        []*common.Record{{Value: value}},
 		Acks:           common.AcknowledgmentLevel_ACK_ALL, // The default, ACK_NONE, can lose records.
 		IdempotencyKey: rand.Text(),                        // Makes it safe to retry this request.
 	})
@@ -81,6 +89,13 @@ func main() {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 
-	fmt.Println("wrote offset", produce(ctx, conn, "hello from Go"))
-	consume(ctx, conn, func(record *common.Record) { fmt.Printf("read %s\n", record.Value) })
+	postcard := &example.Postcard{Id: mathrand.Uint64(), Text: "hello from Go", SentAt: timestamppb.Now()}
+	fmt.Println("wrote offset", produce(ctx, conn, postcard))
+	consume(ctx, conn, func(record *common.Record) {
+		var read example.Postcard
+		if err := proto.Unmarshal(record.Value, &read); err != nil {
+			log.Fatal(err)
+		}
+		fmt.Println("read", read.Id, read.Text)
+	})
 }

@@ -1,5 +1,6 @@
-"""Writes a record to the topic `greetings`, then prints all records of that topic."""
+"""Writes a protobuf message to the topic `postcards`, then prints all records of that topic."""
 import os
+import random
 import sys
 import uuid
 from pathlib import Path
@@ -8,11 +9,13 @@ import grpc
 
 # grpcio-tools compiles the .proto files on import. An application would generate the stubs once, at build time.
 sys.path.append(str(Path(__file__).resolve().parents[2] / "proto"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "proto"))
+example = grpc.protos("example/postcard.proto")
 types = grpc.protos("common/types.proto")
 producer, producer_grpc = grpc.protos_and_services("client/producer.proto")
 consumer, consumer_grpc = grpc.protos_and_services("client/consumer.proto")
 
-TOPIC = "greetings"
+TOPIC = "postcards"
 
 
 def check(result):
@@ -22,10 +25,10 @@ def check(result):
     return result
 
 
-def produce(channel, value):
+def produce(channel, postcard):
     request = producer.ProduceRequest(
         topic_partition=types.TopicPartition(topic=TOPIC, partition=0),
-        records=[types.Record(value=value.encode())],
+        records=[types.Record(value=postcard.SerializeToString())],
         acks=types.ACK_ALL,  # The default, ACK_NONE, can lose records.
         idempotency_key=str(uuid.uuid4()),  # Makes it safe to retry this request.
     )
@@ -52,6 +55,9 @@ def consume(channel):
 
 address = os.environ.get("FLEETMQ_URL", "127.0.0.1:7600").removeprefix("http://")
 with grpc.insecure_channel(address) as channel:
-    print("wrote offset", produce(channel, "hello from Python"))
+    postcard = example.Postcard(id=random.getrandbits(64), text="hello from Python")
+    postcard.sent_at.GetCurrentTime()
+    print("wrote offset", produce(channel, postcard))
     for record in consume(channel):
-        print("read", record.value.decode(errors="replace"))
+        read = example.Postcard.FromString(record.value)
+        print("read", read.id, read.text)

@@ -1,14 +1,16 @@
 /** Runs every program in examples/ as its README describes, against one open cluster and one secured one. */
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
+import { execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
+import { valueCodecOf } from '@fleetmq/client/formats';
 import { codec } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
+import { ConsoleTab } from '../console/testing/console-tab.ts';
 import { buf, hasCommand, pythonClient } from '../foreign/toolchains.ts';
 
 const examples = join(import.meta.dirname, '../../examples');
@@ -18,9 +20,15 @@ let fleet: Fleet;
 let env: NodeJS.ProcessEnv;
 
 before(async () => {
-  const topics = { sales: { partitions: 1 }, greetings: { partitions: 3 } };
+  const topics = { sales: { partitions: 1 }, postcards: { partitions: 3, config: { 'schema.enforce': 'true' } } };
   fleet = await startFleet({ controllers: 1, brokers: 1, topics });
-  await fleet.client.producer().send('greetings', 'hello from Node', { partition: 2 });
+  const { schemas } = fleet.client.admin;
+  await schemas.set('postcards', {
+    protobuf: execFileSync(buf, ['build', join(examples, 'proto'), '-o', '-']),
+    message: 'example.Postcard',
+  });
+  const postcard = valueCodecOf(await schemas.get('postcards')).encode('{"id": 1, "text": "hello from Node"}');
+  await fleet.client.producer().send('postcards', postcard, { partition: 2 });
   env = { ...process.env, FLEETMQ_URL: fleet.url, PORT: '0', GOFLAGS: '-buildvcs=false' };
 });
 after(() => fleet[Symbol.asyncDispose]());
@@ -155,12 +163,17 @@ test('a page produces and subscribes with scoped tokens, across renewals and den
   assert.equal(await page.getByRole('status').textContent(), 'Live');
 });
 
-async function assertGreets(language, runExample) {
-  const [wrote, ...lines] = (await runExample).trimEnd().split('\n');
-  assert.match(wrote, /^wrote offset \d+$/);
-  assert.ok(lines.includes(`read hello from ${language}`));
-  const stored = (await read('greetings')).map((value) => `read ${value}`);
-  assert.deepEqual(lines.sort(), stored.sort());
+/** The program reads every partition, and the console shows its record with the exact ID. */
+async function assertGreets(language, running) {
+  const output = await running;
+  assert.match(output, /^wrote offset \d+$/m);
+  assert.match(output, /^read 1 hello from Node$/m);
+  const [, id] = new RegExp(`^read (\\d+) hello from ${language}$`, 'm').exec(output);
+  if (needsChromium.skip) return;
+  await using browser = await launchChromium();
+  const tab = await ConsoleTab.open(browser, fleet.url);
+  await tab.go('topics/postcards');
+  await tab.sees(`{"id":"${id}","text":"hello from ${language}","sent_at":"`);
 }
 
 test('Python', { skip: !python && 'pip is not installed' }, async () => {

@@ -110,7 +110,7 @@ for (const [path, compression] of [
   test(`only the invalid records of a producer fail (${path}, ${compression})`, async () => {
     const topic = `enforced-${path}-${compression}`;
     await create(topic, v1);
-    await using own = connect(path === 'gateway' ? { url: fleet.url } : { brokers: fleet.brokerAddresses });
+    await using own = await connect(path === 'gateway' ? { url: fleet.url } : { brokers: fleet.brokers });
     await using producer = own.producer({ compression });
     const ids = Array.from({ length: 3_000 }, (_, id) => id);
     const isBad = (id) => id % 700 === 3;
@@ -221,14 +221,14 @@ test('a query decodes by the schema, counts what does not decode, and refuses a 
   await producer.send(values.map((value) => ({ topic: 'queried', key: 'k', value })));
   const query = client.query({
     topic: 'queried',
-    filter: 'value != null && value.id > 9007199254740992',
+    where: 'value != null && value.id > 9007199254740992',
     select: ['value.id as id'],
   });
-  assert.deepEqual(await Array.fromAsync(query, (row) => row.json), ['{"id":9007199254740993}']);
+  assert.deepEqual(await Array.fromAsync(query, ({ values }) => values.id), [9007199254740993n]);
   assert.equal(query.progress.failedRecords, 1);
   assert.match(query.progress.firstFailure, /^offset 1 of queried-0: /);
   await assert.rejects(
-    Array.fromAsync(client.query({ topic: 'queried', filter: 'value.quantiy > 0' })),
+    Array.fromAsync(client.query({ topic: 'queried', where: 'value.quantiy > 0' })),
     /did you mean quantity/,
   );
 });
