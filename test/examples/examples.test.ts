@@ -167,7 +167,9 @@ test('a page produces and subscribes with scoped tokens, across renewals and den
 async function assertGreets(language, running) {
   const output = await running;
   assert.match(output, /^wrote offset \d+$/m);
-  assert.match(output, /^read 1 hello from Node$/m);
+  const { decode } = valueCodecOf(await fleet.client.admin.schemas.get('postcards'));
+  const stored = (await read('postcards', { value: codec.bytes })).map((value) => JSON.parse(decode(value).json));
+  assert.deepEqual(output.match(/^read .*/gm).sort(), stored.map(({ id, text }) => `read ${id} ${text}`).sort());
   const [, id] = new RegExp(`^read (\\d+) hello from ${language}$`, 'm').exec(output);
   if (needsChromium.skip) return;
   await using browser = await launchChromium();
