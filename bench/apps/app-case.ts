@@ -34,7 +34,8 @@ export interface Comparison {
   readonly unit: string;
   readonly value: number;
   readonly baseline: number;
-  readonly target: { readonly atLeast: number } | { readonly atMost: number };
+  /** Absent if the figure is only reported. */
+  readonly target?: { readonly atLeast: number } | { readonly atMost: number };
   /** More figures of the two sides, which only the JSON results keep. */
   readonly details?: { readonly value: object; readonly baseline: object };
 }

@@ -29,15 +29,19 @@ function rowsOf({ rounds, peakMb }: AppResult): string[][] {
   return (rounds[0] ?? []).map(({ title, unit, target }, index) => {
     const samples = rounds.map((round) => round[index] as Comparison);
     const ratios = samples.map(({ value, baseline }) => value / baseline);
-    const isMet = 'atLeast' in target ? median(ratios) >= target.atLeast : median(ratios) <= target.atMost;
     return [
       `${title}, ${unit}`,
       formatNumber(median(samples.map(({ value }) => value))),
       formatNumber(median(samples.map(({ baseline }) => baseline))),
       formatSpread(ratios),
-      'atLeast' in target ? `at least ${target.atLeast}` : `at most ${target.atMost}`,
-      isMet ? 'yes' : 'no',
+      ...verdictOf(target, median(ratios)),
       formatCount(peakMb),
     ];
   });
+}
+
+function verdictOf(target: Comparison['target'], ratio: number): [target: string, isMet: string] {
+  if (target === undefined) return ['', ''];
+  if ('atLeast' in target) return [`at least ${target.atLeast}`, ratio >= target.atLeast ? 'yes' : 'no'];
+  return [`at most ${target.atMost}`, ratio <= target.atMost ? 'yes' : 'no'];
 }
