@@ -107,6 +107,9 @@ function adviceOf(error: DomainError): string | undefined {
   // Waiting would not help, and the message says what does.
   if (code === 'LIMIT_EXCEEDED' && !retriable) return undefined;
   if (code === 'TOPIC_NOT_FOUND') return 'fleetmq topic list, or fleetmq topic create';
+  if (code === 'SCHEMA_NOT_FOUND') return 'fleetmq schema list, or fleetmq schema set';
+  if (code === 'SCHEMA_INCOMPATIBLE') return 'undo the changes, which fleetmq schema check lists, or add --force';
+  if (code === 'SCHEMA_VIOLATION') return 'correct the record to match fleetmq schema get';
   if (code === 'GROUP_NOT_FOUND') return 'fleetmq group list';
   if (code === 'UNKNOWN_PRODUCER') return 'fleetmq txn list';
   return errorCatalogue[code].advice;

@@ -27,6 +27,7 @@ import { addProduce } from './grammar/produce.ts';
 import { addEvents, addQuery } from './grammar/query.ts';
 import { addQueue } from './grammar/queue.ts';
 import { addQuota } from './grammar/quota.ts';
+import { addSchema } from './grammar/schema.ts';
 import { addServer } from './grammar/server.ts';
 import { addToken } from './grammar/token.ts';
 import { addTopic } from './grammar/topic.ts';
@@ -37,6 +38,7 @@ import { isPipeError, type Terminal, write } from './terminal.ts';
 
 const groups = [
   addTopic,
+  addSchema,
   addProduce,
   addLoad,
   addConsume,
@@ -113,6 +115,7 @@ export function createProgram(terminal: Terminal): Command {
   for (const add of groups) add(program, terminal);
   for (const command of everyCommand(program).slice(1)) {
     refuseRepeatedOptions(command);
+    if (command.options.some(({ long }) => long === '--version')) continue;
     command.version(releaseVersion);
     command.options.at(-1)?.hideHelp();
   }

@@ -1,6 +1,6 @@
 /** What clients and browsers use. The validators and the compatibility rules are in `engine/`, which only servers load. */
 export type { IdentifiedSchema, SchemaDefinition, SchemaFinding, SchemaFormat } from './definition.ts';
-export { pruneProtobuf } from './descriptors.ts';
+export { loadMessageType, pruneProtobuf, reachableMessages } from './descriptors.ts';
 export { parseJsonSchema } from './json-document.ts';
 export { Mismatch } from './mismatch.ts';
 export { ProtobufCodec, shortestFloat } from './protobuf-codec.ts';

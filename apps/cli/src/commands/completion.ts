@@ -26,7 +26,7 @@ _fleetmq() {
 if [[ $funcstack[1] == _fleetmq ]]; then _fleetmq; else compdef _fleetmq fleetmq; fi
 `,
   fish: `complete -c fleetmq -f -a '(fleetmq __complete (commandline -cp | string collect) 2>/dev/null)'
-complete -c fleetmq -n 'contains -- (commandline -opc)[-1] -f --file --data; or string match -qr -- "^--(tls-.*|.*-file)\\$" (commandline -opc)[-1]' -F
+complete -c fleetmq -n 'contains -- (commandline -opc)[-1] -f --file --data --out; or string match -qr -- " schema (set|check) \\S+ " (commandline -cp); or string match -qr -- "^--(tls-.*|.*-file)\\$" (commandline -opc)[-1]' -F
 `,
 };
 

@@ -10,12 +10,13 @@ import { Cancelled, CommandError, describeFailure, UsageError } from '../failure
 import { escapeBytes } from '../output/escape.ts';
 import { say, sayWhenIdle } from '../output/notices.ts';
 import { countOf, formatPosition } from '../output/words.ts';
+import { Decoding, type SchemaOption } from '../records/decoding.ts';
 import { compileFormat } from '../records/format.ts';
 import type { StoredRecord } from '../records/record-json.ts';
 import { type ConnectionOptions, ifAvailable, withClient } from '../session.ts';
 import { type Terminal, write } from '../terminal.ts';
 
-interface ConsumeOptions extends ConnectionOptions {
+interface ConsumeOptions extends ConnectionOptions, SchemaOption {
   readonly output: 'text' | 'ndjson' | 'json';
   readonly from?: Start;
   readonly until?: ReturnType<typeof parseEnd>;
@@ -29,7 +30,7 @@ interface ConsumeOptions extends ConnectionOptions {
 }
 
 type MemberOptions = GroupConsumerOptions<never, never>;
-type Encoder = (record: StoredRecord) => Uint8Array;
+type Encoder = (record: StoredRecord, decoded?: string) => Uint8Array;
 
 /** Output is written in pieces of about this size. */
 const pieceBytes = 64 * 1024;
@@ -43,12 +44,14 @@ export async function consume(terminal: Terminal, topic: string, options: Consum
     if (group !== undefined && from !== undefined) await sayIfResuming(terminal, options, client, topic, group);
     await using consumer = await openConsumer(terminal, client, topic, options);
     if (limit === 0) return;
+    const schema = options.schema !== false && options.raw !== true;
+    await using decoding = new Decoding(terminal, client, { schema, isLive: until === undefined });
     using waiting = sayWhenIdle(terminal, options, () => describeWait(consumer, topic, options));
     try {
       for await (const { records } of consumer.batches()) {
         waiting.postpone();
         const taken = records.slice(0, limit - count);
-        await writeAll(terminal, taken, encode);
+        await writeAll(terminal, taken, await decoding.decode(taken), encode);
         count += taken.length;
         // A group member stops at the limit by itself. Leaving the loop here would leave its last batch uncommitted.
         if (count === limit && group === undefined) break;
@@ -80,15 +83,20 @@ function checkCombination(topic: string, { group, from, until, count, output, fo
 }
 
 function encoderOf(terminal: Terminal, { output, format, raw }: ConsumeOptions): Encoder {
-  if (output !== 'text') return (record) => Buffer.from(`${recordToJson(record)}\n`);
+  if (output !== 'text') return (record, decoded) => Buffer.from(`${recordToJson(record, decoded)}\n`);
   return compileFormat(format ?? '%s\n', terminal.isOutputTerminal && raw !== true ? escapeBytes : undefined);
 }
 
-async function writeAll(terminal: Terminal, records: readonly StoredRecord[], encode: Encoder): Promise<void> {
+async function writeAll(
+  terminal: Terminal,
+  records: readonly StoredRecord[],
+  decoded: readonly (string | undefined)[],
+  encode: Encoder,
+): Promise<void> {
   let pieces: Uint8Array[] = [];
   let bytes = 0;
-  for (const record of records) {
-    const piece = encode(record);
+  for (const [at, record] of records.entries()) {
+    const piece = encode(record, decoded[at]);
     pieces.push(piece);
     bytes += piece.length;
     if (bytes < pieceBytes) continue;

@@ -9,10 +9,11 @@ import { say } from '../output/notices.ts';
 import { listOf } from '../output/words.ts';
 import { describeFailures, quantity } from '../query/report.ts';
 import { validate } from '../query/validate.ts';
+import { Decoding, type SchemaOption } from '../records/decoding.ts';
 import { type ConnectionOptions, withClient } from '../session.ts';
 import { type Terminal, write } from '../terminal.ts';
 
-interface EventsOptions extends ConnectionOptions {
+interface EventsOptions extends ConnectionOptions, SchemaOption {
   readonly output: 'text' | 'ndjson' | 'json';
   readonly where?: string;
   readonly uncommitted?: boolean;
@@ -43,7 +44,8 @@ export async function events(terminal: Terminal, topics: readonly string[], opti
       signal,
     });
     const subjects = listOf([...topics, ...cluster.map((category) => `${category} events`)]);
-    await printFeed(terminal, options, feed, subjects).catch((error: unknown) => {
+    await using decoding = new Decoding(terminal, client, { ...options, isLive: true });
+    await printFeed(terminal, options, feed, decoding, subjects).catch((error: unknown) => {
       if (!signal.aborted || !isDomainError(error) || error.code !== 'CANCELLED') throw error;
     });
     if (topics.length > 0 && feed.cursor) await say(terminal, options, `to continue, add --cursor ${feed.cursor}`);
@@ -63,15 +65,18 @@ async function printFeed(
   terminal: Terminal,
   options: EventsOptions,
   feed: AsyncIterable<FeedEvent>,
+  decoding: Decoding,
   subjects: string,
 ): Promise<void> {
   let count = 0;
   for await (const event of feed) {
+    const [decoded] = event.type === 'record' ? await decoding.decode([event.record]) : [];
     if (event.type === 'connected') {
       const missed = 'reconnected; records continue without a gap, but cluster events may have been missed';
       await say(terminal, options, event.isReconnect ? missed : `watching ${subjects}; press Ctrl-C to stop`);
-    } else if (options.output !== 'text') await write(terminal.stdout, `${toJson(event)}\n`);
-    else if (event.type === 'record' || event.type === 'cluster') await write(terminal.stdout, `${toText(event)}\n`);
+    } else if (options.output !== 'text') await write(terminal.stdout, `${toJson(event, decoded)}\n`);
+    else if (event.type === 'record' || event.type === 'cluster')
+      await write(terminal.stdout, `${toText(event, decoded)}\n`);
     // Records are missing from the output, so these two are reported even with --quiet.
     else if (event.type === 'failed') await say(terminal, {}, describeFailures(event.count, event.firstFailure));
     else await say(terminal, {}, `skipped ${quantity(event.count, 'record')} (above --rate, or already deleted)`);
@@ -79,19 +84,20 @@ async function printFeed(
   }
 }
 
-function toJson(event: FeedEvent): string {
-  if (event.type === 'record') return `{"type":"record","record":${recordToJson(event.record)}}`;
+function toJson(event: FeedEvent, decoded: string | undefined): string {
+  if (event.type === 'record') return `{"type":"record","record":${recordToJson(event.record, decoded)}}`;
   if (event.type !== 'cluster') return escapeJson(JSON.stringify(event));
   const { timestampMs, ...fields } = event;
   return escapeJson(JSON.stringify({ ...fields, timestamp: timestampMs }));
 }
 
-function toText(event: Extract<FeedEvent, { type: 'record' | 'cluster' }>): string {
+function toText(event: Extract<FeedEvent, { type: 'record' | 'cluster' }>, decoded: string | undefined): string {
   if (event.type === 'cluster') {
     const details = Object.entries(event.detail).map(([name, value]) => `${name}=${JSON.stringify(value)}`);
     return escapeText([new Date(event.timestampMs).toISOString(), event.kind, details.join(' ')].join('  '));
   }
   const { timestampMs, topic, partition, offset, key, value } = event.record;
   const fields = [key, value].map((bytes) => (bytes === null ? '-' : escapeBytes(bytes)));
+  if (decoded !== undefined) fields[1] = escapeJson(decoded);
   return [new Date(timestampMs).toISOString(), escapeText(`${topic}-${partition}@${offset}`), ...fields].join('  ');
 }

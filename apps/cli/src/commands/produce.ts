@@ -3,6 +3,7 @@
  * it first waits for the records already sent, and then reports where the input can be resumed.
  */
 import type { Client, CompressionName, DeliveryReport, RetryReport } from '@fleetmq/client';
+import { findSchema, valueCodecOf } from '@fleetmq/client/formats';
 import { errorCatalogue } from '@fleetmq/shared';
 import type { Acks } from '../arguments/parse.ts';
 import { Cancelled, CommandError, describeFailure, UsageError } from '../failure.ts';
@@ -12,12 +13,13 @@ import { idleMs, say, sayWhenIdle } from '../output/notices.ts';
 import { type Column, type OutputFormat, printRows } from '../output/print.ts';
 import { startProgress } from '../output/progress.ts';
 import { countOf, formatBytes } from '../output/words.ts';
+import type { SchemaOption } from '../records/decoding.ts';
 import { type ReadOptions, RecordReader } from '../records/record-reader.ts';
 import { type Extent, type Rejection, Upload } from '../records/upload.ts';
 import { type ConnectionOptions, createIfMissing, ifAvailable, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 
-interface ProduceOptions extends ConnectionOptions, ReadOptions {
+interface ProduceOptions extends ConnectionOptions, ReadOptions, SchemaOption {
   readonly output: OutputFormat | 'none';
   readonly file?: string;
   readonly create?: boolean;
@@ -40,6 +42,8 @@ export async function produce(terminal: Terminal, topic: string, options: Produc
   using source = await openSource(options.file, terminal.stdin);
   await withClient(terminal, options, async (client) => {
     if (options.create === true) await createIfMissing(terminal, options, client, topic);
+    const schema = options.schema === false || options.raw === true ? undefined : await findSchema(client.admin, topic);
+    reader.codec = schema && valueCodecOf(schema);
     const startedAtMs = performance.now();
     const upload = new Upload(client, {
       acks: options.acks ?? 'all',

@@ -2,7 +2,7 @@
  * `fleetmq query`. It validates the query first, which reveals its columns and whether it is an aggregate. Records and their
  * projections are printed as they arrive. An aggregate is printed once, or with `--follow`, kept up to date.
  */
-import type { Client, Query, QueryOptions, QueryRow, QueryShape } from '@fleetmq/client';
+import type { Client, Query, QueryOptions, QueryRecord, QueryRow, QueryShape } from '@fleetmq/client';
 import { isDomainError } from '@fleetmq/shared';
 import type { Position, parseEnd } from '../arguments/parse.ts';
 import { UsageError } from '../failure.ts';
@@ -21,10 +21,11 @@ import {
 } from '../query/report.ts';
 import { BatchedOutput, canRedraw, StatusLine } from '../query/screen.ts';
 import { validate } from '../query/validate.ts';
+import { Decoding, type SchemaOption } from '../records/decoding.ts';
 import { type ConnectionOptions, withClient } from '../session.ts';
 import { type Terminal, write } from '../terminal.ts';
 
-interface CommandOptions extends ConnectionOptions {
+interface CommandOptions extends ConnectionOptions, SchemaOption {
   readonly output: FormatName;
   readonly where?: string;
   readonly select?: readonly string[];
@@ -94,6 +95,7 @@ class QueryPrinter {
   readonly #shape: QueryShape;
   readonly #query: Query<Result>;
   readonly #format: Format;
+  readonly #decoding: Decoding;
   readonly #status: StatusLine;
   readonly #output: BatchedOutput<Result>;
   readonly #arrange: (rows: readonly QueryRow[]) => QueryRow[];
@@ -115,8 +117,12 @@ class QueryPrinter {
     const format = follow && options.output === 'json' ? 'ndjson' : options.output;
     this.#format = createFormat(terminal, format, shape.columns, spec.topics?.length ?? 0, options);
     this.#status = new StatusLine(terminal, options);
+    this.#decoding = new Decoding(terminal, client, { ...options, isLive: follow });
     this.#output = new BatchedOutput(async (results) => {
-      await this.#print(this.#format.next(results));
+      // Decoding may print a notice.
+      this.#status.clear();
+      const decoded = shape.columns.length === 0 ? await this.#decoding.decode(results as QueryRecord[]) : [];
+      await this.#print(this.#format.next(results, decoded));
       if (terminal.isOutputTerminal) this.#showStatus();
     });
     this.#query = client.query({
@@ -144,6 +150,7 @@ class QueryPrinter {
     // Records are missing from the result, so this is reported even with --quiet.
     const gaps = describeGaps(this.#query.progress).filter((line) => !this.#warnings.includes(line));
     for (const line of gaps) await say(this.#terminal, {}, line);
+    await this.#decoding.report();
     const error = failure ?? errorIfIncomplete(this.#query, this.#shape.isAggregate);
     if (error !== undefined) throw error;
     for (const line of this.#describeOutcome(isTrimmed)) await say(this.#terminal, this.#options, line);

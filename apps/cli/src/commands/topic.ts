@@ -1,6 +1,12 @@
 /** `fleetmq topic create`, `list`, `describe`, `alter` and `grow`. */
 import { type TopicSummary, TopicSummarySchema } from '@fleetmq/gen/client/metadata';
-import { ConfigEntrySchema, type PartitionMetadata, TopicMetadataSchema } from '@fleetmq/gen/common/metadata';
+import {
+  type ConfigEntry,
+  ConfigEntrySchema,
+  type PartitionMetadata,
+  type TopicMetadata,
+  TopicMetadataSchema,
+} from '@fleetmq/gen/common/metadata';
 import { FailedReplicaSchema } from '@fleetmq/gen/controller/admin';
 import { isDomainError } from '@fleetmq/shared';
 import type { Pair } from '../arguments/parse.ts';
@@ -86,6 +92,7 @@ export async function describeTopic(terminal: Terminal, name: string, options: C
     const policy = config.find((entry) => entry.name === 'cleanup.policy')?.value ?? '';
     await printOne(terminal, options.output, plain, () => [
       `topic ${topic.name}  id ${topic.topicId}  ${describeTotal(topic, logs)}`,
+      ...describeSchema(topic, config),
       '',
       table(topic.partitions, [...partitionColumns, ...logColumns(logs)]),
       ...(policy.includes('compact') ? ['the record counts include records that compaction has removed'] : []),
@@ -101,6 +108,13 @@ export async function describeTopic(terminal: Terminal, name: string, options: C
     ]);
     if (whyUnmeasured !== undefined) await say(terminal, options, `some offsets are unavailable: ${whyUnmeasured}`);
   });
+}
+
+function describeSchema({ schema }: TopicMetadata, config: readonly ConfigEntry[]): string[] {
+  if (schema === undefined) return [];
+  const isEnforced = config.some(({ name, value }) => name === 'schema.enforce' && value === 'true');
+  const type = schema.definition?.message ? `protobuf ${schema.definition.message}` : 'JSON Schema';
+  return [`schema ${type}, version ${schema.version}, ${isEnforced ? 'enforced' : 'not enforced'}`];
 }
 
 function logColumns(logs: readonly LogExtent[]): Column<PartitionMetadata>[] {

@@ -57,6 +57,7 @@ export function addProduce(program: Command, terminal: Terminal): void {
         'encoding',
       ]),
     )
+    .option('--no-schema', 'do not encode JSON values for a protobuf topic')
     .option('--skip <count>', 'skip this many records of the input, to resume after an error', checked(parseCount))
     .addHelpText(
       'after',

@@ -10,11 +10,12 @@ import { sizeOf } from './screen.ts';
 import { TableLayout } from './table.ts';
 
 export type Result = QueryRecord | QueryRow;
+type Decoded = readonly (string | undefined)[];
 export type FormatName = 'table' | 'json' | 'ndjson' | 'csv';
 
 export interface Format {
-  /** Returns the text for the next results. */
-  next(results: readonly Result[]): string;
+  /** Returns the text for the next results. `decoded` has the JSON of the records whose values are protobuf. */
+  next(results: readonly Result[], decoded?: Decoded): string;
   /** Returns the text after the last result. `summary` says how the query ended. */
   end(summary: object): string;
   /** Whether any value was shortened to fit the terminal. */
@@ -30,28 +31,29 @@ export function createFormat(
   style: CsvStyle = {},
 ): Format {
   const names = columns.map((column) => column.name);
-  if (name === 'ndjson') return { next: (results) => lines(results.map((each) => toJson(each, names))), end: () => '' };
+  if (name === 'ndjson') return { next: (results, decoded) => lines(toJson(results, names, decoded)), end: () => '' };
   if (name === 'json') return jsonFormat(names);
   const isShown = (field: string): boolean => field !== 'headers' && (field !== 'topic' || topicCount > 1);
   const fields = recordColumns.filter((field) => name === 'csv' || isShown(field));
-  const cellsOf = (result: Result): readonly string[] => {
-    if ('cells' in result) return result.cells;
-    const cells = recordCells(result);
-    return fields.map((field) => cells[recordColumns.indexOf(field)] as string);
-  };
+  const cellsOf: CellsOf = (results, decoded) =>
+    results.map((result, at) => {
+      if ('cells' in result) return result.cells;
+      const cells = recordCells(result, decoded?.[at]);
+      return fields.map((field) => cells[recordColumns.indexOf(field)] as string);
+    });
   if (name === 'csv') return csvFormat(terminal, names.length > 0 ? names : fields, cellsOf, style);
   return tableFormat(terminal, names.length > 0 ? names : fields.map((field) => field.toUpperCase()), cellsOf);
 }
 
-type CellsOf = (result: Result) => readonly string[];
+type CellsOf = (results: readonly Result[], decoded?: Decoded) => (readonly string[])[];
 
 function tableFormat(terminal: Terminal, titles: readonly string[], cellsOf: CellsOf): Format {
   const layout = new TableLayout(titles);
   let hasHeader = false;
   return {
-    next(results) {
+    next(results, decoded) {
       const width = terminal.isOutputTerminal ? sizeOf(terminal.stdout).columns : undefined;
-      const [header, ...rows] = layout.format(results.map(cellsOf), width);
+      const [header, ...rows] = layout.format(cellsOf(results, decoded), width);
       const text = lines(hasHeader ? rows : [bold(terminal, header), ...rows]);
       hasHeader = true;
       return text;
@@ -72,8 +74,8 @@ function jsonFormat(names: readonly string[]): Format {
   const opening = '{"results":[';
   let before = opening;
   return {
-    next(results) {
-      const text = `${before}\n${results.map((result) => toJson(result, names)).join(',\n')}`;
+    next(results, decoded) {
+      const text = `${before}\n${toJson(results, names, decoded).join(',\n')}`;
       before = ',';
       return text;
     },
@@ -81,9 +83,11 @@ function jsonFormat(names: readonly string[]): Format {
   };
 }
 
-function toJson(result: Result, names: readonly string[]): string {
-  if (!('cells' in result)) return recordToJson(result);
-  return escapeJson(`{${names.map((name, at) => `${JSON.stringify(name)}:${result.cells[at]}`).join(',')}}`);
+function toJson(results: readonly Result[], names: readonly string[], decoded?: Decoded): string[] {
+  return results.map((result, index) => {
+    if (!('cells' in result)) return recordToJson(result, decoded?.[index]);
+    return escapeJson(`{${names.map((name, at) => `${JSON.stringify(name)}:${result.cells[at]}`).join(',')}}`);
+  });
 }
 
 function csvFormat(
@@ -97,8 +101,8 @@ function csvFormat(
     return isOutputTerminal ? escapeText(line) : line;
   };
   const pending = [lineOf(titles.map((title) => JSON.stringify(title)))];
-  const next = (results: readonly Result[]): string =>
-    lines([...pending.splice(0), ...results.map(cellsOf).map(lineOf)]);
+  const next = (results: readonly Result[], decoded?: Decoded): string =>
+    lines([...pending.splice(0), ...cellsOf(results, decoded).map(lineOf)]);
   return { next, end: () => next([]) };
 }
 

@@ -1,17 +1,21 @@
 /** The formats of `consume -f`, which follow kcat's. `consume --help` lists the fields. */
 import { UsageError } from '../failure.ts';
+import { escapeJson } from '../output/escape.ts';
 import type { StoredRecord } from './record-json.ts';
 
 /** Prepares bytes from a record for the output. */
 type Show = (bytes: Uint8Array) => string | Uint8Array;
-type Part = (record: StoredRecord, show: Show) => string | Uint8Array;
+type Part = (record: StoredRecord, show: Show, decoded: string | undefined) => string | Uint8Array;
 
 const fields: Readonly<Record<string, Part>> = {
   t: ({ topic }) => topic,
   p: ({ partition }) => `${partition}`,
   o: ({ offset }) => `${offset}`,
   k: ({ keyBytes }, show) => (keyBytes === undefined ? '' : show(keyBytes)),
-  s: ({ valueBytes }, show) => (valueBytes === undefined ? '' : show(valueBytes)),
+  s: ({ valueBytes }, show, decoded) => {
+    if (decoded !== undefined) return escapeJson(decoded);
+    return valueBytes === undefined ? '' : show(valueBytes);
+  },
   h: ({ headers }, show) =>
     join(headers.flatMap(({ key, value }, index) => [index > 0 ? ',' : '', show(Buffer.from(key)), '=', show(value)])),
   T: ({ timestampMs }) => `${timestampMs}`,
@@ -25,9 +29,12 @@ const escapes: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '
  * Returns a function that formats one record. Keys, values and headers pass through `show`; the format's own text does not.
  * @throws UsageError for an unknown field or escape.
  */
-export function compileFormat(format: string, show: Show = (bytes) => bytes): (record: StoredRecord) => Uint8Array {
+export function compileFormat(
+  format: string,
+  show: Show = (bytes) => bytes,
+): (record: StoredRecord, decoded?: string) => Uint8Array {
   const parts = (format.match(/[%\\].?|[^%\\]+/gs) ?? []).map(partOf);
-  return (record) => join(parts.map((part) => part(record, show)));
+  return (record, decoded) => join(parts.map((part) => part(record, show, decoded)));
 }
 
 function partOf(token: string): Part {

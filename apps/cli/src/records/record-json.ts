@@ -4,7 +4,7 @@
  * text, digit for digit, and the headers may be an object.
  */
 import type { ConsumedRecord } from '@fleetmq/client';
-import { fromBase64 } from '@fleetmq/client/formats';
+import { checkDecoded, fromBase64 } from '@fleetmq/client/formats';
 import { parseTimestamp } from '../arguments/time.ts';
 import { InputError } from '../input/input-error.ts';
 import { elementsOf, excerpt, membersOf, stringOf } from '../input/json-text.ts';
@@ -17,6 +17,8 @@ export type Header = readonly [name: string, value: string | Uint8Array];
 export interface RecordFields {
   readonly key?: Uint8Array | undefined;
   readonly value: Uint8Array | null;
+  /** Whether the input gave the value's exact bytes, as a string or base64, so that it must not be encoded. */
+  readonly isExact?: boolean | undefined;
   readonly headers?: readonly Header[] | undefined;
   readonly partition?: number | undefined;
   readonly timestamp?: number | undefined;
@@ -24,7 +26,17 @@ export interface RecordFields {
   readonly ownTopic?: string | undefined;
 }
 
-const fieldNames = ['key', 'value', 'headers', 'partition', 'timestamp', 'topic', 'offset'];
+const fieldNames = [
+  'key',
+  'value',
+  'headers',
+  'partition',
+  'timestamp',
+  'topic',
+  'offset',
+  'decoded',
+  'decodedChecksum',
+];
 const storeWhole =
   'to store each JSON value as it is, omit --ndjson, or use --json-values for an array or indented JSON';
 
@@ -37,9 +49,11 @@ export function recordFromJson(json: string): RecordFields {
   };
   // A record with an offset comes from `consume`, so its timestamp is in milliseconds however small it is.
   const isConsumed = fields.has('offset');
+  checkUnedited(optional('decoded', JSON.parse), optional('decodedChecksum', scalarOf));
   return {
     key: optional('key', bytesFromJson),
     value: optional('value', bytesFromJson) ?? null,
+    isExact: optional('value', (text) => text.startsWith('"') || base64Of(text) !== undefined),
     headers: optional('headers', headersFromJson),
     partition: optional('partition', partitionFromJson),
     timestamp: optional('timestamp', (text) =>
@@ -47,6 +61,14 @@ export function recordFromJson(json: string): RecordFields {
     ),
     ownTopic: isConsumed ? undefined : optional('topic', scalarOf),
   };
+}
+
+function checkUnedited(decoded: unknown, checksum: string | undefined): void {
+  try {
+    checkDecoded(decoded, checksum);
+  } catch (error) {
+    throw new InputError((error as Error).message);
+  }
 }
 
 function fieldsOf(json: string): ReadonlyMap<string, string> {
@@ -70,12 +92,16 @@ function fieldsOf(json: string): ReadonlyMap<string, string> {
 
 function bytesFromJson(json: string): Uint8Array {
   if (json.startsWith('"')) return Buffer.from(stringOf(json));
-  const members = json.startsWith('{"base64":"') ? membersOf(json) : [];
-  if (members.length !== 1) return Buffer.from(json);
-  const text = stringOf(members[0]?.[1] as string);
+  const text = base64Of(json);
+  if (text === undefined) return Buffer.from(json);
   const bytes = fromBase64(text);
   if (bytes === undefined) throw new InputError(`invalid base64: ${excerpt(text)}`);
   return Buffer.from(bytes.buffer);
+}
+
+function base64Of(json: string): string | undefined {
+  const members = json.startsWith('{"base64":"') ? membersOf(json) : [];
+  return members.length === 1 ? stringOf(members[0]?.[1] as string) : undefined;
 }
 
 function headersFromJson(json: string): Header[] {

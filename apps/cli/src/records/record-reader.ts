@@ -1,5 +1,6 @@
 /** Turns the input of `produce` into records, as its options say. Whatever it leaves out of the input, it reports in `notes`. */
-import { isExport } from '@fleetmq/client/formats';
+import { isExport, type ValueCodec } from '@fleetmq/client/formats';
+import { isDomainError } from '@fleetmq/shared';
 import type { Pair } from '../arguments/parse.ts';
 import { UsageError } from '../failure.ts';
 import { decompress } from '../input/decompress.ts';
@@ -33,12 +34,14 @@ export interface Origin {
   readonly index: number;
 }
 
-export interface InputRecord extends Omit<RecordFields, 'ownTopic'> {
+export interface InputRecord extends Omit<RecordFields, 'ownTopic' | 'isExact'> {
   readonly topic: string;
   readonly context: Origin;
 }
 
 export class RecordReader {
+  /** Set for a protobuf topic, whose values the input gives as JSON. */
+  codec: ValueCodec | undefined;
   readonly #topic: string;
   readonly #options: ReadOptions;
   readonly #parse: (bytes: Buffer) => RecordFields;
@@ -46,6 +49,7 @@ export class RecordReader {
   readonly #skipsBlankLines: boolean;
   #count = 0;
   #blankLines = 0;
+  #undecodable = 0;
   #otherTopic: string | undefined;
   #startsWithArray = false;
   #startsWithExport = false;
@@ -97,6 +101,10 @@ export class RecordReader {
     if (this.#otherTopic !== undefined) {
       notes.push(`the input names the topic ${this.#otherTopic}, but every record went to ${this.#topic}`);
     }
+    if (this.#undecodable > 0) {
+      const values = countOf(this.#undecodable, 'value');
+      notes.push(`stored ${values} that the schema cannot decode; only a "value" that is a JSON object is encoded`);
+    }
     if (this.#startsWithArray && this.#count === 1) {
       notes.push('the JSON array became one record; --json-values writes a record for each element');
     }
@@ -137,12 +145,28 @@ export class RecordReader {
     return {
       topic: this.#topic,
       key: fields.key,
-      value: tombstones === true && fields.value?.length === 0 ? null : fields.value,
+      value: tombstones === true && fields.value?.length === 0 ? null : this.#encode(fields),
       headers: headers ?? header ?? fields.headers,
       partition: partition ?? fields.partition,
       timestamp: fields.timestamp,
       context,
     };
+  }
+
+  #encode({ value, isExact }: RecordFields): Uint8Array | null {
+    if (this.codec === undefined || value === null) return value;
+    if (isExact === true) {
+      if (this.codec.decode(value).failure !== undefined) this.#undecodable++;
+      return value;
+    }
+    try {
+      return this.codec.encode(readJson(Buffer.from(value)));
+    } catch (error) {
+      if (!isDomainError(error) && !(error instanceof InputError)) throw error;
+      const fix = `write the value as JSON with the fields that fleetmq schema get ${this.#topic} shows`;
+      const advice = this.#startsWithExport ? 'pass --ndjson to restore exported records' : fix;
+      throw new InputError(error.message, (error instanceof InputError && error.advice) || advice);
+    }
   }
 }
 

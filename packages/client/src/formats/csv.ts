@@ -11,10 +11,10 @@ export interface CsvStyle {
 
 export const recordColumns = ['topic', 'partition', 'offset', 'timestamp', 'key', 'value', 'headers'] as const;
 
-/** The JSON text of each of the `recordColumns`. */
-export function recordCells(record: ExportedRecord): string[] {
+/** The JSON text of each of the `recordColumns`. `decoded` takes the place of the value's bytes. */
+export function recordCells(record: ExportedRecord, decoded?: string): string[] {
   const fields = { ...recordToObject(record), timestamp: new Date(record.timestampMs) };
-  return recordColumns.map((name) => JSON.stringify(fields[name] ?? null));
+  return recordColumns.map((name) => (name === 'value' && decoded) || JSON.stringify(fields[name] ?? null));
 }
 
 /**

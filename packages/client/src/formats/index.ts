@@ -6,5 +6,15 @@ export { escapeBytes, escapeJson, escapeLines, escapeText, toText } from './esca
 export { describeReading } from './load-report.ts';
 export { countOf, formatBytes, formatDuration } from './quantities.ts';
 export { formatJob, queueStateOf } from './queue.ts';
-export { bytesToJson, fromBase64, isExport, readExportedRecord, recordToJson, toBase64 } from './record-json.ts';
+export { DecodeTally, findSchema, RecordDecoder } from './record-decoder.ts';
+export {
+  bytesToJson,
+  checkDecoded,
+  fromBase64,
+  isExport,
+  readExportedRecord,
+  recordToJson,
+  toBase64,
+} from './record-json.ts';
 export { type DecodedValue, type ValueCodec, valueCodecOf } from './schema.ts';
+export { type FieldOutline, jsonSchemaText, type MessageOutline, outlineMessages } from './schema-outline.ts';

@@ -6,6 +6,9 @@
  * Keys, values and header values are strings if their bytes are UTF-8, and {"base64": "..."} otherwise. A null value is a
  * tombstone, and `headers` is left out if there are none. Only an object with exactly these fields counts as an export, so a
  * user's own data is not mistaken for one because it has a `key` or a `value`.
+ *
+ * A record of a protobuf topic also has `decoded`, its value as JSON. Only `value` is read back, so `decodedChecksum` reveals
+ * an edit of `decoded` that would be lost. That needs no schema, which the target topic may lack or have in another version.
  */
 import type { RecordHeader } from '@fleetmq/record';
 import { excerpt } from '@fleetmq/record/rows';
@@ -52,8 +55,40 @@ export function recordToObject({
   };
 }
 
-export function recordToJson(record: ExportedRecord): string {
-  return escapeJson(JSON.stringify(recordToObject(record)));
+/** `decoded` is the value as JSON text. It is left out if it would make the line too long to read back. */
+export function recordToJson(record: ExportedRecord, decoded?: string): string {
+  const plain = escapeJson(JSON.stringify(recordToObject(record)));
+  if (decoded === undefined) return plain;
+  const checksum = checksumOf(JSON.parse(decoded));
+  const line = `${plain.slice(0, -1)},"decoded":${escapeJson(decoded)},"decodedChecksum":"${checksum}"}`;
+  const fits = 3 * line.length < exportedLineBytesMax || encoder.encode(line).length < exportedLineBytesMax;
+  return fits ? line : plain;
+}
+
+/** @throws INVALID_REQUEST if an exported record's `decoded` is not what was exported. */
+export function checkDecoded(decoded: unknown, checksum: unknown): void {
+  if (decoded === undefined || checksumOf(decoded) === checksum) return;
+  throw new DomainError(
+    'INVALID_REQUEST',
+    '"decoded" does not match "decodedChecksum", and only "value" is stored; to keep the original bytes, remove "decoded"; ' +
+      `to store the edit, pipe the records through jq -c '.value = (.decoded // .value) | del(.decoded)' into fleetmq produce --ndjson`,
+  );
+}
+
+/** FNV-1a of a form that survives tools such as jq, which may reorder keys and respell numbers and escapes. */
+function checksumOf(value: unknown): string {
+  const mix = (seed: number, text: string): number => {
+    let hash = seed;
+    for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+    return Math.imul(hash ^ text.length, 0x01000193);
+  };
+  const visit = (seed: number, node: unknown): number => {
+    if (typeof node !== 'object' || node === null) return mix(mix(seed, typeof node), String(node));
+    let hash = mix(seed, Array.isArray(node) ? '[' : '{');
+    for (const key of Object.keys(node).sort()) hash = visit(mix(hash, key), Reflect.get(node, key));
+    return mix(hash, '}');
+  };
+  return (visit(0x811c9dc5, value) >>> 0).toString(16).padStart(8, '0');
 }
 
 export function bytesToJson(bytes: Uint8Array): JsonBytes {
@@ -80,7 +115,7 @@ export function isExport(start: string, isAll: boolean): boolean | undefined {
   if (line !== '' && !line.startsWith('{')) return false;
   if (matched.length === start.length && !isAll && start.length < exportedLineBytesMax) return undefined;
   try {
-    readExportedRecord(line.replace(/,$/, ''));
+    recordOf(objectOf(line.replace(/,$/, '')));
     return true;
   } catch {
     return false;
@@ -89,8 +124,15 @@ export function isExport(start: string, isAll: boolean): boolean | undefined {
 
 /** @throws INVALID_REQUEST unless the text is an exported record. */
 export function readExportedRecord(json: string): ExportedRecord {
-  const { topic, partition, offset, timestamp, key, value, headers = [], ...others } = objectOf(json);
-  const [unknown] = Object.keys(others);
+  const fields = objectOf(json);
+  const record = recordOf(fields);
+  checkDecoded(fields['decoded'], fields['decodedChecksum']);
+  return record;
+}
+
+function recordOf(fields: Record<string, unknown>): ExportedRecord {
+  const { topic, partition, offset, timestamp, key, value, headers = [], ...others } = fields;
+  const unknown = Object.keys(others).find((name) => name !== 'decoded' && name !== 'decodedChecksum');
   if (unknown !== undefined) throw notExported(`it has the field "${excerpt(unknown)}"`);
   if (typeof topic !== 'string') throw invalidField('topic', topic);
   if (!Array.isArray(headers)) throw invalidField('headers', headers);
