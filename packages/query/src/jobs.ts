@@ -12,6 +12,8 @@ export interface Jobs {
   readonly scan: { readonly input: ScanJob; readonly result: ScanResult };
   /** Use `evaluateKeys`, which continues a job that has used up its time slice. */
   readonly keys: { readonly input: KeysJob; readonly result: KeysResult };
+  /** Encodes JSON as protobuf. It may stop early, at the end of its time slice. */
+  readonly encode: { readonly input: EncodeJob; readonly result: EncodeResult };
 }
 
 /** The jobs as a child process runs them. An ExpressionError cannot cross to the parent, so it is a kind of result. */
@@ -128,6 +130,18 @@ export interface AggregateFailure {
   readonly index: number;
   readonly records: number;
   readonly first: string;
+}
+
+export interface EncodeJob {
+  readonly schema: IdentifiedSchema;
+  /** JSON texts. */
+  readonly rows: readonly string[];
+}
+
+export interface EncodeResult {
+  readonly values: readonly Uint8Array[];
+  /** Why the row at index `values.length` does not encode. */
+  readonly failure: string | undefined;
 }
 
 export interface KeysJob {

@@ -4,7 +4,7 @@ import { JobProcess } from '@fleetmq/shared/runtime/job-process';
 import type { SchemaJobs } from './jobs.ts';
 
 export interface ProcessCheckerOptions {
-  readonly owner: 'broker' | 'controller';
+  readonly owner: 'broker' | 'controller' | 'gateway';
   readonly timers: Timers;
   readonly logger: Logger;
 }
@@ -17,7 +17,7 @@ const limits = {
 const heapBytes = 512 * 1024 * 1024;
 
 export function processChecker(options: ProcessCheckerOptions): JobProcess<SchemaJobs> {
-  const { deadlineMs, code, subject } = limits[options.owner];
+  const { deadlineMs, code, subject } = limits[options.owner === 'gateway' ? 'broker' : options.owner];
   return new JobProcess({
     ...options,
     name: 'schema checker',

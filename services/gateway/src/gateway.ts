@@ -6,6 +6,7 @@
  */
 import { addMetadataMetrics } from '@fleetmq/metadata/link';
 import { ProcessEvaluator } from '@fleetmq/query/process';
+import { processChecker } from '@fleetmq/schema/process';
 import {
   BufferPool,
   type Checksum,
@@ -114,6 +115,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     createGatewayNode(config, {
       ...ports,
       evaluator,
+      schemaChecker: stack.use(processChecker({ owner: 'gateway', timers: nodeTimers, logger })),
       onWrite: countWrites(metrics, 'fleetmq_gateway'),
       transportAt: preferLocal(pool, ports.localLanes, { buffers, callsMax: config.limits['calls-per-broker'] }),
       subscriptionTransportAt: (url) => subscriptionPool.get(url),

@@ -20,6 +20,11 @@ export function preview(bytes: Uint8Array): string {
   return (text === undefined ? `0x${hexOf(start).join('')}` : escapeText(text)) + (isPrefix ? '…' : '');
 }
 
+/** The start of a decoded value on one line. */
+export function previewJson(json: string): string {
+  return escapeText(json.slice(0, previewBytes)) + (json.length > previewBytes ? '…' : '');
+}
+
 function hexOf(bytes: Uint8Array): string[] {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0'));
 }

@@ -1,8 +1,9 @@
-import { recordCells, recordColumns, recordToJson } from '@fleetmq/client/formats';
+import { DecodeTally, recordCells, recordColumns, recordToJson } from '@fleetmq/client/formats';
 import type { QueryColumn, QueryRecord, QueryRow } from '@fleetmq/client/web';
 import { useState } from 'preact/hooks';
 import { formatBytes, plural } from '../format.ts';
 import { useClient } from '../state/client.ts';
+import { useTopicSchema } from '../topics/topic-schema.tsx';
 import { type Closable, FormDialog, useCloseSignal } from '../ui/dialog.tsx';
 import { Checkbox, type FormValues, Select } from '../ui/form.tsx';
 import { csvHeader, csvLine, download } from './export.ts';
@@ -21,6 +22,7 @@ const fileBytesMax = 256 * 1024 * 1024;
 
 export function ExportDialog({ search, shown, hasMore, onClose }: ExportProps) {
   const client = useClient();
+  const { decode } = useTopicSchema();
   const signal = useCloseSignal();
   const [fraction, setFraction] = useState<number | undefined>(undefined);
   const [format, setFormat] = useState('ndjson');
@@ -32,9 +34,15 @@ export function ExportDialog({ search, shown, hasMore, onClose }: ExportProps) {
         ? client.query({ ...queryOptionsOf(search), signal, onProgress: (progress) => setFraction(progress.fraction) })
         : shown;
     const lines: string[] = [];
+    const tally = new DecodeTally();
     let size = 0;
     for await (const record of records) {
-      const line = format === 'csv' ? csvLine(recordCells(record), style) : `${recordToJson(record)}\n`;
+      const decoded = decode(record.valueBytes);
+      tally.add(record, decoded);
+      const line =
+        format === 'csv'
+          ? csvLine(recordCells(record, decoded?.json), style)
+          : `${recordToJson(record, decoded?.json)}\n`;
       lines.push(line);
       size += line.length;
       if (size > fileBytesMax)
@@ -43,7 +51,7 @@ export function ExportDialog({ search, shown, hasMore, onClose }: ExportProps) {
     // A file is always in log order, or producing it would reverse the updates of each key.
     if (search.from === '' || search.from === 'live') lines.reverse();
     download(`${search.topic}.${format}`, [format === 'csv' ? csvHeader(recordColumns, style) : '', lines.join('')]);
-    return `Exported ${plural(lines.length, 'record')}.`;
+    return `${[`Exported ${plural(lines.length, 'record')}`, ...tally.notices()].join('; ')}.`;
   };
   const scopes: [string, string][] = [['shown', `The ${plural(shown.length, 'record')} in the list`]];
   if (hasMore) scopes.push(['all', 'Everything that matches the search']);

@@ -1,6 +1,7 @@
 import { InvalidExpressionError, type QueryOptions } from '@fleetmq/client/web';
 import { useEffect, useState } from 'preact/hooks';
 import { useClient } from '../state/client.ts';
+import { useTopicSchema } from '../topics/topic-schema.tsx';
 import { plainTextOf } from './filter.ts';
 
 type Expressions = Pick<QueryOptions, 'where' | 'select' | 'groupBy'>;
@@ -14,6 +15,10 @@ export function useExpressionCheck(given: Expressions) {
   const isPlainText = plainTextOf(given.where ?? '') !== undefined;
   const expressions = isPlainText ? { ...given, where: '' } : given;
   const client = useClient();
+  // The gateway searches the stored bytes, in which only strings are text.
+  const textHint = useTopicSchema().codec
+    ? 'Finds this text in keys and string fields. For numbers, enums and times, use an expression such as value.id == 7.'
+    : 'Finds this text in keys and values, in any case.';
   const key = JSON.stringify(expressions);
   const [result, setResult] = useState<{ checked: Expressions; error: InvalidExpressionError } | undefined>(undefined);
   useEffect(() => {
@@ -34,8 +39,7 @@ export function useExpressionCheck(given: Expressions) {
   }, [client, key]);
 
   return (option: keyof Expressions) => {
-    if (option === 'where' && isPlainText)
-      return { 'aria-invalid': false, hint: 'Finds this text in keys and values, in any case.' };
+    if (option === 'where' && isPlainText) return { 'aria-invalid': false, hint: textHint };
     if (result?.error.option !== option) return { 'aria-invalid': false };
     const { reason, index, start, end } = result.error;
     const text = (option === 'where' ? result.checked.where : result.checked[option]?.[index]) ?? '';

@@ -6,6 +6,7 @@ import { messageOf } from '../state/errors.ts';
 import { setParams } from '../state/route.ts';
 import { type StreamContext, useStream } from '../state/stream.ts';
 import { FirstRecord } from '../topics/first-record.tsx';
+import { useTopicSchema } from '../topics/topic-schema.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Button, ParamCheckbox } from '../ui/form.tsx';
 import { Card } from '../ui/layout.tsx';
@@ -145,12 +146,13 @@ export function HistoryList({ search, isHeldBack }: { search: Search; isHeldBack
 }
 
 function NoRecords({ search: { topic, where, from, partition }, history }: { search: Search; history: History }) {
+  const { codec } = useTopicSchema();
   if (!history.isComplete) return <Empty title="The search was stopped before it found a record" />;
   if (history.isHeldBack) return <Empty title="The search found no committed record" />;
   const text = plainTextOf(where);
   if (text !== undefined) {
     return (
-      <Empty title="No key or value contains this text">
+      <Empty title={`No key or ${codec ? 'string field' : 'value'} contains this text`}>
         <Button onClick={() => setParams({ where: headerExpressionOf(text) })}>Search the headers</Button>
       </Empty>
     );

@@ -4,12 +4,13 @@ import { LoadError, type LoadPreview, type PreviewOptions, previewLoad } from '@
 import { useEffect, useState } from 'preact/hooks';
 import { formatTime, plural } from '../format.ts';
 import { messageOf } from '../state/errors.ts';
+import { useTopicSchema } from '../topics/topic-schema.tsx';
 import { Button } from '../ui/form.tsx';
 import { Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { preview } from './content.ts';
 import { applying, type Choices, readOptionsOf } from './import-options.tsx';
-import { ShortContent } from './record-drawer.tsx';
+import { ShortContent, ShortValue } from './record-drawer.tsx';
 
 interface Reading {
   readonly format?: PreviewOptions['format'] | undefined;
@@ -23,6 +24,7 @@ const recordsShown = 5;
 
 /** Reads the whole file again whenever it or the choices change. */
 export function usePreview(file: File | undefined, choices: Choices): Reading {
+  const { schema } = useTopicSchema();
   const [reading, setReading] = useState<Reading>({});
   useEffect(() => {
     const stopping = new AbortController();
@@ -31,7 +33,7 @@ export function usePreview(file: File | undefined, choices: Choices): Reading {
     const read = async (chosen: File): Promise<void> => {
       const options = await readOptionsOf(chosen, choices);
       update({ format: options.format });
-      update({ result: await previewLoad(chosen, { ...options, limit: recordsShown, signal }) });
+      update({ result: await previewLoad(chosen, { ...options, schema, limit: recordsShown, signal }) });
     };
     update({});
     const timer = setTimeout(() => file && read(file).catch((error: unknown) => update({ error })), typingPauseMs);
@@ -39,7 +41,7 @@ export function usePreview(file: File | undefined, choices: Choices): Reading {
       stopping.abort();
       clearTimeout(timer);
     };
-  }, [file, choices]);
+  }, [file, choices, schema]);
   return reading;
 }
 
@@ -58,7 +60,7 @@ const recordColumns: Column<string>[] = [
   {
     title: 'Value',
     kind: 'mono',
-    cell: (json) => <ShortContent bytes={readExportedRecord(json).valueBytes} absent="tombstone" />,
+    cell: (json) => <ShortValue bytes={readExportedRecord(json).valueBytes} absent="tombstone" />,
   },
   {
     title: 'Headers',
@@ -80,6 +82,7 @@ interface PreviewProps extends Reading {
 }
 
 export function ImportPreview({ format, result, error, onChange }: PreviewProps) {
+  const { schema, codec } = useTopicSchema();
   if (error !== undefined) {
     const { problem, remedies } = error instanceof LoadError ? error : { problem: messageOf(error), remedies: [] };
     const isPartial = format !== 'csv' && error instanceof LoadError && (error.line ?? 0) > 1;
@@ -107,6 +110,7 @@ export function ImportPreview({ format, result, error, onChange }: PreviewProps)
     <div class="stack tight">
       <p role="status">
         <strong>The file has {plural(result.records, 'record')}.</strong> {explanations[format]}
+        {codec && format !== 'records' && ` It is stored as ${schema?.message}.`}
       </p>
       {describeReading(result, (remedy) => `set ${applying(remedy).title} ${remedy.when}`).map((line) => (
         <p key={line} class="hint">

@@ -2,6 +2,7 @@
 import type { Client, ProducerRecord, QueryRecord } from '@fleetmq/client/web';
 import { useState } from 'preact/hooks';
 import { useClient } from '../state/client.ts';
+import { useTopicSchema } from '../topics/topic-schema.tsx';
 import type { TopicShape } from '../topics/topic-stats.ts';
 import { type Closable, FormDialog } from '../ui/dialog.tsx';
 import { Checkbox, Field, type FormValues, TextArea } from '../ui/form.tsx';
@@ -17,12 +18,13 @@ async function send(client: Client, { topic, value, ...options }: ProducerRecord
 
 export function ProduceDialog({ topic: { name, partitionCount }, onClose }: Closable & { topic: TopicShape }) {
   const client = useClient();
+  const { schema, codec } = useTopicSchema();
   const [value, setValue] = useState('');
   const [isTombstone, setIsTombstone] = useState(false);
   const produce = async (values: FormValues) => {
     const outcome = await send(client, {
       topic: name,
-      value: isTombstone ? null : value,
+      value: isTombstone ? null : (codec?.encode(value) ?? value),
       key: values.text('key') || undefined,
       partition: values.number('partition'),
       headers: values.pairs('headers'),
@@ -37,7 +39,11 @@ export function ProduceDialog({ topic: { name, partitionCount }, onClose }: Clos
         label="Value"
         rows={7}
         disabled={isTombstone}
-        hint={isBrokenJson && 'This is not valid JSON. It is sent as it is.'}
+        hint={
+          codec
+            ? `JSON, which is encoded as ${schema?.message}`
+            : isBrokenJson && 'This is not valid JSON. It is sent as it is.'
+        }
         onInput={(event) => setValue(event.currentTarget.value)}
       />
       <div class="fields">

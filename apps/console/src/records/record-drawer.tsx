@@ -5,12 +5,13 @@ import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { formatBytes, formatTime } from '../format.ts';
 import { href } from '../state/route.ts';
+import { useTopicSchema } from '../topics/topic-schema.tsx';
 import { CopyButton } from '../ui/copy-button.tsx';
 import { type Closable, Dialog, useDialog } from '../ui/dialog.tsx';
 import { Button, Segments } from '../ui/form.tsx';
 import { Facts } from '../ui/layout.tsx';
 import { Notice } from '../ui/states.tsx';
-import { hexDump, indentJson, isJson, preview } from './content.ts';
+import { hexDump, indentJson, isJson, preview, previewJson } from './content.ts';
 import { sourceTopicOf } from './dead-letters.ts';
 import { download } from './export.ts';
 import { ResendDialog } from './produce-dialogs.tsx';
@@ -30,6 +31,7 @@ interface DrawerProps extends Closable {
 export function RecordDrawer({ record, previous, next, onSelect, onClose }: DrawerProps) {
   const { topic, partition, offset, timestampMs, keyBytes, valueBytes, headers } = record;
   const [dialog, open] = useDialog();
+  const decoded = useTopicSchema().decode(valueBytes);
   const source = sourceTopicOf(record);
   const id = `${partition} ${offset}`;
   const facts = {
@@ -51,12 +53,12 @@ export function RecordDrawer({ record, previous, next, onSelect, onClose }: Draw
           </Button>
         </div>
         <span class="row muted">
-          Whole record <CopyButton label="the record as JSON" text={() => recordToJson(record)} />
+          Whole record <CopyButton label="the record as JSON" text={() => recordToJson(record, decoded?.json)} />
         </span>
       </div>
       <Facts kind="list" facts={facts} />
       {keyBytes && <Content key={`key ${id}`} title="Key" bytes={keyBytes} />}
-      {valueBytes && <Content key={`value ${id}`} title="Value" bytes={valueBytes} />}
+      {valueBytes && <Value key={`value ${id}`} bytes={valueBytes} />}
       <Headers headers={headers} />
       <div class="row">
         {source !== undefined && (
@@ -90,6 +92,27 @@ export function ShortContent({ bytes, absent }: { bytes: Uint8Array | undefined;
   return <>{preview(bytes)}</>;
 }
 
+/** Like ShortContent, but decoded if the topic has a protobuf schema. */
+export function ShortValue({ bytes, absent }: { bytes: Uint8Array | undefined; absent: string }) {
+  const json = useTopicSchema().decode(bytes)?.json;
+  return json === undefined ? <ShortContent bytes={bytes} absent={absent} /> : previewJson(json);
+}
+
+export function Value({ bytes }: { bytes: Uint8Array }) {
+  const decoded = useTopicSchema().decode(bytes);
+  return (
+    <>
+      {decoded?.failure !== undefined && (
+        <Notice tone="warning">The schema cannot decode this record: {escapeText(decoded.failure)}</Notice>
+      )}
+      {decoded?.json !== undefined && decoded.hasUnknownFields && (
+        <Notice tone="warning">The value also has fields that the schema does not define. Only Hex shows them.</Notice>
+      )}
+      <Content key={decoded?.json === undefined} title="Value" bytes={bytes} json={decoded?.json} />
+    </>
+  );
+}
+
 export function Headers({ headers }: Pick<QueryRecord, 'headers'>) {
   if (headers.length === 0) return null;
   return (
@@ -106,19 +129,26 @@ export function Headers({ headers }: Pick<QueryRecord, 'headers'>) {
   );
 }
 
-export function Content({ title, bytes }: { title: string; bytes: Uint8Array }) {
+/** `json` is what the bytes decode to by a schema. */
+export function Content({ title, bytes, json }: { title: string; bytes: Uint8Array; json?: string | undefined }) {
   const shown = bytes.subarray(0, shownBytesMax);
   const isPrefix = shown.length < bytes.length;
   const views = useMemo((): Record<string, ComponentChildren> => {
+    if (json !== undefined) {
+      const tree = json.length > shownBytesMax ? escapeText(json.slice(0, shownBytesMax)) : <Json text={json} />;
+      return { JSON: tree, Hex: hexDump(shown) };
+    }
     const text = toText(shown, { isPrefix });
     return {
       ...(text !== undefined && !isPrefix && isJson(text) && { JSON: <Json text={text} /> }),
       ...(text !== undefined && { Text: escapeLines(text) }),
       Hex: hexDump(shown),
     };
-  }, [bytes]);
-  const wholeText = useMemo(() => toText(bytes), [bytes]);
+  }, [bytes, json]);
   const [view, setView] = useState(Object.keys(views)[0] as string);
+  const decoded = view === 'JSON' ? json : undefined;
+  const wholeText = useMemo(() => (json === undefined ? toText(bytes) : decoded), [bytes, json, decoded]);
+  const isCut = decoded === undefined ? isPrefix : decoded.length > shownBytesMax;
   return (
     <section class="stack tight" aria-label={title}>
       <div class="row spread">
@@ -137,7 +167,7 @@ export function Content({ title, bytes }: { title: string; bytes: Uint8Array }) 
       <pre class={view === 'Hex' ? 'content hex' : 'content'} tabIndex={0}>
         {views[view]}
       </pre>
-      {isPrefix && <Notice>Only the first {formatBytes(shownBytesMax)} are shown.</Notice>}
+      {isCut && <Notice>Only the first {formatBytes(shownBytesMax)} are shown.</Notice>}
     </section>
   );
 }

@@ -1,10 +1,12 @@
+import { DecodeTally, escapeText } from '@fleetmq/client/formats';
 import type { QueryRecord } from '@fleetmq/client/web';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { formatTime, plural } from '../format.ts';
+import { useTopicSchema } from '../topics/topic-schema.tsx';
 import { Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { RecordDrawer, ShortContent } from './record-drawer.tsx';
+import { RecordDrawer, ShortContent, ShortValue } from './record-drawer.tsx';
 
 interface RecordTableProps {
   readonly records: readonly QueryRecord[];
@@ -15,6 +17,9 @@ interface RecordTableProps {
 
 export function RecordTable({ records, empty, onReachEnd }: RecordTableProps) {
   const [selected, select] = useState<QueryRecord | undefined>(undefined);
+  const { decode } = useTopicSchema();
+  const tally = new DecodeTally();
+  for (const record of records) tally.add(record, decode(record.valueBytes));
   // A live tail drops its oldest records, which may include the one that is open.
   const index = selected === undefined ? -1 : records.indexOf(selected);
   useEffect(() => {
@@ -47,10 +52,15 @@ export function RecordTable({ records, empty, onReachEnd }: RecordTableProps) {
       isMinor: true,
       cell: ({ keyBytes }) => <ShortContent bytes={keyBytes} absent="none" />,
     },
-    { title: 'Value', kind: 'mono', cell: ({ valueBytes }) => <ShortContent bytes={valueBytes} absent="tombstone" /> },
+    { title: 'Value', kind: 'mono', cell: ({ valueBytes }) => <ShortValue bytes={valueBytes} absent="tombstone" /> },
   ];
   return (
     <>
+      {tally.notices().map((notice, at) => (
+        <Notice key={at} tone="warning">
+          {escapeText(notice).replace(/^./, (letter) => letter.toUpperCase())}
+        </Notice>
+      ))}
       <Table
         label="Records"
         columns={columns}

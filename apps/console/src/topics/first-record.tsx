@@ -2,10 +2,12 @@ import { useIsSecured } from '../session/session.ts';
 import { gatewayUrl } from '../state/client.ts';
 import { useIsAllowed } from '../state/permissions.ts';
 import { Empty, Loading, NoneVisible, Snippet } from '../ui/states.tsx';
+import { useTopicSchema } from './topic-schema.tsx';
 
 /** Shows how to send a first record to an empty topic or, without `topic`, to an empty cluster. */
 export function FirstRecord({ topic }: { topic?: string }) {
   const isSecured = useIsSecured();
+  const { schema } = useTopicSchema();
   const isAllowed = useIsAllowed(topic === undefined ? ['DESCRIBE', 'topic', '*'] : ['WRITE', 'topic', topic]);
   if (isAllowed === undefined) return <Loading />;
   if (!isAllowed)
@@ -14,7 +16,9 @@ export function FirstRecord({ topic }: { topic?: string }) {
   const commands = [
     `export FLEETMQ_URL=${gatewayUrl}`,
     ...(topic === undefined ? [`fleetmq topic create ${name}`] : []),
-    `echo '{"hello": "world"}' | fleetmq produce ${name}`,
+    ...(schema
+      ? [`fleetmq schema get ${name}`, `fleetmq produce ${name} --json-values --file value.json`]
+      : [`echo '{"hello": "world"}' | fleetmq produce ${name}`]),
   ];
   return (
     <Empty title={topic === undefined ? 'No topics yet' : 'No records yet'}>

@@ -14,7 +14,9 @@ import { Card, Page, Tabs } from '../ui/layout.tsx';
 import { Empty, Loaded, Notice } from '../ui/states.tsx';
 import { GroupsTab } from './groups-tab.tsx';
 import { PartitionsTab } from './partitions-tab.tsx';
+import { SchemaTab } from './schema-tab.tsx';
 import { SettingsTab } from './settings-tab.tsx';
+import { TopicSchemaProvider } from './topic-schema.tsx';
 import { readTopicStats, type TopicStats } from './topic-stats.ts';
 
 const tabs = {
@@ -22,6 +24,7 @@ const tabs = {
   aggregate: 'Aggregate',
   groups: 'Consumers',
   partitions: 'Partitions',
+  schema: 'Schema',
   settings: 'Settings',
 };
 
@@ -67,9 +70,15 @@ export function TopicScreen({ topic }: { topic: string }) {
       )}
       <Tabs base={['topics', topic]} tabs={tabs} current={tab} />
       <Loaded resource={description}>
-        {(value) => <Tab key={value.topic.topicId} tab={tab} description={value} stats={stats} />}
+        {(value) => (
+          <TopicSchemaProvider topic={value.topic}>
+            <Tab key={value.topic.topicId} tab={tab} description={value} stats={stats} />
+          </TopicSchemaProvider>
+        )}
       </Loaded>
-      {dialog}
+      {dialog && description.value && (
+        <TopicSchemaProvider topic={description.value.topic}>{dialog}</TopicSchemaProvider>
+      )}
     </Page>
   );
 }
@@ -81,6 +90,7 @@ function Tab({ tab, description, stats }: { tab: string; description: TopicDescr
   if (tab === 'aggregate') return <AggregateTab topic={name} />;
   if (tab === 'groups') return <GroupsTab topic={name} />;
   if (tab === 'partitions') return <PartitionsTab description={description} stats={stats} />;
+  if (tab === 'schema') return <SchemaTab description={description} />;
   if (tab === 'settings') return <SettingsTab description={description} stats={stats.value} />;
   return (
     <Card>

@@ -10,6 +10,7 @@ import { findLayout } from './csv/layout.ts';
 import { Survey } from './csv/survey.ts';
 import { ReadFault } from './load-fault.ts';
 import type { CsvColumn, CsvLayout, ReadOptions } from './load-options.ts';
+import type { FieldReadings } from './load-schema.ts';
 import { isRereadable, type LoadSource, piecesOf } from './load-source.ts';
 
 /** What earlier runs have stored of the converted input. */
@@ -35,6 +36,8 @@ const noBytes = new Uint8Array(0);
 export class LoadInput {
   /** The bytes taken from the source so far, not counting the first pass. */
   sourceBytes = 0;
+  /** Set before the conversion starts, if the topic has a protobuf schema. */
+  readings: FieldReadings | undefined;
   #layout: CsvLayout | undefined;
   readonly #source: LoadSource;
   readonly #options: ReadOptions;
@@ -110,7 +113,7 @@ export class LoadInput {
     if (layout === undefined) return undefined;
     const { cells: _, data: __, ...reported } = layout;
     this.#layout = reported;
-    const survey = new Survey(layout, csv);
+    const survey = new Survey(layout, csv, this.readings);
     for await (const piece of pieces) survey.table.push(piece, false);
     if (isWhole) survey.table.push(noBytes, true);
     return survey;

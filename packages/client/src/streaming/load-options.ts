@@ -1,8 +1,10 @@
 /** The options, results and errors of `client.load()` and `previewLoad()`. */
 import { DomainError } from '@fleetmq/shared';
+import type { TopicSchema } from '../admin/schemas.ts';
 import { checkCall } from '../call-bounds.ts';
 import { checkOptions, checkValue, is } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
+import { isBytes } from '../serde.ts';
 import { type LoadRemedy, ReadFault } from './load-fault.ts';
 
 /** The options that decide which records an input holds. */
@@ -22,6 +24,8 @@ export interface PreviewOptions extends ReadOptions {
   readonly format: 'ndjson' | 'csv' | 'records';
   /** How many records to return. The whole input is checked regardless. Default 10. */
   readonly limit?: number | undefined;
+  /** The topic's schema. If it is protobuf, rows are typed and encoded as a load would. Its rules are not checked. */
+  readonly schema?: TopicSchema | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -195,7 +199,12 @@ export function checkLoadOptions(options: LoadOptions): LoadOptions {
 
 /** Accepts the options of a load, so that one object serves both calls. */
 export function checkPreviewOptions(options: PreviewOptions): PreviewOptions {
-  const rules = { ...readRules, limit: is.integer(0, 10_000), signal: is.signal };
+  const rules = {
+    ...readRules,
+    limit: is.integer(0, 10_000),
+    signal: is.signal,
+    schema: is.rule('a result of admin.schemas.get()', (value) => isBytes(Object(value).content)),
+  };
   const shared = ['loadId', 'key', 'allowDuplicates', 'onProgress', 'timeoutMs'];
   const checked = checkOptions('previewLoad()', options, rules, { code: 'INVALID_REQUEST', shared });
   checkValue('format', checked.format, is.oneOf('csv', 'ndjson', 'records'), 'INVALID_REQUEST');

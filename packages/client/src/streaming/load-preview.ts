@@ -1,6 +1,8 @@
 /** The dry run of a load. It reads the input with the code that `client.load()` uses, and needs no cluster. */
 import { readNdjsonRow } from '@fleetmq/record/rows';
+import { Mismatch } from '@fleetmq/schema';
 import { gather, whenAborted } from '@fleetmq/shared';
+import { valueCodecOf } from '../formats/schema.ts';
 import { ambientPorts } from '../ports.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { ReadFault, syntaxFault } from './load-fault.ts';
@@ -8,7 +10,10 @@ import { LoadInput } from './load-input.ts';
 import { checkPreviewOptions, LoadError, type LoadPreview, type PreviewOptions } from './load-options.ts';
 import { ExportReader } from './load-records.ts';
 import { RowBuffer } from './load-rows.ts';
+import { readingsOf } from './load-schema.ts';
 import { type LoadSource, sizeOfSource } from './load-source.ts';
+
+const decoder = new TextDecoder();
 
 /**
  * Checks a whole input in a text format as `client.load()` would read it, and returns its first records. It stores nothing
@@ -20,7 +25,8 @@ import { type LoadSource, sizeOfSource } from './load-source.ts';
  */
 export async function previewLoad(source: LoadSource, options: PreviewOptions): Promise<LoadPreview> {
   const checked = checkPreviewOptions(options);
-  const { format, limit = 10, signal } = checked;
+  const { format, limit = 10, signal, schema } = checked;
+  const codec = schema && valueCodecOf(schema);
   const totalBytes = sizeOfSource(source);
   const { timers } = ambientPorts;
   const stopping = new AbortController();
@@ -28,6 +34,7 @@ export async function previewLoad(source: LoadSource, options: PreviewOptions): 
   const stopListening = signal && whenAborted(signal, stop);
   if (signal?.aborted) stop();
   const input = new LoadInput(source, checked, timers, stopping.signal);
+  input.readings = schema && codec && readingsOf(schema);
   const buffer = new RowBuffer({ position: 0, line: 1 });
   const first: string[] = [];
   let records = 0;
@@ -38,10 +45,13 @@ export async function previewLoad(source: LoadSource, options: PreviewOptions): 
     buffer.push(piece, isLast, (bytes, start, line) => {
       try {
         const row = readNdjsonRow(bytes, start, isLast);
-        for (const { value } of row?.records ?? []) if (++records <= limit) first.push(new TextDecoder().decode(value));
+        for (const { value } of row?.records ?? []) {
+          codec?.encode(decoder.decode(value));
+          if (++records <= limit) first.push(decoder.decode(value));
+        }
         return row;
       } catch (error) {
-        throw syntaxFault(error, line);
+        throw error instanceof Mismatch ? new ReadFault(line, error.message) : syntaxFault(error, line);
       }
     });
   const push = format === 'records' ? exported.push.bind(exported) : pushValues;

@@ -14,12 +14,14 @@ import { readNdjsonRow } from '@fleetmq/record/rows';
 import { concatBytes, DomainError, errorName, gather, randomId, whenAborted } from '@fleetmq/shared';
 import { checkArgument } from '../call-bounds.ts';
 import { is } from '../check-options.ts';
+import type { CallBounds } from '../metadata.ts';
 import type { ProducerDeps } from '../producer/producer.ts';
 import { cancelled, toClientError } from '../rpc/errors.ts';
 import { ReadFault, syntaxFault } from './load-fault.ts';
 import { LoadInput } from './load-input.ts';
 import { type CsvLayout, checkLoadOptions, LoadError, type LoadOptions, type LoadProgress } from './load-options.ts';
 import { exportToBatches } from './load-records.ts';
+import { type FieldReadings, fetchReadings } from './load-schema.ts';
 import { type LoadSource, sizeOfSource } from './load-source.ts';
 
 /** Leaves room for the header within the smallest message size that a gateway can have. */
@@ -78,6 +80,7 @@ export class Load {
     this.#input = input;
     try {
       await this.#begin();
+      if (this.#options.format === 'csv') input.readings = await this.#fetchReadings();
       await this.#sendAll(input, this.#piecesToSend(input));
       return this.#progress;
     } catch (error) {
@@ -96,6 +99,10 @@ export class Load {
 
   get #isConverted(): boolean {
     return this.#sentFormat !== this.#options.format;
+  }
+
+  get #bounds(): CallBounds {
+    return { timeoutMs: this.#options.timeoutMs ?? 120_000, signal: this.#stopping.signal };
   }
 
   #piecesToSend(input: LoadInput): AsyncIterable<Uint8Array> {
@@ -119,6 +126,14 @@ export class Load {
       } else response = await this.#call(undefined);
     }
     this.#note(response, true);
+  }
+
+  async #fetchReadings(): Promise<FieldReadings | undefined> {
+    try {
+      return await fetchReadings(this.#deps, this.#topic, this.#bounds);
+    } catch (error) {
+      throw new LoadError(toClientError(error), this.#progress);
+    }
   }
 
   async #sendAll(input: LoadInput, pieces: AsyncIterable<Uint8Array>): Promise<void> {
@@ -238,14 +253,14 @@ export class Load {
   /** Without a chunk, this asks for the progress. */
   async #call(chunk: { readonly data: Uint8Array } | undefined, last = false): Promise<LoadChunkResponse> {
     const { metadata, clientId, ports } = this.#deps;
-    const { key = '', allowDuplicates = false, timeoutMs = 120_000 } = this.#options;
+    const { key = '', allowDuplicates = false } = this.#options;
     const format = this.#sentFormat;
     const csv = format === 'csv' ? this.#options.csv : undefined;
     const header = { topic: this.#topic, loadId: this.#progress.loadId, format, key, csv, allowDuplicates };
     const request = { clientId, header, chunk, last } as MessageInitShape<typeof LoadChunkRequestSchema>;
     const startedAtMs = ports.clock.monotonicMs();
     try {
-      const response = await metadata.call({ timeoutMs, signal: this.#stopping.signal }, (channel, call) =>
+      const response = await metadata.call(this.#bounds, (channel, call) =>
         channel.unary(StreamingService.method.loadChunk, request, call),
       );
       const fitting = ((chunk?.data.length ?? 0) * targetMs) / Math.max(1, ports.clock.monotonicMs() - startedAtMs);

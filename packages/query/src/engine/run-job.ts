@@ -1,6 +1,8 @@
 /** Runs one job synchronously. Compiled queries are cached, which changes no result. */
+import { Mismatch, ProtobufCodec } from '@fleetmq/schema';
+import { cachedBySchema } from '@fleetmq/schema/cache';
 import type { Clock } from '@fleetmq/shared';
-import type { Jobs, KeysJob, KeysResult, PlanJob, QueryPlan, QueryText } from '../jobs.ts';
+import type { EncodeJob, EncodeResult, Jobs, KeysJob, KeysResult, PlanJob, QueryPlan, QueryText } from '../jobs.ts';
 import { cached } from './cached.ts';
 import { compileExpression, reasonOf } from './expression.ts';
 import { allKnown } from './field-check.ts';
@@ -15,12 +17,14 @@ const timeSliceMs = 200;
 const queryOfJson = cached(256, (json) => compileQuery(JSON.parse(json) as QueryText));
 const queryOf = (text: QueryText) => queryOfJson(JSON.stringify(text));
 const keyExpressionOf = cached(64, (text) => compileExpression({ field: 'key', index: 0, text }));
+const codecOf = cachedBySchema((schema) => new ProtobufCodec(schema));
 
 const handlers: { [Name in keyof Jobs]: (input: Jobs[Name]['input'], isOver: () => boolean) => Jobs[Name]['result'] } =
   {
     plan: planOf,
     scan: (job, isOver) => scan(queryOf(job.query), job, isOver),
     keys: computeKeys,
+    encode: encodeRows,
   };
 
 export function runJob<Name extends keyof Jobs>(
@@ -37,6 +41,21 @@ function planOf({ schemas = [], ...text }: PlanJob): QueryPlan {
   const shapes = allKnown(schemas.map((schema) => typedValuesOf(schema).shape));
   if (shapes !== undefined) checkQueryFields(text, shapes);
   return plan;
+}
+
+function encodeRows({ schema, rows }: EncodeJob, isOver: () => boolean): EncodeResult {
+  const codec = codecOf(schema);
+  const values: Uint8Array[] = [];
+  try {
+    for (const row of rows) {
+      values.push(codec.encode(row));
+      if (isOver()) break;
+    }
+    return { values, failure: undefined };
+  } catch (error) {
+    if (!(error instanceof Mismatch)) throw error;
+    return { values, failure: error.message };
+  }
 }
 
 function computeKeys({ expression, values }: KeysJob, isOver: () => boolean): KeysResult {

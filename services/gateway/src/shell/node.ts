@@ -13,6 +13,7 @@ import {
   parseControllers,
 } from '@fleetmq/metadata/link';
 import type { Evaluator } from '@fleetmq/query';
+import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
 import {
   AnswerMemory,
@@ -39,6 +40,7 @@ export interface GatewayNodePorts extends Pick<ClientAccessDeps, 'deriveCredenti
   readonly logger: Logger;
   /** Evaluates the expressions of queries and loads. */
   readonly evaluator: Evaluator;
+  readonly schemaChecker?: SchemaChecker | undefined;
   /**
    * Returns the transport for calls to the broker or controller at `http://host:port`. It is called again for each
    * operation.

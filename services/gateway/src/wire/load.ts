@@ -86,7 +86,14 @@ const checkpointSchema = z.object({
   epoch: count,
   stored: progress,
   pending: z
-    .object({ end: progress, partitionCount: count, batchBytes: count, planCrc: count, startedAtMs: count })
+    .object({
+      end: progress,
+      partitionCount: count,
+      batchBytes: count,
+      schemaVersion: count.optional(),
+      planCrc: count,
+      startedAtMs: count,
+    })
     .optional(),
   csv: z
     .object({

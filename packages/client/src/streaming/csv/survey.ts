@@ -2,6 +2,7 @@
 import { excerpt } from '@fleetmq/record/rows';
 import { ReadFault } from '../load-fault.ts';
 import type { CsvOptions } from '../load-options.ts';
+import type { FieldReadings } from '../load-schema.ts';
 import { ColumnSurvey } from './column-survey.ts';
 import type { CsvPlan } from './converter.ts';
 import type { Layout } from './layout.ts';
@@ -14,10 +15,11 @@ export class Survey {
   readonly table: Table;
   readonly #layout: Layout;
   readonly #options: CsvOptions;
-  /** Undefined for a column that the caller keeps as text. */
+  readonly #readings: FieldReadings | undefined;
+  /** Undefined for a column that the caller keeps as text, or whose reading the schema decides. */
   readonly #columns: readonly (ColumnSurvey | undefined)[];
 
-  constructor(layout: Layout, options: CsvOptions) {
+  constructor(layout: Layout, options: CsvOptions, readings?: FieldReadings) {
     const { textColumns = [], pointColumns = [] } = options;
     for (const [kind, names] of Object.entries({ text: textColumns, point: pointColumns })) {
       const unknown = names.find((name) => !layout.columns.includes(name));
@@ -27,7 +29,10 @@ export class Survey {
     }
     this.#layout = layout;
     this.#options = options;
-    this.#columns = layout.columns.map((name) => (textColumns.includes(name) ? undefined : new ColumnSurvey(name)));
+    this.#readings = readings;
+    this.#columns = layout.columns.map((name) =>
+      textColumns.includes(name) || readings?.has(name) ? undefined : new ColumnSurvey(name),
+    );
     this.table = new Table(layout, options, (cells, line) => {
       for (let index = 0; index < cells.length; index++)
         this.#columns[index]?.add((cells[index] as string).trim(), line);
@@ -39,8 +44,9 @@ export class Survey {
     const layout = this.#layout;
     const marks = new Set(this.#columns.flatMap((column) => column?.mark(endLine) ?? []));
     const context = { delimiter: layout.delimiter, options: this.#options, marks };
-    const columns = this.#columns.map((column) => {
-      const reading = column?.decide(context, endLine) ?? 'text';
+    const columns = this.#columns.map((column, index) => {
+      const reading =
+        column?.decide(context, endLine) ?? this.#readings?.get(layout.columns[index] as string) ?? 'text';
       return { reading, notes: column?.notes(reading, context) ?? { textBecause: undefined } };
     });
     return { layout, context, columns };

@@ -27,6 +27,8 @@ export interface Progress {
 export interface BatchLayout {
   readonly partitionCount: number;
   readonly batchBytes: number;
+  /** The version of the protobuf schema with which rows are encoded, if they are. */
+  readonly schemaVersion?: number | undefined;
 }
 
 /** A segment that is about to be written, or whose outcome is unknown. */

@@ -71,14 +71,25 @@ export class Segment {
   setKeys(firstIndex: number, keys: readonly (Uint8Array | undefined | DomainError)[]): boolean {
     return keys.every((key, offset) => {
       const index = firstIndex + offset;
-      if (isDomainError(key)) return this.#endBefore(index, key);
+      if (isDomainError(key)) return this.endBefore(index, key);
       const record = { key, value: this.records[index]?.value };
       this.records[index] = record;
       this.#recordBytes += key?.length ?? 0;
       const error = this.#sizeError(sizeOf(record));
       // Keys can be far longer than their rows.
       const isFull = index > 0 && this.#recordBytes > keyedBytesPerSegment;
-      return (error === undefined && !isFull) || this.#endBefore(index, error);
+      return (error === undefined && !isFull) || this.endBefore(index, error);
+    });
+  }
+
+  /** Replaces the records' values. If one becomes too large, it ends the segment before that row and returns false. */
+  setValues(firstIndex: number, values: readonly Uint8Array[]): boolean {
+    return values.every((value, offset) => {
+      const index = firstIndex + offset;
+      const record = { ...this.records[index], value };
+      this.records[index] = record;
+      const error = this.#sizeError(sizeOf(record));
+      return error === undefined || this.endBefore(index, error);
     });
   }
 
@@ -92,11 +103,12 @@ export class Segment {
     };
   }
 
-  #endBefore(index: number, error: DomainError | undefined): false {
-    this.records.length = index;
+  /** Ends the segment before the row that has this record. */
+  endBefore(index: number, error: DomainError | undefined): false {
+    this.records.length = this.#starts.indexOf(this.#starts[index] as number);
     [this.#at, this.#line] = [this.#starts[index] as number, this.#lines[index] as number];
     this.#isUnterminated = false;
-    this.fault = error && rowFault(error, this.#line);
+    this.fault = error && rowFault(error, this.#line, this.#source.unit);
     return false;
   }
 

@@ -9,10 +9,11 @@
  */
 import { fromBinary } from '@bufbuild/protobuf';
 import { InitTransactionResponseSchema, ProducerService } from '@fleetmq/gen/client/producer';
-import { effectiveTopicConfig, type TopicConfig, type TopicImage } from '@fleetmq/metadata';
+import { effectiveTopicConfig, newestSchema, type TopicConfig, type TopicImage } from '@fleetmq/metadata';
 import { type Evaluator, evaluateKeys } from '@fleetmq/query';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { readNdjsonRow } from '@fleetmq/record/rows';
+import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { chunksOf, concatBytes, DomainError } from '@fleetmq/shared';
 import type { GatewayConfig } from '../../config.ts';
 import { batchReader } from '../../domain/load/batches.ts';
@@ -37,9 +38,12 @@ import { type CallContext, callAnyBroker } from '../routing/broker-calls.ts';
 import { leaderEntriesMax } from '../routing/upstreams.ts';
 import { CheckpointStore, type StoreDeps } from './checkpoint-store.ts';
 import { addKeys } from './keys.ts';
+import { checkValues, encodeValues } from './values.ts';
 
 export interface SessionDeps extends StoreDeps {
   readonly evaluator: Evaluator;
+  /** Without one, only the leaders enforce schemas. */
+  readonly schemaChecker?: SchemaChecker | undefined;
   /** Resolves after the event loop has served other calls. */
   readonly nextTurn: () => Promise<void>;
   readonly settings: GatewayConfig['load'];
@@ -112,14 +116,26 @@ export class LoadSession {
   }
 
   async #writeNext(call: LoadCall, isLast: boolean): Promise<boolean> {
-    const { upstreams, settings, checksum } = this.#deps;
+    const { upstreams, settings, checksum, schemaChecker } = this.#deps;
     const { spec } = call;
     const { bytes, start } = this.input;
     const csv = spec.format === 'csv' ? (this.checkpoint?.csv ?? findHeader(bytes, isLast, spec.csv)) : undefined;
     if (spec.format === 'csv' && csv === undefined) return false;
-    const { partitionCount, maxMessageBytes } = this.#currentTopic();
-    const layout = { partitionCount, batchBytes: Math.min(maxMessageBytes - batchHeaderBytes, settings['row-bytes']) };
+    const { partitionCount, maxMessageBytes, enforcesSchema } = this.#currentTopic();
+    const schema = this.#schema();
+    const layout = {
+      partitionCount,
+      batchBytes: Math.min(maxMessageBytes - batchHeaderBytes, settings['row-bytes']),
+      schemaVersion: schema?.format === 'protobuf' && spec.format !== 'batches' ? schema.version : undefined,
+    };
     const segment = await this.#read(spec, csv, bytes, isLast, layout);
+    if (enforcesSchema) {
+      if (schema === undefined) {
+        const text = `topic ${spec.topic} has schema.enforce=true but no schema: set one, or turn the setting off`;
+        throw new InputFault('SCHEMA_NOT_FOUND', text);
+      }
+      if (schemaChecker !== undefined) await checkValues({ schemaChecker, checksum }, schema, segment);
+    }
     const end = segment.end(checksum);
     if (segment.records.length === 0 && segment.fault !== undefined) throw segment.fault;
     if (end.position === start) return false;
@@ -180,7 +196,20 @@ export class LoadSession {
     do await nextTurn();
     while (segment.readSlice());
     if (spec.key !== '') await addKeys(this.#deps.evaluator, spec.key, segment);
+    const schema = layout.schemaVersion === undefined ? undefined : this.#schema(layout.schemaVersion);
+    if (schema?.format === 'protobuf') await encodeValues(this.#deps.evaluator, schema, segment);
+    else if (layout.schemaVersion !== undefined) {
+      const text = `the protobuf schema of ${spec.topic} was deleted during the load; set it again to resume`;
+      throw new InputFault('SCHEMA_NOT_FOUND', text);
+    }
     return segment;
+  }
+
+  /** Returns this version, or the newest if the topic does not have it. */
+  #schema(version?: number): ReturnType<typeof newestSchema> {
+    const topic = this.#deps.upstreams.image.topicByName(this.#topic.name);
+    const schemas = topic?.schemas?.filter((each) => each.version === version) ?? [];
+    return newestSchema(topic && schemas.length > 0 ? { ...topic, schemas } : topic);
   }
 
   #plan({ loadId }: LoadSpec, { records }: Segment, layout: BatchLayout): Round[] {
@@ -203,6 +232,7 @@ export class LoadSession {
       for (const part of chunksOf(round, leaderEntriesMax)) {
         const response = await produceBatch(upstreams, encodeProduceBatch(spec, part), asCaller, leaderEntriesMax);
         for (const { code, message } of splitAnswer(concatBytes(response), produceBatchLayout).results) {
+          if (code === 'SCHEMA_VIOLATION') throw refusedSegment(intent.stored, message);
           if (code !== 'OK' && code !== 'PRODUCER_FENCED') throw new DomainError(code, message);
         }
       }
@@ -231,4 +261,10 @@ export class LoadSession {
     // None of the settings that a load needs depends on the replication factor.
     return { ...effectiveTopicConfig(topic, image.cluster, 1), partitionCount: topic.partitionCount };
   }
+}
+
+/** The rows had passed the gateway's check, so the schema or its enforcement has changed since. */
+function refusedSegment({ line }: Progress, message: string): InputFault {
+  const cause = `the schema or schema.enforce changed while the rows from line ${line} were being written, and some may be stored`;
+  return new InputFault('SCHEMA_VIOLATION', `${cause}; turn schema.enforce off to resume past them: ${message}`);
 }
