@@ -27,7 +27,9 @@ const order = (id, zip = '', quantity = 1, paid = false) => JSON.stringify({ id:
 const lines = (...texts) => texts.map((text) => `${text}\n`).join('');
 const valuesOf = (topic, ...options) => succeed(['consume', topic, ...everything, ...options]);
 const bytesOf = async (topic) =>
-  (await fleet.client.query({ topic }).toArray()).map(({ valueBytes }) => valueBytes && Buffer.from(valueBytes).toString("hex"));
+  (await fleet.client.query({ topic }).toArray()).map(
+    ({ valueBytes }) => valueBytes && Buffer.from(valueBytes).toString('hex'),
+  );
 
 async function create(topic, schema, config = {}, partitions = 1) {
   await admin.createTopic(topic, { partitions, config });
@@ -62,7 +64,10 @@ test('versions are set, checked, shown, listed and deleted', async () => {
   assert.deepEqual(new Uint8Array(readFileSync(file)), new Uint8Array((await admin.schemas.get('versions')).content));
   assert.match(await succeed(['schema', 'check', 'versions', file]), /the same as version 3/);
   assert.match(await succeed(['schema', 'list']), /versions +3 +protobuf +shop\.Order .* yes/);
-  assert.match(await succeed(['topic', 'describe', 'versions']), /schema protobuf shop\.Order, version 3, not enforced/);
+  assert.match(
+    await succeed(['topic', 'describe', 'versions']),
+    /schema protobuf shop\.Order, version 3, not enforced/,
+  );
 
   await fails(['schema', 'delete', 'versions'], '', 2, /--yes/);
   await succeed(['schema', 'delete', 'versions', '--version', '3', '--yes']);
@@ -102,7 +107,8 @@ test('produce encodes JSON, and consume and query decode it or count what they c
   const { out, err } = await execute(['consume', 'typed', ...everything, '-q']);
   assert.equal(out, lines(big.replace('\u009b', '\\u009b'), order(0, '', 0), order(2), 'plain text', order(3), ''));
   assert.match(err, /^showing bytes for 1 record .* offset 3 of typed-0: .+\nthe JSON of 1 record leaves out fields/);
-  for (const flag of ['--raw', '--no-schema']) assert.ok((await valuesOf('typed', flag)).includes('\n\n\x08\x02\x18\x01\n'));
+  for (const flag of ['--raw', '--no-schema'])
+    assert.ok((await valuesOf('typed', flag)).includes('\n\n\x08\x02\x18\x01\n'));
 
   const csv = await execute(['query', 'typed', '-o', 'csv']);
   assert.ok(csv.out.includes(`"${order(2).replaceAll('"', '""')}"`));
