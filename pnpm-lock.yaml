@@ -110,6 +110,9 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
     devDependencies:
+      '@fleetmq/schema':
+        specifier: workspace:*
+        version: link:../../packages/schema
       '@fleetmq/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -855,6 +858,9 @@ importers:
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../../packages/record
+      '@fleetmq/schema':
+        specifier: workspace:*
+        version: link:../../packages/schema
       '@fleetmq/security':
         specifier: workspace:*
         version: link:../../packages/security
