@@ -45,7 +45,6 @@ describe('schemas in the console', needsChromium, () => {
     await tab.sees(/Showing bytes for 1 record .* offset 2 of orders-0/);
     await tab.sees('The JSON of 1 record leaves out fields');
     await tab.audit();
-    await tab.page.screenshot({ path: '/work/tmp/tools-list.png' });
     await tab.fill({ Filter: 'oslo' });
     await tab.submit('Search', '1 record found among 3 read');
     await tab.sees('Finds this text in keys and string fields');
@@ -63,7 +62,6 @@ describe('schemas in the console', needsChromium, () => {
 
     await tab.click('Offset 1 of partition 0');
     await tab.sees('Only Hex shows them');
-    await tab.page.screenshot({ path: '/work/tmp/tools-drawer.png' });
     assert.equal(await tab.copy('the value'), order('2'));
     await tab.click('Resend');
     await tab.submit('Send', 'Stored in copy at offset 3');
@@ -76,7 +74,6 @@ describe('schemas in the console', needsChromium, () => {
     await tab.sees(/line 3: .*shop\.Order\.id/);
     await tab.chooseFile('good.csv', 'id,zip\n1,12345\n2,\n');
     await tab.sees('It is stored as shop.Order');
-    await tab.page.screenshot({ path: '/work/tmp/tools-import.png' });
     await tab.submit('Import', 'Imported 2 records');
     await tab.seesRows('Records', columns(4), [order('2'), order('1', '12345')]);
   });
@@ -88,7 +85,6 @@ describe('schemas in the console', needsChromium, () => {
     await tab.click('Produce');
     await tab.fill({ Value: '{"idd": 7}' });
     await tab.submit('Send', /"idd" is unknown/);
-    await tab.page.screenshot({ path: '/work/tmp/tools-produce.png' });
     await tab.fill({ Value: '{"id": 7}' });
     await tab.submit('Send', 'Stored in live');
     await tab.seesRows('Records', columns(4), [order('7')]);
@@ -106,10 +102,9 @@ describe('schemas in the console', needsChromium, () => {
     await tab.seesRows('Versions', columns(0), ['2', '1']);
     await tab.seesRows('Fields of shop.Item', columns(1, 2, 3), ['size shop.Size S, L']);
     await tab.sees('Not enforced');
-    await client.admin.alterTopicConfig('live', { 'schema.enforce': 'true' });
+    await client.admin.alterTopicConfig('live', { set: { 'schema.enforce': 'true' } });
     await tab.sees('Version 2 is enforced');
     await tab.audit();
-    await tab.page.screenshot({ path: '/work/tmp/tools-schema.png' });
     await tab.click('1', 'link');
     await tab.seesRows('Fields of shop.Order', columns(1), ['id', 'zip']);
 
@@ -117,6 +112,5 @@ describe('schemas in the console', needsChromium, () => {
     await tab.go('topics/readings/schema');
     await tab.sees('"title": "<b>Reading</b>"');
     await tab.audit();
-    await tab.page.screenshot({ path: '/work/tmp/tools-json.png' });
   });
 });
