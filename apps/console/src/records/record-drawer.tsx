@@ -98,7 +98,7 @@ export function ShortValue({ bytes, absent }: { bytes: Uint8Array | undefined; a
   return json === undefined ? <ShortContent bytes={bytes} absent={absent} /> : previewJson(json);
 }
 
-export function Value({ bytes }: { bytes: Uint8Array }) {
+function Value({ bytes }: { bytes: Uint8Array }) {
   const decoded = useTopicSchema().decode(bytes);
   return (
     <>
