@@ -3,9 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-const buf = fileURLToPath(new URL('../../../../node_modules/.bin/buf', import.meta.url));
+const buf = join(import.meta.dirname, '../../../../node_modules/.bin/buf');
 
 /** The names and numbers of the protovalidate rules that tests use. Their meaning comes from the library. */
 const validateProto = `syntax = "proto2";

@@ -101,6 +101,8 @@ export interface AppendCommand {
    * is enlisted when necessary.
    */
   readonly enlistedTopicId?: string;
+  /** Refuses the batch unless it is a duplicate, which an earlier version of the schema has accepted. */
+  readonly violation?: DomainError;
   /** Present only in an Append. */
   readonly condition?: AppendCondition | undefined;
 }
@@ -179,7 +181,8 @@ export class Producer {
       const proceed = (refusal: DomainError | undefined): void => {
         const callMs = ask.callMs === undefined ? undefined : ask.callMs - (clock.monotonicMs() - receivedMs);
         if (refusal === undefined) this.#resume({ ...ask, callMs }, batch, tell, lease);
-        else this.#refuse(refusal, tell);
+        else if (refusal.code !== 'SCHEMA_VIOLATION') this.#refuse(refusal, tell);
+        else this.#resume({ ...ask, callMs, violation: refusal }, batch, tell, lease);
       };
       const check = replica.config.enforcesSchema ? () => schemas.check(replica.topicId, batch.bytes) : undefined;
       if (verification.admit(replica.name, batch, lease, proceed, check))
@@ -244,7 +247,8 @@ export class Producer {
     this.#options.headroom?.admit(ask.isOwn === true ? 'internal' : 'producer', batch.bytes.length);
     const ledMs = this.#options.clock.monotonicMs() - Math.max(leader.sinceMs, this.#wall.jumpedAtMs);
     const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs, ledMs };
-    const { condition } = ask;
+    const { condition, violation } = ask;
+    if (violation !== undefined && log.findDuplicate(batch, stamp) === undefined) throw violation;
     if (condition !== undefined) {
       const { clock, bounds, conditions } = this.#options;
       const deadlineMs = clock.monotonicMs() + ackTimeoutMs(ask.timeoutMs, ask.callMs, bounds);
