@@ -237,7 +237,7 @@ test('a restored topic has its versions and enforces them', async () => {
   await create('saved', v1);
   await schemas.set('saved', v2);
   await admin.backup.sync();
-  await restore(client, { topic: 'saved', newName: 'restored' });
+  await restore(client, { topic: 'saved', as: 'restored' });
   const withoutTopic = async (topic) => (await schemas.versions(topic)).map(({ topic: _, ...version }) => version);
   assert.deepEqual(await withoutTopic('restored'), await withoutTopic('saved'));
   await using producer = client.producer();

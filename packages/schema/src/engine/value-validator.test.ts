@@ -32,9 +32,9 @@ test('rules apply although validate.proto was pruned, and a violation names its 
 
 test('a predefined rule from another file applies', () => {
   const rules = `syntax = "proto2"; import "buf/validate/validate.proto";
-    extend buf.validate.StringRules { optional bool sku = 1001 [(buf.validate.predefined).cel = { id: "sku", expression: "this.startsWith('S')" }]; }`;
+    extend buf.validate.StringRules { optional bool is_sku = 1001 [(buf.validate.predefined).cel = { id: "sku", expression: "this.startsWith('S')" }]; }`;
   const shop = `syntax = "proto3"; import "buf/validate/validate.proto"; import "rules.proto";
-    message M { string sku = 1 [(buf.validate.field).string.(sku) = true]; }`;
+    message M { string sku = 1 [(buf.validate.field).string.(is_sku) = true]; }`;
   const validate = validatorOf({ protobuf: buildProtobuf(shop, { 'rules.proto': rules }), message: 'M' });
   validate({ sku: 'S1' });
   assert.throws(() => validate({ sku: 'X1' }), { message: /^field sku breaks the rule sku/ });
