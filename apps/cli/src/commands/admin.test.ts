@@ -38,7 +38,10 @@ test('topic describe shows offsets, record counts and sizes', async () => {
 test('topic settings take units', async () => {
   await succeed(['topic', 'create', 'units', '-c', 'retention.ms=1h30m', '-c', 'segment.bytes = 64 MiB']);
   const text = await succeed(['topic', 'describe', 'units']);
-  assert.match(text, /^retention\.ms +5400000 +topic\nschema\.enforce +false +default\nsegment\.bytes +67108864 +topic$/m);
+  assert.match(
+    text,
+    /^retention\.ms +5400000 +topic\nschema\.enforce +false +default\nsegment\.bytes +67108864 +topic$/m,
+  );
 });
 
 test('delete-records shows the resolved time and the count before it deletes', async () => {
