@@ -9,15 +9,21 @@ export interface ProcessCheckerOptions {
   readonly logger: Logger;
 }
 
-/** A broker's jobs end after a short time slice, so only a single slow record reaches its deadline. */
+/** Checks of records end after a short time slice, so only a single slow record reaches this deadline. */
+const recordLimits = {
+  deadlineMs: 5_000,
+  code: 'SCHEMA_VIOLATION',
+  subject: 'checking one record against the schema',
+} as const;
 const limits = {
-  broker: { deadlineMs: 5_000, code: 'SCHEMA_VIOLATION', subject: 'checking one record against the schema' },
+  broker: recordLimits,
+  gateway: recordLimits,
   controller: { deadlineMs: 20_000, code: 'INVALID_REQUEST', subject: 'checking the schema' },
 } as const;
 const heapBytes = 512 * 1024 * 1024;
 
 export function processChecker(options: ProcessCheckerOptions): JobProcess<SchemaJobs> {
-  const { deadlineMs, code, subject } = limits[options.owner === 'gateway' ? 'broker' : options.owner];
+  const { deadlineMs, code, subject } = limits[options.owner];
   return new JobProcess({
     ...options,
     name: 'schema checker',
