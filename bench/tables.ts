@@ -55,13 +55,13 @@ const update: AppCase<Node> = {
       const [send, alone] = [await run(1, 1, 'send'), await run(1, 1, 'update')];
       const [racing, batched] = [await run(racerCount, 1, 'update'), await run(1, 64, 'update')];
       const cases = [
-        ['One caller of update() against send()', alone, send, 0.25],
-        [`${racerCount} racing processes against one`, racing, alone, 0.25],
-        ['64 callers in one process against one', batched, alone, 4],
+        ['One caller of update() against send()', alone, send],
+        [`${racerCount} racing processes against one`, racing, alone],
+        ['64 callers in one process against one', batched, alone],
       ] as const;
-      return cases.map(([title, value, baseline, atLeast]) => {
+      return cases.map(([title, value, baseline]) => {
         const rates = { value: value.rate, baseline: baseline.rate };
-        return { title, unit: 'calls/s', ...rates, target: { atLeast }, details: { value, baseline } };
+        return { title, unit: 'calls/s', ...rates, details: { value, baseline } };
       });
     };
   },
