@@ -33,6 +33,32 @@ test('JSON that does not fit is refused by its field', () => {
   assert.throws(() => codec.encode('{"nmae": "x"}'), { code: 'SCHEMA_VIOLATION', message: /"nmae" is unknown/ });
   assert.throws(() => codec.encode('{"items": [{"quantity": 1.5}]}'), { message: /shop.Item.quantity/ });
   assert.throws(() => codec.encode('{"order_id": 18446744073709551616}'), { message: /order_id/ });
+  assert.throws(() => codec.encode('{"order_id": "x"}'), { message: /order_id: x is not a valid uint64$/ });
+});
+
+test('a value is encoded exactly or refused, wherever its field is', () => {
+  const { protobuf } =
+    buildOrder(`repeated int64 ids = 1; map<string, google.protobuf.UInt64Value> totals = 2; string s = 3;
+    google.protobuf.Value free = 4; google.protobuf.Any any = 5; repeated google.protobuf.Timestamp at = 6; int32 n = 7;`);
+  const wide = new ProtobufCodec({ content: protobuf, message });
+  const stored = (json) => wide.toJson(wide.parse(wide.encode(json)).message);
+  const { ids, totals, free, any } = stored(`{"totals": {"a": 18446744073709551615}, "free": [1e19],
+    "ids": [9.007199254740993e15, -1.23456789012345E+18, 90071992547409930e-1, 9007199254740993.0, 0.9e18, 2e3],
+    "any": {"@type": "x/shop.Order", "ids": [9007199254740993]}}`);
+  const odd = '9007199254740993';
+  assert.deepEqual(ids, [odd, '-1234567890123450000', odd, odd, '900000000000000000', '2000']);
+  assert.deepEqual([totals, free, any.ids], [{ a: '18446744073709551615' }, [1e19], [odd]]);
+  assert.deepEqual(stored('{"at": ["2028-02-29T23:00:00-01:00"], "s": " "}').at, ['2028-03-01T00:00:00Z']);
+  for (const [json, expected] of [
+    ['{"ids": [9007199254740993.5]}', /is not a valid int64/],
+    ['{"s": 12345678901234567890}', /expected string/],
+    ['{"n": " "}', /^field n is blank$/],
+    ['{"at": ["2026-02-29T00:00:00Z"]}', /^field at has a date that does not exist$/],
+    ['{"at": ["2026-04-31T00:00:00Z"]}', /does not exist/],
+    ['{"ids": [9007199254740993], "ids": []}', /duplicate/],
+  ]) {
+    assert.throws(() => wide.encode(json), { code: 'SCHEMA_VIOLATION', message: expected });
+  }
 });
 
 for (const [bytes, expected] of [

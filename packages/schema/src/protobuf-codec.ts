@@ -18,6 +18,7 @@ import {
 import { isReflectMessage, type ReflectMessage, reflect } from '@bufbuild/protobuf/reflect';
 import type { SchemaDefinition } from './definition.ts';
 import { loadMessageType, reachableMessages } from './descriptors.ts';
+import { exactJson } from './exact-json.ts';
 import { Mismatch } from './mismatch.ts';
 import { type UnknownField, WireCheck } from './wire-check.ts';
 
@@ -25,9 +26,6 @@ export interface ParsedValue {
   readonly message: Message;
   readonly unknownField: UnknownField | undefined;
 }
-
-/** Matches the strings of a JSON text, so as to step over them, and its numbers. */
-const jsonTokens = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
 export class ProtobufCodec {
   readonly desc: DescMessage;
@@ -77,19 +75,17 @@ export class ProtobufCodec {
    * it is written as a number. Throws a Mismatch.
    */
   encode(json: string): Uint8Array {
-    const exact = /\d{16}/.test(json) ? json.replace(jsonTokens, quoteIfUnsafe) : json;
+    const { desc, registry } = this;
     try {
-      return toBinary(this.desc, fromJsonString(this.desc, exact, { registry: this.registry }));
+      return toBinary(desc, fromJsonString(desc, exactJson(desc, registry, json), { registry }));
     } catch (error) {
-      const reason = (error as Error).message.replace(/^cannot decode (?:message |field )?(\S+) from JSON/, '$1');
+      if (error instanceof Mismatch) throw error;
+      const reason = (error as Error).message
+        .replace(/^cannot decode (?:message |field )?(\S+) from JSON/, '$1')
+        .replace(/expected bigint \((\w+)\): (.*) out of range$/, '$2 is not a valid $1');
       throw new Mismatch('', `does not match the schema: ${reason.slice(0, 500)}`);
     }
   }
-}
-
-function quoteIfUnsafe(token: string): string {
-  const digits = /^(-?\d{16,20})(?:\.0+)?$/.exec(token)?.[1];
-  return digits === undefined || Number.isSafeInteger(Number(digits)) ? token : `"${digits}"`;
 }
 
 /** Returns the shortest decimal that identifies a 32-bit float, such as 9.99 for 9.989999771118164. */

@@ -13,6 +13,7 @@ export * from './forwarding-disk.ts';
 export { gather } from './gather.ts';
 export * from './ids.ts';
 export * from './jobs.ts';
+export { replaceJsonNumbers } from './json-numbers.ts';
 export { multiplexedHeader, transcodedHeader } from './multiplexed.ts';
 export { murmur2, partitionOfKey } from './murmur2.ts';
 export { pause } from './pause.ts';

@@ -1,6 +1,6 @@
 /** The rows of a query. Cells arrive as JSON text, and are parsed without rounding any integer. */
 import type { QueryRow as WireRow } from '@fleetmq/gen/streaming/stream';
-import { toOffset } from '@fleetmq/shared';
+import { replaceJsonNumbers, toOffset } from '@fleetmq/shared';
 
 /** A column of a query's rows. */
 export interface QueryColumn {
@@ -45,14 +45,11 @@ export function toRow(
   };
 }
 
-const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
-
-/** `JSON.parse` shows a reviver the source text only from Node 22 on, so each number is replaced by its index in a list. */
+/** Keeps wide integers exact by replacing each number with its index in a list. */
 function parseCell(json: string): unknown {
   if (!/\d{16}/.test(json)) return JSON.parse(json);
   const numbers: (number | bigint)[] = [];
-  const indexed = json.replace(stringOrNumber, (token) => {
-    if (token.startsWith('"')) return token;
+  const indexed = replaceJsonNumbers(json, (token) => {
     const isWide = /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
     return `${numbers.push(isWide ? BigInt(token) : Number(token)) - 1}`;
   });
