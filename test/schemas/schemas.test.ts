@@ -159,7 +159,7 @@ test('a Kafka producer learns which records of its batch are at fault', async ()
 });
 
 test('a retry of a stored batch gets its first result, although the schema now refuses it', async () => {
-  await create('retry', v2);
+  await create('retry', undefined, {});
   const wire = await connectWire(fleet.url);
   const write = () =>
     wire.produce('retry', [{ value: encode({ quantity: 1, note: 'n' }) }], {
@@ -168,9 +168,23 @@ test('a retry of a stored batch gets its first result, although the schema now r
       baseSequence: 0,
     });
   assert.equal(await write(), 0);
-  await schemas.set('retry', v1, { force: true });
+  await admin.alterTopicConfig('retry', { set: { 'schema.enforce': 'true' } });
+  assert.equal(await write(), 0);
+  await schemas.set('retry', v1);
   assert.equal(await write(), 0);
   wire.socket.destroy();
+});
+
+test('only the invalid writes of a table fail', async () => {
+  await create('table', { jsonSchema: { minimum: 0 } }, { 'schema.enforce': 'true', 'cleanup.policy': 'compact' });
+  await using table = await client.table('table', { value: codec.json() });
+  const add = (change) => table.update('stock', (count = 0) => count + change);
+  const results = await Promise.allSettled([add(2), add(-3), add(-1), table.set('a', -1), table.set('b', 1)]);
+  assert.deepEqual(
+    results.map(({ value, reason }) => reason?.code ?? value),
+    [2, 'SCHEMA_VIOLATION', 1, 'SCHEMA_VIOLATION', undefined],
+  );
+  assert.deepEqual(Object.fromEntries(table), { stock: 1, b: 1 });
 });
 
 test('a JSON Schema is enforced', async () => {

@@ -45,3 +45,16 @@ export interface Validation {
   /** The index at which to continue, if the job has used up its time slice. */
   readonly next: number | undefined;
 }
+
+/** Checks a batch one time slice after another, and returns the faults of the first slice that has any. */
+export async function findFaults(
+  checker: SchemaChecker,
+  schema: IdentifiedSchema,
+  batch: Uint8Array,
+): Promise<readonly RecordError[]> {
+  for (let from = 0; ; ) {
+    const { faults, next } = await checker.run('validate', { schema, batch, from });
+    if (faults.length > 0 || next === undefined) return faults;
+    from = next;
+  }
+}

@@ -69,7 +69,10 @@ export function testUpgradeFrom(version, commit) {
     const append = () => client.append('created-in-between', 0, [{ value: 'a' }], { expectedOffset: 5 });
     await assert.rejects(append(), { code: 'UNIMPLEMENTED', message: /cluster upgrade/ });
     await roll(mainOf, [...controllers.slice(1), ...brokers, gateway]);
-    await assert.rejects(append(), { code: 'UNSUPPORTED_VERSION', message: /cluster upgrade/ });
+    const needsUpgrade = { code: 'UNSUPPORTED_VERSION', message: /cluster upgrade/ };
+    await assert.rejects(append(), needsUpgrade);
+    await assert.rejects(admin.schemas.set(topic, { jsonSchema: {} }), needsUpgrade);
+    await assert.rejects(admin.alterTopicConfig(topic, { set: { 'schema.enforce': 'true' } }), needsUpgrade);
 
     // The release could not replay a journal.
     const hasJournal = () => existsSync(join(fleet.dataFolder, 'broker-1', 'journal'));

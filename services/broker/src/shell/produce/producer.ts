@@ -101,13 +101,15 @@ export interface AppendCommand {
    * is enlisted when necessary.
    */
   readonly enlistedTopicId?: string;
-  /** Refuses the batch unless it is a duplicate, which an earlier version of the schema has accepted. */
+  /** Refuses the batch unless it is a duplicate, which was accepted before the schema or its enforcement changed. */
   readonly violation?: DomainError;
   /** Present only in an Append. */
   readonly condition?: AppendCondition | undefined;
 }
 
 export type TellOutcome = (outcome: ProduceOutcome) => void;
+
+const schemaRefusals: ReadonlySet<ErrorName> = new Set(['SCHEMA_VIOLATION', 'SCHEMA_NOT_FOUND']);
 
 export class Producer {
   readonly #options: ProducerOptions;
@@ -181,7 +183,7 @@ export class Producer {
       const proceed = (refusal: DomainError | undefined): void => {
         const callMs = ask.callMs === undefined ? undefined : ask.callMs - (clock.monotonicMs() - receivedMs);
         if (refusal === undefined) this.#resume({ ...ask, callMs }, batch, tell, lease);
-        else if (refusal.code !== 'SCHEMA_VIOLATION') this.#refuse(refusal, tell);
+        else if (!schemaRefusals.has(refusal.code)) this.#refuse(refusal, tell);
         else this.#resume({ ...ask, callMs, violation: refusal }, batch, tell, lease);
       };
       const check = replica.config.enforcesSchema ? () => schemas.check(replica.topicId, batch.bytes) : undefined;

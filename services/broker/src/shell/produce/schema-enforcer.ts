@@ -4,8 +4,8 @@
  * topic with slow rules takes turns with the others.
  */
 import { type MetadataImage, newestSchema } from '@fleetmq/metadata';
-import type { SchemaChecker, Validation } from '@fleetmq/schema/jobs';
-import { DomainError, InvalidRecords, type RecordError, type TopicId } from '@fleetmq/shared';
+import { findFaults, type SchemaChecker } from '@fleetmq/schema/jobs';
+import { DomainError, InvalidRecords, type TopicId } from '@fleetmq/shared';
 
 export class SchemaEnforcer {
   readonly #image: Pick<MetadataImage, 'topicById'>;
@@ -39,12 +39,7 @@ export class SchemaEnforcer {
       const text = `topic ${topic.name} has schema.enforce=true but no schema: set one, or turn the setting off`;
       throw new DomainError('SCHEMA_NOT_FOUND', text);
     }
-    const errors: RecordError[] = [];
-    for (let from: number | undefined = 0; from !== undefined && errors.length === 0; ) {
-      const { faults, next }: Validation = await this.#checker.run('validate', { schema, batch, from });
-      errors.push(...faults);
-      from = next;
-    }
+    const errors = await findFaults(this.#checker, schema, batch);
     const [first] = errors;
     if (first === undefined) return;
     const record = `record ${first.index} of the batch`;

@@ -6,7 +6,7 @@
 import type { Evaluator } from '@fleetmq/query';
 import { BatchBuilder } from '@fleetmq/record';
 import type { IdentifiedSchema } from '@fleetmq/schema';
-import type { SchemaChecker, Validation } from '@fleetmq/schema/jobs';
+import { findFaults, type SchemaChecker } from '@fleetmq/schema/jobs';
 import { type Checksum, chunksOf, DomainError } from '@fleetmq/shared';
 import { type Segment, sizeOf } from '../../domain/load/segment.ts';
 
@@ -34,15 +34,10 @@ export async function checkValues(
     const size = records.reduce((sum, record) => sum + sizeOf(record), 0);
     const builder = new BatchBuilder({ recordBytesMax: size, initialBytes: size });
     for (const { value } of records) builder.append(undefined, value, undefined, undefined);
-    const batch = builder.build({}, checksum).bytes;
-    for (let from: number | undefined = 0; from !== undefined; ) {
-      const { faults, next }: Validation = await schemaChecker.run('validate', { schema, batch, from });
-      const [fault] = faults;
-      if (fault !== undefined) {
-        segment.endBefore(job * recordsPerJob + fault.index, new DomainError('SCHEMA_VIOLATION', fault.message));
-        return;
-      }
-      from = next;
+    const [fault] = await findFaults(schemaChecker, schema, builder.build({}, checksum).bytes);
+    if (fault !== undefined) {
+      segment.endBefore(job * recordsPerJob + fault.index, new DomainError('SCHEMA_VIOLATION', fault.message));
+      return;
     }
   }
 }
