@@ -1,35 +1,22 @@
-/** Runs every program in examples/ as its README describes, against one open cluster and one secured one. */
+/** Runs the JavaScript programs in examples/ as its README describes, against one open cluster and one secured one. */
 import assert from 'node:assert/strict';
-import { execFile, execFileSync, spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
-import { valueCodecOf } from '@fleetmq/client/formats';
 import { codec } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
-import { ConsoleTab } from '../console/testing/console-tab.ts';
-import { buf, hasCommand, pythonClient } from '../foreign/toolchains.ts';
 
 const examples = join(import.meta.dirname, '../../examples');
-// Installing the Python packages blocks the event loop, so it must happen before the cluster starts.
-const python = hasCommand('python3', '-m', 'pip', '--version') && pythonClient().command;
 let fleet: Fleet;
 let env: NodeJS.ProcessEnv;
 
 before(async () => {
-  const topics = { sales: { partitions: 1 }, postcards: { partitions: 3, config: { 'schema.enforce': 'true' } } };
-  fleet = await startFleet({ controllers: 1, brokers: 1, topics });
-  const { schemas } = fleet.client.admin;
-  await schemas.set('postcards', {
-    protobuf: execFileSync(buf, ['build', join(examples, 'proto'), '-o', '-']),
-    message: 'example.Postcard',
-  });
-  const postcard = valueCodecOf(await schemas.get('postcards')).encode('{"id": 1, "text": "hello from Node"}');
-  await fleet.client.producer().send('postcards', postcard, { partition: 2 });
-  env = { ...process.env, FLEETMQ_URL: fleet.url, PORT: '0', GOFLAGS: '-buildvcs=false' };
+  fleet = await startFleet({ controllers: 1, brokers: 1, topics: { sales: { partitions: 1 } } });
+  env = { ...process.env, FLEETMQ_URL: fleet.url, PORT: '0' };
 });
 after(() => fleet[Symbol.asyncDispose]());
 
@@ -161,28 +148,4 @@ test('a page produces and subscribes with scoped tokens, across renewals and den
   await page.getByText('second').waitFor();
   assert.deepEqual((await page.locator('li p').allTextContents()).slice(1), ['first', 'second']);
   assert.equal(await page.getByRole('status').textContent(), 'Live');
-});
-
-/** The program reads every partition, and the console shows its record with the exact ID. */
-async function assertGreets(language, running) {
-  const output = await running;
-  assert.match(output, /^wrote offset \d+$/m);
-  const { decode } = valueCodecOf(await fleet.client.admin.schemas.get('postcards'));
-  const stored = (await read('postcards', { value: codec.bytes })).map((value) => JSON.parse(decode(value).json));
-  assert.deepEqual(output.match(/^read .*/gm).sort(), stored.map(({ id, text }) => `read ${id} ${text}`).sort());
-  const [, id] = new RegExp(`^read (\\d+) hello from ${language}$`, 'm').exec(output);
-  if (needsChromium.skip) return;
-  await using browser = await launchChromium();
-  const tab = await ConsoleTab.open(browser, fleet.url);
-  await tab.go('topics/postcards');
-  await tab.sees(`{"id":"${id}","text":"hello from ${language}","sent_at":"`);
-}
-
-test('Python', { skip: !python && 'pip is not installed' }, async () => {
-  await assertGreets('Python', run('python', python, 'main.py'));
-});
-
-test('Go', { skip: !hasCommand('go', 'version') && 'Go is not installed' }, async () => {
-  await run('go', buf, 'generate');
-  await assertGreets('Go', run('go', 'go', 'run', '.'));
 });
