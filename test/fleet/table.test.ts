@@ -160,7 +160,7 @@ test('a record that it cannot use stops the table, unless onInvalid skips it', a
   await producer.send(topic, 1);
   await put(topic, { a: 1 });
   assert.ok((await stopped) instanceof InvalidRecordError);
-  assert.throws(() => table.get('a'), /offset 0 of .* has no key; to skip it, set onInvalid/);
+  assert.throws(() => table.get('a'), /offset 0 of .* has no key; to open the table regardless, set onInvalid/);
   await assert.rejects(direct.table(topic, json), InvalidRecordError);
   const onInvalid = () => undefined;
   await using lenient = await direct.table(topic, { ...json, onInvalid });
@@ -177,9 +177,38 @@ test('after partitions are added, a key that would move is refused until the par
   await producer.send(topic, 7, { key: added, partition: 1 });
   await table.sync();
   assert.deepEqual(contentsOf(table), { [moved]: 1, [added]: 7 });
-  await assert.rejects(table.update(moved, increment), /a partitioner that uses the old count/);
-  await using pinned = await direct.table(topic, { ...json, partitioner: ({ key }) => partitionOfKey(key, 1) });
+  await assert.rejects(table.update(moved, increment), /the partitioner that wrote the key, or delete/);
+  await using pinned = await direct.table(topic, { ...json, partitioner: ({ key }) => key && partitionOfKey(key, 1) });
   assert.equal(await pinned.update(moved, increment), 2);
+  await pinned.delete(added);
+  await pinned.set(added, 8);
+  assert.deepEqual(contentsOf(pinned), { [moved]: 2, [added]: 8 });
+});
+
+test('a table that has not noticed new partitions cannot overwrite an update in them', async () => {
+  const topic = await newTopic(1);
+  const key = [...'abcdefgh'].find((each) => partitionOfKey(codec.string.encode(each), 2) === 1);
+  await using early = await fleet.client.table(topic, json);
+  await admin.addPartitions(topic, 2);
+  await using late = await direct.table(topic, json);
+  assert.equal(await late.update(key, increment), 1);
+  await assert.rejects(early.update(key, increment), { code: 'PARTITIONS_CHANGED', outcomeUnknown: false });
+  assert.equal(await early.update(key, increment), 2);
+});
+
+test('a key in two partitions is absent from every table until it is deleted and written again', async () => {
+  const topic = await newTopic(2);
+  await producer.send([0, 1].map((partition) => ({ topic, partition, key: 'k', value: partition })));
+  await assert.rejects(direct.table(topic, json), /murmur2_random/);
+  const invalid = [];
+  const onInvalid = ({ keyBytes }) => invalid.push(codec.string.decode(keyBytes));
+  await using repairing = await direct.table(topic, { ...json, onInvalid });
+  assert.deepEqual([invalid, repairing.size], [['k'], 0]);
+  await assert.rejects(repairing.update('k', increment), { code: 'INVALID_CONFIG' });
+  await repairing.delete('k');
+  await repairing.set('k', 5);
+  await using strict = await direct.table(topic, json);
+  assert.deepEqual([invalid, contentsOf(strict)], [['k'], { k: 5 }]);
 });
 
 /** Opens a table whose subscription can be cut, and whose other calls pass through `onCall`. */
@@ -225,6 +254,16 @@ test('an update that never wins fails without an unknown outcome', async () => {
   const failure = await opened.table.update('a', increment, { timeoutMs: 4000 }).catch((error) => error);
   assert.deepEqual([failure.code, failure.outcomeUnknown], ['OFFSET_CONFLICT', false]);
   assert.equal(opened.table.has('a'), false);
+});
+
+test('a write that is in flight when its table stops fails with the reason', async () => {
+  const topic = await newTopic();
+  const stopped = Promise.withResolvers();
+  await using opened = await openCuttable(topic, (name) => name === 'Append' && stopped.promise);
+  opened.table.on('error', stopped.resolve);
+  const refused = assert.rejects(opened.table.set('a', 1), /has no key/);
+  await producer.send(topic, 1);
+  await refused;
 });
 
 test('reloads after missing a tombstone', async () => {

@@ -127,7 +127,7 @@ export const plainSerde: Serde<Plain> = {
     if (isBytes(value)) return value;
     throw new DomainError(
       'INVALID_REQUEST',
-      `${show(value)} is neither a Uint8Array nor a string: give the producer a codec, such as codec.json()`,
+      `${show(value)} is neither a Uint8Array nor a string: set the key or value option to a codec, such as codec.json()`,
     );
   },
   decode: (value) => value,

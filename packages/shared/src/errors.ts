@@ -222,6 +222,12 @@ export const errorCatalogue = {
     false,
     "correct the record so that it matches the topic's schema; its batch was not written",
   ),
+  PARTITIONS_CHANGED: entry(
+    58,
+    'failed_precondition',
+    false,
+    "choose the partition again, because the topic's partition count has changed",
+  ),
 } as const satisfies Record<string, ErrorEntry>;
 
 export type ErrorName = keyof typeof errorCatalogue;

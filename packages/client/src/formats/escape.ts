@@ -42,10 +42,9 @@ export function escapeJson(json: string): string {
 /** Returns one character for each byte. */
 export function toLatin1(bytes: Uint8Array): string {
   const step = 8192;
+  if (bytes.length <= step) return Reflect.apply(String.fromCharCode, undefined, bytes);
   let text = '';
-  for (let at = 0; at < bytes.length; at += step) {
-    text += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + step));
-  }
+  for (let at = 0; at < bytes.length; at += step) text += toLatin1(bytes.subarray(at, at + step));
   return text;
 }
 

@@ -45,6 +45,8 @@ export interface Append extends PartitionRef {
   readonly expectedOffset: number | undefined;
   /** Undefined means the topic that has this name now. */
   readonly topicId: string | undefined;
+  /** The number of partitions that `partition` was chosen from. Undefined means any. */
+  readonly partitionCount?: number | undefined;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -137,7 +139,8 @@ export class Appender {
     }
   }
 
-  async #requestOf({ topic, partition, records, expectedOffset }: Append, call: UnaryCall): Promise<Request> {
+  async #requestOf(append: Append, call: UnaryCall): Promise<Request> {
+    const { topic, partition, records, expectedOffset, partitionCount = 0 } = append;
     const { metadata, clientId, ports } = this.#deps;
     if (this.#identities === undefined || this.#epoch === epochMax) {
       this.#identities = new IdentitySource(metadata, clientId, attemptTimeoutMs);
@@ -155,6 +158,7 @@ export class Appender {
       }),
       producerId,
       producerEpoch,
+      partitionCount,
       condition:
         expectedOffset === undefined
           ? { case: 'anyOffset', value: true }

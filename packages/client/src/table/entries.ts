@@ -1,11 +1,14 @@
 /**
  * The contents of a table: the newest value of each key. Pure. It never keeps a view of a fetched batch, and never skips a
- * record without reporting it.
+ * current record without reporting it. The contents depend neither on the order in which partitions are read nor on
+ * whether they have been compacted, so all tables of a topic agree.
  *
- * Records of different partitions have no order, so a key that appears in two partitions has no newest value.
+ * Records of different partitions have no order, so a key that has values in two partitions has no newest one. It counts
+ * as absent until all but one are deleted.
  */
-import { DomainError } from '@fleetmq/shared';
+import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { ConsumedRecord } from '../consumer/record.ts';
+import { toLatin1 } from '../formats/escape.ts';
 import { codec, type Serde } from '../serde.ts';
 import { describeThrown } from '../thrown.ts';
 import { InvalidRecordError, type TableSettings } from './options.ts';
@@ -28,23 +31,22 @@ export interface Entry<Key, Value> {
   readonly size: number;
 }
 
-type RawRecord = Pick<ConsumedRecord<unknown, unknown>, 'topic' | 'partition' | 'offset' | 'keyBytes' | 'valueBytes'>;
+type Position = Pick<InvalidRecordError, 'partition' | 'offset' | 'keyBytes'>;
+type RawRecord = Position & Pick<ConsumedRecord<unknown, unknown>, 'valueBytes'>;
 type Settings<Key, Value> = Pick<TableSettings<Key, Value>, 'topic' | 'key' | 'value' | 'maxBytes' | 'onInvalid'>;
+type Changes<Key, Value> = TableChange<Key, Value>[] | undefined;
 
 const entryOverhead = 128;
 const nonAscii = /[\u0080-\uffff]/;
-/** Stays well below the number of arguments that a call can take. */
-const chunkBytes = 8192;
+/** A load that finds more is probably using the wrong codec, and reports them without reading on. */
+const deferredFaultsMax = 1_000;
 
 export const partitionerAdvice =
-  'if partitions were added, give all writers a partitioner that uses the old count, or copy the data to a new topic';
+  'either partitions were added or writers use different partitioners (librdkafka and kcat need partitioner=murmur2_random)';
 
-/** Returns a string with one character per byte, because a Map compares byte arrays by identity. */
-export function idOf(bytes: Uint8Array): string {
-  if (bytes.length <= chunkBytes) return Reflect.apply(String.fromCharCode, undefined, bytes);
-  let id = '';
-  for (let start = 0; start < bytes.length; start += chunkBytes) id += idOf(bytes.subarray(start, start + chunkBytes));
-  return id;
+/** What a record counts toward `maxBytes`. */
+export function sizeOf(key: Uint8Array, value: Uint8Array | undefined): number {
+  return value === undefined ? 0 : key.length + value.length + entryOverhead;
 }
 
 /** Returns a decoder whose result shares no memory with its input. Protobuf's `bytes` fields, for one, would. */
@@ -54,8 +56,12 @@ export function copyingDecoder<Value>(serde: Serde<Value>): (bytes: Uint8Array) 
 }
 
 export class Entries<Key, Value> {
-  /** By the `idOf` of the encoded key. */
+  /** A key's ID is its bytes as Latin-1, because a Map compares byte arrays by identity. */
   readonly byId: Map<string, Entry<Key, Value>> = new Map();
+  /** The keys that have values in several partitions, which are not in `byId`. */
+  readonly #split = new Map<string, readonly Entry<Key, Value>[]>();
+  /** During the load, by partition and ID: the undecodable records that no later record has replaced yet. */
+  #deferred: Map<string, InvalidRecordError> | undefined = new Map();
   readonly #settings: Settings<Key, Value>;
   readonly #decodeKey: (bytes: Uint8Array) => Key;
   readonly #decodeValue: (bytes: Uint8Array) => Value;
@@ -70,39 +76,57 @@ export class Entries<Key, Value> {
     this.#hasStringKeys = settings.key === (codec.string as Serde<unknown>);
   }
 
+  /** How much the entries may still grow. */
+  get spareBytes(): number {
+    return this.#settings.maxBytes - this.#bytes;
+  }
+
   find(key: Key): Entry<Key, Value> | undefined {
     const isOwnId = this.#hasStringKeys && typeof key === 'string' && !nonAscii.test(key);
-    return this.byId.get(isOwnId ? key : idOf(this.#settings.key.encode(key)));
+    return this.byId.get(isOwnId ? key : toLatin1(this.#settings.key.encode(key)));
   }
 
-  /** Applies a record, and adds its effect to `changes`. Throws LIMIT_EXCEEDED, or what `onInvalid` throws. */
-  apply(record: RawRecord, changes: TableChange<Key, Value>[] | undefined): void {
-    const { keyBytes } = record;
+  /** Returns the key's entry in each partition that has one. */
+  copiesOf(id: string): readonly Entry<Key, Value>[] {
+    const entry = this.byId.get(id);
+    return entry === undefined ? (this.#split.get(id) ?? []) : [entry];
+  }
+
+  /** Applies a record, and adds its effect to `changes`. Throws LIMIT_EXCEEDED, or what reporting a record throws. */
+  apply(record: RawRecord, changes: Changes<Key, Value>): void {
+    const { keyBytes, partition } = record;
     if (keyBytes === undefined) {
-      this.#report(record, 'has no key');
+      this.#report(this.#faultOf(record, 'has no key'));
       return;
     }
-    const id = idOf(keyBytes);
-    const old = this.byId.get(id);
-    if (old !== undefined && old.partition !== record.partition) {
-      this.#report(record, `has a key that is also in partition ${old.partition} (${partitionerAdvice})`);
-      return;
-    }
+    const id = toLatin1(keyBytes);
+    if (this.#deferred?.size) this.#deferred.delete(`${partition} ${id}`);
     const entry = this.#decode(record, id, keyBytes);
-    if (entry === undefined) {
-      this.#remove(id, old, changes);
-      return;
-    }
-    this.#bytes += entry.size - (old?.size ?? 0);
-    if (this.#bytes > this.#settings.maxBytes) throw this.#tooLarge();
-    this.byId.set(id, entry);
-    changes?.push({ key: entry.key, value: entry.value, previous: old?.value });
+    const before = this.copiesOf(id);
+    const copies = before.filter((copy) => copy.partition !== partition);
+    const [elsewhere] = copies;
+    const isRepair = entry === undefined && copies.length < before.length;
+    if (elsewhere !== undefined && !isRepair && this.#deferred === undefined) this.#reportSplit(record, elsewhere);
+    if (entry !== undefined) copies.push(entry);
+    this.#replace(id, before, copies, changes);
   }
 
-  /** Removes the keys whose newest record is before the start of its partition's log. */
-  dropBefore(startOffsets: readonly number[], changes: TableChange<Key, Value>[] | undefined): void {
-    for (const [id, entry] of this.byId) {
-      if (entry.offset < (startOffsets[entry.partition] as number)) this.#remove(id, entry, changes);
+  /** Reports the invalid records that are still current. From now on, they are reported as they arrive. */
+  finishLoad(): void {
+    this.#reportDeferred();
+    this.#deferred = undefined;
+    for (const [id, [first, ...others]] of this.#split) {
+      const keyBytes = Uint8Array.from(id, (character) => character.charCodeAt(0));
+      for (const other of others) this.#reportSplit({ ...other, keyBytes }, first as Entry<Key, Value>);
+    }
+  }
+
+  /** Removes the entries whose record is before the start of its partition's log. */
+  dropBefore(startOffsets: readonly number[], changes: Changes<Key, Value>): void {
+    for (const id of [...this.byId.keys(), ...this.#split.keys()]) {
+      const before = this.copiesOf(id);
+      const kept = before.filter(({ partition, offset }) => offset >= (startOffsets[partition] as number));
+      if (kept.length < before.length) this.#replace(id, before, kept, changes);
     }
   }
 
@@ -129,30 +153,66 @@ export class Entries<Key, Value> {
     if (valueBytes === undefined) return undefined;
     try {
       const key = this.#hasStringKeys && !nonAscii.test(id) ? (id as Key) : this.#decodeKey(keyBytes);
-      const size = keyBytes.length + valueBytes.length + entryOverhead;
-      return { key, value: this.#decodeValue(valueBytes), partition, offset, size };
+      return { key, value: this.#decodeValue(valueBytes), partition, offset, size: sizeOf(keyBytes, valueBytes) };
     } catch (cause) {
-      this.#report(record, `cannot be decoded (${describeThrown(cause)})`, cause);
+      const fault = this.#faultOf(record, `cannot be decoded (${describeThrown(cause)})`, cause);
+      if (this.#deferred === undefined) this.#report(fault);
+      else if (this.#deferred.set(`${partition} ${id}`, fault).size > deferredFaultsMax) this.#reportDeferred();
       return undefined;
     }
   }
 
-  #remove(id: string, old: Entry<Key, Value> | undefined, changes: TableChange<Key, Value>[] | undefined): void {
-    if (old === undefined) return;
-    this.byId.delete(id);
-    this.#bytes -= old.size;
-    changes?.push({ key: old.key, value: undefined, previous: old.value });
+  #replace(
+    id: string,
+    before: readonly Entry<Key, Value>[],
+    after: readonly Entry<Key, Value>[],
+    changes: Changes<Key, Value>,
+  ): void {
+    for (const { size } of before) this.#bytes -= size;
+    for (const { size } of after) this.#bytes += size;
+    if (this.spareBytes < 0) throw this.#tooLarge();
+    const old = before.length === 1 ? before[0] : undefined;
+    const entry = after.length === 1 ? after[0] : undefined;
+    if (entry === undefined) this.byId.delete(id);
+    else this.byId.set(id, entry);
+    if (after.length > 1) this.#split.set(id, after);
+    else if (before.length > 1) this.#split.delete(id);
+    const changed = entry ?? old;
+    if (changed !== undefined && entry !== old) {
+      changes?.push({ key: changed.key, value: entry?.value, previous: old?.value });
+    }
   }
 
-  #report(record: RawRecord, reason: string, cause?: unknown): void {
+  #reportDeferred(): void {
+    for (const fault of this.#deferred?.values() ?? []) this.#report(fault);
+    this.#deferred?.clear();
+  }
+
+  #reportSplit(record: Position, { partition }: Entry<Key, Value>): void {
+    const reason = `belongs to a key that is also in partition ${partition}: ${partitionerAdvice}; a table's delete() removes the key from all partitions`;
+    this.#report(this.#faultOf(record, reason));
+  }
+
+  #faultOf({ partition, offset, keyBytes }: Position, reason: string, cause?: unknown): InvalidRecordError {
+    const { topic, onInvalid } = this.#settings;
+    const advice = onInvalid === undefined ? '; to open the table regardless, set onInvalid' : '';
+    return new InvalidRecordError({ topic, partition, offset, keyBytes }, reason + advice, cause);
+  }
+
+  #report(fault: InvalidRecordError): void {
     const { onInvalid } = this.#settings;
-    if (onInvalid === undefined) throw new InvalidRecordError(record, `${reason}; to skip it, set onInvalid`, cause);
-    onInvalid(new InvalidRecordError(record, reason, cause));
+    if (onInvalid === undefined) throw fault;
+    try {
+      onInvalid(fault);
+    } catch (cause) {
+      if (isDomainError(cause)) throw cause;
+      throw new DomainError('UNKNOWN_ERROR', `onInvalid failed: ${describeThrown(cause)}`, { cause });
+    }
   }
 
   #tooLarge(): DomainError {
     const { topic, maxBytes } = this.#settings;
-    const text = `the table of ${topic} exceeds maxBytes (${maxBytes}) at ${this.byId.size} keys: raise maxBytes, or read the topic with a consumer`;
+    const text = `the table of ${topic} reached ${this.#bytes} bytes, which exceeds maxBytes (${maxBytes}): raise maxBytes, or read the topic with a consumer`;
     return new DomainError('LIMIT_EXCEEDED', text, { retriable: false });
   }
 }

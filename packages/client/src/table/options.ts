@@ -1,8 +1,9 @@
 /** A table's options, with their defaults and limits. They are validated once, when the table is opened. */
+import { excerpt } from '@fleetmq/record/rows';
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import { checkArgument } from '../call-bounds.ts';
 import { checkOptions, is, type Rules } from '../check-options.ts';
-import type { PartitionRef } from '../offsets.ts';
+import { escapeBytes } from '../formats/escape.ts';
 import { topicName } from '../producer/append.ts';
 import type { Partitioner } from '../producer/partitioner.ts';
 import { codec, plainSerde, type Serde } from '../serde.ts';
@@ -17,12 +18,12 @@ export interface TableOptions<Key, Value> {
   readonly partitioner?: Partitioner | undefined;
   /**
    * The table fails with LIMIT_EXCEEDED above this size, which counts the encoded keys and values and 128 bytes per entry.
-   * Decoded objects can take several times as much memory, and a reload holds a second copy. Default 256 MiB, at most 2 GiB.
+   * The entries can take several times as much memory, and a reload holds a second copy. Default 256 MiB, at most 2 GiB.
    */
   readonly maxBytes?: number | undefined;
   /**
-   * Called for a record that the table cannot use. If it returns, the record is skipped, and the key of an undecodable
-   * value counts as deleted. If it throws, the table fails. Default: the table fails.
+   * Called for a record that the table cannot use. If it returns, the table continues, and a key that has an undecodable
+   * value or is in two partitions counts as absent. If it throws, the table fails. Default: the table fails.
    */
   readonly onInvalid?: ((error: InvalidRecordError) => void) | undefined;
   /** How long the first load may take. Default 120,000 ms. */
@@ -36,17 +37,21 @@ export class InvalidRecordError extends DomainError {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
+  /** The record's encoded key, if it has one. */
+  readonly keyBytes: Uint8Array | undefined;
 
   constructor(
-    { topic, partition, offset }: PartitionRef & { readonly offset: number },
+    { topic, partition, offset, keyBytes }: Pick<InvalidRecordError, 'topic' | 'partition' | 'offset' | 'keyBytes'>,
     reason: string,
     cause?: unknown,
   ) {
-    const text = `the record at offset ${offset} of ${formatTopicPartition(topic, partition)} ${reason}`;
+    const key = keyBytes === undefined ? '' : `, with the key "${excerpt(escapeBytes(keyBytes.subarray(0, 256)))}",`;
+    const text = `the record at offset ${offset} of ${formatTopicPartition(topic, partition)}${key} ${reason}`;
     super('INVALID_REQUEST', text, { cause });
     this.topic = topic;
     this.partition = partition;
     this.offset = offset;
+    this.keyBytes = keyBytes && new Uint8Array(keyBytes);
   }
 }
 

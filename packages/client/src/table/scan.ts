@@ -5,7 +5,7 @@
  * Compaction keeps a tombstone for `delete.retention.ms` after the records that it deletes are gone. A scan that began or
  * was at the end of the log within that time has therefore missed none, and neither has one that skipped no offset.
  */
-import { DomainError, isDomainError, isGone, type Offset, topicReplaced } from '@fleetmq/shared';
+import { DomainError, isGone, type Offset, topicReplaced } from '@fleetmq/shared';
 import { timerMsMax } from '../check-options.ts';
 import type { ConsumerDeps } from '../consumer/options.ts';
 import { PartitionProgress } from '../consumer/progress.ts';
@@ -14,7 +14,6 @@ import { sharedAbortController } from '../consumer/signals.ts';
 import type { TopicView } from '../metadata.ts';
 import { findOffsets, type Isolation } from '../offsets.ts';
 import { toClientError } from '../rpc/errors.ts';
-import { describeThrown } from '../thrown.ts';
 import { Entries, type TableChange } from './entries.ts';
 import type { TableSettings } from './options.ts';
 import { Waiters } from './waiters.ts';
@@ -78,6 +77,7 @@ export class Scan<Key, Value> {
     await this.#catchUp('committed', this.ended);
     // During a long load, compaction may have removed a key's record in favor of one past those end offsets.
     await this.#catchUp('committed', this.ended);
+    this.entries.finishLoad();
   }
 
   /**
@@ -136,9 +136,8 @@ export class Scan<Key, Value> {
       for (let batch = await this.#reader.next(); batch !== undefined; batch = await this.#reader.next()) {
         if (!this.ended.aborted) this.#apply(batch);
       }
-    } catch (cause) {
-      const text = `onInvalid failed: ${describeThrown(cause)}`;
-      this.end(isDomainError(cause) ? cause : new DomainError('UNKNOWN_ERROR', text, { cause }));
+    } catch (thrown) {
+      this.end(toClientError(thrown));
     }
   }
 

@@ -1,8 +1,10 @@
 /** Tests the pure parts of a table: its entries, and the planning of its writes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import fc from 'fast-check';
+import { toLatin1 } from '../formats/escape.ts';
 import { codec } from '../serde.ts';
-import { Entries, idOf } from './entries.ts';
+import { Entries } from './entries.ts';
 import { planBatch, recordOf } from './write-plan.ts';
 
 const bytesOf = (text) => (typeof text === 'string' ? new TextEncoder().encode(text) : text);
@@ -14,6 +16,7 @@ const settings = { topic: 't', key: codec.string, value: codec.json(), maxBytes:
 function entriesOf(records, options = {}) {
   const entries = new Entries({ ...settings, ...options });
   for (const each of records) entries.apply(each, undefined);
+  entries.finishLoad();
   return entries;
 }
 
@@ -42,16 +45,58 @@ test('the size limit counts only the current values', () => {
 for (const [invalid, message, left] of [
   [record(1, undefined, '2'), /offset 1 of t.0 has no key/, 1],
   [record(1, 'a', '{'), /cannot be decoded \(SyntaxError/, undefined],
-  [record(1, 'a', '2', 1), /also in partition 0/, 1],
+  [record(1, 'a', '2', 1), /with the key "a", .* also in partition 0/, undefined],
 ]) {
   test(`a record that ${message} fails the table, or is reported and skipped`, () => {
     const records = [record(0, 'a', '1'), invalid];
     assert.throws(() => entriesOf(records), { message, offset: 1 });
+    assert.throws(() => entriesOf(records.slice(0, 1)).apply(invalid), { message, keyBytes: invalid.keyBytes });
     const reported = [];
     const entries = entriesOf(records, { onInvalid: (error) => reported.push(error.offset) });
     assert.deepEqual([reported, entries.find('a')?.value], [[1], left]);
   });
 }
+
+test('a load ignores an invalid record that a later one has replaced, up to a limit', () => {
+  const broken = [record(0, 'a', '{'), record(1, 'b', '{'), record(2, 'c', '1'), record(0, 'c', '2', 1)];
+  const entries = entriesOf([...broken, record(3, 'a', '1'), record(4, 'b', undefined), record(5, 'c', undefined)]);
+  assert.deepEqual([entries.find('a').value, entries.find('b'), entries.find('c').value], [1, undefined, 2]);
+  const loading = new Entries(settings);
+  for (let offset = 0; offset < 1_000; offset++) loading.apply(record(offset, `k${offset}`, '{'));
+  assert.throws(() => loading.apply(record(1_000, 'last', '{')), { offset: 0 });
+});
+
+test('a tombstone in another partition than its key is reported, and one that repairs a key is not', () => {
+  const reported = [];
+  const entries = entriesOf([record(0, 'a', '1')], { onInvalid: ({ offset }) => reported.push(offset) });
+  const changes = [];
+  for (const [offset, value] of [undefined, '2', undefined].entries())
+    entries.apply(record(offset, 'a', value, 1), changes);
+  assert.deepEqual(
+    [reported, changes.map(({ value }) => value)],
+    [
+      [0, 1],
+      [undefined, 1],
+    ],
+  );
+});
+
+test('a table that follows the records agrees with one that loads them later, compacted and in another order', () => {
+  const written = fc.tuple(fc.constantFrom('a', 'b'), fc.constantFrom('1', '2', '{', undefined), fc.nat(2));
+  const lenient = { onInvalid: () => undefined };
+  fc.assert(
+    fc.property(fc.array(written), (writes) => {
+      const records = writes.map((fields, offset) => record(offset, ...fields));
+      const following = entriesOf([], lenient);
+      for (const each of records) following.apply(each);
+      const newest = new Map(records.map((each) => [`${each.partition} ${each.keyBytes}`, each]));
+      const compacted = [...newest.values()].filter(({ valueBytes }) => valueBytes !== undefined);
+      const fresh = entriesOf(compacted.reverse(), lenient);
+      assert.deepEqual([following.byId, following.spareBytes], [fresh.byId, fresh.spareBytes]);
+    }),
+    { seed: 1, numRuns: 1_000 },
+  );
+});
 
 test('a reload reports only what differs, and offsets mean nothing in another topic', () => {
   const old = entriesOf([record(0, 'same', '1'), record(1, 'gone', '2'), record(2, 'changed', '3')]);
@@ -64,7 +109,12 @@ test('a reload reports only what differs, and offsets mean nothing in another to
   assert.equal(now.changesSince(old, false).length, 4);
 });
 
-const write = (key, change, isAlone = false) => ({ id: idOf(bytesOf(key)), keyBytes: bytesOf(key), change, isAlone });
+const write = (key, change, isAlone = false) => ({
+  id: toLatin1(bytesOf(key)),
+  keyBytes: bytesOf(key),
+  change,
+  isAlone,
+});
 const plan = (writes, entries = entriesOf([]), bytesMax = 1e6) =>
   planBatch(writes, { settings, entries, partition: 0, bytesMax, nowMs: 1 });
 
@@ -90,6 +140,25 @@ test('each update sees the ones before it, and none can change the table in plac
     ],
   );
   assert.deepEqual(entries.find('a').value, [1]);
+});
+
+test('a write that would exceed maxBytes is refused, counting the writes before it', () => {
+  const entries = entriesOf([record(0, 'a', '1')], { maxBytes: 261 });
+  const values = [
+    ['b', 100],
+    ['b', 10],
+    ['c', 1],
+    ['a', null],
+    ['c', 1],
+  ];
+  const steps = plan(
+    values.map(([key, value]) => write(key, () => value)),
+    entries,
+  );
+  assert.deepEqual(
+    steps.map(({ error }) => error?.code),
+    ['LIMIT_EXCEEDED', undefined, 'LIMIT_EXCEEDED', undefined, undefined],
+  );
 });
 
 test('a batch ends at its size limit, at another kind of write, and at a write that must be alone', () => {

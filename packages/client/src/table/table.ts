@@ -2,16 +2,17 @@
 import { DomainError, whenAborted } from '@fleetmq/shared';
 import { checkArgument, checkBounds, checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
 import { is } from '../check-options.ts';
+import { toLatin1 } from '../formats/escape.ts';
 import type { CallBounds } from '../metadata.ts';
 import type { ProducerDeps } from '../producer/producer.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/with-signal.ts';
-import { type Entries, idOf, type TableChange } from './entries.ts';
+import type { Entries, TableChange } from './entries.ts';
 import { Follower } from './follower.ts';
 import type { TableSettings } from './options.ts';
 import type { Scan } from './scan.ts';
-import { recordOf, type Updater } from './write-plan.ts';
+import { recordOf, type Updater, type Write } from './write-plan.ts';
 import { TableWriter } from './writer.ts';
 
 /** The events of `table.on`, with their payloads. */
@@ -124,7 +125,8 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
    */
   async sync(bounds: CallBounds = {}): Promise<void> {
     const { timeoutMs = this.#settings.callTimeoutMs, signal } = checkReadBounds('sync()', bounds);
-    await this.#use('sync()', { timeoutMs, signal }, (scan, valid) => scan.refresh('uncommitted', valid));
+    const what = 'sync(), which also waits for open transactions,';
+    await this.#use(what, { timeoutMs, signal }, (scan, valid) => scan.refresh('uncommitted', valid));
   }
 
   /**
@@ -134,12 +136,21 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
    */
   async set(key: Key, value: Value, bounds: CallBounds = {}): Promise<void> {
     checkArgument('value', value, valueRule);
-    await this.#write(key, { value }, checkBounds('set()', bounds));
+    const checked = checkBounds('set()', bounds);
+    const target = this.#admit(key, checked);
+    await this.#writer.write({ ...target, change: this.#recordOf(target.keyBytes, value) }, checked);
   }
 
-  /** Deletes a key by writing a tombstone, and resolves when the table has read that back. It throws like `set`. */
+  /**
+   * Deletes a key by writing a tombstone to each partition that has it, and resolves when the table has read them back. It
+   * throws like `set`.
+   */
   async delete(key: Key, bounds: CallBounds = {}): Promise<void> {
-    await this.#write(key, { value: null }, checkBounds('delete()', bounds));
+    const checked = checkBounds('delete()', bounds);
+    const target = this.#admit(key, checked);
+    const tombstone = { ...target, change: this.#recordOf(target.keyBytes, null) };
+    const writes = this.#entries.copiesOf(target.id).map(({ partition }) => ({ ...tombstone, partition }));
+    await Promise.all((writes.length > 0 ? writes : [tombstone]).map((write) => this.#writer.write(write, checked)));
   }
 
   /**
@@ -153,9 +164,12 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
    * @example
    * const visits = await table.update('home', (count = 0) => count + 1);
    */
+  update(key: Key, updater: (current: Value | undefined) => NonNullable<Value>, bounds?: CallBounds): Promise<Value>;
+  update(key: Key, updater: Updater<Value>, bounds?: CallBounds): Promise<Value | undefined>;
   async update(key: Key, updater: Updater<Value>, bounds: CallBounds = {}): Promise<Value | undefined> {
     checkArgument('updater', updater, is.function);
-    return await this.#write(key, updater, checkBounds('update()', bounds));
+    const checked = checkBounds('update()', bounds);
+    return await this.#writer.write({ ...this.#admit(key, checked), change: updater }, checked);
   }
 
   /**
@@ -179,14 +193,17 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
     return (this.#follower.current as Scan<Key, Value>).entries;
   }
 
-  #write(key: Key, what: Updater<Value> | { value: Value | null }, bounds: CallBounds): Promise<Value | undefined> {
+  /** Throws unless a write may start, and returns its key. */
+  #admit(key: Key, bounds: CallBounds): Pick<Write<Value>, 'id' | 'keyBytes'> {
     if (this.#failure !== undefined || this.#isClosing) throw this.#failure ?? this.#closedError;
     if (bounds.signal?.aborted) throw cancelled(bounds.signal.reason);
     checkArgument('key', key, keyRule);
     const keyBytes = new Uint8Array(this.#settings.key.encode(key));
-    const nowMs = this.#deps.ports.clock.wallMs();
-    const change = typeof what === 'function' ? what : recordOf(this.#settings, keyBytes, what.value, nowMs);
-    return this.#writer.write({ id: idOf(keyBytes), keyBytes, change }, bounds);
+    return { id: toLatin1(keyBytes), keyBytes };
+  }
+
+  #recordOf(keyBytes: Uint8Array, value: Value | null): Write<Value>['change'] {
+    return recordOf(this.#settings, keyBytes, value, this.#deps.ports.clock.wallMs());
   }
 
   #use(

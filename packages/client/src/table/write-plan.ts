@@ -6,7 +6,7 @@ import { DomainError } from '@fleetmq/shared';
 import type { OutgoingRecord } from '../producer/batch.ts';
 import { acceptRecord, keepRecord } from '../producer/record.ts';
 import { codec } from '../serde.ts';
-import { copyingDecoder, type Entries, partitionerAdvice } from './entries.ts';
+import { copyingDecoder, type Entries, partitionerAdvice, sizeOf } from './entries.ts';
 import type { TableSettings } from './options.ts';
 
 /** Returns the key's new value, `null` to delete the key, or `undefined` to leave it as it is. */
@@ -17,6 +17,8 @@ export interface Write<Value> {
   readonly keyBytes: Uint8Array;
   /** An update's function, or the finished record of a `set` or `delete`. */
   readonly change: Updater<Value> | OutgoingRecord;
+  /** The partition of a key that is being deleted, which need not be the partitioner's choice. */
+  readonly partition?: number | undefined;
   /** It was in a batch that was refused, and gets its own to find out whether it was the cause. */
   isAlone: boolean;
 }
@@ -31,7 +33,7 @@ type Settings<Value> = Pick<TableSettings<unknown, Value>, 'topic' | 'value'>;
 
 export interface PlanContext<Value> {
   readonly settings: Settings<Value>;
-  readonly entries: Pick<Entries<unknown, Value>, 'byId'>;
+  readonly entries: Pick<Entries<unknown, Value>, 'byId' | 'copiesOf' | 'spareBytes'>;
   readonly partition: number;
   readonly bytesMax: number;
   readonly nowMs: number;
@@ -61,6 +63,7 @@ export function planBatch<Value, Planned extends Write<Value>>(
   const steps: Step<Planned, Value>[] = [];
   const planned = new Map<string, OutgoingRecord>();
   let bytes = 0;
+  let { spareBytes } = context.entries;
   for (const write of writes) {
     const first = steps[0]?.write;
     const mayJoin = first === undefined || (!first.isAlone && !write.isAlone && isUpdate(first) === isUpdate(write));
@@ -69,7 +72,12 @@ export function planBatch<Value, Planned extends Write<Value>>(
       const step = { write, ...stepOf(write, planned.get(write.id), context) };
       bytes += step.record?.cost ?? 0;
       if (first !== undefined && bytes > context.bytesMax) break;
-      if (step.record !== undefined) planned.set(write.id, step.record);
+      if (step.record !== undefined) {
+        const growth = growthOf(write, step.record, planned.get(write.id), context);
+        if (growth > spareBytes) throw tooLarge(context.settings.topic);
+        spareBytes -= growth;
+        planned.set(write.id, step.record);
+      }
       steps.push(step);
     } catch (error) {
       steps.push({ write, error });
@@ -79,13 +87,14 @@ export function planBatch<Value, Planned extends Write<Value>>(
 }
 
 function stepOf<Value>(
-  { id, keyBytes, change }: Write<Value>,
+  { id, keyBytes, change, partition: fixed }: Write<Value>,
   earlier: OutgoingRecord | undefined,
   { settings, entries, partition, nowMs }: PlanContext<Value>,
 ): { readonly value: Value | undefined; readonly record?: OutgoingRecord } {
   const entry = entries.byId.get(id);
-  if (entry !== undefined && entry.partition !== partition) {
-    const text = `the key is in partition ${entry.partition} of ${settings.topic}, but the partitioner chooses ${partition}: ${partitionerAdvice}`;
+  const elsewhere = entries.copiesOf(id).find((copy) => copy.partition !== partition);
+  if (elsewhere !== undefined && fixed === undefined) {
+    const text = `the key is in partition ${elsewhere.partition} of ${settings.topic}, but the partitioner chooses ${partition}: ${partitionerAdvice}; give the table the partitioner that wrote the key, or delete() the key and write it again`;
     throw new DomainError('INVALID_CONFIG', text);
   }
   if (typeof change !== 'function') return { value: undefined, record: change };
@@ -100,5 +109,21 @@ function stepOf<Value>(
       'the function given to update() returned a promise: it must be synchronous',
     );
   }
-  return { value: value ?? undefined, record: recordOf(settings, keyBytes, value, nowMs) };
+  const record = recordOf(settings, keyBytes, value, nowMs);
+  return { value: record.value && decode(record.value), record };
+}
+
+function growthOf<Value>(
+  { id, keyBytes }: Write<Value>,
+  record: OutgoingRecord,
+  earlier: OutgoingRecord | undefined,
+  { entries }: PlanContext<Value>,
+): number {
+  const before = earlier === undefined ? (entries.byId.get(id)?.size ?? 0) : sizeOf(keyBytes, earlier.value);
+  return sizeOf(keyBytes, record.value) - before;
+}
+
+function tooLarge(topic: string): DomainError {
+  const text = `the write would take the table of ${topic} past maxBytes: delete keys, or raise maxBytes in every process`;
+  return new DomainError('LIMIT_EXCEEDED', text, { retriable: false });
 }

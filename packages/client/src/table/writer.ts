@@ -84,9 +84,10 @@ export class TableWriter<Key, Value> {
     const settled = write.result.promise.catch(() => undefined);
     this.#pending.add(settled);
     this.#pendingBytes += bytes;
-    await withDeadline(settled, 'the write', timers, { timeoutMs, signal }).catch((error) =>
-      this.#abandon(write, error),
-    );
+    await withDeadline(settled, 'the write, which also waits for open transactions in its partition,', timers, {
+      timeoutMs,
+      signal,
+    }).catch((error) => this.#abandon(write, error));
     this.#pending.delete(settled);
     this.#pendingBytes -= bytes;
     return await write.result.promise;
@@ -147,12 +148,12 @@ export class TableWriter<Key, Value> {
     for (const write of queue.writes) {
       if (this.#partitionOf(write, view) === queue.partition) continue;
       const text = `the number of partitions of ${view.name} changed while the write was waiting; nothing was written`;
-      this.#settle({ write, error: new DomainError('STALE_EPOCH', text) });
+      this.#settle({ write, error: new DomainError('PARTITIONS_CHANGED', text) });
     }
   }
 
-  #partitionOf({ keyBytes }: Pending<Value>, view: TopicView): number {
-    return fixedPartition(view, { key: keyBytes, partition: undefined }, this.#settings.partitioner) as number;
+  #partitionOf({ keyBytes, partition }: Pending<Value>, view: TopicView): number {
+    return fixedPartition(view, { key: keyBytes, partition }, this.#settings.partitioner) as number;
   }
 
   async #writeBatch(queue: Queue<Value>, scan: Scan<Key, Value>): Promise<void> {
@@ -168,7 +169,8 @@ export class TableWriter<Key, Value> {
     const expectedOffset = sent.some(isUpdate) ? scan.position(partition) : undefined;
     const timeoutMs = Math.max(...sent.map(({ deadlineMs }) => deadlineMs)) - clock.monotonicMs();
     for (const write of sent) write.isSent = true;
-    const append = { topic, topicId, partition, records, expectedOffset, timeoutMs, signal: queue.emptied.signal };
+    const condition = { topicId, expectedOffset, partitionCount: scan.view.partitions.length };
+    const append = { topic, partition, records, ...condition, timeoutMs, signal: queue.emptied.signal };
     const outcome = await this.#appender.append(append).catch(toClientError);
     if (isDomainError(outcome)) return await this.#onFailure(queue, sent, outcome, topicId);
     queue.conflicts = 0;
@@ -189,6 +191,7 @@ export class TableWriter<Key, Value> {
     const { clock, timers, random } = this.#deps.ports;
     const { signal } = queue.emptied;
     for (const write of sent) write.isSent = error.outcomeUnknown;
+    this.#follower.stopped.throwIfAborted();
     if (error instanceof OffsetConflictError) {
       const text = `other writers kept appending to partition ${queue.partition} of ${this.#settings.topic} until the update timed out; nothing was written`;
       const late = sent.filter(({ retriesUntilMs }) => clock.monotonicMs() >= retriesUntilMs);
@@ -196,7 +199,7 @@ export class TableWriter<Key, Value> {
       const pauses = ++queue.conflicts / conflictsPerPause;
       if (Number.isInteger(pauses)) await sleep(backoffMs(pauses, backoff, random), timers, signal);
       await this.#reach(queue, topicId, error.nextOffset);
-    } else if (!error.outcomeUnknown && isGone(error)) {
+    } else if (!error.outcomeUnknown && (isGone(error) || error.code === 'PARTITIONS_CHANGED')) {
       await this.#follower.use(signal, (scan, valid) => scan.refresh('committed', valid));
     } else if (!error.outcomeUnknown && sent.length > 1 && recordErrors.includes(error.code)) {
       for (const write of sent) write.isAlone = true;

@@ -9,6 +9,8 @@ export interface AppendCondition {
   readonly expectedOffset: number | undefined;
   /** Empty means any topic with the request's name. */
   readonly topicId: string;
+  /** The most partitions that the topic may have. 0 means any number. */
+  readonly partitionCount: number;
 }
 
 /** `proceed` appends the batch, or repeats its first result. `taken` and `past-end` describe the expected offset. */

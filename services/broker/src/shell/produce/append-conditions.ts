@@ -14,7 +14,7 @@ import { EndCheck, type EndCheckOptions } from '../fetch/end-check.ts';
 import type { Replica } from '../partitions/replica.ts';
 
 export interface AppendConditionsOptions extends EndCheckOptions {
-  readonly image: Pick<MetadataImage, 'cluster'>;
+  readonly image: Pick<MetadataImage, 'cluster' | 'topicByName'>;
 }
 
 export interface ConditionalAppend {
@@ -37,13 +37,20 @@ export class AppendConditions {
 
   /**
    * Returns true if the batch may be given to the log, which must happen before anything else is appended. Otherwise it
-   * calls `refuse`, now or later. Throws UNSUPPORTED_VERSION, TOPIC_NOT_FOUND or DUPLICATE_REQUEST.
+   * calls `refuse`, now or later. Throws UNSUPPORTED_VERSION, TOPIC_NOT_FOUND, PARTITIONS_CHANGED or
+   * DUPLICATE_REQUEST.
    */
   admit(append: ConditionalAppend): boolean {
     const { condition, replica, duplicate } = append;
-    const { expectedOffset, topicId } = condition;
-    requireLevel(this.#options.image.cluster.features, appendLevel);
+    const { expectedOffset, topicId, partitionCount } = condition;
+    const { image } = this.#options;
+    requireLevel(image.cluster.features, appendLevel);
     if (isReplaced(topicId, replica.topicId)) throw topicReplaced(replica.topic);
+    const actualCount = image.topicByName(replica.topic)?.partitionCount ?? 0;
+    if (duplicate === undefined && partitionCount !== 0 && partitionCount < actualCount) {
+      const text = `${replica.topic} has ${actualCount} partitions, not ${partitionCount}; nothing was written`;
+      throw new DomainError('PARTITIONS_CHANGED', text);
+    }
     if (expectedOffset === undefined) return true;
     const { endOffset } = replica.openLog();
     const verdict = judgeAppend(expectedOffset, endOffset, duplicate?.baseOffset);
