@@ -1,4 +1,7 @@
-/** Refuses an expression that reads a field of `value` which none of the topics' schemas has. */
+/**
+ * Refuses an expression that reads a field of `value` which none of the topics' schemas has, or that compares a field with
+ * a literal that it can never equal.
+ */
 import { suggestion } from '@fleetmq/shared';
 import type { ASTNode } from '@marcbachmann/cel-js';
 import { ExpressionError, type Source } from '../expression-error.ts';
@@ -29,12 +32,28 @@ export function checkFields(source: Source, node: ASTNode, variables: ReadonlyMa
       visit(key);
       return container && allKnown(container.map((shape) => shape.child(undefined)));
     }
+    case '==':
+    case '!=':
+    case 'in': {
+      const [left, right] = node.args;
+      const [leftShapes, rightShapes] = [visit(left), visit(right)];
+      if (node.op !== 'in') checkLiteral(source, left, rightShapes);
+      const literals = node.op !== 'in' ? [right] : right.op === 'list' ? right.args : [];
+      for (const literal of literals) checkLiteral(source, literal, leftShapes);
+      return undefined;
+    }
     case 'rcall':
       return checkMethod(source, node, variables);
     default:
       for (const child of [node.args].flat(2)) if (typeof child !== 'string') visit(child);
       return undefined;
   }
+}
+
+function checkLiteral(source: Source, node: ASTNode, shapes: Shapes): void {
+  if (node.op !== 'value') return;
+  const reasons = shapes?.map((shape) => shape.neverEquals?.(node.args)) ?? [];
+  if (reasons[0] !== undefined && !reasons.includes(undefined)) throw new ExpressionError(source, node, reasons[0]);
 }
 
 function checkMethod(

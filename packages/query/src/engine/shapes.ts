@@ -1,5 +1,5 @@
 /** Describes which fields the values of a schema can have, so that a misspelled one is found before a record is read. */
-import type { DescField, DescMessage } from '@bufbuild/protobuf';
+import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
 import { hasCustomJsonRepresentation } from '@bufbuild/protobuf/wkt';
 
 /** Where a function returns undefined instead of a shape, the value could be anything. */
@@ -10,6 +10,8 @@ export interface Shape {
   readonly isOpen: boolean;
   /** Returns the shape of a field, or of an item if there is no name. */
   child(name: string | undefined): Shape | undefined;
+  /** Explains why the value can never equal this literal, if that is so. */
+  neverEquals?(literal: unknown): string | undefined;
 }
 
 const scalar: Shape = { fields: [], isOpen: false, child: () => undefined };
@@ -27,10 +29,27 @@ export function shapeOfMessage(desc: DescMessage): Shape | undefined {
   };
 }
 
-function shapeOfField({ fieldKind, message }: DescField): Shape | undefined {
-  const item = (): Shape | undefined => (message === undefined ? scalar : shapeOfMessage(message));
+function shapeOfField(field: DescField): Shape | undefined {
+  const { fieldKind, message } = field;
+  const leaf = { ...scalar, neverEquals: (literal: unknown) => neverEquals(field, literal) };
+  const item = (): Shape | undefined => (message === undefined ? leaf : shapeOfMessage(message));
   if (fieldKind === 'list') return { fields: [], isOpen: false, child: item };
   return fieldKind === 'map' ? { fields: undefined, isOpen: true, child: item } : item();
+}
+
+/** Protobuf's JSON form has 64-bit integers in quotes, so a value that is copied from there needs them removed. */
+function neverEquals(field: DescField, literal: unknown): string | undefined {
+  const isNumber = typeof literal === 'number' || typeof literal === 'bigint';
+  if (!isNumber && typeof literal !== 'string') return undefined;
+  if (field.enum !== undefined) {
+    const name = isNumber ? field.enum.value[Number(literal)]?.name : undefined;
+    if (isNumber) return name && `${field.name} is compared by name: write "${name}"`;
+    const names = field.enum.values.map((value) => value.name);
+    return names.includes(literal) ? undefined : `${field.name} has no such value; its values are ${names.join(', ')}`;
+  }
+  const isText = field.scalar === ScalarType.STRING || field.scalar === ScalarType.BYTES;
+  if (isText) return isNumber ? `${field.name} is a string: write the value in quotes` : undefined;
+  return isNumber ? undefined : `${field.name} is not a string: write the value without quotes`;
 }
 
 /** With any of these, an object's fields are not all in its own `properties`. */

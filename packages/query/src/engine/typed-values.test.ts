@@ -59,6 +59,10 @@ for (const [query, reason] of [
   [{ groupBy: ['value.items[0].colour'] }, 'the schema has no field "colour"; the fields are sku, constructor, spare'],
   [{ select: ['{"a": [value.by_line["7"].skus]}'] }, 'the schema has no field "skus" (did you mean sku?)'],
   [{ select: ['value.at.seconds'] }, 'the schema has no field "seconds": that value has no fields'],
+  [{ filter: 'value.order_id == "7"' }, 'order_id is not a string: write the value without quotes'],
+  [{ filter: 'value.items.exists(i, 7 != i.sku)' }, 'sku is a string: write the value in quotes'],
+  [{ filter: 'value.status in ["NEW", "PAYED"]' }, 'status has no such value; its values are NEW, PAID'],
+  [{ filter: 'value.status == 1' }, 'status is compared by name: write "PAID"'],
 ]) {
   test(`${JSON.stringify(query)} is refused`, () => {
     assert.throws(
@@ -80,6 +84,17 @@ test('fields that may exist are accepted', () => {
       .length,
     4,
   );
+});
+
+test('comparisons that can hold are accepted', () => {
+  const select = [
+    'value.status == 7',
+    'value.status in ["PAID"]',
+    'value.note != null',
+    'value.weight == 1',
+    '"7" in value.by_line',
+  ];
+  assert.equal(plan([orders], { select }).columns.length, 5);
 });
 
 test('with several topics, a field of any one of them is accepted', () => {
