@@ -149,13 +149,32 @@ test('a running consume picks up a newer version', async () => {
 
 test('load types CSV columns by the schema, and computes keys from the JSON', async () => {
   await create('csv', v1);
-  const csv = lines('id;zip;quantity;paid', '9007199254740993;1,500;2;TRUE', '2;12345;;', '3;;1;false');
+  const csv = lines('id;zip;quantity;paid', '9007199254740993;1,500;2;TRUE', '2;12345;;', '3;;1;0');
   await succeed(['load', 'csv', '-', '--format', 'csv', '--key', 'value.zip'], csv);
   assert.equal(
     await valuesOf('csv', '-f', '%k %s\\n'),
     lines(`1,500 ${order('9007199254740993', '1,500', 2, true)}`, `12345 ${order(2, '12345', 0)}`, ` ${order(3)}`),
   );
   await fails(['load', 'csv', '-', '--format', 'csv'], lines('id,paid', '4,true', '5,maybe'), 2, /line 3: .*paid/);
+});
+
+test('load types CSV columns by a JSON Schema, and leaves out the empty cells that cannot be null', async () => {
+  const text = { type: 'string' };
+  const properties = {
+    zip: { $ref: '#/$defs/text' },
+    floor: { anyOf: [text, { type: 'null' }] },
+    staff: { type: 'integer' },
+    open: { type: 'boolean' },
+  };
+  await create('shops', { jsonSchema: { properties, $defs: { text } } }, { 'schema.enforce': 'true' });
+  await succeed(
+    ['load', 'shops', '-', '--format', 'csv'],
+    lines('zip,floor,staff,open,other', '80331,2,3,1,4', ',,NA,0,'),
+  );
+  assert.equal(
+    await valuesOf('shops'),
+    lines('{"zip":"80331","floor":"2","staff":3,"open":true,"other":4}', '{"floor":null,"open":false,"other":null}'),
+  );
 });
 
 test('load stops at a row that does not encode or breaks a rule, and resumes exactly', async () => {

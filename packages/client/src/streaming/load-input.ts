@@ -36,7 +36,7 @@ const noBytes = new Uint8Array(0);
 export class LoadInput {
   /** The bytes taken from the source so far, not counting the first pass. */
   sourceBytes = 0;
-  /** Set before the conversion starts, if the topic has a protobuf schema. */
+  /** Set before the conversion starts, if the topic has a schema. */
   readings: FieldReadings | undefined;
   #layout: CsvLayout | undefined;
   readonly #source: LoadSource;

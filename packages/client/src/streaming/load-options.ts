@@ -24,7 +24,7 @@ export interface PreviewOptions extends ReadOptions {
   readonly format: 'ndjson' | 'csv' | 'records';
   /** How many records to return. The whole input is checked regardless. Default 10. */
   readonly limit?: number | undefined;
-  /** The topic's schema. If it is protobuf, rows are typed and encoded as a load would. Its rules are not checked. */
+  /** The topic's schema, by which rows are typed, and encoded if it is protobuf, as in a load. Its rules are not checked. */
   readonly schema?: TopicSchema | undefined;
   readonly signal?: AbortSignal | undefined;
 }

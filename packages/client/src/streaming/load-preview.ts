@@ -34,7 +34,7 @@ export async function previewLoad(source: LoadSource, options: PreviewOptions): 
   const stopListening = signal && whenAborted(signal, stop);
   if (signal?.aborted) stop();
   const input = new LoadInput(source, checked, timers, stopping.signal);
-  input.readings = schema && codec && readingsOf(schema);
+  input.readings = schema && readingsOf(schema);
   const buffer = new RowBuffer({ position: 0, line: 1 });
   const first: string[] = [];
   let records = 0;

@@ -7,6 +7,7 @@
  */
 import { isBlank } from '@fleetmq/record/rows';
 import type { CsvColumn } from '../load-options.ts';
+import type { FieldReading } from '../load-schema.ts';
 import { booleanOf, hasBareExponent, isInteger, isMissing, numberOf } from './cells.ts';
 import { CellTally, type ColumnNotes, ColumnSurvey, type NumberContext, type Reading } from './column-survey.ts';
 import type { Layout } from './layout.ts';
@@ -15,7 +16,7 @@ import { Table } from './table.ts';
 export interface CsvPlan {
   readonly layout: Layout;
   readonly context: NumberContext;
-  readonly columns: readonly { readonly reading: Reading; readonly notes: ColumnNotes }[];
+  readonly columns: readonly Pick<Column, 'reading' | 'notes' | 'field'>[];
 }
 
 interface Column {
@@ -23,6 +24,8 @@ interface Column {
   readonly prefix: string;
   readonly isUnnamed: boolean;
   readonly notes: ColumnNotes;
+  /** What the topic's schema says of it. */
+  readonly field?: FieldReading | undefined;
   readonly missing: CellTally;
   readonly misfits: CellTally;
   reading: Reading;
@@ -76,6 +79,7 @@ export class Converter {
       const written = cells[index] ?? '';
       if (column.isUnnamed && isBlank(written)) continue;
       const json = this.#jsonOf(column, this.#isPadded ? written.trim() : written, line);
+      if (json === 'null' && column.field?.omitsNull) continue;
       members += `${members === '' ? '' : ','}${column.prefix}${json}`;
     }
     this.#output += `${'\n'.repeat(line - this.#line)}{${members}}\n`;
@@ -86,6 +90,7 @@ export class Converter {
     if (column.reading === 'text') return cell === '' ? 'null' : JSON.stringify(cell);
     const text = cell.trim();
     if (text === '') return 'null';
+    if (column.field?.reading === 'boolean' && (text === '0' || text === '1')) return String(text === '1');
     if (column.reading === 'integer' && isInteger(text)) return text;
     if (column.reading === 'empty' || column.reading === 'integer') this.#settle(column, text, line);
     const reading = column.reading as Reading;

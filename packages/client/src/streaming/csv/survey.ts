@@ -31,7 +31,7 @@ export class Survey {
     this.#options = options;
     this.#readings = readings;
     this.#columns = layout.columns.map((name) =>
-      textColumns.includes(name) || readings?.has(name) ? undefined : new ColumnSurvey(name),
+      textColumns.includes(name) || readings?.get(name)?.reading ? undefined : new ColumnSurvey(name),
     );
     this.table = new Table(layout, options, (cells, line) => {
       for (let index = 0; index < cells.length; index++)
@@ -45,9 +45,9 @@ export class Survey {
     const marks = new Set(this.#columns.flatMap((column) => column?.mark(endLine) ?? []));
     const context = { delimiter: layout.delimiter, options: this.#options, marks };
     const columns = this.#columns.map((column, index) => {
-      const reading =
-        column?.decide(context, endLine) ?? this.#readings?.get(layout.columns[index] as string) ?? 'text';
-      return { reading, notes: column?.notes(reading, context) ?? { textBecause: undefined } };
+      const field = this.#readings?.get(layout.columns[index] as string);
+      const reading = column?.decide(context, endLine) ?? field?.reading ?? 'text';
+      return { reading, field, notes: column?.notes(reading, context) ?? { textBecause: undefined } };
     });
     return { layout, context, columns };
   }
