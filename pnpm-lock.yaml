@@ -459,12 +459,18 @@ importers:
 
   packages/schema:
     dependencies:
+      '@bufbuild/cel':
+        specifier: 0.6.2
+        version: 0.6.2(@bufbuild/protobuf@2.17.0)
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
       '@bufbuild/protovalidate':
         specifier: 1.3.2
         version: 1.3.2(@bufbuild/protobuf@2.17.0)
+      '@bufbuild/re2':
+        specifier: 0.6.2
+        version: 0.6.2
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../record

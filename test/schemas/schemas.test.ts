@@ -71,6 +71,13 @@ test('versions are added, compared with all earlier ones, forced and deleted', a
   assert.equal((await schemas.set('versions', v1)).version, 5);
 });
 
+test('the messages that an Any may hold are compared too', async () => {
+  const envelope = (login) => buildOrder('google.protobuf.Any payload = 1;', login);
+  await create('envelopes', envelope('message Login { string user = 1; }'), {});
+  await schemas.set('envelopes', envelope(''));
+  await assert.rejects(schemas.set('envelopes', envelope('message Login { int64 user = 1; }')), /shop.Login.user/);
+});
+
 test('of two racing versions that conflict with each other, one is refused', async () => {
   await create('race', v1, {});
   const results = await Promise.allSettled(
@@ -120,7 +127,10 @@ for (const [path, compression] of [
       failures,
       ids.filter(isBad).map((id) => [id, 'SCHEMA_VIOLATION']),
     );
-    await assert.rejects(sends[3], /version 1 of the schema of .*: field quantity breaks the rule int32.gt/);
+    await assert.rejects(
+      sends[3],
+      /the record does not match version 1 of the schema of .*: field quantity breaks the rule int32.gt/,
+    );
     assert.deepEqual(
       await storedIds(topic),
       ids.filter((id) => !isBad(id)),

@@ -61,17 +61,24 @@ export function reachableMessages(root: DescMessage): ReadonlySet<DescMessage> {
   return found;
 }
 
+export function containsAny(desc: DescMessage): boolean {
+  return [...reachableMessages(desc)].some(({ typeName }) => typeName === 'google.protobuf.Any');
+}
+
+/** Returns the user's files if the message contains an Any, which may hold any message of them. */
+export function payloadFiles({ desc, registry }: MessageType): DescFile[] {
+  return containsAny(desc) ? [...registry.files].filter((file) => !isLibrary(file)) : [];
+}
+
 /** Drops comments, services and unused files. Pruning the result again does not change it. Throws INVALID_REQUEST. */
 export function pruneProtobuf(definition: Omit<SchemaDefinition, 'format'>): SchemaDefinition {
   const { desc, registry } = loadMessageType(definition);
-  // An Any may hold any of the user's messages, and a predefined rule of protovalidate is an extension of its rules.
-  const hasAny = [...reachableMessages(desc)].some(({ typeName }) => typeName === 'google.protobuf.Any');
+  // A predefined rule of protovalidate is an extension of its rules.
   const definesRules = (file: DescFile): boolean =>
     file.extensions.some(({ extendee }) => extendee.typeName.startsWith('buf.validate.'));
   const imported = new Set([desc.file]);
   for (const { dependencies } of imported) for (const file of dependencies) imported.add(file);
   const ruleFiles = [...imported].filter((file) => file !== desc.file && definesRules(file));
-  const extra = hasAny ? [...registry.files].filter((file) => !isLibrary(file)) : [];
 
   const kept = new Map<DescFile, readonly DescFile[]>();
   const keep = (file: DescFile): void => {
@@ -80,7 +87,7 @@ export function pruneProtobuf(definition: Omit<SchemaDefinition, 'format'>): Sch
     for (const each of used) keep(each);
     kept.set(file, used);
   };
-  for (const file of [desc.file, ...extra.sort(byName)]) keep(file);
+  for (const file of [desc.file, ...payloadFiles({ desc, registry }).sort(byName)]) keep(file);
   const file = [...kept].map(([{ proto }, used]) => {
     const { name, syntax, edition, options, messageType, enumType, extension } = proto;
     const dependency = used.map((each) => each.proto.name);

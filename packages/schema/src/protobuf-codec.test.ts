@@ -54,6 +54,7 @@ test('a value is encoded exactly or refused, wherever its field is', () => {
     ['{"s": 12345678901234567890}', /expected string/],
     ['{"n": " "}', /^field n is blank$/],
     ['{"at": ["2026-02-29T00:00:00Z"]}', /^field at has a date that does not exist$/],
+    ['{"at": ["2026-01-01 12:00"]}', /^field at must be a time such as/],
     ['{"at": ["2026-04-31T00:00:00Z"]}', /does not exist/],
     ['{"ids": [9007199254740993], "ids": []}', /duplicate/],
   ]) {
@@ -68,7 +69,8 @@ for (const [bytes, expected] of [
   [[0x12, 1, 0xff], 'field name is not valid UTF-8'],
   [[0x32, 1, 0x80], 'field counts is truncated or is not protobuf'],
   [[0x1a, 1, 0x08, 0x08, 1], 'field items.quantity is truncated or is not protobuf'],
-  [Buffer.from('{"name":"a"}'), 'the value is truncated or is not protobuf'],
+  [Buffer.from('{"name":"a"}'), 'the value looks like JSON, but the schema is protobuf'],
+  [[0, 0, 0, 0, 1, 0, 0x08, 1], "the value is not protobuf: it starts with a zero byte, as Confluent's prefix does"],
 ]) {
   test(`a value is refused: ${expected}`, () => assert.throws(() => decode(bytes), { message: expected }));
 }
@@ -125,7 +127,11 @@ test('a message with an Any keeps the files of all the messages that it could ho
   );
   const any = new ProtobufCodec(pruneProtobuf({ content: set, message: 'M' }));
   const json = { a: { '@type': 'type.googleapis.com/Other', n: 1 } };
-  assert.deepEqual(any.toJson(any.parse(any.encode(JSON.stringify(json))).message), json);
+  const bytes = any.encode(JSON.stringify(json));
+  assert.deepEqual(any.toJson(any.parse(bytes).message), json);
+  const { protobuf } = buildOrder('repeated google.protobuf.Any a = 1;');
+  const without = new ProtobufCodec({ content: protobuf, message });
+  assert.deepEqual(without.toJson(without.parse(bytes).message), { a: [{ '@type': json.a['@type'], value: 'CAE=' }] });
 });
 
 test('a wrong file or message name gets advice', () => {

@@ -17,9 +17,10 @@ import {
 } from '@bufbuild/protobuf';
 import { isReflectMessage, type ReflectMessage, reflect } from '@bufbuild/protobuf/reflect';
 import type { SchemaDefinition } from './definition.ts';
-import { loadMessageType, reachableMessages } from './descriptors.ts';
-import { exactJson } from './exact-json.ts';
+import { containsAny, loadMessageType, reachableMessages } from './descriptors.ts';
+import { exactJson, throwIfBadTime } from './exact-json.ts';
 import { Mismatch } from './mismatch.ts';
+import { boxUnknownPayloads, restoreTypeUrls, withBox } from './unknown-payloads.ts';
 import { type UnknownField, WireCheck } from './wire-check.ts';
 
 export interface ParsedValue {
@@ -33,6 +34,7 @@ export class ProtobufCodec {
   readonly #wire: WireCheck;
   readonly #jsonOptions: Partial<JsonWriteOptions>;
   readonly #hasFloats: boolean;
+  readonly #hasAny: boolean;
 
   /** Throws INVALID_REQUEST for an invalid definition. */
   constructor(definition: Omit<SchemaDefinition, 'format'>) {
@@ -40,7 +42,8 @@ export class ProtobufCodec {
     this.desc = desc;
     this.registry = registry;
     this.#wire = new WireCheck(desc, registry);
-    this.#jsonOptions = { registry, useProtoFieldName: true, alwaysEmitImplicit: true };
+    this.#jsonOptions = { registry: withBox(registry), useProtoFieldName: true, alwaysEmitImplicit: true };
+    this.#hasAny = containsAny(desc);
     this.#hasFloats = [...reachableMessages(desc)].some(({ fields }) =>
       fields.some(({ scalar }) => scalar === ScalarType.FLOAT),
     );
@@ -48,7 +51,7 @@ export class ProtobufCodec {
 
   /** Throws a Mismatch. The message may share memory with `bytes`. */
   parse(bytes: Uint8Array): ParsedValue {
-    const unknownField = this.#wire.check(bytes);
+    const unknownField = this.#checkWire(bytes);
     try {
       return { message: fromBinary(this.desc, bytes), unknownField };
     } catch (error) {
@@ -59,12 +62,14 @@ export class ProtobufCodec {
 
   /**
    * Converts a parsed message, or a message within one. Throws a Mismatch for what JSON cannot represent, such as a
-   * timestamp after the year 9999 or an Any of an unknown type.
+   * timestamp after the year 9999. An Any whose type the schema lacks has its bytes in `value`, as base64.
    */
   toJson(message: Message, desc: DescMessage = this.desc): JsonValue {
     try {
       if (this.#hasFloats) shortenFloats(reflect(desc, message));
-      return toJson(desc, message, this.#jsonOptions);
+      const isBoxed = this.#hasAny && boxUnknownPayloads(reflect(desc, message), this.registry);
+      const json = toJson(desc, message, this.#jsonOptions);
+      return isBoxed ? restoreTypeUrls(json) : json;
     } catch (error) {
       throw new Mismatch('', `has no JSON form: ${(error as Error).message}`);
     }
@@ -80,10 +85,23 @@ export class ProtobufCodec {
       return toBinary(desc, fromJsonString(desc, exactJson(desc, registry, json), { registry }));
     } catch (error) {
       if (error instanceof Mismatch) throw error;
+      throwIfBadTime(desc, registry, json);
       const reason = (error as Error).message
         .replace(/^cannot decode (?:message |field )?(\S+) from JSON/, '$1')
         .replace(/expected bigint \((\w+)\): (.*) out of range$/, '$2 is not a valid $1');
       throw new Mismatch('', `does not match the schema: ${reason.slice(0, 500)}`);
+    }
+  }
+
+  #checkWire(bytes: Uint8Array): UnknownField | undefined {
+    try {
+      return this.#wire.check(bytes);
+    } catch (error) {
+      const text = String.fromCharCode(...bytes.subarray(0, 16));
+      if (/^\{\s*["}]/.test(text)) throw new Mismatch('', 'looks like JSON, but the schema is protobuf');
+      if (bytes[0] === 0)
+        throw new Mismatch('', "is not protobuf: it starts with a zero byte, as Confluent's prefix does");
+      throw error;
     }
   }
 }

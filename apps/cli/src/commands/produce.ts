@@ -62,7 +62,7 @@ export async function produce(terminal: Terminal, topic: string, options: Produc
 
     const resumeAt = (options.skip ?? 0) + upload.written;
     if (upload.rejection !== undefined) throw rejected(upload.rejection, upload.failed, resumeAt);
-    if (stop instanceof InputError) throw badInput(stop, resumeAt, options);
+    if (stop instanceof InputError) throw badInput(stop, resumeAt, options, reader.codec !== undefined);
     if (stop !== undefined && !terminal.interrupted.aborted) throw stop;
     // Ctrl-C is the normal way to end a stream such as `tail -f`, but it leaves a file unfinished.
     if (stop !== undefined && source.size !== undefined) {
@@ -101,7 +101,12 @@ async function sendAll(
   }
 }
 
-function badInput({ message, advice }: InputError, resumeAt: number, options: ReadOptions): UsageError {
+function badInput(
+  { message, advice }: InputError,
+  resumeAt: number,
+  options: ReadOptions,
+  isEncoded: boolean,
+): UsageError {
   const fix = advice ?? 'fix that line';
   if (resumeAt > 0) {
     return new UsageError(
@@ -109,7 +114,7 @@ function badInput({ message, advice }: InputError, resumeAt: number, options: Re
       `${fix}, then rerun with --skip ${resumeAt} to resume after the records already written`,
     );
   }
-  const isText = !(options.ndjson || options.jsonValues || options.raw);
+  const isText = !(options.ndjson || options.jsonValues || options.raw || isEncoded);
   return new UsageError(
     message,
     isText && advice !== undefined ? `${fix}; or pass --raw to store the lines unchanged` : fix,

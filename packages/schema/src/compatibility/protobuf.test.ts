@@ -34,6 +34,8 @@ function build(directory, name, sources) {
   return createFileRegistry(fromBinary(FileDescriptorSetSchema, readFileSync(join(directory, `${name}.binpb`))));
 }
 
+const typeOf = (registry, name) => ({ desc: registry.getMessage(name), registry });
+
 /** Reads only the raw descriptors, to stay independent of the code under test. */
 function reached(registry, typeName, found = new Set()) {
   if (found.has(typeName)) return found;
@@ -86,7 +88,7 @@ test('the findings are those of buf breaking with WIRE_JSON', (t) => {
       if (!shared.has(typeName)) return [];
       return [`${annotation.type} ${subjectOf(annotation, line, before.get(typeName), after.get(typeName))}`];
     });
-    const findings = compareProtobuf(before.getMessage(root), after.getMessage(root));
+    const findings = compareProtobuf(typeOf(before, root), typeOf(after, root));
     const actual = new Set(findings.map(({ rule, field }) => `${rule} ${field}`));
     const difference = [...actual.symmetricDifference(new Set(expected))];
     const context = [difference, oldSources[index], newSources[index], ...reported.map(({ message }) => message)];
@@ -124,7 +126,7 @@ test('a finding names the field and gives a remedy that works', () => {
       (version, i) => `${version[0]} package p${i}; message Order { ${bodyOf(version, i)} }`,
     );
     const registry = build(scratch.path, name, sources);
-    return versions.map((_, index) => registry.getMessage(`p${index}.Order`));
+    return versions.map((_, index) => typeOf(registry, `p${index}.Order`));
   };
   const before = compile('before', (version) => version[1]);
   const compare = (after) => after.map((now, i) => compareProtobuf(before[i], now).map(({ message }) => message));

@@ -1,25 +1,29 @@
 /**
  * Decides whether a new version of a protobuf message breaks an earlier one. It applies Buf's WIRE_JSON rules to the
- * messages and enums that both versions reach, paired by full name. Other types, services and files do not affect a topic.
+ * messages and enums that both versions reach, paired by full name. An Any reaches all of the user's messages. Other types,
+ * services and files do not affect a topic.
  *
  * Source: `buf config ls-breaking-rules`. The test compares the findings with those of `buf breaking`.
  */
 import type { DescEnum, DescField, DescMessage } from '@bufbuild/protobuf';
+import { nestedTypes } from '@bufbuild/protobuf/reflect';
 import { Edition, FeatureSet_JsonFormat, FieldDescriptorProto_Label } from '@bufbuild/protobuf/wkt';
 import type { SchemaFinding } from '../definition.ts';
+import { type MessageType, payloadFiles } from '../descriptors.ts';
 import { fieldChanges } from './protobuf-fields.ts';
 
 type DescType = DescMessage | DescEnum;
 
-export function compareProtobuf(before: DescMessage, after: DescMessage): SchemaFinding[] {
+export function compareProtobuf(oldType: MessageType, newType: MessageType): SchemaFinding[] {
+  const [before, after] = [oldType.desc, newType.desc];
   if (before.typeName !== after.typeName) {
     const rule =
       before.name === after.name && !before.parent && !after.parent ? 'FILE_SAME_PACKAGE' : 'MESSAGE_NO_DELETE';
     const change = `was replaced by ${after.typeName}; keep the name, or use a new topic for the new message`;
     return [finding(rule, before.typeName, change)];
   }
-  const current = reachedTypes(after);
-  return [...reachedTypes(before).values()].flatMap((old) => {
+  const current = reachedTypes(newType);
+  return [...reachedTypes(oldType).values()].flatMap((old) => {
     const now = current.get(old.typeName);
     // The fields that use a type report it if the type is gone, or if a message became an enum.
     if (now?.kind !== old.kind) return [];
@@ -36,8 +40,11 @@ function finding(rule: string, field: string, change: string): SchemaFinding {
   return { kind: 'breaking', field, rule, message: `${field} ${change}` };
 }
 
-function reachedTypes(root: DescMessage): Map<string, DescType> {
-  const reached = new Map<string, DescType>([[root.typeName, root]]);
+function reachedTypes(root: MessageType): Map<string, DescType> {
+  const payloads = payloadFiles(root).flatMap((file) =>
+    [...nestedTypes(file)].filter((type) => type.kind === 'message'),
+  );
+  const reached = new Map<string, DescType>([root.desc, ...payloads].map((type) => [type.typeName, type]));
   // The iteration also visits the entries that are added while it runs, once each.
   for (const type of reached.values()) {
     for (const field of type.kind === 'message' ? type.fields : []) {

@@ -42,6 +42,6 @@ function compare(before: SchemaDefinition, after: SchemaDefinition): readonly Sc
       },
     ];
   }
-  if (after.format === 'protobuf') return compareProtobuf(loadMessageType(before).desc, loadMessageType(after).desc);
+  if (after.format === 'protobuf') return compareProtobuf(loadMessageType(before), loadMessageType(after));
   return compareJsonSchemas(parseJsonSchema(before.content), parseJsonSchema(after.content));
 }

@@ -40,6 +40,16 @@ test('a predefined rule from another file applies', () => {
   assert.throws(() => validate({ sku: 'X1' }), { message: /^field sku breaks the rule sku/ });
 });
 
+test('a rule may read any field that exists, and any key of a map or a Struct', () => {
+  const expression = `this.parts.all(p, p.n > 0 && p.tags.all(k, k != '')) && !has(this.tags.any) && !has(this.extra.any)`;
+  const validate = validatorOf(
+    buildOrder(`int32 n = 1; repeated Order parts = 2; map<string, Order> tags = 3; google.protobuf.Struct extra = 4;
+      option (buf.validate.message).cel = { id: "x", expression: "${expression}" };`),
+  );
+  validate({ parts: [{ n: 1, extra: {} }], extra: {} });
+  assert.throws(() => validate({ parts: [{}] }), { message: /breaks the rule x/ });
+});
+
 test('a required field of proto2 must be present', () => {
   const validate = validatorOf({
     protobuf: buildProtobuf('syntax = "proto2"; message M { required int32 n = 1; }'),
@@ -52,6 +62,11 @@ test('a required field of proto2 must be present', () => {
 for (const [name, body] of Object.entries({
   'CEL with a syntax error': 'optional int32 n = 1 [(buf.validate.field).cel = { id: "x", expression: "this >" }];',
   'a rule for another type': 'int32 n = 1 [(buf.validate.field).string.min_len = 1];',
+  'an invalid pattern': 'optional string s = 1 [(buf.validate.field).string.pattern = "^(?!0)[0-9+"];',
+  'a misspelled field in a branch':
+    'int32 n = 1; option (buf.validate.message).cel = { id: "x", expression: "this.n == 0 || has(this.m)" };',
+  'a misspelled field of an item':
+    'int32 n = 1; repeated Order parts = 2 [(buf.validate.field).cel = { id: "x", expression: "this.all(p, p.m > 0)" }];',
 })) {
   test(`a schema with ${name} is refused before any record is`, () => {
     assert.throws(() => validatorOf(buildOrder(body)), {

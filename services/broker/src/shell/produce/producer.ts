@@ -186,7 +186,7 @@ export class Producer {
         else if (!schemaRefusals.has(refusal.code)) this.#refuse(refusal, tell);
         else this.#resume({ ...ask, callMs, violation: refusal }, batch, tell, lease);
       };
-      const check = replica.config.enforcesSchema ? () => schemas.check(replica.topicId, batch.bytes) : undefined;
+      const check = replica.config.enforcesSchema ? () => schemas.check(replica.topicId, batch) : undefined;
       if (verification.admit(replica.name, batch, lease, proceed, check))
         this.#append(replica, rule, ask, batch, tell, lease);
     } catch (error) {

@@ -4,6 +4,7 @@
  * topic with slow rules takes turns with the others.
  */
 import { type MetadataImage, newestSchema } from '@fleetmq/metadata';
+import type { ValidatedBatch } from '@fleetmq/record';
 import { findFaults, type SchemaChecker } from '@fleetmq/schema/jobs';
 import { DomainError, InvalidRecords, type TopicId } from '@fleetmq/shared';
 
@@ -19,7 +20,7 @@ export class SchemaEnforcer {
   }
 
   /** Rejects with SCHEMA_VIOLATION unless every record matches. `batch` must not change until then. */
-  check(topicId: string, batch: Uint8Array): Promise<void> {
+  check(topicId: string, batch: ValidatedBatch): Promise<void> {
     const run = (): Promise<void> => this.#check(topicId as TopicId, batch);
     const check = this.#lastChecks.get(topicId)?.then(run) ?? run();
     const forget = (): void => {
@@ -30,7 +31,7 @@ export class SchemaEnforcer {
     return check;
   }
 
-  async #check(topicId: TopicId, batch: Uint8Array): Promise<void> {
+  async #check(topicId: TopicId, batch: ValidatedBatch): Promise<void> {
     if (this.#checker === undefined) throw new DomainError('UNIMPLEMENTED', 'this broker has no schema checker');
     const topic = this.#image.topicById(topicId);
     if (topic === undefined) throw new DomainError('TOPIC_NOT_FOUND', 'the topic was deleted');
@@ -39,10 +40,10 @@ export class SchemaEnforcer {
       const text = `topic ${topic.name} has schema.enforce=true but no schema: set one, or turn the setting off`;
       throw new DomainError('SCHEMA_NOT_FOUND', text);
     }
-    const errors = await findFaults(this.#checker, schema, batch);
+    const errors = await findFaults(this.#checker, schema, batch.bytes);
     const [first] = errors;
     if (first === undefined) return;
-    const record = `record ${first.index} of the batch`;
+    const record = batch.recordCount === 1 ? 'the record' : `record ${first.index} of the batch`;
     throw new InvalidRecords(
       `${record} does not match version ${schema.version} of the schema of ${topic.name}: ${first.message}`,
       errors,

@@ -203,7 +203,8 @@ export class KafkaProducer {
     return identity;
   }
 
-  #toResult(target: TopicPartitionName, outcome: WriteResult | KafkaError, { version }: KafkaCall): PartitionResult {
+  #toResult(target: TopicPartitionName, outcome: WriteResult | KafkaError, call: KafkaCall): PartitionResult {
+    const { version, session } = call;
     const index = target.partition;
     const key = formatTopicPartition(target.topic, index);
     if (typeof outcome === 'number') {
@@ -216,6 +217,10 @@ export class KafkaProducer {
     if (isDomainError(outcome) && outcome.retriable && this.#retrying.size < failedPartitionsMax)
       this.#retrying.add(key);
     const failure = failureOf(outcome, isGap ? { UNKNOWN_PRODUCER: 'OUT_OF_ORDER_SEQUENCE_NUMBER' } : errors);
+    // Most clients show only the error code.
+    if (outcome.code === 'SCHEMA_VIOLATION' || outcome.code === 'SCHEMA_NOT_FOUND') {
+      session.warn({ ...target, reason: outcome.message }, 'Kafka records refused');
+    }
     // Without a log start offset, Java's producer retries UNKNOWN_PRODUCER_ID forever.
     const logStartOffset = outcome.code === 'UNKNOWN_PRODUCER' ? 0n : -1n;
     // They tell a client which records of the batch it can send again (KIP-467).
