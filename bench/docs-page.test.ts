@@ -33,6 +33,8 @@ for (const suite of [
   'queries',
   'backup',
   'queues',
+  'schemas',
+  'tables',
   'load',
   'groups',
   'moves',

@@ -72,7 +72,7 @@ const enforcement: AppCase<Node> = {
     return async () => {
       const comparisons: Comparison[] = [];
       for (const { name, on, off } of topics) {
-        const [value, baseline] = [await on.write(500_000 * scale), await off.write(500_000 * scale)];
+        const [value, baseline] = [await on.write(1_500_000 * scale), await off.write(1_500_000 * scale)];
         comparisons.push({
           title: `Bulk writes enforcing ${name} against not enforcing`,
           unit: 'records/s',
@@ -107,6 +107,10 @@ async function createTopic(client: Client, topic: string, schema: SchemaSource |
   const { admin } = client;
   await admin.createTopic(topic, { partitions, config: { 'schema.enforce': String(enforces) } });
   if (schema !== undefined) await admin.schemas.set(topic, schema);
+  if (enforces) {
+    await using producer = client.producer();
+    await assert.rejects(producer.send(topic, 'invalid'), { code: 'SCHEMA_VIOLATION' });
+  }
   const encode = (schema && valueCodecOf(await admin.schemas.get(topic))?.encode) ?? Buffer.from;
   const sample = Array.from(orders(topic, 10_000), (record) => ({ ...record, value: encode(record.value) }));
   function* records(count: number): Iterable<(typeof sample)[number]> {
