@@ -64,12 +64,18 @@ async function runAll(files: readonly string[]): Promise<void> {
     const group = groupOf(file);
     // Installed packages must work with an unmodified Node.
     const env = { ...(group !== 'test/install' && cached), FLEET_TEST_WORKER: String(worker) };
-    const result = judgeSkips(await runTestFile(file, isClusterTest(file) ? 300_000 : 120_000, env));
+    const result = judgeSkips(await runTestFile(file, timeoutMsOf(file), env));
     const soFar = [...(results.get(group) ?? []), result];
     results.set(group, soFar);
     record(result);
     if (soFar.length === groups.get(group)?.length) showGroup(group, soFar);
   });
+}
+
+/** The install tests build every package, while the other tests compete for the CPU. */
+function timeoutMsOf(file: string): number {
+  if (groupOf(file) === 'test/install') return 600_000;
+  return isClusterTest(file) ? 300_000 : 120_000;
 }
 
 /** The first two directories of a path, such as `packages/log` or `test/fleet`. */
