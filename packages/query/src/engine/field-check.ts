@@ -33,13 +33,18 @@ export function checkFields(source: Source, node: ASTNode, variables: ReadonlyMa
       return container && allKnown(container.map((shape) => shape.child(undefined)));
     }
     case '==':
-    case '!=':
-    case 'in': {
+    case '!=': {
       const [left, right] = node.args;
       const [leftShapes, rightShapes] = [visit(left), visit(right)];
-      if (node.op !== 'in') checkLiteral(source, left, rightShapes);
-      const literals = node.op !== 'in' ? [right] : right.op === 'list' ? right.args : [];
-      for (const literal of literals) checkLiteral(source, literal, leftShapes);
+      checkLiteral(source, left, rightShapes);
+      checkLiteral(source, right, leftShapes);
+      return undefined;
+    }
+    case 'in': {
+      const [item, container] = node.args;
+      const shapes = visit(item);
+      visit(container);
+      if (container.op === 'list') for (const literal of container.args) checkLiteral(source, literal, shapes);
       return undefined;
     }
     case 'rcall':

@@ -1,6 +1,7 @@
 /** Describes which fields the values of a schema can have, so that a misspelled one is found before a record is read. */
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
 import { hasCustomJsonRepresentation } from '@bufbuild/protobuf/wkt';
+import { resolvePointer } from '@fleetmq/schema';
 
 /** Where a function returns undefined instead of a shape, the value could be anything. */
 export interface Shape {
@@ -70,7 +71,7 @@ export function shapeOfJsonSchema(root: unknown, schema: unknown = root, hops = 
   const { $ref, properties, additionalProperties, items, prefixItems } = keywords;
   if (hops > 20 || addsFields.some((keyword) => keyword in keywords)) return undefined;
   if (typeof $ref === 'string')
-    return properties === undefined ? shapeOfJsonSchema(root, resolve(root, $ref) ?? true, hops + 1) : undefined;
+    return properties === undefined ? shapeOfJsonSchema(root, resolvePointer(root, $ref) ?? true, hops + 1) : undefined;
   if (properties === undefined) {
     if (items === undefined || prefixItems !== undefined) return undefined;
     return { fields: undefined, isOpen: true, child: () => shapeOfJsonSchema(root, items) };
@@ -81,10 +82,4 @@ export function shapeOfJsonSchema(root: unknown, schema: unknown = root, hops = 
     isOpen: additionalProperties !== false,
     child: (name) => shapeOfJsonSchema(root, declared.get(name ?? '') ?? true),
   };
-}
-
-/** Follows only a plain JSON pointer within the document. */
-function resolve(root: unknown, reference: string): unknown {
-  const [anchor, ...names] = reference.split('/');
-  return anchor === '#' ? names.reduce((schema, name) => Object(schema)[name], root) : undefined;
 }
