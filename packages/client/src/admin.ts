@@ -135,7 +135,7 @@ export class Admin {
   async #createTopic(name: string, options: CreateTopicOptions): Promise<TopicMetadata> {
     const request = {
       clientId: this.#clientId,
-      // By which a repetition is known.
+      // Lets the controller recognize a retry.
       requestId: randomId(this.#metadata.ports.random, 8),
       name,
       partitionCount: options.partitions ?? 0,

@@ -20,7 +20,7 @@ test('names a mistaken key, and what was probably meant', () => {
   assert.throws(() => check(runInNewContext('({ ssl: true })'), { hints: { ssl: 'use https' } }), /"ssl": use https$/);
 });
 
-test('a similar key is no mistake if the option is given too, or if its value does not fit the option', () => {
+test('accepts a similar key if the option is also given, or if its value is not valid for the option', () => {
   assert.deepEqual(check({ linger: 1, lingerMs: 2 }), { lingerMs: 2 });
   assert.deepEqual(check({ linger: 'forever' }), {});
   assert.deepEqual(check({ ssl: false }, { hints: { ssl: 'use https' } }), {});

@@ -174,7 +174,7 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Returns who the cluster takes this client for, and when its credentials expire.
+   * Returns this client's authenticated identity, and when its credentials expire.
    *
    * @throws UNAUTHENTICATED if the cluster is secured and the credentials are missing or invalid.
    */

@@ -35,7 +35,7 @@ export interface BackupStatus {
   readonly laggingPartitions: readonly BackupProblem[];
   /** The restores that have not finished. */
   readonly restoreIds: readonly string[];
-  /** Those that wait for an operator, because objects are missing or corrupt. */
+  /** The restores that need an operator because objects are missing or corrupt. */
   readonly blockedRestoreIds: readonly string[];
 }
 
@@ -52,7 +52,7 @@ export interface BackupTopic {
 /** One cluster's backup. */
 export interface ClusterBackup {
   readonly clusterId: string;
-  /** Whether it is that of the cluster that the client is connected to. */
+  /** Whether the backup belongs to the cluster that the client is connected to. */
   readonly isOwn: boolean;
   /** The earliest time to which it can be restored. */
   readonly earliestTimeMs: number;
@@ -71,7 +71,7 @@ export interface VerifyOptions extends CallBounds {
   readonly onProgress?: ((progress: VerifyProgress) => void) | undefined;
 }
 
-/** How far a verification has come. */
+/** The progress of a verification. */
 export interface VerifyProgress {
   readonly clusterId: string;
   readonly checkedObjects: number;
@@ -136,7 +136,7 @@ export interface RestoreOptions extends CallBounds {
   readonly onProgress?: ((progress: RestoreProgress) => void) | undefined;
 }
 
-/** How far a restore has come. */
+/** The progress of a restore. */
 export interface RestoreProgress {
   readonly plan: RestorePlan;
   /**

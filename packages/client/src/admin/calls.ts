@@ -37,7 +37,7 @@ export class AdminCalls {
     return this.#metadata.ports;
   }
 
-  /** The servers that this client asks must know this version from now on. */
+  /** Requires servers to have at least this metadata version for this client's later calls. */
   noteVersion(version: bigint): void {
     this.#metadata.noteVersion(version);
   }
@@ -77,14 +77,14 @@ export function orDone<Result>(doneCode: ErrorName, run: Run<Result>, isDone?: R
     } catch (thrown) {
       const error = toClientError(thrown);
       if (mayBeDone && error.code === doneCode && (await isDone?.(channel, call)) !== false) return undefined;
-      // A server that stops may have passed the call on.
+      // A server that is shutting down may already have forwarded the call.
       mayBeDone ||= error.outcomeUnknown || error.code === 'SHUTTING_DOWN';
       throw error;
     }
   };
 }
 
-/** Every page of a list, in order; each one names the next. */
+/** Fetches every page of a list in order, following the page tokens. */
 export async function allPages<Page extends { readonly nextPageToken: string }>(
   ask: (pageToken: string) => Promise<Page>,
 ): Promise<readonly Page[]> {

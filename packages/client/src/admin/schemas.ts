@@ -48,7 +48,7 @@ export interface TopicSchema extends SchemaSummary {
   readonly content: Uint8Array;
 }
 
-/** A change that stands in the way of a new version. */
+/** A change that prevents a new version from being added. */
 export interface SchemaFinding {
   /** `undecided` means that the change is outside the subset of JSON Schema that can be judged. */
   readonly kind: 'breaking' | 'undecided';

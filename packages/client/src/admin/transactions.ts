@@ -48,7 +48,7 @@ export class Transactions {
         ),
       );
     });
-    // While a coordinator moves two brokers may name the same id.
+    // During a coordinator failover, two brokers may report the same ID.
     const byId = new Map<string, TransactionSummary>();
     for (const { transactions } of lists.flat()) for (const each of transactions) byId.set(each.transactionalId, each);
     return [...byId.values()].sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1));

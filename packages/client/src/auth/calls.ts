@@ -10,7 +10,7 @@ import { type Complete, checkEach, completeGrant, type Grant, grantRules } from 
 import { checkPasswordAuth, type PasswordAuth } from './options.ts';
 import type { Session } from './session.ts';
 
-/** Who the cluster takes a client for. */
+/** The identity that the cluster has authenticated a client as. */
 export interface Identity {
   /** As ACLs name it: `User:alice`, `User:CN=alice`, `User:oidc:ISSUER#SUBJECT`, or `User:ANONYMOUS` in open mode. */
   readonly principal: string;
@@ -34,7 +34,7 @@ export interface CreateTokenOptions extends CallBounds {
 export interface AccessToken {
   /** A secret. Pass it as `auth: { token }`, or in the header `authorization: Bearer TOKEN`. */
   readonly token: string;
-  /** By this machine's clock. */
+  /** The expiry time according to this machine's clock. */
   readonly expiresAt: Date;
 }
 

@@ -5,7 +5,7 @@ import { runInNewContext } from 'node:vm';
 import { ReceiveBuffer } from './buffer.ts';
 import { PartitionProgress } from './progress.ts';
 
-test('what was handed over is held no longer, however much waits behind it', async () => {
+test('releases a delivered batch even while later batches remain buffered', async () => {
   const buffer = new ReceiveBuffer(1000);
   const progress = new PartitionProgress('t', 0, 0);
   const batchOf = (endOffset: number) => ({
@@ -17,7 +17,7 @@ test('what was handed over is held no longer, however much waits behind it', asy
   });
   for (let end = 1; end <= 3; end++) buffer.push(batchOf(end));
   const taken = new WeakRef(buffer.shift() as object);
-  // What a WeakRef was asked for lives until the end of the turn.
+  // A WeakRef keeps its target alive until the end of the current tick.
   await new Promise(setImmediate);
   setFlagsFromString('--expose-gc');
   runInNewContext('gc')();

@@ -11,9 +11,9 @@ import type { BufferedBatch } from './record.ts';
 
 export class ReceiveBuffer {
   readonly #bytesMax: number;
-  /** Bounded by its bytes. It keeps nothing of what was taken, so that the memory is the caller's alone from then on. */
+  /** Limited by bytes, not by count. It keeps no reference to a removed batch, so only the caller retains it. */
   readonly #batches = new Ring<BufferedBatch>(Number.POSITIVE_INFINITY);
-  /** Of partitions that are paused: counted, and not handed over. */
+  /** Batches of paused partitions. They count toward the limit but are not delivered. */
   readonly #parked = new WeakMap<PartitionProgress, BufferedBatch[]>();
   #bytes = 0;
   #end: { readonly error: DomainError | undefined } | undefined;
@@ -28,17 +28,17 @@ export class ReceiveBuffer {
     return this.#bytes;
   }
 
-  /** Batches, those that are out of date among them. */
+  /** The number of batches, including stale ones. */
   get count(): number {
     return this.#batches.size;
   }
 
-  /** Servers are held back. */
+  /** Whether the buffer is applying backpressure to the servers. */
   get isFull(): boolean {
     return this.#bytes >= this.#bytesMax;
   }
 
-  /** Nothing more is taken. */
+  /** Whether the buffer has stopped accepting batches. */
   get hasEnded(): boolean {
     return this.#end !== undefined;
   }
@@ -50,7 +50,7 @@ export class ReceiveBuffer {
     this.#wakeReader();
   }
 
-  /** A batch has come from a server. */
+  /** Adds a batch from a server, or parks it if its partition is parked. */
   receive(batch: BufferedBatch): void {
     const parked = batch.progress.isParked ? this.#parked.get(batch.progress) : undefined;
     if (parked === undefined) {
@@ -61,7 +61,7 @@ export class ReceiveBuffer {
     this.#bytes += batch.size;
   }
 
-  /** Sets aside the batches of these partitions. `rest` has left the buffer already, and goes before the others. */
+  /** Parks the batches of these partitions. `rest` has already left the buffer, and is parked ahead of the others. */
   park(partitions: readonly PartitionProgress[], rest: BufferedBatch | undefined): void {
     const parking = new Map(partitions.map((progress) => [progress, [] as BufferedBatch[]]));
     const setAside = (batch: BufferedBatch): boolean => {
@@ -79,7 +79,7 @@ export class ReceiveBuffer {
     }
   }
 
-  /** Hands over again what was set aside. */
+  /** Makes a partition's parked batches available for delivery again. */
   unpark(progress: PartitionProgress): void {
     const parked = this.#parked.get(progress) ?? [];
     this.#parked.delete(progress);
@@ -89,7 +89,7 @@ export class ReceiveBuffer {
     }
   }
 
-  /** The next batch that is not out of date, if there is one. */
+  /** Removes and returns the next batch that is not stale, if there is one. */
   shift(): BufferedBatch | undefined {
     for (let batch = this.#batches.shift(); batch !== undefined; batch = this.#batches.shift()) {
       this.#bytes -= batch.size;
@@ -101,12 +101,12 @@ export class ReceiveBuffer {
     return undefined;
   }
 
-  /** The batch that so many `shift`s from now would give, out of date or not. */
+  /** Returns the batch at `index` from the front, even if it is stale. */
   peek(index: number): BufferedBatch | undefined {
     return this.#batches.at(index);
   }
 
-  /** Resolves when there may be something to `shift`, or the end. One reader at a time. */
+  /** Resolves when there may be a batch to `shift`, or the buffer has ended. Only one reader may wait at a time. */
   async news(): Promise<{ readonly error: DomainError | undefined } | undefined> {
     if (this.#batches.size === 0 && this.#end === undefined) {
       await new Promise<void>((resolve) => {
@@ -116,7 +116,7 @@ export class ReceiveBuffer {
     return this.#batches.size === 0 ? this.#end : undefined;
   }
 
-  /** Resolves when another answer may be received. */
+  /** Resolves when the buffer has capacity for another response. */
   async room(signal: AbortSignal): Promise<void> {
     while (this.isFull && this.#end === undefined && !signal.aborted) {
       await new Promise<void>((resolve) => {
@@ -143,7 +143,7 @@ export class ReceiveBuffer {
     this.#offerRoom();
   }
 
-  /** Nothing more comes. Only the first end counts. */
+  /** Ends the buffer. Only the first call has an effect. */
   finish(error?: DomainError): void {
     if (this.#end !== undefined) return;
     this.#end = { error };

@@ -275,7 +275,10 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     return this.#reader.partition(topic, partition);
   }
 
-  /** The caller has it in hand from now on, until its partition is told to `letGo`. Undefined: a seek or a pause has dropped it meanwhile. */
+  /**
+   * Delivers a batch, which the application holds until `letGo` is called on its partition. Returns undefined if a seek
+   * or a pause has made the batch stale.
+   */
   #handOver(batch: OpenedBatch<Key, Value>): ConsumedBatch<Key, Value> | undefined {
     const { buffered, records } = batch;
     const { progress } = buffered;
@@ -296,7 +299,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 }
 
-/** Behind the last of these records; 0: there is none. */
+/** Returns the offset after the last record, or 0 if there are no records. */
 export function endOfRecords(records: readonly ConsumedRecord<unknown, unknown>[]): number {
   return (records.at(-1)?.offset ?? -1) + 1;
 }

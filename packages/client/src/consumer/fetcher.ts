@@ -56,13 +56,13 @@ interface Stream {
   discardedBytes: number;
 }
 
-/** Partitions that one subscription takes. */
+/** The maximum number of partitions in one subscription. */
 const partitionsMax = 1000;
 /** About as much as reopening a stream discards. */
 const discardedBytesMax = 2 * 1024 * 1024;
-/** What is to be tried again within this time is tried at once together. */
+/** Retries that are due within the same interval of this length run together. */
 const togetherMs = 10;
-/** A server may not have heard yet of a topic that the metadata names; after so many errors it is believed. */
+/** A server may not yet know a topic that is in the metadata, so this many not-found errors are tolerated. */
 const goneErrorsMax = 8;
 
 export class Fetcher {
@@ -75,10 +75,13 @@ export class Fetcher {
   readonly #streams = new Set<Stream>();
   readonly #running = new Set<Promise<void>>();
   readonly #closing = sharedAbortController();
-  /** Since when a partition has had nothing but errors. */
+  /** When each partition's current run of consecutive failures began. */
   readonly #failingSinceMs = new WeakMap<PartitionProgress, number>();
   readonly #resetting = new Set<PartitionProgress>();
-  /** Spreads the attempts of many clients, and not those of the partitions of one: each of them would open the subscription of all anew. */
+  /**
+   * The retry jitter varies between clients but not between one client's partitions, because each separate retry would
+   * reopen their shared subscription.
+   */
   readonly #spread: Pick<Random, 'next'>;
   #group: GroupHooks | undefined;
   #isScheduled = false;
@@ -110,7 +113,7 @@ export class Fetcher {
     this.reconcile();
   }
 
-  /** Works out anew who reads what, once the running code has ended. */
+  /** Schedules a microtask that reassigns partitions to streams. */
   reconcile(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -120,13 +123,13 @@ export class Fetcher {
     });
   }
 
-  /** Fetches nothing more: what is buffered is still handed over, then the error is thrown. */
+  /** Stops fetching. Buffered batches are still delivered before the error is thrown. */
   finish(error?: DomainError): void {
     this.#buffer.finish(error);
     this.reconcile();
   }
 
-  /** Ends all streams; resolves when they are gone. */
+  /** Aborts all streams, and resolves when they have ended. */
   async close(): Promise<void> {
     this.#closing.abort(new DomainError('CANCELLED', 'the consumer was closed'));
     this.#timer?.cancel();
@@ -135,7 +138,7 @@ export class Fetcher {
   }
 
   #reconcile(): void {
-    // Behind the end nothing holds the servers back any more, and a partition that has failed for good would be asked for without a pause.
+    // An ended buffer applies no backpressure, and a permanently failed partition would be retried in a tight loop.
     const wanted = this.#buffer.hasEnded ? new Map<never, never>() : this.#wantedByChannel();
     for (const [channel, sets] of wanted) {
       // Streams that cover the right partitions stay open, even if a fresh start would divide them differently.
@@ -240,7 +243,7 @@ export class Fetcher {
     }
     const error = errorOfResult(fetched, name);
     if (error !== undefined) {
-      // A gateway says so of a partition without a leader, and goes on looking for one itself.
+      // A gateway reports NOT_AVAILABLE for a leaderless partition, and keeps looking for the leader itself.
       if (error.code !== 'NOT_AVAILABLE' || !this.#metadata.viaGateway)
         this.#failed(progress, error, fetched.resumeOffset);
       return;
@@ -267,7 +270,7 @@ export class Fetcher {
     this.#metadata.rotate();
   }
 
-  /** Plans another attempt for the partition, or ends the consumer. */
+  /** Schedules a retry for the partition, or fails the consumer. */
   #failed(progress: PartitionProgress, error: DomainError, resumeOffset = 0): void {
     if (!this.#partitions.has(progress)) return;
     const nowMs = this.#ports.clock.monotonicMs();
@@ -301,18 +304,18 @@ export class Fetcher {
     if (!hintTaken && !this.#metadata.viaGateway) {
       this.#metadata.refresh(progress.topic).then(
         () => undefined,
-        () => undefined, // The next attempt finds out; the partition's own silence is bounded.
+        () => undefined, // The next attempt reports the error, and `unavailableTimeoutMs` limits the retries.
       );
     }
     this.reconcile();
   }
 
-  /** The time before the first one does not count: the caller may have been busy, or its process have stood still. */
+  /** The timeout starts at the first failure, because until then the application may have been busy or suspended. */
   #countFailure(progress: PartitionProgress, nowMs: number): void {
     if (progress.failures++ === 0) this.#failingSinceMs.set(progress, nowMs);
   }
 
-  /** The offset is not there (any more): as the caller's policy says. */
+  /** Applies the `outOfRange` policy to an offset that is not in the log. */
   #reset(progress: PartitionProgress, error: DomainError): void {
     const { clientId, requestTimeoutMs } = this.#options;
     const policy = progress.origin ?? this.#options.outOfRange;
@@ -325,7 +328,7 @@ export class Fetcher {
     this.#resetting.add(progress);
     this.reconcile();
     const { topic, partition, generation, origin, fetched } = progress;
-    // Who began at the end wants all that came since: an offset is moved to the nearer end of what is left.
+    // A consumer that started at 'latest' wants every record since then, so its offset is clamped to the log.
     const position = origin === 'latest' ? fetched : policy;
     const { isolation } = this.#options;
     const bounds = { timeoutMs: requestTimeoutMs, signal: this.#closing.signal, isolation };
@@ -349,7 +352,7 @@ export class Fetcher {
     this.#running.add(reset);
   }
 
-  /** Forward: what is buffered is still handed over first. Backward: the log was cut, so it is dropped. */
+  /** A move forward still delivers buffered batches. A move backward drops them, because the log was truncated. */
   #goOnAt(progress: PartitionProgress, offset: number): void {
     if (progress.skipTo(offset)) {
       this.#buffer.receive({ progress, generation: progress.generation, bytes: undefined, size: 0, endOffset: offset });
@@ -377,7 +380,7 @@ const outOfRangeAgain = new DomainError(
   'the offset reset returned the offset that was out of range',
 );
 
-/** What has failed is tried again in a stream of its own, so that its attempts do not break those of the others. */
+/** Failing partitions are retried in a separate stream, so that their retries do not interrupt healthy ones. */
 function hasRoomFor(set: ReadonlyMap<PartitionProgress, number>, { failures }: PartitionProgress): boolean {
   const [first] = set.keys();
   return set.size < partitionsMax && first !== undefined && first.failures > 0 === failures > 0;

@@ -58,7 +58,7 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
     const { clock, timers } = this.#deps.ports;
     const delayMs = until instanceof Date ? until.getTime() - clock.wallMs() : 0;
     if (delayMs > 0) {
-      // A time to come: what arrives before it is wanted anyway; the ends are known when it is there.
+      // The end offsets for a future time are resolved at that time. Every record that arrives earlier is wanted.
       this.#endTimer = timers.after(Math.min(delayMs, 2 ** 31 - 1), () => void this.#setEndsLater(made, until));
       return;
     }
@@ -78,9 +78,9 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
     }
   }
 
-  /** Partitions that were added to the topics: whatever they hold came after the start, so all of it is read. */
+  /** Finds newly added partitions. All their records are newer than the consumer, so they are read in full. */
   async #discover(): Promise<void> {
-    // It takes until the new ones have leaders.
+    // The previous round may still be waiting for the new partitions to get leaders.
     if (this.#isDiscovering) return;
     this.#isDiscovering = true;
     try {
@@ -91,7 +91,7 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
         this.#reader.add(new PartitionProgress(topic, partition, starts[index] as Offset, 'earliest', topicId));
       });
     } catch {
-      // The next round tries again; partitions that are read already report their own errors.
+      // The next round retries. Partitions that are already being read report their own errors.
     } finally {
       this.#isDiscovering = false;
     }

@@ -10,7 +10,7 @@ import { type OpenBatch, type OpenBatchOptions, openBatchInBackground } from '@f
 import type { ReceiveBuffer } from './buffer.ts';
 import type { BufferedBatch } from './record.ts';
 
-/** With two the thread goes on while the caller changes batches. */
+/** Two batches keep the thread busy while the application moves from one batch to the next. */
 const aheadMax = 2;
 
 export class BatchOpener {
@@ -23,10 +23,10 @@ export class BatchOpener {
     this.#buffer = buffer;
   }
 
-  /** The batch in `bytes`, those of `buffered`, which the buffer has just given. */
+  /** Decodes `bytes`, the contents of `buffered`, which was just removed from the buffer. */
   open(buffered: BufferedBatch, bytes: Uint8Array): OpenBatch | Promise<OpenBatch> {
     const batch = this.#begun.get(buffered) ?? openBatchInBackground(bytes, this.#options);
-    // What is opened here and now is opened in its turn: before it, the caller would wait for nothing.
+    // Decoding ahead only helps on another thread. Doing it synchronously would just delay the caller.
     if (batch instanceof Promise) for (let i = 0; i < aheadMax; i++) this.#begin(this.#buffer.peek(i));
     return batch;
   }
@@ -36,9 +36,9 @@ export class BatchOpener {
     try {
       const batch = openBatchInBackground(buffered.bytes, this.#options);
       this.#begun.set(buffered, batch);
-      if (batch instanceof Promise) batch.catch(() => undefined); // Thrown in its turn, unless it is dropped before.
+      if (batch instanceof Promise) batch.catch(() => undefined); // `open` reports it, unless the batch is dropped.
     } catch {
-      // Opening it in its turn throws the same.
+      // `open` throws the same error when it reaches this batch.
     }
   }
 }

@@ -20,14 +20,14 @@ export class Parking {
   readonly #buffer: ReceiveBuffer;
   readonly #ports: Pick<ClientPorts, 'clock' | 'timers'>;
   readonly #onLeft: () => void;
-  /** Since when. */
+  /** When each partition was parked. */
   readonly #parked = new Map<PartitionProgress, number>();
   /** Whether each partition that the consumer reads, or once read, is paused. */
   readonly #isPausedByName = new Map<string, boolean>();
   #pausesNew = false;
   #timer: Timer | undefined;
 
-  /** `onLeft`: some are not to be fetched any more. */
+  /** `onLeft` is called when parked partitions may have expired and should no longer be fetched. */
   constructor(buffer: ReceiveBuffer, ports: Pick<ClientPorts, 'clock' | 'timers'>, onLeft: () => void) {
     this.#buffer = buffer;
     this.#ports = ports;
@@ -50,7 +50,7 @@ export class Parking {
     for (const name of names ?? this.#isPausedByName.keys()) this.#isPausedByName.set(name, isPaused);
   }
 
-  /** `taken`: the last batch that left the buffer. What the caller has not got of it is kept, too. */
+  /** `taken` is the last batch that left the buffer. Its undelivered records are parked too. */
   pause(partitions: readonly PartitionProgress[], taken: BufferedBatch | undefined): void {
     if (partitions.length === 0) return;
     const isPartly = taken !== undefined && taken.endOffset > taken.progress.position;

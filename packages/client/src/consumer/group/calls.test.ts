@@ -4,7 +4,7 @@ import type { Metadata } from '../../metadata.ts';
 import type { PartitionRef } from '../../offsets.ts';
 import { GroupCalls } from './calls.ts';
 
-test('a member may have more partitions than the group answers for in one call', async () => {
+test('splits an offset fetch that exceeds the partition limit of one call', async () => {
   const asked: number[] = [];
   const channel = {
     unary: async (_: unknown, { partitions }: { partitions: readonly PartitionRef[] }) => {

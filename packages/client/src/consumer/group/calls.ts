@@ -25,11 +25,11 @@ export interface TransactionRef {
 
 export interface JoinOptions {
   readonly memberId: string;
-  /** Empty: a dynamic member. */
+  /** Empty for a dynamic member. */
   readonly instanceId: string;
   readonly rackId: string;
   readonly topics: readonly string[];
-  /** RE2, for whole names; empty: none. */
+  /** An RE2 pattern that must match the whole topic name, or empty if there is none. */
   readonly topicPattern: string;
   readonly assignor: 'uniform' | 'range';
   readonly rebalanceTimeoutMs: number;
@@ -37,9 +37,9 @@ export interface JoinOptions {
 
 export interface Membership {
   readonly memberEpoch: number;
-  /** Until the next heartbeat. */
+  /** The delay until the next heartbeat. */
   readonly heartbeatMs: number;
-  /** All that the member may read; undefined: nothing has changed. */
+  /** The member's full assignment, or undefined if it is unchanged. */
   readonly assignment: readonly PartitionRef[] | undefined;
   /** The topics that the member subscribes to by name and that do not exist. */
   readonly missingTopics: readonly string[];
@@ -83,7 +83,7 @@ export interface FetchedOffset extends CommitResult {
   readonly isNew?: boolean;
 }
 
-/** Partitions that one call takes. */
+/** The maximum number of partitions in one call. */
 const partitionsMax = 10_000;
 
 export class GroupCalls {
@@ -124,19 +124,19 @@ export class GroupCalls {
     };
   }
 
-  /** Whether another member has the instance id that was this one's. */
+  /** Returns whether another member has taken over this member's instance ID. */
   async isReplaced({ memberId }: GroupMemberRef, instanceId: string, bounds: CallBounds): Promise<boolean> {
     const { members } = await this.#describe(bounds);
     return members.some((member) => member.instanceId === instanceId && member.memberId !== memberId);
   }
 
-  /** Whether the group has members, and none of them has anything to read or is about to get it. */
+  /** Returns whether the group is stable and none of its members has a partition. */
   async isWithoutPartitions(bounds: CallBounds): Promise<boolean> {
     const { state, members } = await this.#describe(bounds);
     return state === 'stable' && members.every(({ assignment }) => assignment.length === 0);
   }
 
-  /** A group that is not there has no members. */
+  /** Treats a group that does not exist as empty. */
   async #describe(bounds: CallBounds): Promise<{ readonly state: string; readonly members: readonly GroupMember[] }> {
     try {
       const { group, members } = await this.#coordinator.call(bounds, async (channel, call) =>
@@ -156,7 +156,10 @@ export class GroupCalls {
     );
   }
 
-  /** In the order of `offsets`. `member` undefined: for a group without members. With a transaction they count when that is committed. */
+  /**
+   * Commits offsets, and returns the results in the same order. `member` is undefined for a group without members.
+   * Offsets in a transaction take effect when it commits.
+   */
   async commit(
     member: GroupMemberRef | undefined,
     offsets: readonly PartitionOffset[],
@@ -178,7 +181,10 @@ export class GroupCalls {
     return results;
   }
 
-  /** What the group has committed, in the order of `partitions`; all of it, if there are none. `committed` waits for open transactions that have offsets of them. */
+  /**
+   * Returns the group's committed offsets in the order of `partitions`, or all of them if the list is empty. With
+   * `committed` isolation, it waits for open transactions that have pending offsets for those partitions.
+   */
   async committed(
     partitions: readonly PartitionRef[],
     isolation: Isolation,
@@ -208,7 +214,7 @@ interface WireOffset {
   readonly topicId: string;
 }
 
-/** One entry of an answer. */
+/** Converts one entry of a response. */
 export function resultOf(result: WireOffset): CommitResult {
   const ref = refOf(result.topicPartition as TopicPartition);
   return {
@@ -223,7 +229,7 @@ function refOf({ topic, partition }: PartitionRef): PartitionRef {
   return { topic, partition };
 }
 
-/** A server that names none is asked every second. */
+/** Defaults to one second if the server specifies no interval. */
 function heartbeatMsOf(interval: Parameters<typeof durationMs>[0] | undefined): number {
   return interval === undefined ? 1000 : Math.max(10, durationMs(interval));
 }

@@ -4,7 +4,7 @@ import { PartitionProgress } from '../progress.ts';
 import type { PartitionOffset } from './calls.ts';
 import { GroupCommits, type HeldPartition } from './commits.ts';
 
-/** A partition that is read from `start`, and finished with up to `settled`. */
+/** Creates a partition that is read from `start` and processed up to `settled`. */
 function holdAt(start: number, settled: number, topicId: string): HeldPartition {
   const progress = new PartitionProgress('t', 0, start, undefined, topicId);
   progress.skipTo(settled);
@@ -27,7 +27,7 @@ function commitsOf(held: Map<string, HeldPartition>): { readonly commits: GroupC
   return { commits: new GroupCommits(calls, member, held, { resolve: () => Promise.reject(new Error('no')) }), sent };
 }
 
-test('what was finished under an earlier hold of a partition is not committed under the next one', async () => {
+test('does not commit progress from an earlier assignment of a partition under the next one', async () => {
   const held = new Map<string, HeldPartition>();
   const { commits, sent } = commitsOf(held);
   const before = holdAt(0, 50, 'old');
@@ -45,7 +45,7 @@ test('what was finished under an earlier hold of a partition is not committed un
   assert.deepEqual(sent, ['old:50']);
 });
 
-test('of a program that commits itself only what is behind its last commit without a record goes by itself', async () => {
+test('in manual mode, auto-commits only the offsets without records that follow the last commit', async () => {
   const entry = holdAt(20, 20, 'id');
   const { commits, sent } = commitsOf(new Map([['t-0', entry]]));
   const progress = entry.progress as PartitionProgress;

@@ -11,20 +11,23 @@ import type { RecordReader } from '../reader.ts';
 import type { GroupCalls, PartitionOffset } from './calls.ts';
 import type { GroupMember } from './group-member.ts';
 
-/** A partition that this member has. */
+/** A partition that this member owns. */
 export interface HeldPartition {
   readonly ref: PartitionRef;
-  /** Resolves when its place is known, or nobody wants to know any more. Never rejects: a failure ends the consumer. */
+  /** Resolves when the start offset is known or no longer needed. It never rejects: a failure ends the consumer. */
   placed: Promise<void>;
   progress: PartitionProgress | undefined;
-  /** Where the group begins, as long as nothing is committed: who takes over must not leave anything out. -1: it has an offset. */
+  /**
+   * The group's start offset while it is still uncommitted, or -1 once the group has an offset. It must be committed so
+   * that the next owner skips no records.
+   */
   begin: number;
-  /** The highest offset that is committed; -1: none. */
+  /** The highest committed offset, or -1 if there is none. */
   committed: number;
-  /** The highest offset that a commit has named, which may still be on its way; -1: none. */
+  /** The highest offset sent in a commit, which may still be in flight, or -1 if there is none. */
   named: number;
   isLeaving: boolean;
-  /** A commit has been refused: whoever asked for it knows. */
+  /** Whether a commit was rejected, in which case its caller has already received the error. */
   isRefused: boolean;
 }
 
@@ -34,7 +37,7 @@ export class GroupCommits {
   readonly #held: ReadonlyMap<string, HeldPartition>;
   readonly #reader: Pick<RecordReader<unknown, unknown>, 'resolve'>;
   readonly #isTopicLost: (error: DomainError) => boolean;
-  /** Records that were handed over have been lost since the caller's last commit. */
+  /** Set if a partition with delivered records has been lost since the application's last commit. */
   #lostError: DomainError | undefined;
 
   constructor(
@@ -51,22 +54,23 @@ export class GroupCommits {
     this.#isTopicLost = isTopicLost;
   }
 
-  /** What the program has finished with, of these partitions or all, as far as they are still there. STALE_EPOCH. */
+  /** Commits the processed offsets of these partitions (by default all) that are still owned. Throws STALE_EPOCH. */
   settled(bounds: CallBounds, entries?: Iterable<HeldPartition>): Promise<void> {
     return this.#commitHeld(bounds, entries, ({ committed }, { settled }) => (settled > committed ? settled : -1));
   }
 
-  /** As `settled`, but only what holds no record of the program: the rest is its own matter. */
+  /** Like `settled`, but commits only past offsets that hold no records. The application commits the rest. */
   withoutRecords(bounds: CallBounds, entries?: Iterable<HeldPartition>): Promise<void> {
     return this.#commitHeld(bounds, entries, ({ begin, committed }, progress) => {
       if (begin >= 0) return begin;
-      // Aborted transactions, say. Else they would count as lag for ever, and the place before them be out of range once retention has passed it.
+      // These are, for example, aborted transactions. Left uncommitted, they would count as lag forever, and the
+      // committed offset would fall out of range once retention passed it.
       const isVoid = progress.kept === committed && !progress.isOwed && progress.position > committed;
       return isVoid ? progress.position : -1;
     });
   }
 
-  /** `offsetOf`: -1 if there is nothing to commit. */
+  /** `offsetOf` returns -1 if there is nothing to commit. */
   async #commitHeld(
     bounds: CallBounds,
     entries: Iterable<HeldPartition> = this.#held.values(),
@@ -74,7 +78,7 @@ export class GroupCommits {
   ): Promise<void> {
     const due = [...entries].flatMap(({ ref, progress }) => {
       const held = this.#held.get(nameOf(ref));
-      // What has come back since is another hold, or another topic: others may be further by now.
+      // The partition may have been reassigned or its topic recreated, and other members may have read further.
       if (progress === undefined || held?.progress !== progress) return [];
       const offset = offsetOf(held, progress);
       return offset < 0 ? [] : [{ ...ref, topicId: progress.topicId, offset }];
@@ -82,13 +86,19 @@ export class GroupCommits {
     await this.#commit(bounds, due, (error) => !this.#isTopicLost(error));
   }
 
-  /** STALE_EPOCH: some of it is not this member's any more. INVALID_REQUEST: an offset is beyond the end of its partition. */
+  /**
+   * Commits explicit offsets. Throws STALE_EPOCH if the member no longer owns one of the partitions, and
+   * INVALID_REQUEST if an offset is past the end of its partition.
+   */
   async named(bounds: CallBounds, offsets: readonly PartitionOffset[]): Promise<void> {
     await this.#checkEnds(bounds, offsets);
     await this.#commit(bounds, offsets, () => true);
   }
 
-  /** What is written up to such an offset would never be read. The leader is asked only about what is above the end that is known. */
+  /**
+   * Rejects offsets past the end of the log, because records written below them would never be read. It queries the
+   * leader only for offsets above the known high watermark.
+   */
   async #checkEnds(bounds: CallBounds, offsets: readonly PartitionOffset[]): Promise<void> {
     const doubtful = offsets.filter((entry) => {
       const progress = this.#heldFor(entry)?.progress;
@@ -134,7 +144,7 @@ export class GroupCommits {
       const error = refusalOf(thrown);
       if (error.code !== 'STALE_EPOCH') throw error;
       for (const entry of held) if (entry !== undefined) entry.isRefused = true;
-      // The next heartbeat tells what has become of the membership.
+      // The next heartbeat reveals whether the member is still in the group.
       this.#member.beat();
       throw error;
     }
@@ -146,14 +156,14 @@ export class GroupCommits {
     return isReplaced(entry.topicId ?? '', held?.progress?.topicId ?? '') ? undefined : held;
   }
 
-  /** The group has taken these partitions without asking: the next commit of the caller says so, if there was something to commit. */
+  /** Records that these partitions were lost. If any had uncommitted records, the application's next commit fails. */
   noteLost(lost: readonly HeldPartition[], error: DomainError): void {
     const isDue = ({ progress, committed, isRefused }: HeldPartition): boolean =>
       progress !== undefined && progress.position > committed && !isRefused;
     if (lost.some(isDue)) this.#lostError = staleError(error.message, error);
   }
 
-  /** Throws once what `noteLost` has noted. */
+  /** Throws the error that `noteLost` recorded, once. */
   checkLost(): void {
     const error = this.#lostError;
     this.#lostError = undefined;
@@ -161,14 +171,14 @@ export class GroupCommits {
   }
 }
 
-/** STALE_EPOCH when the group has refused the member, else what was thrown. */
+/** Returns STALE_EPOCH if the group rejected the member, and otherwise the original error. */
 export function refusalOf(thrown: unknown): DomainError {
   const error = toClientError(thrown);
   const isStale = error.code === 'STALE_EPOCH' || error.code === 'UNKNOWN_MEMBER';
   return isStale ? staleError(error.message, error) : error;
 }
 
-/** Records that were handed over come again. */
+/** Creates the error which reports that delivered records will be redelivered. */
 export function staleError(reason: string, cause?: DomainError): DomainError {
   const text = `not committed: the group reassigned the partitions, and their records will be redelivered (${reason})`;
   return new DomainError('STALE_EPOCH', text, { cause });

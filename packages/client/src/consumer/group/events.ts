@@ -47,7 +47,7 @@ export class GroupEmitter {
     return (this.#listeners.get(name)?.size ?? 0) > 0;
   }
 
-  /** Resolves when all listeners have. Rejects with the first error of one. */
+  /** Resolves when all listeners have finished, or rejects with the first listener error. */
   async emit<Name extends keyof GroupEvents>(name: Name, event: GroupEvents[Name]): Promise<void> {
     const listeners = [...(this.#listeners.get(name) ?? [])] as GroupListener<Name>[];
     try {

@@ -4,7 +4,7 @@ import { toOffset } from '@fleetmq/shared';
 import { PartitionProgress } from '../progress.ts';
 import { FinishedOffsets } from './finished.ts';
 
-/** Where a member begins that had finished up to 10 when it lost the partition, of which 5 is committed. */
+/** Returns the start offset of a member that had processed up to 10 and committed 5 when it lost the partition. */
 async function startIn(log: { readonly start: number; readonly end: number }, topicId = 'id'): Promise<number> {
   const ref = { topic: 't', partition: 0 };
   const progress = new PartitionProgress('t', 0, 10, undefined, 'id');
@@ -17,7 +17,7 @@ async function startIn(log: { readonly start: number; readonly end: number }, to
   return start as number;
 }
 
-test('the begin of the log takes the place of what is committed only where nothing is missing', async () => {
+test('starts at the log start instead of the committed offset only if no unprocessed record is missing', async () => {
   assert.equal(await startIn({ start: 0, end: 20 }), 5);
   assert.equal(await startIn({ start: 7, end: 20 }), 7);
   assert.equal(await startIn({ start: 10, end: 20 }), 10);

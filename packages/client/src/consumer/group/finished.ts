@@ -16,13 +16,16 @@ export class FinishedOffsets {
     }
   }
 
-  /** Places as offsets, in order: what is committed, or the begin of the log if the program had finished with all before it. */
+  /**
+   * Resolves positions to offsets, in order. Each is the committed offset, or the log start offset if the application
+   * had processed everything before that.
+   */
   async startsOf(
     places: readonly GroupPosition[],
     resolve: (places: readonly Placed[]) => Promise<Offset[]>,
   ): Promise<Offset[]> {
     const isDoubtful = (place: GroupPosition): boolean => place.committed >= 0 && this.#endOf(place) > place.committed;
-    // What is not named as committed is moved into the log.
+    // An offset that is not marked as committed is clamped to the log.
     const asked = places.map((place) => (isDoubtful(place) ? { ...place, committed: -1 } : place));
     const found = await resolve(asked);
     return places.map((place, index) => {

@@ -13,7 +13,7 @@ async function clusterOf(values: readonly string[]) {
   return { cluster, client };
 }
 
-test('a listener of `lag` that never comes back holds up no commit', async () => {
+test('a `lag` listener that never resolves does not block commits', async () => {
   const { cluster, client } = await clusterOf(['a', 'b']);
   await using _ = cluster;
   await using __ = client;
@@ -31,7 +31,7 @@ test('a listener of `lag` that never comes back holds up no commit', async () =>
   await waitFor('the first record is committed', () => cluster.group.offsets.get('t-0') === 1);
 });
 
-test('`lag` counts what has come since the servers were held back, by a slow program or by a pause', async () => {
+test('`lag` includes records produced while a slow application or a pause blocks fetching', async () => {
   const { cluster, client } = await clusterOf(['a', 'b', 'c']);
   await using _ = cluster;
   await using __ = client;
@@ -54,7 +54,7 @@ test('`lag` counts what has come since the servers were held back, by a slow pro
   }
 });
 
-test('a commit that the group has no room for is repeated, but not without a pause', async () => {
+test('retries a commit with backoff after LIMIT_EXCEEDED', async () => {
   const { cluster, client } = await clusterOf(['a', 'b']);
   await using _ = cluster;
   await using __ = client;
@@ -70,7 +70,7 @@ test('a commit that the group has no room for is repeated, but not without a pau
   assert.ok(tookMs >= 100, `five more attempts in ${tookMs} ms`);
 });
 
-test('where a new group begins is committed in the end, also if the program commits itself; and nothing more', async () => {
+test("in manual mode, eventually commits a new group's start offset and nothing else", async () => {
   for (const commitIntervalMs of [10, 60_000]) {
     const { cluster, client } = await clusterOf(['a', 'b']);
     await using _ = cluster;
@@ -85,7 +85,7 @@ test('where a new group begins is committed in the end, also if the program comm
     await consumer[Symbol.asyncIterator]().next();
     if (commitIntervalMs === 10) {
       await waitFor('both commits have arrived', () => group.commits === 2);
-      // By then the consumer has heard of it.
+      // By the next `lag` event, the consumer has received the response.
       await new Promise<void>((resolve) => consumer.on('lag', () => resolve()));
     }
     await consumer.close();
@@ -93,20 +93,20 @@ test('where a new group begins is committed in the end, also if the program comm
   }
 });
 
-test('a partition that is to go does not wait for the open transaction that has its offset', async () => {
+test('releases a revoked partition without waiting for an open transaction that has its offset', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 2 } });
   await using client = await connect({ url: cluster.url });
   const { group } = cluster;
   group.isUnstable = true;
   group.offsets.set('t-0', 0).set('t-1', 0);
   await using consumer = client.consumer({ group: 'g', topic: 't' });
-  consumer.start().catch(() => undefined); // It ends with the test.
+  consumer.start().catch(() => undefined); // It is cancelled when the test ends.
   await waitFor('it owns both partitions', () => group.owned.length === 2);
   group.assigned = [{ topic: 't', partition: 1 }];
   await waitFor('one partition is revoked', () => group.owned.length === 1);
 });
 
-test('a member begins behind what an open transaction of the last one has taken, whatever records it reads', async () => {
+test("a member starts after the offsets in the previous owner's open transaction, at either isolation level", async () => {
   for (const isolation of ['committed', 'uncommitted'] as const) {
     const { cluster, client } = await clusterOf(['a', 'b']);
     await using _ = cluster;
@@ -123,7 +123,7 @@ test('a member begins behind what an open transaction of the last one has taken,
   }
 });
 
-test('a record is not taken for the next offset: it would come again', async () => {
+test('rejects a record passed as the offset to commit, because it would be redelivered', async () => {
   const { cluster, client } = await clusterOf(['a', 'b']);
   await using _ = cluster;
   await using __ = client;
@@ -138,7 +138,7 @@ test('a record is not taken for the next offset: it would come again', async () 
   await assert.rejects(commit, refused);
 });
 
-test('who leaves behind the last record of a transaction does not stay in front of its marker; what was not finished comes again', async () => {
+test("stopping after a transaction's last record commits past its marker, unless the record is unprocessed", async () => {
   for (const commits of [true, false]) {
     const { cluster, client } = await clusterOf(['a', 'b']);
     await using _ = cluster;
@@ -165,7 +165,7 @@ test('who leaves behind the last record of a transaction does not stay in front 
   }
 });
 
-test('who stood still until the group and retention had gone on reads on, if it had finished with all that is deleted', async () => {
+test('an evicted member continues after retention if it had processed all the deleted records', async () => {
   const { cluster, client } = await clusterOf(['a', 'b']);
   await using _ = cluster;
   await using __ = client;

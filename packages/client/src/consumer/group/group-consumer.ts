@@ -177,7 +177,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     for (let batch = await this.#reader.next(); batch !== undefined; batch = await this.#reader.next()) {
       const { records, buffered } = batch;
       const { progress } = buffered;
-      // A seek, a pause or the group has dropped it meanwhile.
+      // A seek, a pause or a revocation has made the batch stale.
       if (buffered.generation !== progress.generation) continue;
       this.#reader.count(records.length);
       const end = this.#reader.endOf(batch);

@@ -12,8 +12,8 @@ const refs = (...numbers: number[]): PartitionRef[] => numbers.map((partition) =
 const numbersOf = (partitions: readonly PartitionRef[]): string => partitions.map(({ partition }) => partition).join();
 
 /**
- * A member whose coordinator gives these answers, one after the other; then it says that nothing has changed. `log` has all that happens.
- * `replaced`: what the coordinator says of who has the place of a static member.
+ * Starts a member whose coordinator returns `answers` in order and then reports no change. `log` records every event.
+ * `replaced` lists the coordinator's responses to whether a static member has been replaced.
  */
 function start(answers: Answer[], instanceId = '', replaced: (boolean | DomainError)[] = []) {
   const time = new TestTime();
@@ -80,7 +80,7 @@ function start(answers: Answer[], instanceId = '', replaced: (boolean | DomainEr
   return { member, time, log, exits };
 }
 
-test('what is taken away is owned until it is given up, which is told at once', async () => {
+test('owns a revoked partition until it is released, and reports the release immediately', async () => {
   const { member, time, log, exits } = start([
     { assignment: refs(0, 1) },
     { assignment: refs(0), heartbeatMs: 200 },
@@ -104,7 +104,7 @@ test('what is taken away is owned until it is given up, which is told at once', 
   assert.equal(exits.size, 0);
 });
 
-test('what is had anew is left out of one heartbeat, again if that fails, unless it is to go anyway', async () => {
+test('omits a renewed partition from heartbeats until one succeeds, unless it is being revoked', async () => {
   const { member, time, log } = start([
     { assignment: refs(0, 1) },
     new DomainError('TIMEOUT', 'no answer'),
@@ -131,7 +131,7 @@ test('what is had anew is left out of one heartbeat, again if that fails, unless
   ]);
 });
 
-test('who has a partition anew while that is under way already hears of it, too', async () => {
+test('resolves a renewal that is requested while another is in flight', async () => {
   const { promise, reject } = Promise.withResolvers<never>();
   const { member, time, log } = start([{ assignment: refs(0) }, promise, { memberEpoch: 2, assignment: refs(0) }]);
   await time.pass(0);
@@ -150,7 +150,7 @@ test('who has a partition anew while that is under way already hears of it, too'
   ]);
 });
 
-test('who was removed joins again under a new id, and owns nothing of before', async () => {
+test('an evicted member rejoins under a new ID without its previous partitions', async () => {
   const { time, log } = start([
     { assignment: refs(0, 1) },
     new DomainError('UNKNOWN_MEMBER', 'silent for too long'),
@@ -168,7 +168,7 @@ test('who was removed joins again under a new id, and owns nothing of before', a
   ]);
 });
 
-test('who was removed while its process stood still has the full time to join again', async () => {
+test('a member evicted during a process pause gets the full timeout to rejoin', async () => {
   const { promise, reject } = Promise.withResolvers<never>();
   const { time, log } = start([
     { assignment: refs(0) },
@@ -182,7 +182,7 @@ test('who was removed while its process stood still has the full time to join ag
   assert.deepEqual(log.slice(3), ['100000 lost UNKNOWN_MEMBER', '100000 join B', '100200 join B', '100200 reads [0]']);
 });
 
-test('passing errors are outlived, final ones end the membership', async () => {
+test('retries transient errors, and ends the membership on a fatal one', async () => {
   const { time, log } = start([
     new DomainError('NOT_AVAILABLE', 'nobody coordinates'),
     { assignment: refs(0) },
@@ -202,7 +202,7 @@ test('passing errors are outlived, final ones end the membership', async () => {
   ]);
 });
 
-test('a static member whose place another one takes ends, however late it hears of it', async () => {
+test('a replaced static member fails, however late it learns of the replacement', async () => {
   const { promise, reject } = Promise.withResolvers<never>();
   const noAnswer = new DomainError('NOT_AVAILABLE', 'the coordinator is changing');
   const removed = new DomainError('UNKNOWN_MEMBER', 'no such member');
@@ -219,7 +219,7 @@ test('a static member whose place another one takes ends, however late it hears 
   ]);
 });
 
-test('a static member that was removed, and whose place nobody has, takes it again, however soon', async () => {
+test('an evicted static member rejoins immediately if it has not been replaced', async () => {
   const removed = new DomainError('UNKNOWN_MEMBER', 'it has kept a partition for too long');
   const { member, time, log } = start([{ assignment: refs(0) }, removed, { assignment: refs(0) }], 'one');
   await time.pass(1_000);
@@ -234,7 +234,7 @@ test('a static member that was removed, and whose place nobody has, takes it aga
   assert.equal(log.at(-1), '1000 reads [0]', 'it keeps its place');
 });
 
-test('a group that cannot be joined for too long is given up, with the reason', async () => {
+test('fails with the last error if it cannot join within the timeout', async () => {
   const answers = Array.from({ length: 400 }, () => new DomainError('LIMIT_EXCEEDED', 'the group is full'));
   const { time, log } = start(answers);
   await time.pass(59_000);
@@ -243,7 +243,7 @@ test('a group that cannot be joined for too long is given up, with the reason', 
   assert.match(log.at(-1) as string, /failed LIMIT_EXCEEDED/);
 });
 
-test('a member whose program is left says goodbye at once, also while a call is on its way; a static one keeps its place', async () => {
+test('sends LeaveGroup on exit even with a call in flight, unless the member is static', async () => {
   for (const [instanceId, last] of [
     ['', '1500 leave A1'],
     ['i', '1000 beat A1 []'],

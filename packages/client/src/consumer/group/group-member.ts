@@ -13,28 +13,28 @@ import { toClientError } from '../../rpc/errors.ts';
 import type { GroupCalls, GroupMemberRef, JoinOptions, Membership } from './calls.ts';
 
 export interface GroupMemberOptions extends Omit<JoinOptions, 'memberId'> {
-  /** So long a group may be out of reach for who is no member of it. */
+  /** How long the group may be unreachable while this member is trying to join. */
   readonly unavailableTimeoutMs: number;
-  /** Of the farewell, and of what is on its way when it begins. */
+  /** The timeout for LeaveGroup, including the wait for a call that is already in flight. */
   readonly leaveTimeoutMs: number;
 }
 
 export interface GroupMemberEvents {
-  /** All that may be read from now on. What is missing is to be given up by `giveUp`. May come again without a change. */
+  /** Reports the full assignment, even if unchanged. Partitions missing from it must be released with `giveUp`. */
   readonly onAssignment: (partitions: readonly PartitionRef[]) => void;
   /** These subscribed topics do not exist. A topic is reported again only if it has existed in the meantime. */
   readonly onMissingTopics: (topics: readonly string[]) => void;
-  /** Others may have the partitions by now. It joins again by itself. */
+  /** The member was evicted, and others may already own its partitions. It rejoins automatically. */
   readonly onLost: (error: DomainError) => void;
-  /** It is over. */
+  /** The membership has ended with a fatal error. */
   readonly onFailed: (error: DomainError) => void;
 }
 
-/** Of one call with its repetitions. */
+/** The timeout of one call, including retries. */
 const callTimeoutMs = 10_000;
 const retryMs = 200;
 
-/** What a member needs of its group. */
+/** The group RPCs that a member uses. */
 type MemberCalls = Pick<GroupCalls, 'join' | 'heartbeat' | 'isReplaced' | 'leave'>;
 
 export class GroupMember {
@@ -42,9 +42,12 @@ export class GroupMember {
   readonly #calls: MemberCalls;
   readonly #ports: ClientPorts;
   readonly #events: GroupMemberEvents;
-  /** What it was given and has not given up. */
+  /** The partitions that were assigned and have not been released. */
   readonly #owned = new Map<string, PartitionRef>();
-  /** To be had anew by the next heartbeat. Of one partition several may wait: if its topic is made anew meanwhile, the program may go back in that, too. */
+  /**
+   * The partitions to renew in the next heartbeat. Several callers may wait for one partition, because its topic may be
+   * recreated in the meantime and the application may rewind the new one too.
+   */
   readonly #renewing = new Map<string, PromiseWithResolvers<void>>();
   #readable: ReadonlySet<string> = new Set();
   #missingTopics: ReadonlySet<string> = new Set();
@@ -54,7 +57,9 @@ export class GroupMember {
   #heartbeatMs = 0;
   #answeredAtMs = 0;
   #isAsked = true;
-  /** Another process has come with the same instance id: to join again would take its place in turn, and so on. */
+  /**
+   * Another process has joined with the same instance ID. If this one rejoined, they would evict each other forever.
+   */
   #isReplaced = false;
   #isLeaving = false;
   #wake: () => void = () => undefined;
@@ -68,27 +73,28 @@ export class GroupMember {
     this.#events = events;
   }
 
-  /** Undefined while it is none. */
+  /** Undefined while the member is not in the group. */
   get ref(): GroupMemberRef | undefined {
     return this.#ref;
   }
 
-  /** Begins to join. */
+  /** Starts joining the group. */
   start(): void {
     this.#answeredAtMs = this.#ports.clock.monotonicMs();
     this.#stopListening ??= this.#ports.onExit?.(() => void this.#sayGoodbye().catch(() => undefined));
     this.#living ??= this.#live();
   }
 
-  /** The partition is not read any more, and all that counts of it is committed: another member may have it. */
+  /** Releases a partition to other members. The caller must have stopped reading it and made its final commit. */
   giveUp(partition: PartitionRef): void {
     this.#owned.delete(nameOf(partition));
     this.beat();
   }
 
   /**
-   * Lets the partition go and gets it anew in the same call, with an epoch in which commits may go back. Nothing of it may be in hand: if the
-   * group has just planned it for another member, it goes there. Resolves when the group has answered, or the membership is over.
+   * Releases the partition and takes it again in one heartbeat, under an epoch in which its committed offset may
+   * decrease. The application must hold none of its records, because the group may just have planned it for another
+   * member. Resolves when the group has responded or the membership has ended.
    */
   renew(partition: PartitionRef): Promise<void> {
     const name = nameOf(partition);
@@ -98,13 +104,16 @@ export class GroupMember {
     return renewal.promise;
   }
 
-  /** Calls at once, to hear what is new. */
+  /** Sends a heartbeat immediately to pick up changes. */
   beat(): void {
     this.#isAsked = true;
     this.#wake();
   }
 
-  /** A static member keeps its place until it comes back or its session ends; the partitions of others are free at once. */
+  /**
+   * Leaves the group. A dynamic member's partitions are freed immediately, while a static member keeps them until it
+   * returns or its session expires.
+   */
   async leave(): Promise<void> {
     this.#isLeaving = true;
     this.#wake();
@@ -113,7 +122,7 @@ export class GroupMember {
       await this.#living;
       await this.#sayGoodbye();
     } catch {
-      // The group finds out by its silence.
+      // The group removes the member when its session expires.
     } finally {
       this.#stopListening?.();
       timer.cancel();
@@ -143,7 +152,7 @@ export class GroupMember {
 
   async #join(): Promise<void> {
     const { instanceId, rackId, topics, topicPattern, assignor, rebalanceTimeoutMs } = this.#options;
-    // Its own id, so that a repetition makes no second member.
+    // The member chooses its own ID, so that a retry does not create a second member.
     this.#joiningAs ??= randomId(this.#ports.random);
     const memberId = this.#joiningAs;
     const options = { memberId, instanceId, rackId, topics, topicPattern, assignor, rebalanceTimeoutMs };
@@ -152,13 +161,13 @@ export class GroupMember {
 
   async #heartbeat(ref: GroupMemberRef): Promise<void> {
     const renewing = [...this.#renewing.keys()];
-    // What is to go anyway is given up in its time.
+    // A partition that is being revoked is not renewed, and is released in the normal way.
     const anew = new Set(renewing.filter((name) => this.#readable.has(name)));
     const owned = [...this.#owned].flatMap(([name, partition]) => (anew.has(name) ? [] : [partition]));
     const membership = await this.#calls.heartbeat(ref, owned, this.#bounds).catch(async (thrown: unknown) => {
       const { instanceId } = this.#options;
       const isStaticGone = instanceId !== '' && isRemoval(toClientError(thrown));
-      // If nobody can say it now, the next heartbeat is refused, too, and asks again.
+      // If this lookup fails, the next heartbeat is also rejected and retries it.
       if (isStaticGone) this.#isReplaced = await this.#calls.isReplaced(ref, instanceId, this.#bounds);
       throw thrown;
     });
@@ -187,7 +196,7 @@ export class GroupMember {
     this.#events.onAssignment(assignment);
   }
 
-  /** False: the membership is over. */
+  /** Handles a failed call. Returns false if the membership has ended. */
   #goOnAfter(error: DomainError): boolean {
     const isRemoved = isRemoval(error);
     if (isRemoved && this.#ref !== undefined && !this.#isReplaced) {
@@ -211,12 +220,12 @@ export class GroupMember {
     return false;
   }
 
-  /** Since the last answer, or since the start. */
+  /** The time since the last response, or since the start if there has been none. */
   get #silentMs(): number {
     return this.#ports.clock.monotonicMs() - this.#answeredAtMs;
   }
 
-  /** Until the next call is due. */
+  /** Waits until the next call is due. */
   async #rest(): Promise<void> {
     if (this.#isAsked || this.#isLeaving) return;
     await new Promise<void>((resolve) => {
@@ -235,7 +244,7 @@ export class GroupMember {
 
 const leftLate = new DomainError('CANCELLED', 'the member is leaving its group');
 
-/** Whoever hears it as a member is none any more. */
+/** Whether the error means that the member has been removed from the group. */
 function isRemoval({ code }: DomainError): boolean {
   return code === 'UNKNOWN_MEMBER' || code === 'STALE_EPOCH';
 }

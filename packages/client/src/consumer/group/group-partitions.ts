@@ -27,7 +27,7 @@ import { Rewinds } from './rewinds.ts';
 import { TopicHistory } from './topic-history.ts';
 import { TransactedPosition } from './transacted.ts';
 
-/** Between two looks for partitions that are not there. */
+/** The delay between lookups of partitions that were not found. */
 const goneRetryMs = 200;
 
 export class GroupPartitions<Key, Value> implements PartitionSource {
@@ -95,7 +95,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
       release: (entries, overdue) => this.#release(entries, overdue),
       onFailed: (error) => this.#fail(error),
     });
-    this.#ready.promise.catch(() => undefined); // Whoever reads hears of it from the reader, too.
+    this.#ready.promise.catch(() => undefined); // The reader also reports the error to the application.
     reader.followGroup({
       isTopicLost: (error) => this.#isTopicLost(error),
       onGone: ({ topic }) => void this.#lookAtTopic(topic),
@@ -120,12 +120,12 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     await this.#ready.promise;
   }
 
-  /** Who reads to the end would wait for ever for the end of a topic that does not exist. TOPIC_NOT_FOUND. */
+  /** Throws TOPIC_NOT_FOUND for a missing topic, for which a consumer with `until: 'end'` would wait forever. */
   async #checkTopics(): Promise<void> {
     const { metadata } = this.#deps;
     const looks = this.#settings.topics.map((name) => metadata.refresh(name, this.#reader.bounds()));
     for (const look of await Promise.allSettled(looks)) {
-      // Who cannot be asked now is waited for by the member.
+      // Other errors are ignored, because the member itself waits for an unreachable cluster.
       if (look.status === 'rejected' && isGone(toClientError(look.reason))) throw look.reason;
     }
   }
@@ -163,7 +163,10 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     this.#rewinds.note(progress);
   }
 
-  /** Commits all that the program has got, or what it names. STALE_EPOCH: some of it is not this member's any more, and comes again. */
+  /**
+   * Commits all delivered records, or the given offsets. Throws STALE_EPOCH if the member no longer owns one of the
+   * partitions, whose records are then redelivered.
+   */
   async commit(offsets?: readonly PartitionOffset[]): Promise<void> {
     this.#commits.checkLost();
     const named = offsets?.map((entry) => this.history.identify(entry));
@@ -183,7 +186,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     await this.#commitAtLast(entries, this.#reader.signal);
   }
 
-  /** The program has finished with all that it has got, unless it says itself with what. */
+  /** Marks all delivered records as processed, unless `run` is tracking them individually. */
   #settle(entries: Iterable<HeldPartition>): void {
     if (this.running === undefined) for (const { progress } of entries) progress?.settle();
   }
@@ -230,13 +233,16 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     for (const entry of entries) entry.placed = placed;
   }
 
-  /** Tries again while nobody answers, or one of them is not there: the group is about to take it away, or a server has not heard of it yet. */
+  /**
+   * Finds the start offsets. It retries while the cluster is unreachable or a partition is not found, which means that
+   * the group is about to revoke it or a server does not know of it yet.
+   */
   async #place(entries: readonly HeldPartition[]): Promise<void> {
     const { clock, timers } = this.#deps.ports;
     const endMs = clock.monotonicMs() + this.#settings.unavailableTimeoutMs;
     let hasGone = false;
     for (;;) {
-      // Also of what is to go the beginning is settled: the next member would take the partition for a new one.
+      // A revoked partition also needs a start offset, or its next owner would mistake it for a new partition.
       const wanted = entries.filter((entry) => this.#isHeld(entry) && !(entry.isLeaving && hasGone));
       if (wanted.length === 0) return;
       try {
@@ -278,11 +284,11 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     const read = placed.filter(({ isLeaving }) => !isLeaving);
     this.#reader.noteEnds(read.map(({ progress }) => progress as PartitionProgress));
     if (read.length > 0) this.#tell('rebalance', { assigned: read.map(({ ref }) => ref), revoked: [] });
-    // Where the group begins is settled now, or with a later commit.
+    // This commits the group's start offsets. If it fails, a later commit includes them.
     await this.#commitDue(this.#bounds, placed).catch(() => undefined);
   }
 
-  /** A partition of it was not there. If the topic was made anew, what this member has of it begins anew, too. */
+  /** Called when a partition was not found. If its topic was recreated, the member restarts the topic's partitions. */
   async #lookAtTopic(topic: string): Promise<void> {
     const old = [...this.#held.values()].filter(({ ref, progress }) => ref.topic === topic && progress !== undefined);
     if (this.#isLookingAtTopics || old.length === 0) return;
@@ -293,7 +299,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
         this.#isHeld(entry) && !entry.isLeaving && now !== undefined && entry.progress?.topicId !== now.topicId;
       if (now?.topicId !== '') this.#takeAnew(old.filter(isOld));
     } catch {
-      // The next try to read it asks again.
+      // The next fetch attempt repeats the lookup.
     } finally {
       this.#isLookingAtTopics = false;
     }
@@ -324,7 +330,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     if (overdue !== undefined) this.#tell('stale', { lost: held.map(({ ref }) => ref), error: overdue });
   }
 
-  /** What is committed without a word of the program. */
+  /** Commits the offsets that need no explicit `commit()` from the application. */
   #commitDue(bounds: CallBounds, entries?: readonly HeldPartition[]): Promise<void> {
     const { commit } = this.#settings;
     if (commit === 'manual') return this.#commits.withoutRecords(bounds, entries);
@@ -341,7 +347,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
         const error = toClientError(thrown);
         if (error.code === 'STALE_EPOCH') return;
         if (!error.retriable) throw error;
-        // The refusal of a single partition comes at once.
+        // A per-partition error returns without any backoff, so the delay is added here.
         await pause(timers, retryDelayMs(attempt, error, random), signal);
       }
     }
@@ -359,7 +365,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     this.#tell('stale', { lost: lost.map(({ ref }) => ref), error });
   }
 
-  /** Without waiting for the listeners: they may wait for the consumer. */
+  /** Emits an event without awaiting the listeners, because they may be waiting for the consumer. */
   #tell<Name extends keyof GroupEvents>(name: Name, event: GroupEvents[Name]): void {
     this.events.emit(name, event).catch((thrown: unknown) => this.#fail(thrown));
   }
@@ -379,11 +385,11 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     }
   }
 
-  /** Beside the commits, which must not wait for leaders that do not answer. */
+  /** Runs separately from the commits, which must not wait for unresponsive leaders. */
   async #tellLag(): Promise<void> {
     if (this.#isMeasuring || !this.events.hasListeners('lag')) return;
     this.#isMeasuring = true;
-    await this.#reader.askEnds().catch(() => undefined); // What was heard last has to do.
+    await this.#reader.askEnds().catch(() => undefined); // The last known end offsets are used instead.
     this.#isMeasuring = false;
     if (this.#reader.signal.aborted) return;
     const partitions = [...this.#reader.partitions].map(({ topic, partition, lag }) => ({ topic, partition, lag }));
@@ -392,8 +398,8 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
   }
 
   /**
-   * Who reads to the end, and has nothing, stands by for what another member leaves. There may be nothing to leave: no topic matches, or the last
-   * one was deleted.
+   * With `until: 'end'`, a member without partitions stands by to take over from the others. It finishes if no member
+   * has any, because no topic matches or the last one was deleted.
    */
   async #finishIfAllAreGone(): Promise<void> {
     const hasNothing = (): boolean => this.#held.size === 0 && this.member !== undefined;

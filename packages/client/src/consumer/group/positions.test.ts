@@ -5,7 +5,7 @@ import type { Isolation, PartitionRef } from '../../offsets.ts';
 import type { CommitResult } from './calls.ts';
 import { GroupPositions } from './positions.ts';
 
-/** Where a member begins in partitions 0 to 3, if the group has committed offset 7 of these. */
+/** Returns a member's start positions in partitions 0 to 3, given the partitions with a committed offset of 7. */
 async function placesWith(committed: readonly number[]): Promise<unknown[]> {
   const partitions = [0, 1, 2, 3].map((partition) => ({ topic: 't', partition }));
   const offsetOf = (partition: number): Offset | undefined => (committed.includes(partition) ? toOffset(7) : undefined);
@@ -17,16 +17,16 @@ async function placesWith(committed: readonly number[]): Promise<unknown[]> {
   return (await places.of(partitions, {})).map(({ position }) => position);
 }
 
-test('what was added to a topic is read from its beginning, what a group has never begun from where the program says', async () => {
+test('starts added partitions at the beginning, and a topic that the group has never read at `from`', async () => {
   assert.deepEqual(await placesWith([]), ['latest', 'latest', 'latest', 'latest']);
   assert.deepEqual(await placesWith([0, 1]), [7, 7, 'earliest', 'earliest']);
-  // Another member was quicker with the other new one.
+  // Another member has already committed in the other new partition.
   assert.deepEqual(await placesWith([0, 1, 3]), [7, 7, 'earliest', 7]);
-  // Set by hand, or by a member that began at the same time: partition 0 cannot have been added.
+  // The offset was set manually or by a member that started concurrently. Partition 0 cannot have been added.
   assert.deepEqual(await placesWith([2]), ['latest', 'latest', 7, 'latest']);
 });
 
-test('however many topics there are to begin, the group is asked twice', async () => {
+test('makes two offset lookups regardless of the number of topics', async () => {
   const partitions = Array.from({ length: 500 }, (_, number) => ({ topic: `t${number}`, partition: 0 }));
   for (const topicPattern of ['', 't.*']) {
     const asked: number[] = [];
@@ -44,7 +44,7 @@ test('however many topics there are to begin, the group is asked twice', async (
   }
 });
 
-test('an open transaction is waited for to its end, a group that is out of reach is not', async () => {
+test('keeps waiting for an open transaction, but not for an unreachable group', async () => {
   const ref = { topic: 't', partition: 0 };
   const settings = { from: 'latest', topicPattern: '' } as const;
   const asked: Isolation[] = [];

@@ -15,11 +15,11 @@ import type { GroupSettings } from './options.ts';
 
 export interface GroupPosition extends Placed {
   readonly topicId: string;
-  /** What the group has committed; -1: nothing. */
+  /** The group's committed offset, or -1 if there is none. */
   readonly committed: number;
 }
 
-/** For the question whether the group can be reached. */
+/** The timeout of the check that the group is reachable. */
 const reachTimeoutMs = 10_000;
 
 type PlaceSettings = Pick<GroupSettings, 'from' | 'topicPattern'>;
@@ -27,7 +27,7 @@ type PlaceSettings = Pick<GroupSettings, 'from' | 'topicPattern'>;
 export class GroupPositions {
   readonly #calls: Pick<GroupCalls, 'committed'>;
   readonly #settings: PlaceSettings;
-  /** Of the first assignment. */
+  /** The topics in the first assignment. */
   #firstTopics: ReadonlySet<string> | undefined;
   /** The ID of each topic when this member first saw it, or empty if it did not exist. */
   readonly #topicIds = new Map<string, string>();
@@ -37,7 +37,7 @@ export class GroupPositions {
     this.#settings = settings;
   }
 
-  /** The group has given the member these. */
+  /** Records an assignment from the group. */
   noteAssignment(partitions: readonly PartitionRef[]): void {
     this.#firstTopics ??= new Set(partitions.map(({ topic }) => topic));
   }
@@ -46,7 +46,7 @@ export class GroupPositions {
     for (const topic of topics) this.#topicIds.set(topic, '');
   }
 
-  /** In the order of `partitions`. */
+  /** Returns the start positions in the order of `partitions`. */
   async of(partitions: readonly PartitionRef[], bounds: CallBounds): Promise<GroupPosition[]> {
     const { from } = this.#settings;
     const known = await this.#committed(partitions, bounds);
@@ -61,15 +61,18 @@ export class GroupPositions {
     });
   }
 
-  /** Whether the next member will know where to begin, though not yet, if a transaction has a later offset. False if nobody answers. */
+  /**
+   * Returns whether the partition has a committed offset for its next owner, who may still have to wait for a
+   * transaction with a later one. Returns false if the group is unreachable.
+   */
   async isSettled(partition: PartitionRef, bounds: CallBounds): Promise<boolean> {
     const [known] = await this.#calls.committed([partition], 'uncommitted', bounds).catch(() => []);
     return known?.offset !== undefined;
   }
 
   /**
-   * A transaction of the last holder may still be open, and what it has taken must not be read again, whatever records the program wants to see.
-   * The cluster ends it in its time, which may be longer than that of `bounds`.
+   * Fetches stable offsets. The previous owner may have an open transaction, whose input must not be read again at
+   * either isolation level. The cluster eventually ends that transaction, which may take longer than `bounds` allows.
    */
   async #committed(partitions: readonly PartitionRef[], bounds: CallBounds): Promise<FetchedOffset[]> {
     for (;;) {
@@ -77,16 +80,16 @@ export class GroupPositions {
         return await this.#calls.committed(partitions, 'committed', bounds);
       } catch (error) {
         if (!toClientError(error).retriable) throw error;
-        // Who answers this waits for a transaction; who does not is out of reach.
+        // If this succeeds, the coordinator is waiting for a transaction. Otherwise it is unreachable.
         await this.#calls.committed(partitions, 'uncommitted', { ...bounds, timeoutMs: reachTimeoutMs });
       }
     }
   }
 
   /**
-   * Those that the group has begun: a partition of theirs without an offset is new. With a pattern it is enough that the group has any offset. Of a
-   * named topic it has to be that of partition 0, which no topic gets later: offsets of others may be all that was set by hand, or the first that a
-   * new group has.
+   * Returns the topics that the group has started, in which a partition without an offset must be new. With a pattern,
+   * any offset in the group is enough. A named topic needs an offset for partition 0, which is never added later.
+   * Offsets in other partitions may have been set manually, or be a new group's first commits.
    */
   async #begunOf(topics: ReadonlySet<string>, bounds: CallBounds): Promise<ReadonlySet<string>> {
     if (topics.size === 0) return topics;
@@ -97,7 +100,7 @@ export class GroupPositions {
     return found.length > 0 ? topics : new Set([...topics].filter((topic) => this.#isLate(topic)));
   }
 
-  /** It has come to match the pattern since this member joined. */
+  /** Whether the topic began to match the pattern after this member joined. */
   #isLate(topic: string): boolean {
     return this.#firstTopics?.has(topic) === false;
   }

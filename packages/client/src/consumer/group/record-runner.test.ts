@@ -21,7 +21,7 @@ const recordsFrom = (from: number, to: number) => Array.from({ length: to - from
 const runnerOf = (options) =>
   new RecordRunner({ concurrency: 1, signal: new AbortController().signal, laneOf: () => undefined, ...options });
 
-/** Runs records of one partition, `lanes[offset]` being the lane of each, and ends them in an order that `choose` makes. */
+/** Runs one partition's records, each in lane `lanes[offset]`, and completes them in the order that `choose` picks. */
 async function runAll(lanes: readonly number[], concurrency: number, choose: (count: number) => number): Promise<void> {
   const progress = delivered(0, lanes.length);
   const running = new Map<number, () => void>();
@@ -50,7 +50,7 @@ async function runAll(lanes: readonly number[], concurrency: number, choose: (co
   assert.equal(progress.isFree, true);
 }
 
-test('lanes keep their order, and what is settled ends before the first record that is not finished', async () => {
+test('keeps each lane in order, and settles up to the first unfinished record', async () => {
   const lanes = fc.array(fc.nat(3), { minLength: 1, maxLength: 60 });
   await fc.assert(
     fc.asyncProperty(
@@ -62,7 +62,7 @@ test('lanes keep their order, and what is settled ends before the first record t
   );
 });
 
-test('a failure ends everything that has not begun, and is told; what belongs to a partition that has gone is left out', async () => {
+test('reports a failure and starts no more records, and skips the records of a revoked partition', async () => {
   const [progress, gone] = [delivered(0, 3), delivered(1, 3)];
   const seen: string[] = [];
   const { promise, reject } = Promise.withResolvers<void>();
@@ -84,7 +84,7 @@ test('a failure ends everything that has not begun, and is told; what belongs to
   assert.deepEqual([progress.settled, gone.settled], [1, 0]);
 });
 
-test('work that ends because the consumer does is no failure, and its record is not settled', async () => {
+test('ignores a handler error during shutdown, and does not settle its record', async () => {
   const progress = delivered(0, 2);
   const ending = new AbortController();
   const first = Promise.withResolvers<void>();

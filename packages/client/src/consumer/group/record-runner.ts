@@ -192,7 +192,7 @@ export class RecordRunner<Item extends { readonly offset: number }> {
       const hook = onSettled?.(progress);
       if (hook !== undefined) await hook;
     } catch (error) {
-      // Work that ends because the consumer does, or its partition goes, is no failure: its record comes again.
+      // An error during shutdown or revocation is not a failure, because the record will be redelivered.
       if (!signal.aborted && !progress.isStopped) {
         this.#failure ??= { error };
         onFailed?.();

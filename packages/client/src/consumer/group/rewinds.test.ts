@@ -6,7 +6,7 @@ import type { CommitResult, PartitionOffset } from './calls.ts';
 import { GroupCommits, type HeldPartition } from './commits.ts';
 import { Rewinds } from './rewinds.ts';
 
-test('a commit that is on its way when the program goes back does not stop those that follow', async () => {
+test('a commit that is in flight during a rewind does not block later commits', async () => {
   const ref = { topic: 't', partition: 0 };
   const progress = new PartitionProgress('t', 0, 3);
   const place = { placed: Promise.resolve(), begin: -1, committed: 3, named: -1, isLeaving: false, isRefused: false };

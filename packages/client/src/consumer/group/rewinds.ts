@@ -32,7 +32,7 @@ export class Rewinds {
     this.#deps = deps;
   }
 
-  /** The program goes on at another place. */
+  /** Called after a seek. Renews the partition if the seek went back before a commit. */
   note(progress: PartitionProgress): void {
     const entry = this.#deps.held.get(nameOf(progress));
     if (entry?.progress !== progress || entry.isLeaving || this.#running.has(progress)) return;
@@ -41,7 +41,7 @@ export class Rewinds {
     this.#running.set(progress, this.#renew(entry, progress));
   }
 
-  /** Resolves when commits can follow. INVALID_REQUEST: the program has to finish first with what it has in hand. */
+  /** Resolves when commits can proceed. Throws INVALID_REQUEST if the application still holds rewound records. */
   async settled(bounds: CallBounds): Promise<void> {
     for (const progress of this.#running.keys()) {
       if (progress.isFree) continue;
@@ -60,7 +60,7 @@ export class Rewinds {
     await progress.free();
     await transacted.ended();
     if (isHeld()) await member.renew(entry.ref);
-    // Another entry: what is still on its way says nothing of the new hold.
+    // The entry is replaced, so that commits still in flight do not affect the new assignment.
     const begin = Math.min(entry.begin, progress.position);
     if (isHeld()) held.set(name, { ...entry, begin, committed: -1, named: -1, isRefused: false });
     this.#running.delete(progress);

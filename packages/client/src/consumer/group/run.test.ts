@@ -5,7 +5,7 @@ import { codec, connect } from '../../node.ts';
 import { clientWith, HeldCodec, turn } from '../../testing/background.ts';
 import { FakeCluster } from '../../testing/fake-cluster.ts';
 
-test('a pause may come at any moment between the arrival of a batch and its first record', async () => {
+test('handles a pause at any point between the arrival of a batch and its first record', async () => {
   const batches = 12;
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   await using writer = await connect({ url: cluster.url });
@@ -36,7 +36,7 @@ test('a pause may come at any moment between the arrival of a batch and its firs
   assert.deepEqual(seen, values);
 });
 
-test('of a paused partition nothing more begins, the others go on, and its rest follows in order', async () => {
+test('a paused partition starts no records while the others continue, and resumes in order', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 2 } });
   await using client = await connect({ url: cluster.url });
   const counts = [100, 500] as const;
@@ -68,7 +68,7 @@ test('of a paused partition nothing more begins, the others go on, and its rest 
   }
 });
 
-test('a consumer that is closed ends run, though records wait for a paused partition', async () => {
+test('close ends run even while a paused partition has queued records', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   await using client = await connect({ url: cluster.url });
   await using producer = client.producer();
@@ -90,7 +90,7 @@ test('a consumer that is closed ends run, though records wait for a paused parti
   assert.deepEqual([seen, cluster.group.offsets.get('t-0')], [[0], 1]);
 });
 
-test('a record that fails again and again does not keep a partition that is to go, and does not end run then', async () => {
+test('a record that keeps failing neither blocks a revocation nor fails run after it', async () => {
   for (const retry of [
     { attempts: 1_000_000, baseMs: 1, maxMs: 1 },
     { attempts: 2, baseMs: 600_000, maxMs: 600_000 },
@@ -115,7 +115,7 @@ test('a record that fails again and again does not keep a partition that is to g
   }
 });
 
-test('the dead-letter topic may not be one that is read', async () => {
+test('rejects a dead-letter topic that the consumer subscribes to', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   const run = (topics: RegExp | string[]) =>
@@ -127,7 +127,7 @@ test('the dead-letter topic may not be one that is read', async () => {
   await run(/^t$/);
 });
 
-test('pauses between attempts are times', async () => {
+test('rejects invalid retry delays', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   for (const wrong of [{ baseMs: Number.NaN }, { maxMs: -1 }]) {
@@ -137,7 +137,7 @@ test('pauses between attempts are times', async () => {
   }
 });
 
-test('a record that is finished while its partition is to go and the consumer is closed is committed', async () => {
+test('commits a record that finishes while its partition is being revoked and the consumer is closing', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   await using client = await connect({ url: cluster.url });
   await using producer = client.producer();

@@ -129,8 +129,8 @@ export function laneOf(record: Pick<ConsumedRecord<never, never>, 'keyBytes'>, b
 }
 
 /**
- * Rejects with the last failure, unless the dead-letter topic has the record. Once `stopped` aborts, because the partition is to go or the consumer ends,
- * there is no other attempt: the record comes again, to whoever has the partition then.
+ * Processes one record. Rejects with the last failure, unless the record was written to the dead-letter topic. Retries
+ * end when `stopped` aborts on a revocation or shutdown, and the record is then redelivered to the partition's owner.
  */
 export async function workOn<Key, Value>(
   record: ConsumedRecord<Key, Value>,

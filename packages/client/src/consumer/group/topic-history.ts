@@ -11,13 +11,13 @@ import type { GroupMemberRef, PartitionOffset } from './calls.ts';
 import { nameOf } from './commits.ts';
 
 interface Entry {
-  /** Of the latest assignment, which may have ended. */
+  /** The progress of the latest assignment, which may have ended. */
   readonly progress: PartitionProgress;
   /** The earlier topic of this name in which the application got furthest. */
   readonly replaced: { readonly topicId: string; readonly end: number } | undefined;
 }
 
-/** Leads from a `consumer.member` that is passed to `transaction.commitOffsets` back to its consumer. */
+/** Maps a `consumer.member` that is passed to `transaction.commitOffsets` to its consumer's history. */
 export const historyOfMember: WeakMap<GroupMemberRef, TopicHistory> = new WeakMap();
 
 export class TopicHistory {

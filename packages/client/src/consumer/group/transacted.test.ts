@@ -8,7 +8,10 @@ import { TransactedPosition } from './transacted.ts';
 
 const transaction = { transactionalId: 't', producerId: 1n, producerEpoch: 1 };
 
-/** A member that has partitions 0 and 1, both from offset 10. `log` has what was committed, by partition and offset, and how the reader was ended. */
+/**
+ * Creates a member that owns partitions 0 and 1, both from offset 10. `log` records the committed partitions and
+ * offsets, and the error that aborted the reader.
+ */
 function start(refusal?: DomainError) {
   const log: string[] = [];
   const held = new Map<string, HeldPartition>();
@@ -46,7 +49,7 @@ function start(refusal?: DomainError) {
   return { position, log, held, entries, reader, first, second };
 }
 
-test('a transaction takes what was handed over since the last one; without news it says nothing', async () => {
+test('a transaction commits the records delivered since the previous one, and sends nothing if there are none', async () => {
   const { position, log, first, second } = start();
   for (const [one, other] of [
     [20, 10],
@@ -63,7 +66,7 @@ test('a transaction takes what was handed over since the last one; without news 
   assert.deepEqual(log, ['0:20', '0:30 1:15']);
 });
 
-test('what was handed over for a transaction that failed comes again, and does not count if it was kept', async () => {
+test('the records of a failed transaction are redelivered, and cannot be reused without reading them again', async () => {
   const { position, log, reader, first, second } = start(new DomainError('UNKNOWN_MEMBER', 'gone'));
   first.deliver(20);
   position.begin();
@@ -80,7 +83,7 @@ test('what was handed over for a transaction that failed comes again, and does n
   assert.deepEqual(log, ['0:20']);
 });
 
-test('records that went to another member before a transaction took them make it fail; places without records do not', async () => {
+test('losing a partition fails the transaction only if it had delivered, uncommitted records', async () => {
   const { position, held, entries, reader, first, second } = start();
   first.deliver(20, 0);
   position.noteGone(entries);
@@ -99,7 +102,7 @@ test('records that went to another member before a transaction took them make it
   await position.commitIn(transaction, {});
 });
 
-test('partitions wait for the end of a transaction; if nobody knows how it ended, the reader ends', async () => {
+test('partitions wait for a transaction to end, and an unknown outcome aborts the reader', async () => {
   const { position, log, first } = start();
   await position.ended();
   first.deliver(20);

@@ -12,7 +12,7 @@ import type { GroupCalls, TransactionRef } from './calls.ts';
 import { type HeldPartition, refusalOf, staleError } from './commits.ts';
 import type { GroupMember } from './group-member.ts';
 
-/** `unknown`: the commit was sent, and nobody has said what became of it. */
+/** `unknown` means that the commit was sent but its result was never received. */
 export type TransactionOutcome = 'committed' | 'aborted' | 'unknown';
 
 type Reader = Pick<RecordReader<unknown, unknown>, 'abort' | 'move' | 'pulls'>;
@@ -22,12 +22,12 @@ export class TransactedPosition {
   readonly #member: Pick<GroupMember, 'ref' | 'beat'>;
   readonly #held: ReadonlyMap<string, HeldPartition>;
   readonly #reader: Reader;
-  /** What the open transaction takes, up to which offset. */
+  /** The offset that the open transaction commits for each partition. */
   readonly #taken = new Map<HeldPartition, number>();
   #open: PromiseWithResolvers<void> | undefined;
-  /** Records that were handed over went to another member before a transaction took them. */
+  /** Whether a partition moved to another member before a transaction covered its delivered records. */
   #isGone = false;
-  /** How often batches had been asked for when a transaction failed: until the next time its records are still in hand. */
+  /** The reader's pull count when a transaction failed. The application holds its records until the next pull. */
   #failedAt = -1;
 
   constructor(
@@ -42,7 +42,7 @@ export class TransactedPosition {
     this.#reader = reader;
   }
 
-  /** INVALID_REQUEST: the consumer is in another one. */
+  /** Throws INVALID_REQUEST if the consumer is already in a transaction. */
   begin(): void {
     if (this.#open !== undefined) {
       throw new DomainError('INVALID_REQUEST', 'the consumer is already part of an open transaction');
@@ -50,7 +50,7 @@ export class TransactedPosition {
     this.#open = Promise.withResolvers();
   }
 
-  /** Everything that was handed over counts if the transaction does. STALE_EPOCH: some of it is not this member's any more. */
+  /** Adds the offsets of all delivered records to the transaction. Throws STALE_EPOCH if a partition has been lost. */
   async commitIn(transaction: TransactionRef, bounds: CallBounds): Promise<void> {
     if (this.#failedAt === this.#reader.pulls) {
       const text =
@@ -69,14 +69,14 @@ export class TransactedPosition {
     });
     try {
       const results = await this.#calls.commit(ref, offsets, bounds, transaction);
-      // A topic that was deleted hands nothing over again: what was made of its records counts.
+      // A deleted topic cannot redeliver its records, so the output derived from them is committed.
       for (const { error } of results) if (error !== undefined && !isGone(error)) throw error;
     } catch (error) {
       throw refusalOf(error);
     }
   }
 
-  /** The first call after `begin` counts. */
+  /** Only the first call after `begin` has an effect. */
   end(outcome: TransactionOutcome): void {
     const open = this.#open;
     if (open === undefined) return;
@@ -98,7 +98,7 @@ export class TransactedPosition {
     while (this.#open !== undefined) await this.#open.promise;
   }
 
-  /** These partitions are not this member's any more. */
+  /** Records that the member no longer owns these partitions. */
   noteGone(entries: readonly HeldPartition[]): void {
     this.#isGone ||= entries.some((entry) => {
       const { progress } = entry;
@@ -114,14 +114,14 @@ export class TransactedPosition {
   }
 
   #takeBack(): void {
-    // Also what was taken and has been lost since: its records may still be in hand.
+    // This includes partitions lost after their offsets were sent, whose records the application may still hold.
     const owed = [...new Set([...this.#held.values(), ...this.#taken.keys()])].flatMap(({ progress }) =>
       progress?.isOwed === true ? [progress] : [],
     );
     if (owed.length > 0 || this.#isGone) this.#failedAt = this.#reader.pulls;
     for (const progress of owed) this.#reader.move(progress, progress.kept, undefined);
     this.#isGone = false;
-    // If it was the group that refused, the next heartbeat tells what has become of the membership.
+    // If the group rejected the commit, the next heartbeat reveals whether the member is still in it.
     this.#member.beat();
   }
 }
