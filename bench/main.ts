@@ -25,6 +25,7 @@ import { redraw, runSuite } from './case-suite.ts';
 import { checkRatios } from './ci.ts';
 import { controllersSuite } from './controllers/suite.ts';
 import { dataSuite } from './data-path.ts';
+import { minPublishedRounds, publishedResults, resultsDirectory } from './destination.ts';
 import { writePages } from './docs-page.ts';
 import { measureFootprint } from './footprint.ts';
 import { groupsSuite } from './groups/suite.ts';
@@ -88,15 +89,10 @@ if (suite === undefined) throw new Error(`there is no suite "${flags.suite}": ${
 
 const only = flags.only.split(',').filter((part) => part !== '');
 const scale = Number(flags.scale ?? (flags.quick ? 0.1 : 1));
-const keepsParts = flags.suite === 'moves' || flags.suite === 'groups';
-const runs = Number(flags.runs ?? (flags.quick || keepsParts ? 1 : 3));
-const whole = 'bench/results';
-// Suites of parts keep the results of the other parts.
-const keepsOthers = keepsParts || flags.suite === 'hostile';
-const isWhole = scale === 1 && (only.length === 0 || keepsOthers);
-const out = flags.out ?? (isWhole || flags.suite === 'controllers' ? whole : join(whole, 'scratch'));
-const plots = flags.plots ?? (out === whole ? 'docs/img' : out);
-const pages = out === whole ? '.' : out;
+const runs = Number(flags.runs ?? (flags.quick ? 1 : minPublishedRounds));
+const out = resultsDirectory({ suite: flags.suite, runs, scale, only, out: flags.out });
+const plots = flags.plots ?? (out === publishedResults ? 'docs/img' : out);
+const pages = out === publishedResults ? '.' : out;
 
 mkdirSync(flags.folder, { recursive: true });
 // Beside hostile callers a disk is only one more thing that varies: quiet and besieged spans are compared with each other.

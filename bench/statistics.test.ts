@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { median, quantile } from './statistics.ts';
 
-test('the median is the one in the middle, of two the upper one', () => {
+test('the median is the middle value, or the mean of the two middle values', () => {
   assert.equal(median([3, 1, 2]), 2);
-  assert.equal(median([1, 2]), 2);
+  assert.equal(median([1, 2]), 1.5);
+  assert.equal(median([100, 1, 4, 2]), 3);
   assert.equal(median([7]), 7);
   assert.ok(Number.isNaN(median([])));
 });

@@ -1,8 +1,10 @@
 /** Medians and quantiles of samples that are few enough to be kept. */
 
-/** The upper one of the two in the middle; NaN of nothing. */
+/** Returns the middle value, the mean of the two middle values, or NaN if there are no values. */
 export function median(values: readonly number[]): number {
-  return quantile(values, 0.5);
+  const sorted = [...values].sort((one, other) => one - other);
+  const middle = (sorted.length - 1) / 2;
+  return ((sorted[Math.floor(middle)] ?? Number.NaN) + (sorted[Math.ceil(middle)] ?? Number.NaN)) / 2;
 }
 
 /** The smallest sample that is not exceeded by a share of `share` of them; NaN of nothing. */

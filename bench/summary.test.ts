@@ -52,7 +52,7 @@ test('a case is summed up with the ratio to its baseline, its highest peak and i
     perSecond: [50, 150],
     serverUs: 1,
     clientUs: 1,
-    ratio: { median: 0.75, min: 0.5, max: 0.75 },
+    ratio: { median: 0.625, min: 0.5, max: 0.75 },
     others: 0.4,
     steal: 0,
     isDisturbed: true,

@@ -28,7 +28,7 @@ test('p99 of each kind is divided by that of all quiet spans; what went wrong is
     rows.map((row) => [row[0], row[3], row[4], row[10], row[11]]),
     [
       ['in quiet', '5.00 (40 %)', '1.00', '0', '-'],
-      ['bombs', '10.0 (10 %) *', '2.00', '0', '-'],
+      ['bombs', '9.50 (11 %) *', '1.90', '0', '-'],
       ['floods', '15.0', '3.00', '1', 'broker: OK, not CORRUPT_BATCH'],
     ],
   );
