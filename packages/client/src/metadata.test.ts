@@ -6,13 +6,13 @@ import { Metadata } from './metadata.ts';
 import { ambientPorts } from './ports.ts';
 import type { Channel, ChannelPool } from './rpc/channel.ts';
 
-/** Servers that all answer with this. */
+/** Creates a pool whose servers all return this response. */
 function answering<Schema extends DescMessage>(schema: Schema, answer: () => MessageInitShape<Schema>): ChannelPool {
   const channel = (address: string) => ({ address, unary: async () => create(schema, answer()) });
   return { channel: (address) => channel(address) as unknown as Channel, close: async () => undefined };
 }
 
-test('a broker that has left the cluster is asked nothing more', async () => {
+test('stops sending requests to a broker that has left the cluster', async () => {
   let ids = [1, 2, 3];
   const brokerOf = (id: number) => ({
     broker: { id: `${id}` },

@@ -17,11 +17,11 @@ export interface Assignment extends PartitionRef {
 
 export interface Placed extends PartitionRef {
   readonly position: Position;
-  /** What a group has committed; absent or -1: nothing. */
+  /** The group's committed offset. It is absent or -1 if there is none. */
   readonly committed?: number;
 }
 
-/** The partitions to read, topics looked up anew. TOPIC_NOT_FOUND. */
+/** Refreshes the topics' metadata, and returns the partitions to read. Throws TOPIC_NOT_FOUND. */
 export async function resolveAssignment(
   metadata: Metadata,
   options: Pick<ConsumerOptions<never, never>, 'topic' | 'topics' | 'assignment' | 'from'>,
@@ -45,8 +45,8 @@ export async function resolveAssignment(
 }
 
 /**
- * Places as offsets, in order. Plain offsets are taken as they are; with `movesIntoLog` only committed ones, and others are moved to the nearer end of
- * their partition.
+ * Resolves positions to offsets, in order. Numeric offsets are returned unchanged. With `movesIntoLog`, only committed
+ * offsets are, and the others are clamped to their partition's range.
  */
 export async function resolvePositions(
   deps: Pick<ConsumerDeps, 'metadata' | 'clientId'>,
@@ -61,7 +61,7 @@ export async function resolvePositions(
   return places.map((place) => (isTaken(place) ? place.position : found[next++]) as Offset);
 }
 
-/** The end of the log that a place names, if it is one. */
+/** Returns the position if it names the start or the end of the log. */
 export function originOf(position: Position): 'earliest' | 'latest' | undefined {
   return position === 'earliest' || position === 'latest' ? position : undefined;
 }

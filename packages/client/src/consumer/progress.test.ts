@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ReceiveBuffer } from './buffer.ts';
 import { PartitionProgress } from './progress.ts';
 
-test('offsets are taken once: what lies below is skipped, what reaches beyond counts, gaps are passed', () => {
+test('accepts a batch only if it extends past the fetched offset, and skips gaps', () => {
   const progress = new PartitionProgress('t', 0, 10);
   assert.equal(progress.take(0, 10), false);
   assert.equal(progress.take(5, 15), true);
@@ -29,7 +29,7 @@ test('a partition is fetched, then finished, when its end is reached or passed',
   assert.equal(empty.isFinished, true, 'nothing to read is an end too');
 });
 
-test('what is settled follows what was handed over, and never a place that was left', async () => {
+test('the settled offset never passes the delivered one, and a seek resets it', async () => {
   const progress = new PartitionProgress('t', 0, 10);
   progress.skipTo(20);
   progress.deliver(15);
@@ -53,7 +53,7 @@ test('what is settled follows what was handed over, and never a place that was l
   await progress.free();
 });
 
-test('the buffer gives batches in order, drops what is out of date, and holds the wire back when it is full', async () => {
+test('the buffer returns batches in order, drops stale ones, and applies backpressure when full', async () => {
   const progress = new PartitionProgress('t', 0, 0);
   const buffer = new ReceiveBuffer(10);
   const batch = (endOffset: number) => ({

@@ -14,7 +14,7 @@ import { LazyAbortController } from './signals.ts';
 export class PartitionProgress {
   readonly topic: string;
   readonly partition: number;
-  /** Of the topic that the offsets are of: one that is made anew under the name is not read on. Empty: not known. */
+  /** The ID of the topic that the offsets belong to, or empty if unknown. A recreated topic is not read with them. */
   readonly topicId: string;
   #fetched: number;
   #delivered: number;
@@ -23,32 +23,32 @@ export class PartitionProgress {
   #kept: number;
   #hands = 0;
   #waiting: (() => void)[] = [];
-  /** First offset that is not wanted any more; undefined: no end. */
+  /** The exclusive end offset, or undefined to read indefinitely. */
   end: number | undefined;
   isPaused = false;
-  /** Paused a moment ago, and still fetched. */
+  /** Whether the partition was paused recently and is still being fetched. */
   isParked = false;
-  /** Nothing is fetched of it for the moment, whether it is paused or not. */
+  /** Whether fetching is temporarily suspended, independently of any pause. */
   isHeldBack = false;
-  /** Rises with every jump: ties buffered batches to the state that they were fetched under. */
+  /** Increases whenever buffered batches become stale. Each batch records the generation that it was fetched in. */
   generation = 0;
-  /** Rises with every jump to another place: what was handed over before it says nothing of what is settled since. */
+  /** Increases with every seek or reset. Records delivered before it must not advance the settled offset. */
   jumps = 0;
   readonly #stopping = new LazyAbortController();
   readonly #interrupting = new LazyAbortController();
   /** The consumer no longer waits for this partition's handlers, so a handler that returns now may have stopped early. */
   isAbandoned = false;
-  /** Rises when the partition must be subscribed to anew: after a jump, and after an error. */
+  /** Increases whenever the partition needs a new subscription: after a change of position or an error. */
   subscription = 0;
-  /** Not asked for before this time (after an error), on the monotonic clock. */
+  /** The earliest time for a retry after an error, on the monotonic clock. */
   retryAtMs = 0;
-  /** Errors since the last answer. */
+  /** The number of errors since the last successful response. */
   failures = 0;
   /** `run` sets it: the offset after the furthest record whose handler has started, or 0 if none has. */
   started: number | undefined;
-  /** Offset after the last committed record, as far as the leader has said. */
+  /** The offset after the last committed record, as last reported by the leader. */
   highWatermark = 0;
-  /** The end of the log that the caller began at, until a record has been handed over. */
+  /** The end of the log at which reading started. The first delivery clears it. */
   origin: 'earliest' | 'latest' | undefined;
 
   constructor(topic: string, partition: number, start: number, origin?: 'earliest' | 'latest', topicId = '') {
@@ -63,12 +63,12 @@ export class PartitionProgress {
     this.origin = origin;
   }
 
-  /** The next offset to ask for. */
+  /** The next offset to fetch. */
   get fetched(): Offset {
     return this.#fetched as Offset;
   }
 
-  /** The next offset that the caller gets. */
+  /** The next offset to deliver. */
   get position(): Offset {
     return this.#delivered as Offset;
   }
@@ -78,27 +78,27 @@ export class PartitionProgress {
     return this.started === undefined ? this.#delivered : Math.max(this.#settled, this.started);
   }
 
-  /** All below it may be committed. */
+  /** All offsets below this one may be committed. */
   get settled(): Offset {
     return this.#settled as Offset;
   }
 
-  /** Behind the last record that the caller got; the position may be further, where no records were. */
+  /** The offset after the last delivered record. The position may be higher, past offsets without records. */
   get handed(): Offset {
     return this.#handed as Offset;
   }
 
-  /** Everything below it counts as done: it is committed, or lies before the place where the reading began. */
+  /** All offsets below this one are committed, or precede the start position. */
   get kept(): Offset {
     return this.#kept as Offset;
   }
 
-  /** The caller got records that do not count as done. */
+  /** Whether any delivered records are uncommitted. */
   get isOwed(): boolean {
     return this.#handed > this.#kept;
   }
 
-  /** Records behind the position that are committed, as far as the leader has said. */
+  /** The distance from the position to the last reported high watermark. */
   get lag(): number {
     return Math.max(0, this.highWatermark - this.#delivered);
   }
@@ -111,7 +111,7 @@ export class PartitionProgress {
     return this.end !== undefined && this.#delivered >= this.end;
   }
 
-  /** Goes on at this offset; forgets what was fetched. */
+  /** Moves to this offset, and discards everything fetched. */
   moveTo(offset: number, origin?: 'earliest' | 'latest'): void {
     this.#fetched = toOffset(offset);
     this.#delivered = this.#fetched;
@@ -126,14 +126,14 @@ export class PartitionProgress {
     this.retryAtMs = 0;
   }
 
-  /** Hands over nothing more for now. What is fetched has to be kept under the new generation. */
+  /** Suspends delivery. The caller must carry the fetched batches over to the new generation. */
   park(): void {
     this.generation++;
     this.isPaused = true;
     this.isParked = true;
   }
 
-  /** Forgets what is fetched and not delivered. */
+  /** Discards the records that were fetched but not delivered. */
   rewind(): void {
     this.isParked = false;
     this.generation++;
@@ -142,22 +142,22 @@ export class PartitionProgress {
   }
 
   /**
-   * A batch of offsets [base, end) has come. False: it holds nothing new. It may begin below the next offset (then its first
-   * records are skipped) or above it, where records were compacted away.
+   * Accepts a batch with the offsets [base, end), and returns false if it holds nothing new. It may start below the
+   * next offset, in which case its first records are skipped, or above it if compaction removed records.
    */
   take(base: number, end: number): boolean {
     assert(end > base, `a batch of ${base} to ${end} is empty`);
     return this.skipTo(end);
   }
 
-  /** The server says that nothing more lies before this offset. False: that was known. */
+  /** Advances the fetch offset, because the server has no more records before it. Returns false if it did not move. */
   skipTo(offset: number): boolean {
     if (offset <= this.#fetched) return false;
     this.#fetched = offset;
     return true;
   }
 
-  /** Offsets below `offset` have been handed over; `handed` is behind the last record among them, or 0 if there was none. */
+  /** Marks the offsets below `offset` as delivered. `handed` is the offset after their last record, or 0 if none. */
   deliver(offset: number, handed: number = offset): void {
     assert(offset <= this.#fetched, `offset ${offset} is delivered before it is fetched`);
     if (offset > this.#delivered) this.#delivered = offset;
@@ -165,25 +165,25 @@ export class PartitionProgress {
     this.origin = undefined;
   }
 
-  /** Everything below `offset` counts as done from now on. */
+  /** Marks the offsets below `offset` as committed. */
   keep(offset: number): void {
     if (offset > this.#kept) this.#kept = offset;
   }
 
-  /** The caller has done with everything below `offset`; by default with all that it got. */
+  /** Marks the offsets below `offset` as processed. The default is everything delivered. */
   settle(offset: number = this.#delivered): void {
     assert(offset <= this.#delivered, `offset ${offset} is settled before it is delivered`);
     if (offset > this.#settled) this.#settled = offset;
   }
 
-  /** Nothing to hand over lies before `offset`: who has done with all that came before has done with that, too. */
+  /** Skips offsets that hold no records. They count as processed if everything before them does. */
   pass(offset: number): void {
     const isSettled = this.#settled === this.#delivered;
     this.deliver(offset, 0);
     if (isSettled) this.settle();
   }
 
-  /** Aborts when it is not read any more. */
+  /** Aborts when the consumer stops reading the partition. */
   get stopped(): AbortSignal {
     return this.#stopping.signal;
   }
@@ -192,7 +192,7 @@ export class PartitionProgress {
     return this.#stopping.isAborted;
   }
 
-  /** Nothing more of it is handed over, for good. */
+  /** Stops delivery permanently. */
   stop(): void {
     this.rewind();
     this.#stopping.abort();
@@ -214,7 +214,7 @@ export class PartitionProgress {
     this.interrupt(reason);
   }
 
-  /** The caller has records of it in hand, until as many `letGo`. */
+  /** Records that the application is working on this partition's records. Each call needs a matching `letGo`. */
   hold(): void {
     this.#hands++;
   }
@@ -230,7 +230,7 @@ export class PartitionProgress {
     return this.#hands === 0;
   }
 
-  /** Resolves when the caller has no record of it in hand. */
+  /** Resolves when the application holds none of this partition's records. */
   async free(): Promise<void> {
     if (this.#hands > 0) await new Promise<void>((resolve) => this.#waiting.push(resolve));
   }
@@ -239,7 +239,7 @@ export class PartitionProgress {
 /** Where a consumer stops. An offset or a `Date` is exclusive: the consumer stops before it. */
 export type Until = 'end' | number | Date | { readonly count: number };
 
-/** How many records are wanted: Infinity when `until` is no count. */
+/** Returns the number of records to read, which is Infinity unless `until` is a count. */
 export function countOf(until: Until | undefined): number {
   return typeof until === 'object' && 'count' in until ? until.count : Number.POSITIVE_INFINITY;
 }

@@ -40,16 +40,16 @@ export class RecordReader<Key, Value> {
   readonly #closing = sharedAbortController();
   #aborted: DomainError | undefined;
   #countLeft: number;
-  /** The last batch that left the buffer, until the next one is asked for. */
+  /** The last batch that left the buffer, until the next one is requested. */
   #taken: BufferedBatch | undefined;
   /** Partitions that had not finished when `#isFinished` last looked at all of them. */
   #unfinished: PartitionProgress[] = [];
   #isClaimed = false;
   #isInGroup = false;
   #yield: EventLoopYield | undefined;
-  /** How often somebody has asked for the next batch. */
+  /** The number of calls to `next`. */
   pulls = 0;
-  /** Called when partitions are paused, resumed, moved or not read any more: what was handed over and waits for them has news. */
+  /** Called when partitions are paused, resumed, moved or removed, so that `run` can recheck its queued records. */
   onChange: () => void = () => undefined;
 
   constructor(options: ReaderOptions<Key, Value>, deps: ConsumerDeps) {
@@ -70,7 +70,7 @@ export class RecordReader<Key, Value> {
     this.#parking = new Parking(this.#buffer, deps.ports, () => this.#fetcher.reconcile());
   }
 
-  /** Aborts when nothing more is to be read. */
+  /** Aborts when the reader stops. */
   get signal(): AbortSignal {
     return this.#closing.signal;
   }
@@ -87,7 +87,7 @@ export class RecordReader<Key, Value> {
     return this.#partitions.get(formatTopicPartition(topic, partition));
   }
 
-  /** Those of these partitions that are being read. Default: all of them. */
+  /** Returns those of the given partitions that are being read, or by default all that are. */
   #find(partitions: readonly PartitionRef[] | undefined): Iterable<PartitionProgress> {
     return partitions?.flatMap(({ topic, partition }) => this.partition(topic, partition) ?? []) ?? this.partitions;
   }
@@ -146,7 +146,7 @@ export class RecordReader<Key, Value> {
     this.onChange();
   }
 
-  /** Fetches nothing more of it until `letOn`. What is buffered stays. */
+  /** Stops fetching the partition until `letOn`, and keeps its buffered batches. */
   holdBack(progress: PartitionProgress): void {
     progress.isHeldBack = true;
     this.#fetcher.reconcile();
@@ -157,25 +157,25 @@ export class RecordReader<Key, Value> {
     this.#fetcher.reconcile();
   }
 
-  /** These may have come to their ends without a batch: who reads looks whether that was all. */
+  /** Makes the reader check for completion, because these partitions may have reached their ends without a batch. */
   noteEnds(partitions: readonly PartitionProgress[]): void {
     for (const progress of partitions) {
       if (!progress.isFinished) continue;
-      // A mark without records wakes the reader, who then sees the end.
+      // An empty entry wakes the reader, which then sees the end.
       const { generation, position } = progress;
       this.#buffer.push({ progress, generation, bytes: undefined, size: 0, endOffset: position });
     }
     this.#fetcher.reconcile();
   }
 
-  /** Places as offsets, in order. */
+  /** Resolves positions to offsets, in order. */
   resolve(places: readonly Placed[], bounds: CallBounds = {}): Promise<Offset[]> {
-    // A group keeps them: beyond the end, whatever is written up to there would be left out without a word.
+    // A group commits these offsets. One past the end would silently skip the records later written below it.
     const movesIntoLog = this.#isInGroup;
     return resolvePositions(this.#deps, places, { ...this.bounds(bounds), isolation: this.#isolation, movesIntoLog });
   }
 
-  /** The leaders say where partitions end with what they send. Of those that send nothing for now it is asked here. */
+  /** Looks up the high watermarks of partitions that are not being fetched. The others get them in responses. */
   async askEnds(): Promise<void> {
     const { metadata, clientId } = this.#deps;
     const unheard = [...this.#partitions.values()].filter(({ isPaused }) => isPaused || this.#buffer.isFull);
@@ -186,12 +186,12 @@ export class RecordReader<Key, Value> {
     });
   }
 
-  /** For calls that are of no use once the reader is closed. */
+  /** Returns a timeout and a signal for calls that should be cancelled when the reader closes. */
   bounds({ timeoutMs, signal }: CallBounds = {}): { readonly timeoutMs: number; readonly signal: AbortSignal } {
     return { timeoutMs: timeoutMs ?? this.#requestTimeoutMs, signal: signal ?? this.#closing.signal };
   }
 
-  /** One loop reads it, once. INVALID_REQUEST for another one. */
+  /** Reserves the reader for a single loop. A second call throws INVALID_REQUEST. */
   claim(): void {
     if (this.#isClaimed) {
       throw new DomainError(
@@ -202,7 +202,7 @@ export class RecordReader<Key, Value> {
     this.#isClaimed = true;
   }
 
-  /** The next batch with its records; undefined at the end. Throws what ended the reading. */
+  /** Returns the next decoded batch, or undefined at the end. Throws the error that stopped the reader. */
   async next(): Promise<OpenedBatch<Key, Value> | undefined> {
     this.pulls++;
     const turn = this.yieldIfDue();
@@ -212,7 +212,7 @@ export class RecordReader<Key, Value> {
     return batch;
   }
 
-  /** What has arrived by now, batch by batch, without waiting for more. Throws as `next`. */
+  /** Yields the batches that are already buffered, without waiting for more. It throws like `next`. */
   async *arrived(): AsyncGenerator<OpenedBatch<Key, Value>, void, undefined> {
     for (let left = this.#buffer.count; left > 0; left--) {
       const batch = await this.#take(false);
@@ -221,7 +221,7 @@ export class RecordReader<Key, Value> {
     }
   }
 
-  /** CANCELLED: the caller's signal has ended it. */
+  /** Throws if the reader was aborted, with CANCELLED if the caller's signal was the cause. */
   assertNotAborted(): void {
     if (this.#aborted !== undefined) throw this.#aborted;
   }
@@ -237,7 +237,7 @@ export class RecordReader<Key, Value> {
         const opened = await this.#open(buffered).catch((thrown: unknown) => this.#onUnreadable(buffered, thrown));
         if (opened === undefined) continue;
         this.#taken = { ...buffered, records: opened.records };
-        // A seek or a pause while it was inflated has dropped it.
+        // A seek or a pause during decompression makes the batch stale.
         if (buffered.generation === buffered.progress.generation) return opened;
         continue;
       }
@@ -249,7 +249,7 @@ export class RecordReader<Key, Value> {
     }
   }
 
-  /** So many records have been handed over, of those that `until` allows. */
+  /** Counts delivered records toward the `until` limit. */
   count(records: number): void {
     this.#countLeft -= records;
   }
@@ -261,23 +261,23 @@ export class RecordReader<Key, Value> {
     return Math.min(endOffset, Math.max(progress.end ?? endOffset, progress.position));
   }
 
-  /** What is buffered is still handed over; then whoever reads gets the error. */
+  /** Ends reading with this error once the buffered batches have been delivered. */
   fail(error: DomainError): void {
     this.#fetcher.finish(error);
   }
 
-  /** Nothing more will come: who reads hears of it behind what is buffered. */
+  /** Ends reading once the buffered batches have been delivered. */
   finish(): void {
     this.#fetcher.finish();
   }
 
-  /** The caller's signal: whoever reads gets it instead of the next record. */
+  /** Handles the caller's signal: the next read throws instead of returning a record. */
   abort(reason: unknown): void {
     this.#aborted ??= cancelled(reason);
     this.#end(this.#aborted);
   }
 
-  /** Hands over nothing more: who waits for the next batch hears that it is over. */
+  /** Stops delivery immediately, and ends a pending `next`. */
   stop(): void {
     this.#end(new DomainError('CANCELLED', 'the consumer was closed'));
   }
@@ -296,7 +296,10 @@ export class RecordReader<Key, Value> {
     this.onChange();
   }
 
-  /** Whoever ends behind the last record of a transaction would else stay in front of its end: a lag for ever, and out of range once that is deleted. */
+  /**
+   * Skips buffered batches without records. A consumer that stops after a transaction's last record would otherwise
+   * stay before its marker, which shows as permanent lag and is out of range once the marker is deleted.
+   */
   #passVoid(): void {
     const passed = new Set<PartitionProgress>(this.#partitions.values());
     for (let index = 0; passed.size > 0; index++) {
@@ -309,7 +312,7 @@ export class RecordReader<Key, Value> {
     }
   }
 
-  /** Errors: CORRUPT_BATCH, UNSUPPORTED_CODEC, RECORD_TOO_LARGE (over the inflation limits). */
+  /** Throws CORRUPT_BATCH, UNSUPPORTED_CODEC, or RECORD_TOO_LARGE if the batch exceeds the decompression limits. */
   async #open(buffered: BufferedBatch): Promise<OpenedBatch<Key, Value>> {
     const { progress, bytes } = buffered;
     if (progress.isFinished) return { buffered, records: [] };

@@ -172,18 +172,18 @@ function isWorthKeeping(decoded: unknown, bytes: Uint8Array | undefined): boolea
   return decoded !== bytes && typeof decoded === 'object' && decoded !== null;
 }
 
-/** A batch that is buffered: still as it was received. */
+/** A buffered batch, still in its wire format. */
 export interface BufferedBatch {
   readonly progress: PartitionProgress;
   readonly generation: number;
-  /** Absent: only the position moves. */
+  /** Undefined for an entry that only advances the position. */
   readonly bytes: Uint8Array | undefined;
   readonly size: number;
-  /** The offset after it. */
+  /** The offset after the batch. */
   readonly endOffset: number;
   /** Present instead of `bytes` if the broker could not decompress the batch. */
   readonly error?: DomainError;
-  /** If it was opened before a pause. */
+  /** Present if the batch was decoded before a pause. */
   readonly records?: readonly ConsumedRecord<unknown, unknown>[];
 }
 
@@ -198,7 +198,7 @@ export interface ConsumedBatch<Key, Value> {
   readonly records: readonly ConsumedRecord<Key, Value>[];
 }
 
-/** The records of a batch that lie in [from, end). Control batches (transaction markers) hold none. CORRUPT_BATCH. */
+/** Returns a batch's records in [from, end). Control batches (transaction markers) have none. Throws CORRUPT_BATCH. */
 export function recordsOf<Key, Value>(
   progress: PartitionProgress,
   batch: OpenBatch,
@@ -218,13 +218,13 @@ export function recordsOf<Key, Value>(
   return records;
 }
 
-/** Whether a batch goes on at `position` and holds no record, as the end of a transaction does. */
+/** Whether a batch continues from `position` and holds no records, as with a transaction marker. */
 export function isVoidAt(position: number, bytes: Uint8Array): boolean {
   try {
     const { baseOffset, attributes, recordEntries, compressedEntries } = readBatchHeader(bytes);
     const isEmpty = (attributes & attribute.control) !== 0 || recordEntries + compressedEntries === 0;
     return isEmpty && baseOffset <= position;
   } catch {
-    return false; // Whoever reads it hears of it.
+    return false; // The error is reported when the batch is read.
   }
 }

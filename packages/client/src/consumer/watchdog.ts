@@ -25,7 +25,7 @@ export class Watchdog {
     this.watch();
   }
 
-  /** There may be many pieces in a second, so a sign of life moves no timer. */
+  /** Records activity. It does not reset the timer, because many chunks may arrive each second. */
   hear(): void {
     this.#heardAtMs = this.#ports.clock.monotonicMs();
   }
@@ -36,7 +36,7 @@ export class Watchdog {
     this.#timer ??= this.#checkAfter(this.#silenceMs);
   }
 
-  /** Suspends it until the next `watch`. That happens for every response, so this moves no timer either. */
+  /** Suspends the watchdog until the next `watch`. This runs for every response, so it also leaves the timer alone. */
   rest(): void {
     this.#isResting = true;
   }

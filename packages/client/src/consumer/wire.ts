@@ -12,16 +12,16 @@ import type { PartitionProgress } from './progress.ts';
 
 export interface SubscribeHead {
   readonly clientId: string;
-  /** Of one answer, in bytes. */
+  /** The size limit of one response, in bytes. */
   readonly maxBytes: number;
   readonly heartbeatMs: number;
   readonly maxAgeMs: number;
-  /** Ids of the codecs that are read here. */
+  /** The IDs of the codecs that this client can decompress. */
   readonly acceptedCodecs: readonly number[];
   readonly isolation: Isolation;
 }
 
-/** A SubscribeRequest. */
+/** Encodes a SubscribeRequest. */
 export function encodeSubscribe(
   head: SubscribeHead,
   partitions: readonly Pick<PartitionProgress, 'topic' | 'topicId' | 'partition' | 'fetched'>[],
@@ -48,7 +48,7 @@ export interface FetchedPartition {
   leaderHint: string;
   highWatermark: number;
   logStartOffset: number;
-  /** 0 when the server did not say. */
+  /** 0 if the server did not report it. */
   nextOffset: number;
   /** The offset after a batch that the broker could not decompress, or 0. */
   resumeOffset: number;
@@ -64,7 +64,7 @@ export interface FetchedAnswer {
 
 const decoder = new TextDecoder();
 
-/** A FetchResponse. INVALID_REQUEST when it is not protobuf. */
+/** Decodes a FetchResponse. Throws INVALID_REQUEST if the bytes are not valid protobuf. */
 export function decodeFetchResponse(bytes: Uint8Array): FetchedAnswer {
   const answer: FetchedAnswer = { errorCode: 0, errorMessage: '', partitions: [] };
   const reader = new WireReader(bytes);

@@ -32,7 +32,7 @@ test('a backup needs attention if it has a problem, or lags by more than a minut
   assert.deepEqual(backupHealthOf(undefined), { state: 'off', needsAttention: false, text: 'off' });
 });
 
-test('a deletion is promised only what the backup has', () => {
+test('the deletion notice promises only the data that is in the backup', () => {
   assert.match(describeTopicBackup(healthy), /for 7 d, except perhaps for its last seconds$/);
   assert.match(describeTopicBackup({ ...healthy, problem: 'no bucket' }), /written after 1970-01-01T00:00:00.001Z$/);
   assert.match(describeTopicBackup({ ...healthy, backupTimeMs: undefined }), /may be unable to restore/);

@@ -9,7 +9,7 @@ const bytes = (text) => new TextEncoder().encode(text);
 const exported = { topic: 't', partition: 0, offset: 1, timestamp: 2, key: null, value: 'v' };
 const line = (changes) => JSON.stringify({ ...exported, ...changes });
 
-test('CSV keeps digits, tells null from empty, and keeps formulas text unless the guard is off', () => {
+test('CSV preserves digits, distinguishes null from empty, and escapes formulas unless the guard is off', () => {
   const cases = [
     ['18446744073709551615', '18446744073709551615'],
     ['-5', '-5'],
@@ -43,7 +43,7 @@ test('every exported record is recognized and read back unchanged', () => {
   fc.assert(property, { seed: testSeed });
 });
 
-test('only the exact fields of an export make a file one', () => {
+test('recognizes a file as an export only if it has exactly the exported fields', () => {
   const others = [{ unit: 'C' }, { value: 21.5 }, { value: { a: 1 } }, { offset: undefined }, { timestamp: '2030' }];
   for (const text of ['', 'a,b', '{"key":"k","value":"v"}', '{"results":[\n{"n":1}', ...others.map(line)]) {
     assert.equal(isExport(text, true), false, text);

@@ -90,7 +90,7 @@ export class RecordDecoder {
 
   async #open(topic: string, nowMs: number): Promise<TopicState> {
     const schema = await findSchema(this.#admin, topic);
-    // The first misfit may refresh at once.
+    // The first record that does not match the schema may trigger an immediate refresh.
     const state = { codec: schema && valueCodecOf(schema), refreshedAtMs: nowMs - refreshMs.afterMisfit };
     this.#topics.set(topic, state);
     return state;

@@ -7,7 +7,7 @@ import { startRpcServer } from '@fleetmq/shared/runtime';
 import { connect } from '../node.ts';
 import { mount } from '../testing/fake-metadata.ts';
 
-test('a deletion whose answer was lost leaves a topic alone that was made anew under the name', async (t) => {
+test('a deletion retried after a lost response does not delete a recreated topic', async (t) => {
   const [first, second] = ['a'.repeat(32), 'b'.repeat(32)];
   let topicId = first;
   const typed = {

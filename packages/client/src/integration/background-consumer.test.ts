@@ -8,12 +8,12 @@ import { FakeCluster } from '../testing/fake-cluster.ts';
 
 const numbers = (from: number, to: number): string[] => Array.from({ length: to - from }, (_, n) => `v${from + n}`);
 
-/** A topic of so many batches of two records, and a consumer of it whose inflations the test holds. */
+/** Creates a topic with `batches` batches of two records, and a consumer whose decompression the test controls. */
 async function consumerOf(cluster: FakeCluster, batches: number) {
   const held = new HeldCodec();
   const writer = await connect({ url: cluster.url });
   await using producer = writer.producer({ compression: 'lz4', lingerMs: 0, batchRecords: 2 });
-  // What does not get shorter is not compressed.
+  // A batch is compressed only if that makes it smaller.
   const headers = { filler: ' '.repeat(100) };
   await producer.send(numbers(0, 2 * batches).map((value) => ({ topic: 't', value, headers })));
   await writer.close();
@@ -22,7 +22,7 @@ async function consumerOf(cluster: FakeCluster, batches: number) {
   return { held, client, consumer };
 }
 
-test('a consumer inflates two batches ahead of its caller, and hands them over in their order', async () => {
+test('a consumer decompresses two batches ahead, and delivers them in order', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   cluster.batchesPerAnswer = 10;
   const { held, client, consumer } = await consumerOf(cluster, 6);
@@ -46,7 +46,7 @@ test('a consumer inflates two batches ahead of its caller, and hands them over i
   assert.equal(held.jobs.length, 6, 'each batch is inflated once');
 });
 
-test('a seek in the middle of an inflation drops it, by records and by batches', async () => {
+test('a seek during decompression drops the batch, when iterating over records or batches', async () => {
   for (const way of ['records', 'batches'] as const) {
     await using cluster = await FakeCluster.start({ topics: { t: 1 } });
     const { held, client, consumer } = await consumerOf(cluster, 4);
@@ -72,7 +72,7 @@ test('a seek in the middle of an inflation drops it, by records and by batches',
   }
 });
 
-test('a batch that cannot be inflated fails in its turn', async () => {
+test('a decompression error is thrown after the earlier batches are delivered', async () => {
   for (const error of [new Error('damaged'), overInflationCap('lz4', 1)]) {
     await using cluster = await FakeCluster.start({ topics: { t: 1 } });
     cluster.batchesPerAnswer = 10;

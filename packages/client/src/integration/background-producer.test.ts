@@ -10,7 +10,7 @@ import { FakeCluster } from '../testing/fake-cluster.ts';
 
 const numbers = (from: number, to: number): string[] => Array.from({ length: to - from }, (_, n) => `v${from + n}`);
 
-/** Values of a partition, in order, by a client that inflates at once. */
+/** Reads a partition's values in order, with a client whose decompression is not held. */
 async function valuesOf(cluster: FakeCluster, topic = 't', partition = 0): Promise<string[]> {
   await using client = await connect({ url: cluster.url });
   const assignment = [{ topic, partition }];
@@ -21,7 +21,7 @@ async function valuesOf(cluster: FakeCluster, topic = 't', partition = 0): Promi
   return values;
 }
 
-test('batches leave in the order in which they were closed, whichever is compressed first; two at a time', async () => {
+test('compresses two batches at a time, and sends them in order whichever finishes first', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   const held = new HeldCodec();
   await using client = clientWith(held.codec, cluster.url);
@@ -51,7 +51,7 @@ test('batches leave in the order in which they were closed, whichever is compres
   assert.deepEqual(await valuesOf(cluster), numbers(0, 40));
 });
 
-test('one partition that compresses does not hold up another that sends', async () => {
+test('compression in one partition does not block sends to another', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 2 } });
   const held = new HeldCodec(() => undefined, 1000);
   await using client = clientWith(held.codec, cluster.url);
@@ -66,9 +66,7 @@ test('one partition that compresses does not hold up another that sends', async 
   assert.deepEqual([(await long).offset, (await behind).offset], [0, 1]);
 });
 
-test('what the window would not take stays open and grows while the batch before it is compressed', async ({
-  mock,
-}) => {
+test('a batch that does not fit in the window keeps growing while the previous one is compressed', async ({ mock }) => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   const held = new HeldCodec();
   await using client = clientWith(held.codec, cluster.url);
@@ -93,7 +91,7 @@ test('what the window would not take stays open and grows while the batch before
   );
 });
 
-test('flush waits for what is being compressed, and its memory counts until it is settled', async () => {
+test('flush waits for a batch that is being compressed, which counts as buffered until it settles', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   const held = new HeldCodec();
   await using client = clientWith(held.codec, cluster.url);
@@ -113,7 +111,7 @@ test('flush waits for what is being compressed, and its memory counts until it i
   assert.deepEqual(producer.buffered, { bytes: 0, records: 0 });
 });
 
-test('closing in the middle of a compression rejects its records; what the codec makes then is not sent', async () => {
+test('closing during compression rejects the records, and does not send the late result', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   const held = new HeldCodec();
   await using client = clientWith(held.codec, cluster.url);
@@ -130,7 +128,7 @@ test('closing in the middle of a compression rejects its records; what the codec
   assert.equal(cluster.calls, 0);
 });
 
-test('a batch that is compressed beyond its deadline fails; the next one goes on in its place', async () => {
+test('a batch fails if compression outlasts its deadline, and the next one is still written', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   const held = new HeldCodec();
   await using client = clientWith(held.codec, cluster.url);
@@ -148,7 +146,7 @@ test('a batch that is compressed beyond its deadline fails; the next one goes on
   assert.deepEqual(await valuesOf(cluster), ['next']);
 });
 
-test('a codec that fails costs its own batch and nothing else, in the background and at once', async () => {
+test('a codec error fails only its own batch, with background or synchronous compression', async () => {
   const failures = [
     { thrown: new Error('out of memory'), expected: { code: 'UNKNOWN_ERROR', message: /lz4.*out of memory/ } },
     { thrown: new DomainError('UNSUPPORTED_CODEC', 'not here'), expected: { code: 'UNSUPPORTED_CODEC' } },
@@ -182,7 +180,7 @@ function failingInBackground(call: number, error: Error): Codec {
 }
 
 function failingAtOnce(call: number, error: Error): Codec {
-  let calls = -1; // The producer tries its codec once, when it is made.
+  let calls = -1; // The producer tests its codec once when it is created.
   const { background: _, ...atOnce } = lz4;
   return {
     ...atOnce,
@@ -193,7 +191,7 @@ function failingAtOnce(call: number, error: Error): Codec {
   };
 }
 
-test('records of each partition keep order and content, for sizes, orders of work and refusals of any kind', async () => {
+test('each partition keeps its order and content for random sizes, completion orders and errors', async () => {
   await using cluster = await FakeCluster.start({ topics: {} });
   let runs = 0;
   const record = fc.record({ partition: fc.nat(2), size: fc.constantFrom(1, 90, 700, 3000) });

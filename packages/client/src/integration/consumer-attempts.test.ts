@@ -1,11 +1,11 @@
-/** How a consumer tries again what has failed, and what that costs its servers. */
+/** How a consumer retries failures, and how much load the retries put on servers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../node.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 import { connect as connectWeb } from '../web.ts';
 
-test('a subscription that fails at a gateway makes no look-ups, of which nobody would use the answers', async () => {
+test('a subscription that fails at a gateway triggers no metadata lookups', async () => {
   const names = Array.from({ length: 20 }, (_, n) => `t${n}`);
   await using cluster = await FakeCluster.start({ topics: Object.fromEntries(names.map((name) => [name, 1])) });
   await using client = await connect({ url: cluster.url });
@@ -22,7 +22,7 @@ test('a subscription that fails at a gateway makes no look-ups, of which nobody 
   assert.equal(cluster.looks, looks);
 });
 
-test('partitions that fail together are tried again together', async () => {
+test('partitions that fail together are retried together', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 300 } });
   let subscriptions = 0;
   const fetch = (input: string | URL | Request, init?: RequestInit): Promise<Response> => {
@@ -43,7 +43,7 @@ test('partitions that fail together are tried again together', async () => {
   assert.ok(subscriptions <= 24, `${subscriptions} subscriptions for 8 attempts`);
 });
 
-test('a partition that cannot be read does not break the stream of the others with each attempt', async () => {
+test('retries of a failing partition do not interrupt the stream of the others', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 2 } });
   await using client = await connect({ url: cluster.url });
   await using consumer = client.consumer({ topic: 't', from: 'earliest' });
@@ -56,6 +56,6 @@ test('a partition that cannot be read does not break the stream of the others wi
   };
   await consumer.start();
   await failed.promise;
-  // Beside one with each heartbeat.
+  // The count includes one check per heartbeat.
   assert.ok((looks[0] ?? 0) < 10, `${looks}`);
 });

@@ -1,4 +1,4 @@
-/** Consumers whose streams break, whose brokers die or refuse, and whose programs are slow. */
+/** Consumers with broken streams, brokers that crash or return errors, and slow applications. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codec, connect } from '../node.ts';
@@ -6,7 +6,7 @@ import { turn } from '../testing/background.ts';
 import { fill, numbers, readAll } from '../testing/consumer.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 
-test('no record twice and none left out while streams break, leaders move and brokers refuse', async () => {
+test('neither duplicates nor skips records when streams break, leaders move and brokers return errors', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 4 }, brokers: 3 });
   await using client = await connect({ brokers: [cluster.broker(1), cluster.broker(2)] });
   for (let partition = 0; partition < 4; partition++) await fill(client, 't', numbers(0, 60), partition);
@@ -27,7 +27,7 @@ test('no record twice and none left out while streams break, leaders move and br
   for (const values of seen) assert.deepEqual(values, numbers(0, 60));
 });
 
-test('follows what is written later, and a broker that dies gives way to the next leader', async () => {
+test('follows new records, and fails over to the next leader when a broker dies', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   await using client = await connect({ brokers: [cluster.broker(1), cluster.broker(2)] });
   const consumer = client.consumer({ topic: 't', from: 'earliest', value: codec.string, heartbeatMs: 100 });
@@ -42,7 +42,7 @@ test('follows what is written later, and a broker that dies gives way to the nex
   await records.return?.();
 });
 
-test('the wire is held back by a slow reader', async () => {
+test('a slow reader applies backpressure to the server', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   const value = 'x'.repeat(50_000);
@@ -66,7 +66,7 @@ test('the wire is held back by a slow reader', async () => {
   assert.equal(count, 200);
 });
 
-test('a partition without an answer for too long ends the consumer with the reason', async () => {
+test('fails with the last error if a partition is unavailable for too long', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ brokers: [cluster.broker(1)] });
   cluster.onSubscribe = () => 'NOT_AVAILABLE';
@@ -75,7 +75,7 @@ test('a partition without an answer for too long ends the consumer with the reas
   });
 });
 
-test('a quiet partition is not given up for errors that lie days apart', async () => {
+test('an idle partition survives errors that are days apart', async () => {
   await using cluster = await FakeCluster.start();
   let aheadMs = 0;
   const clock = { monotonicMs: () => performance.now() + aheadMs, wallMs: () => Date.now() };
@@ -83,7 +83,7 @@ test('a quiet partition is not given up for errors that lie days apart', async (
   let looks = 0;
   const days = Promise.withResolvers<void>();
   cluster.onSubscribe = () => {
-    // The answers between two errors have no news.
+    // The responses between errors contain no records.
     if (++looks % 4 !== 0 || looks > 12) return undefined;
     if (looks === 12) days.resolve();
     aheadMs += 86_400_000;
@@ -99,7 +99,7 @@ test('a quiet partition is not given up for errors that lie days apart', async (
   await records.return?.();
 });
 
-test('an error that ends a consumer ends its reading, however long the program is busy with what came before', async () => {
+test('a fatal error stops fetching, even while the application is still processing earlier records', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 2 } });
   await using client = await connect({ url: cluster.url });
   await fill(client, 't', numbers(0, 400), 0);
@@ -110,7 +110,7 @@ test('an error that ends a consumer ends its reading, however long the program i
     highest = Math.max(highest, offset);
     if (partition === 0 || highest < 20) return undefined;
     refused.resolve();
-    // A server ends a stream of which no partition is left.
+    // A server ends a stream that has no partitions left.
     cluster.answersPerStream = 1;
     return 'UNAUTHORIZED';
   };

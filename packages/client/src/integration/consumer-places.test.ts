@@ -1,4 +1,4 @@
-/** Where a consumer stands: pauses, seeks, and places that are not there any more. */
+/** A consumer's position: pauses, seeks, and offsets that are out of range. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codec, connect } from '../node.ts';
@@ -30,7 +30,7 @@ test('pause, resume and seek take effect with the very next record', async () =>
   assert.throws(() => consumer.pause([{ topic: 't', partition: 9 }]), { code: 'INVALID_REQUEST' });
 });
 
-test('a program may pause around each record: all come once and in order, and no stream is opened anew', async () => {
+test('pausing around each record delivers every record once and in order, without reopening the stream', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 2 } });
   await using client = await connect({ url: cluster.url });
   await using producer = client.producer({ compression: 'lz4', batchRecords: 7 });
@@ -52,7 +52,7 @@ test('a program may pause around each record: all come once and in order, and no
   assert.equal(cluster.subscriptions, 1);
 });
 
-test('what is paused for longer is not asked for, and comes from where it was when it is resumed', async () => {
+test('a long pause stops fetching, and the partition resumes where it stopped', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 2 } });
   await using client = await connect({ url: cluster.url });
   await using producer = client.producer({ batchRecords: 2 });
@@ -92,7 +92,7 @@ test('an offset out of range follows the policy', async () => {
   assert.deepEqual(await readAll(client, { ...low, outOfRange: 'latest' }), []);
 });
 
-test('a seek to the end that `until` names ends a consumer that waits', async () => {
+test('a seek to the `until` offset ends a waiting consumer', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   const consumer = client.consumer({ topic: 't', from: 'earliest', until: 10 });
@@ -101,7 +101,7 @@ test('a seek to the end that `until` names ends a consumer that waits', async ()
   assert.equal((await next).done, true);
 });
 
-test('who begins at the end gets all that is left of what came since, if retention has passed that place meanwhile', async () => {
+test("a consumer from 'latest' reads all remaining records if retention passes its start offset", async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   await fill(client, 't', numbers(0, 5));

@@ -7,7 +7,7 @@ import { fill, numbers, readAll } from '../testing/consumer.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 
 for (const entrance of ['gateway', 'brokers'] as const) {
-  test(`reads from and until every kind of place, and ends by itself, by ${entrance}`, async () => {
+  test(`supports every kind of \`from\` and \`until\`, and stops automatically, via ${entrance}`, async () => {
     await using cluster = await FakeCluster.start({ topics: { t: 2 } });
     await using client = await connect(
       entrance === 'gateway' ? { url: cluster.url } : { brokers: [cluster.broker(1)] },
@@ -18,7 +18,7 @@ for (const entrance of ['gateway', 'brokers'] as const) {
     assert.deepEqual(await readAll(client, { ...at0, from: 3, until: 8 }), numbers(3, 8));
     assert.deepEqual(await readAll(client, { ...at0, from: 'earliest', until: { count: 7 } }), numbers(0, 7));
     assert.deepEqual(await readAll(client, { ...at0, from: 'latest', until: 'end' }), []);
-    // Times are found by batch: the one of v5 to v9 is the first that reaches 7,000 ms.
+    // Timestamps resolve to batches, and the batch with v5 to v9 is the first to reach 7,000 ms.
     assert.deepEqual(await readAll(client, { ...at0, from: new Date(7000), until: 'end' }), numbers(5, 12));
     assert.deepEqual(await readAll(client, { ...at0, from: 'earliest', until: new Date(7000) }), numbers(0, 5));
     assert.deepEqual(await readAll(client, { topics: ['t'], from: 'earliest', until: { count: 0 } }), []);
@@ -41,7 +41,7 @@ test('batches come with their partition, next offset and high watermark', async 
   ]);
 });
 
-test('a record that is logged, or made JSON of, shows what is in it', async () => {
+test('a record shows its fields when it is logged or converted to JSON', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   await using client = await connect({ url: cluster.url });
   await client.producer().send('t', '{"n":1}', { key: 'k', timestamp: 5 });
@@ -57,7 +57,7 @@ test('a record that is logged, or made JSON of, shows what is in it', async () =
   }
 });
 
-test('a poll gives all that has arrived, of any partitions, and each record once', async () => {
+test('a poll returns all buffered batches across partitions, and each record once', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 4 } });
   await using client = await connect({ url: cluster.url });
   for (let partition = 0; partition < 4; partition++) await fill(client, 't', numbers(0, 20), partition);
@@ -79,7 +79,7 @@ test('a poll gives all that has arrived, of any partitions, and each record once
   assert.ok(polls < batches, `${polls} polls of ${batches} batches`);
 });
 
-test('nothing that is buffered is handed over after the signal, or after close', async () => {
+test('delivers no buffered records after an abort or close', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   await fill(client, 't', numbers(0, 20));
@@ -100,7 +100,7 @@ test('nothing that is buffered is handed over after the signal, or after close',
   assert.deepEqual(offsets, [0, 1, 2, 0, 1]);
 });
 
-test('leaving the loop, the signal and a fatal error end everything', async () => {
+test('leaving the loop, aborting the signal and a fatal error each end the consumer', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   await fill(client, 't', numbers(0, 10));
@@ -119,7 +119,7 @@ test('leaving the loop, the signal and a fatal error end everything', async () =
   await assert.rejects(readAll(client, { topic: 'nope', from: 'earliest' }), { code: 'TOPIC_NOT_FOUND' });
 });
 
-test('a consumer that has ended leaves nothing behind at its signal, which may live on', async () => {
+test('a closed consumer removes its listeners from a long-lived signal', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   const { signal } = new AbortController();
@@ -129,7 +129,7 @@ test('a consumer that has ended leaves nothing behind at its signal, which may l
   }
 });
 
-test('what makes no sense is refused at once', async () => {
+test('rejects invalid options and a second loop immediately', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   assert.throws(() => client.consumer({ group: '', topic: 't' }), { code: 'INVALID_REQUEST' });
@@ -137,7 +137,7 @@ test('what makes no sense is refused at once', async () => {
   assert.throws(() => client.consumer({ group: 'g', topic: 't', rebalanceTimeoutMs: 1 }), { code: 'INVALID_CONFIG' });
   assert.throws(() => client.consumer({}), { code: 'INVALID_REQUEST' });
   assert.throws(() => client.consumer({ topic: 't', topics: ['u'] }), { code: 'INVALID_REQUEST' });
-  // As it comes from JavaScript.
+  // Plain JavaScript callers can pass these values.
   const wrong: Record<string, unknown>[] = [
     { from: 'beginning' },
     { until: 'latest' },
@@ -161,7 +161,7 @@ test('what makes no sense is refused at once', async () => {
   assert.throws(() => consumer[Symbol.asyncIterator](), { message: /one loop/ });
 });
 
-test('a time that is none is refused at once, and keeps no call waiting', async () => {
+test('rejects an invalid duration immediately instead of hanging', async () => {
   await using cluster = await FakeCluster.start();
   const { url } = cluster;
   await using client = await connect({ url });
@@ -179,7 +179,7 @@ test('a time that is none is refused at once, and keeps no call waiting', async 
   await assert.rejects(lost.ping({ timeoutMs: Number.NaN }), { code: 'INVALID_REQUEST' });
 });
 
-test('workers that share an iterator get each record once, in turn, and all end with it', async () => {
+test('workers that share an iterator get each record once and in order, and all stop when it ends', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   const consumer = client.consumer({ topic: 't', from: 'earliest', value: codec.string });
@@ -191,7 +191,7 @@ test('workers that share an iterator get each record once, in turn, and all end 
       if (seen.push(next.value.value as string) === 40) all.resolve();
     }
   };
-  // They wait before anything is there, and again when all is read.
+  // The workers wait before any record exists, and again after all are read.
   const workers = Promise.all([work(), work(), work()]);
   await fill(client, 't', numbers(0, 40));
   await all.promise;

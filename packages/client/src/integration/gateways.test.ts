@@ -6,9 +6,9 @@ import { codec, connect as connectWeb } from '../web.ts';
 
 for (const [name, connect] of [
   ['Node', connectNode],
-  ['a page', connectWeb],
+  ['a browser', connectWeb],
 ] as const) {
-  test(`producers, consumers and calls of ${name} go on at the next gateway when one is away`, async () => {
+  test(`in ${name}, producers, consumers and calls fail over to the next gateway when one is down`, async () => {
     await using cluster = await FakeCluster.start({ topics: { t: 1 } });
     const first = await cluster.startGateway();
     await cluster.stopBroker(2);

@@ -1,4 +1,4 @@
-/** A topic to which somebody else adds partitions, while this client knows it as it was. */
+/** Another client adds partitions to a topic while this client has stale metadata for it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codec, connect, partitionOfKey } from '../node.ts';
@@ -8,7 +8,7 @@ import { FakeCluster } from '../testing/fake-cluster.ts';
 import { emptyPartition } from '../testing/fake-partition.ts';
 
 for (const entrance of ['gateway', 'brokers'] as const) {
-  test(`a partition that was added is found at once, by ${entrance}`, async () => {
+  test(`finds an added partition immediately, via ${entrance}`, async () => {
     await using cluster = await FakeCluster.start();
     const brokers = [cluster.broker(1)];
     await using client = await connect(entrance === 'gateway' ? { url: cluster.url } : { brokers });

@@ -1,4 +1,4 @@
-/** A topic takes only shorter batches than before (`max.message.bytes`): those that are on their way go on in parts (KIP-126). */
+/** When a topic's `max.message.bytes` is lowered, oversized batches in flight are split and resent (KIP-126). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@fleetmq/shared';
@@ -7,10 +7,10 @@ import { FakeCluster } from '../testing/fake-cluster.ts';
 import { valuesOf } from '../testing/values.ts';
 
 const random = seededRandom(1);
-/** Text that no codec makes much shorter. */
+/** Returns text that compresses poorly. */
 const noise = (length: number): string => Buffer.from(random.bytes(length / 2)).toString('hex');
 
-/** Small batches go by a stream; long and compressed ones by calls. */
+/** Small batches use a stream, while large and compressed ones use unary calls. */
 const ways = [
   ['stream', 'none', 100],
   ['call', 'none', 1000],
@@ -18,7 +18,7 @@ const ways = [
 ] as const;
 
 for (const [way, compression, bytes] of ways) {
-  test(`batches in flight that are too large are sent in parts, in order and under their sequences, by ${way}`, async () => {
+  test(`splits oversized batches in flight, and keeps their order and sequence numbers, via ${way}`, async () => {
     await using cluster = await FakeCluster.start();
     await using client = await connect({ url: cluster.url });
     const refusals = new Set<string>();
@@ -39,7 +39,7 @@ for (const [way, compression, bytes] of ways) {
   });
 }
 
-test('only a record that is too large by itself fails; those around it in its batch are written', async () => {
+test('only an oversized record fails, and the rest of its batch is written', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   await using producer = client.producer({ batchRecords: 20 });
@@ -85,7 +85,7 @@ test('each part is reported with the contexts of its records, and flush waits fo
   await assert.rejects(quiet.close(), { code: 'RECORD_TOO_LARGE', message: /^1 records were not delivered/ });
 });
 
-test('a transaction goes on over a batch that is sent in parts', async () => {
+test('a transaction survives a batch split', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   await using producer = client.transactionalProducer({ transactionalId: 'id' });
@@ -95,7 +95,7 @@ test('a transaction goes on over a batch that is sent in parts', async () => {
   assert.deepEqual(await valuesOf(cluster.url, 't'), sent);
 });
 
-test('what is left of a batch that is sent in parts is given up with its producer', async () => {
+test('closing the producer fails the remaining parts of a split batch', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   const producer = client.producer({ lingerMs: 0 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { connect } from '../node.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 
-test('a client goes on in a cluster that was made anew under its address, whose versions begin again', async () => {
+test('a client keeps working when the cluster at its address is recreated and metadata versions restart', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   cluster.version = 500n;
   await using client = await connect({ url: cluster.url, timeoutMs: 2000 });

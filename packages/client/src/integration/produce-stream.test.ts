@@ -23,7 +23,7 @@ test('small batches share one stream per server', async () => {
   }
 });
 
-test('a producer that is done resets no stream: many of them on one connection are a flood, and there is one for each transaction', async () => {
+test('a finished producer ends its stream cleanly, because one reset per transaction would flood the connection', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   await using transactional = client.transactionalProducer({ transactionalId: 'id' });
@@ -35,7 +35,7 @@ test('a producer that is done resets no stream: many of them on one connection a
   assert.deepEqual([cluster.streams, cluster.endedStreams], [4, 4]);
 });
 
-test('long batches go by calls, and keep their order among small ones', async () => {
+test('large batches use unary calls, and stay in order with small ones', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   await using producer = client.producer({ lingerMs: 0, batchRecords: 1 });
@@ -46,7 +46,7 @@ test('long batches go by calls, and keep their order among small ones', async ()
   assert.equal(cluster.streams, 1);
 });
 
-test('what a broken stream leaves open is sent again on the next one, once', async () => {
+test('unacknowledged batches of a broken stream are resent on the next one and written once', async () => {
   await using cluster = await FakeCluster.start();
   let broken = 0;
   cluster.onProduce = (_topic, _partition, sequence) =>

@@ -1,4 +1,4 @@
-/** How a producer ends: everything that it took is written, or somebody hears that it is not. */
+/** Closing a producer: every accepted record is either written or reported as failed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../node.ts';
@@ -18,7 +18,7 @@ test('closing the client while its producer is being closed loses nothing', asyn
   assert.deepEqual(await valuesOf(cluster.url, 't'), values);
 });
 
-test('who closes a producer meanwhile hears of a failure, too; who does so afterwards does not', async () => {
+test('concurrent close calls both report a delivery failure, but a later one does not', async () => {
   await using cluster = await FakeCluster.start();
   cluster.onProduce = () => ({ refuse: 'RECORD_TOO_LARGE' });
   await using client = await connect({ url: cluster.url });
@@ -32,17 +32,17 @@ test('who closes a producer meanwhile hears of a failure, too; who does so after
   await producer.close();
 });
 
-test('a close without a time of its own lets records have theirs, and says what became of them', async () => {
+test('close without a timeout waits for the delivery timeout, and reports undelivered records', async () => {
   await using cluster = await FakeCluster.start();
   cluster.onProduce = () => ({ hold: new Promise(() => undefined) });
   await using client = await connect({ url: cluster.url });
-  // The record's time begins once its topic is known, and its last attempt waits for the answer beyond it.
+  // The delivery timeout starts once the topic is known, and the last attempt may outlast it.
   const producer = client.producer({ lingerMs: 0, deliveryTimeoutMs: 100 });
   producer.trySend('t', 'x');
   await assert.rejects(producer.close(), { message: /1 records were not delivered/ });
 });
 
-test('a second close with less time breaks off what the first one waits for', async () => {
+test('a second close with a shorter timeout cuts the first one short', async () => {
   await using cluster = await FakeCluster.start();
   cluster.onProduce = () => ({ hold: new Promise(() => undefined) });
   await using client = await connect({ url: cluster.url });
@@ -55,7 +55,7 @@ test('a second close with less time breaks off what the first one waits for', as
   ]);
 });
 
-test('a close that is given up at once still ends the producer', async () => {
+test('close with an already aborted signal still shuts down the producer', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   const producer = client.producer();
@@ -64,13 +64,13 @@ test('a close that is given up at once still ends the producer', async () => {
   while (producer.buffered.records > 0) await turn();
 });
 
-test('closing settles those who wait for room or for the metadata of a topic', async () => {
+test('close rejects sends that are waiting for buffer space or topic metadata', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1, slow: 1 } });
   await using client = await connect({ url: cluster.url });
   const producer = client.producer({ lingerMs: 0, bufferRecords: 3 });
   await producer.send('t', 'written');
   cluster.onProduce = () => ({ hold: new Promise(() => undefined) });
-  cluster.version = 0n; // Answers that are older than what the client has seen do not count.
+  cluster.version = 0n; // The client ignores metadata that is older than what it has seen.
   const buffered = [producer.send('t', 'a'), producer.send('slow', 'b'), producer.send('slow', 'c')];
   const waiting = [producer.send('t', 'd'), producer.send('slow', 'e')];
   const settled = Promise.allSettled([...buffered, ...waiting]);

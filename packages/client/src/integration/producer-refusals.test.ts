@@ -1,11 +1,11 @@
-/** What one record is refused for must cost no other record anything. */
+/** A rejected record must not affect any other record. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codec, connect, type ProducerOptions, type SendOptions } from '../node.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 import { valuesOf } from '../testing/values.ts';
 
-test('a partitioner that throws costs its own record, also among those that wait for their topic', async () => {
+test('a partitioner error fails only its own record, even while records wait for topic metadata', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   const oops = new TypeError('oops');
@@ -25,7 +25,7 @@ test('a partitioner that throws costs its own record, also among those that wait
   assert.deepEqual(await valuesOf(cluster.url, 't'), ['before the topic is known', 'after']);
 });
 
-test('a header is text or bytes under a name; another one is refused at once', async () => {
+test('rejects a header with an invalid name or value immediately', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   await using producer = client.producer();
@@ -37,7 +37,7 @@ test('a header is text or bytes under a name; another one is refused at once', a
   await good;
 });
 
-test('what a serde makes is bytes; else the record is refused', async () => {
+test('rejects a record if its serializer does not return bytes', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   await using careless = client.producer({ key: codec.bytes, value: codec.bytes });
@@ -51,7 +51,7 @@ test('what a serde makes is bytes; else the record is refused', async () => {
   assert.deepEqual(await valuesOf(cluster.url, 't'), ['{"price":3}']);
 });
 
-test('what is counted comes in whole numbers', async () => {
+test('rejects fractional values for count and size options', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   const options: ProducerOptions<never, never>[] = [
@@ -69,7 +69,7 @@ test('what is counted comes in whole numbers', async () => {
 });
 
 for (const compression of ['none', 'lz4'] as const) {
-  test(`times and numbers of headers that no reader takes are refused at once, those at the bounds are read, with ${compression}`, async () => {
+  test(`rejects out-of-range timestamps and header counts, and reads back those at the limits, with ${compression}`, async () => {
     await using cluster = await FakeCluster.start();
     await using client = await connect({ url: cluster.url });
     await using producer = client.producer({ compression });

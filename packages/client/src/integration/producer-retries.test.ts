@@ -1,4 +1,7 @@
-/** What becomes of batches that are refused, lost, late or broken off: records stay in order, each is written once, and somebody hears of each failure. */
+/**
+ * Batches that are rejected, lost, delayed or aborted. Records stay in order, each is written once, and every failure
+ * is reported.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setInterval } from 'node:timers/promises';
@@ -8,14 +11,14 @@ import { turn } from '../testing/background.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 import { valuesOf } from '../testing/values.ts';
 
-/** Small batches go by a stream; compressed ones, as long ones do, by calls. */
+/** Small batches use a stream, while compressed ones, like large ones, use unary calls. */
 const ways = [
   ['stream', 'none'],
   ['call', 'lz4'],
 ] as const;
 
 for (const [way, compression] of ways) {
-  test(`records stay in order over refusals, lost answers, broken calls and a moved leader, each once, by ${way}`, async () => {
+  test(`writes records once and in order despite errors, lost responses, broken calls and leader moves, via ${way}`, async () => {
     await using cluster = await FakeCluster.start({ topics: { t: 1 } });
     await using client = await connect({ brokers: cluster.broker(1) });
     let count = 0;
@@ -40,7 +43,7 @@ for (const [way, compression] of ways) {
 }
 
 for (const [way, compression] of ways) {
-  test(`batches that overtake each other are put back in order by their sequences, by ${way}`, async () => {
+  test(`sequence numbers restore the order of reordered batches, via ${way}`, async () => {
     await using cluster = await FakeCluster.start();
     const first = Promise.withResolvers<void>();
     let held = true;
@@ -66,7 +69,7 @@ for (const [how, fault] of [
   ['refuses', { refuse: 'NOT_AVAILABLE' }],
   ['keeps', { hold: new Promise<never>(() => undefined) }],
 ] as const) {
-  test(`records without a key do not wait for a partition that ${how} them while there are others`, async () => {
+  test(`keyless records avoid a partition that ${how} them if others are available`, async () => {
     await using cluster = await FakeCluster.start({ topics: { t: 3 } });
     await using client = await connect({ url: cluster.url });
     const producer = client.producer({ deliveryTimeoutMs: 10_000 });
@@ -85,14 +88,14 @@ for (const [how, fault] of [
   });
 }
 
-test('a refused batch fails alone; what follows goes on under the next epoch', async () => {
+test('a rejected batch fails alone, and later ones continue under the next epoch', async () => {
   await using cluster = await FakeCluster.start();
   cluster.onProduce = (_topic, _partition, sequence) => (sequence === 10 ? { refuse: 'CORRUPT_BATCH' } : undefined);
   await using client = await connect({ url: cluster.url });
   await using producer = client.producer({ lingerMs: 0, batchRecords: 10 });
   const results = await Promise.allSettled(Array.from({ length: 40 }, (_, n) => producer.send('t', `v${n}`)));
   const failed = results.flatMap((result, n) => (result.status === 'rejected' ? [n] : []));
-  // Under the next epoch the batch of v20 to v29 has sequence 0, the next one 10: it is refused in its turn.
+  // In the next epoch, v20 to v29 start at sequence 0. The following batch gets 10, so it is rejected too.
   assert.deepEqual(failed, [...range(10, 20), ...range(30, 40)]);
   assert.deepEqual(
     await valuesOf(cluster.url, 't'),
@@ -101,7 +104,7 @@ test('a refused batch fails alone; what follows goes on under the next epoch', a
   assert.equal(new Set(cluster.seen.map(({ producerId }) => producerId)).size, 1);
 });
 
-test('a batch that was given up and comes late is not stored behind newer ones', async () => {
+test('an abandoned batch that arrives late is not stored after newer ones', async () => {
   await using cluster = await FakeCluster.start();
   const late = Promise.withResolvers<void>();
   let calls = 0;
@@ -117,7 +120,7 @@ test('a batch that was given up and comes late is not stored behind newer ones',
 });
 
 for (const [way, compression] of ways) {
-  test(`after lost producer state a batch of unknown outcome is reported, not doubled; clean ones go on, by ${way}`, async () => {
+  test(`lost producer state fails a batch of unknown outcome without a duplicate, and others continue, via ${way}`, async () => {
     await using cluster = await FakeCluster.start();
     let step = 0;
     cluster.onProduce = () => {
@@ -140,7 +143,7 @@ for (const [way, compression] of ways) {
   });
 }
 
-test('delivery ends at its deadline: with the last refusal, or with an unknown outcome', async () => {
+test('delivery fails at its deadline with the last error or an unknown outcome', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   const retries: string[] = [];
@@ -157,7 +160,7 @@ test('delivery ends at its deadline: with the last refusal, or with an unknown o
   assert.deepEqual(await valuesOf(cluster.url, 't'), ['b', 'c']);
 });
 
-test('who waits for a leader hears of it while there is none', async () => {
+test('onRetry reports a partition that has no leader', async () => {
   await using cluster = await FakeCluster.start();
   cluster.moveLeader('t', 0, 0);
   await using client = await connect({ brokers: cluster.broker(1) });
@@ -169,7 +172,7 @@ test('who waits for a leader hears of it while there is none', async () => {
   assert.equal((await sent).offset, 0);
 });
 
-test('who waits behind a lost batch until the deadline hears that nothing was written, and nothing of sequences', async () => {
+test('batches that expire after a lost batch fail as not written, without a sequence error', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   await using producer = client.producer({ lingerMs: 0, batchRecords: 1, deliveryTimeoutMs: 300 });
@@ -182,7 +185,7 @@ test('who waits behind a lost batch until the deadline hears that nothing was wr
   gate.resolve();
 });
 
-test('servers that name each other as the leader are not asked in a tight loop', async () => {
+test('backs off when servers name each other as the leader', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ brokers: cluster.broker(1) });
   await using producer = client.producer({ lingerMs: 0, deliveryTimeoutMs: 400 });
@@ -197,7 +200,7 @@ test('servers that name each other as the leader are not asked in a tight loop',
 });
 
 for (const [way, compression] of ways) {
-  test(`closing breaks off what cannot be delivered in its time, and says so, by ${way}`, async () => {
+  test(`close aborts and reports records that are not delivered within its timeout, via ${way}`, async () => {
     await using cluster = await FakeCluster.start();
     const sent = Promise.withResolvers<void>();
     cluster.onProduce = () => {
@@ -208,7 +211,7 @@ for (const [way, compression] of ways) {
     const producer: Producer = client.producer({ lingerMs: 0, compression });
     const sending = producer.send('t', 'x');
     sending.catch(() => undefined);
-    await sent.promise; // Only of what has left is the outcome unknown.
+    await sent.promise; // The outcome is unknown only once the record has been sent.
     await assert.rejects(producer.close({ timeoutMs: 100 }), { code: 'TIMEOUT' });
     await assert.rejects(sending, { code: 'TIMEOUT', message: /unknown/ });
   });
@@ -219,9 +222,9 @@ function range(from: number, to: number): number[] {
 }
 
 for (const [what, fault, leftMs, heard] of [
-  ['a refusal is tried again while an attempt has time', { refuse: 'DISK_FULL' }, 1500, 'written'],
-  ['a refusal is the last word when an attempt would only run out of time', { refuse: 'DISK_FULL' }, 900, 'DISK_FULL'],
-  ['a lost answer is asked for to the end, as there is no certainty to lose', { after: 'TIMEOUT' }, 900, 'written'],
+  ['a rejection is retried if there is time for another attempt', { refuse: 'DISK_FULL' }, 1500, 'written'],
+  ['a rejection is final if another attempt would only time out', { refuse: 'DISK_FULL' }, 900, 'DISK_FULL'],
+  ['a lost response is still retried, because the outcome is already unknown', { after: 'TIMEOUT' }, 900, 'written'],
 ] as const) {
   test(`near the deadline ${what}`, async () => {
     await using cluster = await FakeCluster.start();

@@ -5,7 +5,7 @@ import { FakeCluster } from '../testing/fake-cluster.ts';
 import { valuesOf } from '../testing/values.ts';
 
 for (const entrance of ['gateway', 'brokers'] as const) {
-  test(`receipts name topic, partition, offset and time, by ${entrance}`, async () => {
+  test(`receipts include the topic, partition, offset and timestamp, via ${entrance}`, async () => {
     await using cluster = await FakeCluster.start({ topics: { t: 3 } });
     const brokers = [cluster.broker(2)];
     await using client = await connect(entrance === 'gateway' ? { url: cluster.url } : { brokers });
@@ -28,7 +28,7 @@ for (const entrance of ['gateway', 'brokers'] as const) {
   });
 }
 
-test('equal keys meet in the partition that Kafka would choose; keyless records stick to one', async () => {
+test('equal keys go to the partition that Kafka would choose, and keyless records stick to one', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 8 } });
   await using client = await connect({ url: cluster.url });
   await using producer = client.producer();
@@ -39,7 +39,7 @@ test('equal keys meet in the partition that Kafka would choose; keyless records 
   assert.equal(new Set(keyless.map(({ partition }) => partition)).size, 1);
 });
 
-test('trySend says false when the buffer is full; send waits for its turn, in order', async () => {
+test('when the buffer is full, trySend returns false and sends wait in order', async () => {
   await using cluster = await FakeCluster.start();
   const gate = Promise.withResolvers<void>();
   cluster.onProduce = () => ({ hold: gate.promise });
@@ -55,7 +55,7 @@ test('trySend says false when the buffer is full; send waits for its turn, in or
   assert.deepEqual(producer.buffered, { bytes: 0, records: 0 });
 });
 
-test('one call may send more records than callers may wait', async () => {
+test('one call can send more records than the limit on waiting sends', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   await using client = await connect({ url: cluster.url });
   await using producer = client.producer({ bufferRecords: 5000 });
@@ -68,7 +68,7 @@ test('one call may send more records than callers may wait', async () => {
   assert.equal((await next).offset, records.length);
 });
 
-test('a caller may use its memory again at once, also when the record has to wait for its topic or for room', async () => {
+test('a caller can reuse its buffer immediately, even if the record waits for metadata or buffer space', async () => {
   await using cluster = await FakeCluster.start();
   const gate = Promise.withResolvers<void>();
   cluster.onProduce = () => ({ hold: gate.promise });
@@ -89,7 +89,7 @@ test('a caller may use its memory again at once, also when the record has to wai
   assert.deepEqual(read, ['aaa', 'bbb', 'ccc', 'ddd']);
 });
 
-test('failures without a promise come by flush once, or by onDelivery with the contexts', async () => {
+test('failures of records without a promise are reported once by flush, or by onDelivery with their contexts', async () => {
   await using cluster = await FakeCluster.start();
   cluster.onProduce = () => ({ refuse: 'CORRUPT_BATCH' });
   await using client = await connect({ url: cluster.url });
@@ -116,7 +116,7 @@ test('failures without a promise come by flush once, or by onDelivery with the c
   );
 });
 
-test('every codec and every record shape comes back as it was', async () => {
+test('every record shape round-trips with every codec', async () => {
   await using cluster = await FakeCluster.start({ topics: { none: 1, lz4: 1, zstd: 1, snappy: 1 } });
   await using client = await connect({ url: cluster.url });
   for (const compression of ['none', 'lz4', 'zstd', 'snappy'] as const) {
@@ -156,7 +156,7 @@ test('every codec and every record shape comes back as it was', async () => {
   }
 });
 
-test('what cannot be sent is refused at once, with the value', async () => {
+test('rejects invalid sends immediately, and names the invalid value', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 2 } });
   await using client = await connect({ url: cluster.url });
   await using producer = client.producer();
@@ -171,13 +171,13 @@ test('what cannot be sent is refused at once, with the value', async () => {
   await assert.rejects(producer.send('t', 'x'), { code: 'CANCELLED' });
 });
 
-test('records wait for the metadata of their topic as long as a delivery may take, and no longer', async () => {
+test('records wait for topic metadata until the delivery timeout', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1, slow: 1 } });
   await using client = await connect({ url: cluster.url, timeoutMs: 500, ping: false });
   await using producer = client.producer();
   await producer.send('t', 'x');
   const { version } = cluster;
-  cluster.version = 0n; // Answers that are older than what the client has seen do not count.
+  cluster.version = 0n; // The client ignores metadata that is older than what it has seen.
   const sent = producer.send('slow', 'x');
   await assert.rejects(
     client.admin.listOffsets('slow', 'latest'),

@@ -5,7 +5,7 @@ import { connect as connectNode } from '../node.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 import { connect as connectPage } from '../web.ts';
 
-test('an answer may take longer than a server may be silent, as long as its bytes come', async () => {
+test('a response may outlast the heartbeat timeout as long as its bytes keep arriving', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 }, heartbeatMs: 100 });
   {
     await using client = await connectNode({ url: cluster.url });
@@ -15,7 +15,7 @@ test('an answer may take longer than a server may be silent, as long as its byte
   const read = async (connect: typeof connectNode | typeof connectPage): Promise<number[]> => {
     await using client = await connect({ url: `http://127.0.0.1:${line.port}` });
     const lengths: number[] = [];
-    // Silence of 1.3 s is too long then.
+    // With these options, the consumer abandons a stream after 1.3 s of silence.
     const options = {
       topic: 't',
       from: 'earliest',

@@ -4,7 +4,7 @@ import { DomainError } from '@fleetmq/shared';
 import { connect } from '../node.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 
-test('a receipt that nobody waits for may fail with its transaction', async () => {
+test('an unawaited send that fails with its transaction causes no unhandled rejection', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   const unheard: unknown[] = [];
@@ -24,7 +24,7 @@ test('a receipt that nobody waits for may fail with its transaction', async () =
   }
 });
 
-test('a commit that is refused as fenced may have taken effect before', async () => {
+test('a commit rejected with PRODUCER_FENCED has an unknown outcome', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   cluster.onCommit = () => 'PRODUCER_FENCED';
@@ -37,7 +37,7 @@ test('a commit that is refused as fenced may have taken effect before', async ()
   await assert.rejects(next, { code: 'PRODUCER_FENCED', outcomeUnknown: false });
 });
 
-test('another producer that is fenced in the work aborts the transaction, and does not end this producer', async () => {
+test("another producer's fencing error in the callback aborts the transaction, but leaves this producer usable", async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   const aborted: string[] = [];
@@ -55,7 +55,7 @@ test('another producer that is fenced in the work aborts the transaction, and do
   await producer.transaction((transaction) => transaction.send('t', 'b'));
 });
 
-test('a missing transactionalId is told as other options are', async () => {
+test('reports a missing transactionalId like any other invalid option', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   const options = {} as { transactionalId: string };
@@ -65,7 +65,7 @@ test('a missing transactionalId is told as other options are', async () => {
   });
 });
 
-test('a producer that the cluster has forgotten begins anew', async () => {
+test('a producer that is unknown to the cluster gets a new producer ID', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   await using producer = client.transactionalProducer({ transactionalId: 'id' });
@@ -80,7 +80,7 @@ test('a producer that the cluster has forgotten begins anew', async () => {
   assert.notEqual(last?.producerId, first?.producerId);
 });
 
-test('a transaction has all records of a batch that nobody waits for', async () => {
+test('a transaction includes all records of an unawaited sendBatch', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   let writtenBefore: number | undefined;
@@ -97,7 +97,7 @@ test('a transaction has all records of a batch that nobody waits for', async () 
   assert.equal(writtenBefore, 100);
 });
 
-test('a transaction that fails for a write with unknown outcome is aborted, and says that nothing counts', async () => {
+test('a write with an unknown outcome aborts the transaction, whose outcome is then known', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   cluster.onProduce = () => ({ refuse: 'TIMEOUT' });
@@ -108,7 +108,7 @@ test('a transaction that fails for a write with unknown outcome is aborted, and 
   await assert.rejects(running, { code: 'TIMEOUT', outcomeUnknown: false });
 });
 
-test('a commit without an answer that could be aborted has not taken effect', async () => {
+test('a commit that times out has a known outcome only if the abort succeeds', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ url: cluster.url });
   cluster.onCommit = () => 'TIMEOUT';
@@ -117,7 +117,7 @@ test('a commit without an answer that could be aborted has not taken effect', as
   await assert.rejects(send(), { code: 'TIMEOUT', outcomeUnknown: false });
   cluster.onAbort = () => 'TIMEOUT';
   await assert.rejects(send(), { code: 'TIMEOUT', outcomeUnknown: true });
-  // Nothing is known of the one before; this one has not begun.
+  // The previous transaction's outcome is still unknown, but this one never started.
   await assert.rejects(send(), { code: 'TIMEOUT', outcomeUnknown: false });
 });
 
@@ -143,7 +143,7 @@ test("closing the client fails an open transaction's sends, whether they are in 
   }
 });
 
-test('who closes the producer or the client in the work of a transaction does not wait for ever', async () => {
+test('closing the producer or the client inside a transaction does not deadlock', async () => {
   await using cluster = await FakeCluster.start();
   for (const closes of ['producer', 'client'] as const) {
     const client = await connect({ url: cluster.url });
@@ -157,6 +157,6 @@ test('who closes the producer or the client in the work of a transaction does no
       producer.transaction(async () => undefined),
       { code: 'CANCELLED' },
     );
-    await client.close().catch(() => undefined); // The one that was closed says so again.
+    await client.close().catch(() => undefined); // A client that is already closed repeats its error.
   }
 });

@@ -10,7 +10,7 @@ for (const [name, options] of [
   ['gRPC-Web', { protocol: 'grpc-web' }],
   ['gRPC-Web as text', { protocol: 'grpc-web', fetch: fetchAsText }],
 ] as const) {
-  test(`a page produces and consumes by ${name}`, async () => {
+  test(`a browser produces and consumes via ${name}`, async () => {
     await using cluster = await FakeCluster.start({ topics: { t: 2 } });
     await using client = await connect({ url: `${cluster.url}/`, ...options });
     await using producer = client.producer({ compression: 'lz4', value: codec.json() });
@@ -58,7 +58,7 @@ test('admin: create, describe, list, offsets, delete; errors keep their codes', 
   }
 });
 
-test('brokers serve no admin calls; a cluster that is not there is NOT_AVAILABLE', async () => {
+test('brokers serve no admin calls, and an unreachable cluster gives NOT_AVAILABLE', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connectNode({ brokers: cluster.broker(1) });
   await assert.rejects(client.admin.createTopic('a'), { code: 'UNIMPLEMENTED', message: /gateway/ });
