@@ -1,7 +1,7 @@
 /** Parses the command-line arguments of this package's programs. */
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 
-/** As `parseArgs` of Node. `--help`, and a flag that does not exist, end the program with a line that names those that do: with code 0, and 2. */
+/** Wraps Node's `parseArgs`. Prints the usage line and exits on `--help` (code 0) or an unknown flag (code 2). */
 export function readArguments<const Config extends ParseArgsConfig>(
   program: string,
   config: Config,

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { codec, connect } from '@fleetmq/client/node';
 import { startTestFleet } from './processes.ts';
 
-test('a broker dies under load and comes back: every acknowledged record is there once, in order, for every reader', async () => {
+test('every reader sees each acknowledged record once and in order after a broker crashes under load', async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: 3 });
   const { client, processes } = fleet;
   await client.admin.createTopic('t', { partitions: 3, replicationFactor: 3 });
@@ -56,7 +56,7 @@ test('a broker dies under load and comes back: every acknowledged record is ther
   await Promise.all(writers.map((producer) => producer.close()));
 });
 
-test('the data folder goes with the fleet', async () => {
+test('the data directory is removed with the cluster', async () => {
   let folder: string;
   {
     await using fleet = await startTestFleet({ controllers: 1, brokers: 1, gateway: false });

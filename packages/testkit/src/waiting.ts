@@ -3,7 +3,7 @@ import type { Client } from '@fleetmq/client/node';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 
-/** Resolves when so many brokers are in service, as whoever answers the client knows. */
+/** Resolves when exactly `count` brokers are in service, according to the node that serves the client. */
 export async function waitForActiveBrokers(client: Client, count: number, timeoutMs: number): Promise<void> {
   let active = 0;
   await waitFor(

@@ -28,8 +28,9 @@ const settingMix: Mix = [
   ['compareAndSetSetting', 35],
 ];
 /**
- * Reads that wait for a quorum, and questions that are refused at once: a controller that is cut off leaves the former hanging
- * and could answer the latter by what it knows. Few changes: each that it swallows is of unknown outcome.
+ * Reads that wait for a quorum, and requests that are rejected immediately. An isolated controller leaves the former
+ * hanging, but could answer the latter from stale state. Writes are rare, because each one that it swallows has an
+ * unknown outcome.
  */
 export const loyalMixes: readonly Mix[] = [
   [
@@ -43,7 +44,7 @@ export const loyalMixes: readonly Mix[] = [
 ];
 const settingRate = 0.15;
 const directRate = 0.25;
-/** Topics that are made and never touched again: they must be there at the end. */
+/** The share of operations that create a topic and never touch it again. These topics must exist at the end. */
 const keptRate = 0.01;
 
 export interface BehaviourOptions {
@@ -51,15 +52,15 @@ export interface BehaviourOptions {
   readonly names: TopicNames;
   readonly random: Random;
   readonly seats: readonly Seat[];
-  /** Ends it after the operation that is under way. */
+  /** Stops the client after its current operation. */
   readonly signal: AbortSignal;
 }
 
 export interface RoamingOptions extends BehaviourOptions {
   readonly usual: Caller;
-  /** Changes and reads settings, and asks controllers directly; a gateway offers neither. */
+  /** Whether the client reads and writes settings and calls controllers directly. A gateway offers neither. */
   readonly seesControllers: boolean;
-  /** Mean time between an answer and the next call. */
+  /** The mean time between a response and the next call. */
   readonly pauseMs: number;
 }
 
@@ -82,7 +83,7 @@ export async function roam(options: RoamingOptions): Promise<void> {
   }
 }
 
-/** One partition is never more than a topic has: that is refused, changes nothing, and tells whether the topic is there. */
+/** A request to grow a topic to one partition is always rejected, but it reveals whether the topic exists. */
 const loyalTotals = [1];
 const roamingTotals = [2, 3, 4];
 
@@ -91,7 +92,7 @@ export interface LoyalOptions extends BehaviourOptions {
   readonly mix: Mix;
 }
 
-/** Quick while it is answered, slow while it is sent away. */
+/** Calls one controller: frequently while it returns results, and slowly while the calls fail. */
 export async function stayLoyal(options: LoyalOptions): Promise<void> {
   const { client, random, seat, mix, signal } = options;
   const operations = new Operations(options, loyalTotals);
@@ -102,12 +103,12 @@ export async function stayLoyal(options: LoyalOptions): Promise<void> {
   }
 }
 
-/** Operations with inputs that chance chooses. */
+/** Runs operations with random inputs. */
 class Operations {
   readonly #options: BehaviourOptions;
-  /** How many partitions topics are to get. */
+  /** The partition counts that `addPartitions` requests. */
   readonly #totals: readonly number[];
-  /** As it was last read. */
+  /** The result of the last read. */
   #setting: OutputOf<'readSetting'> | undefined;
 
   constructor(options: BehaviourOptions, totals: readonly number[]) {
@@ -115,7 +116,7 @@ class Operations {
     this.#totals = totals;
   }
 
-  /** Whether there was an answer. */
+  /** Returns whether the operation had a result. */
   async perform(caller: Caller, kind: Kind): Promise<boolean> {
     const { client, names, random } = this.#options;
     const name = names.pick(random);
@@ -143,7 +144,7 @@ class Operations {
     }
   }
 
-  /** Mostly on what was just read, else on what was read some time ago. */
+  /** Runs a compare-and-set, usually against a fresh read and sometimes against a stale one. */
   async #changeSetting(caller: Caller): Promise<boolean> {
     const { client, random } = this.#options;
     const isStale = this.#setting !== undefined && random.next() < 0.2;

@@ -28,7 +28,7 @@ export function createClientPool(): RpcPool {
   return createRpcPool({ connectTimeoutMs: 1_000, keepalive: { intervalMs: 1_000, timeoutMs: 1_000 } });
 }
 
-/** Begins with a seat that chance chooses. */
+/** Follows the leader, starting from a random controller. */
 export function followingCaller(pool: RpcPool, seats: readonly Seat[], random: Random): Caller {
   const first = Math.floor(random.next() * seats.length);
   const controllers = [...seats.slice(first), ...seats.slice(0, first)];

@@ -11,7 +11,7 @@ const table: readonly (readonly [ErrorName, 'fail' | 'info'])[] = [
   ['DISK_FULL', 'fail'],
   ['INVALID_REQUEST', 'fail'],
   ['STALE_EPOCH', 'fail'],
-  // Nothing promises that nothing happened.
+  // These codes do not guarantee that the call had no effect.
   ['TIMEOUT', 'info'],
   ['CANCELLED', 'info'],
   ['SHUTTING_DOWN', 'info'],
@@ -27,6 +27,6 @@ for (const [code, expected] of table) {
   });
 }
 
-test('a deadline that passed before the call was sent', () => {
+test('a call whose deadline passed before it was sent has certainly failed', () => {
   assert.equal(outcomeOf(new DomainError('TIMEOUT', 'it was not sent', { outcomeUnknown: false })), 'fail');
 });

@@ -4,7 +4,10 @@
  */
 import type { DomainError, ErrorName } from '@fleetmq/shared';
 
-/** Refused before anything could happen, or lost for certain (`Proposals` in services/controller/src/shell/raft/propose.ts). */
+/**
+ * These codes mean that the request was rejected before it had any effect, or was certainly dropped (see `Proposals` in
+ * services/controller/src/shell/raft/propose.ts).
+ */
 const nothingHappened: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'NOT_LEADER',
   'NOT_AVAILABLE',
@@ -21,7 +24,7 @@ const nothingHappened: ReadonlySet<ErrorName> = new Set<ErrorName>([
 
 export function outcomeOf({ code, outcomeUnknown }: DomainError): 'fail' | 'info' {
   if (outcomeUnknown) return 'info';
-  // A deadline that passed before the call had left.
+  // The deadline passed before the call was sent.
   if (code === 'TIMEOUT') return 'fail';
   return nothingHappened.has(code) ? 'fail' : 'info';
 }

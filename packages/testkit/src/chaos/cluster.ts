@@ -22,15 +22,15 @@ export interface Seat {
   readonly port: number;
   readonly dataFolder: string;
   readonly hasSmallDisk: boolean;
-  /** Belongs to the quorum, as far as the harness has brought it about. */
+  /** Whether it is a quorum member, according to the changes that the harness has completed. */
   isMember: boolean;
-  /** Its folder began empty, waiting to be added: it is started so for life. */
+  /** Whether it began with an empty directory, waiting to be added. If so, it always starts in join mode. */
   isJoiner: boolean;
-  /** A fault, or a change of the members, is at work on it. */
+  /** Whether a fault or a membership change is using this seat. */
   isHeld: boolean;
-  /** Its end by itself would be right. */
+  /** Whether the process is allowed to exit on its own. */
   mayEnd: boolean;
-  /** What strace is told when it is started next; undefined: it is not traced. */
+  /** The strace command for the next start, or undefined to run untraced. */
   tracing: readonly string[] | undefined;
 }
 
@@ -39,13 +39,13 @@ export interface ClusterOptions {
   readonly network: PrivateNetwork;
   readonly controllers: number;
   readonly electionTimeoutMs: number;
-  /** An end that nobody asked for. */
+  /** Called when a process exits unexpectedly. */
   readonly onUnexpectedEnd: (text: string) => void;
 }
 
 const smallDiskMiB = 48;
 const reserveMiB = 8;
-/** Short logs, so that whoever was away for a while needs a snapshot. */
+/** Keeps the logs short, so that a controller that was down for a while needs a snapshot. */
 const snapshotEntries = 1_000;
 
 export function controllerNodes(controllers: number): readonly NodeName[] {
@@ -58,7 +58,7 @@ export const gatewayNode = 'gw';
 export class Cluster implements AsyncDisposable {
   readonly seats: readonly Seat[];
   readonly url: string;
-  /** Longest start of a controller so far. */
+  /** The longest controller startup so far. */
   startMaxMs = 0;
   readonly #processes: FleetProcesses;
 
@@ -103,7 +103,7 @@ export class Cluster implements AsyncDisposable {
     return this.seats.filter(({ isMember }) => isMember);
   }
 
-  /** INVALID_REQUEST when there never was one. */
+  /** Throws INVALID_REQUEST if the seat never had a process. */
   process({ id }: Seat): ServiceProcess {
     return this.#processes.member('controller', id);
   }
@@ -112,12 +112,12 @@ export class Cluster implements AsyncDisposable {
     await this.#processes.kill('controller', seat.id);
   }
 
-  /** SIGTERM, as an operator would. */
+  /** Sends SIGTERM, as an operator would. */
   async stop(seat: Seat): Promise<void> {
     await this.#processes.kill('controller', seat.id, 'SIGTERM');
   }
 
-  /** Resolves when it is ready. One that runs is stopped first. */
+  /** Starts the controller, stopping it first if it is running. Resolves when it is ready. */
   async start(seat: Seat): Promise<void> {
     if (this.process(seat).isRunning) await this.stop(seat);
     const startedMs = performance.now();
@@ -134,7 +134,7 @@ export class Cluster implements AsyncDisposable {
     this.#processes.signal('controller', id, 'SIGCONT');
   }
 
-  /** An empty folder: it waits to be added. */
+  /** Restarts the controller with an empty directory. It then waits to be added. */
   async startAnew(seat: Seat): Promise<void> {
     assert(!seat.isMember, `controller ${seat.id} is a member, so its data directory is still needed`);
     await this.stop(seat);
@@ -145,7 +145,7 @@ export class Cluster implements AsyncDisposable {
     await this.start(seat);
   }
 
-  /** Of a controller, as it was written so far. */
+  /** Returns a controller's log output so far. */
   readLog({ id }: Seat): string {
     return fs.readFileSync(this.#processes.member('controller', id).logFile, 'utf8');
   }
@@ -160,7 +160,7 @@ export class Cluster implements AsyncDisposable {
 }
 
 const basePort = 7_600;
-/** As fleet-ports.ts plans them. */
+/** Matches the port layout in fleet-ports.ts. */
 const controllerPort = (id: number): number => basePort + 100 + 10 * id + 1;
 
 async function makeSeats({ slot, network, controllers }: ClusterOptions): Promise<readonly Seat[]> {
@@ -195,6 +195,6 @@ function controllerFlags({ electionTimeoutMs }: ClusterOptions, seat: Seat, know
     `--raft.heartbeat-ms=${electionTimeoutMs / 10}`,
     `--raft.snapshot-entries=${snapshotEntries}`,
     `--limits.disk-reserve-bytes=${reserveMiB * 1024 * 1024}`,
-    '--log.level=debug', // The core tells of each election there.
+    '--log.level=debug', // The Raft core logs each election at this level.
   ];
 }

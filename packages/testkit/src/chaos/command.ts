@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { DomainError } from '@fleetmq/shared';
 
-/** What it printed. UNKNOWN_ERROR with its stderr unless it ends with code 0. `input` goes to its stdin. */
+/** Pipes `input` to the command and returns its stdout. Throws UNKNOWN_ERROR with its stderr if it fails. */
 export function run(program: string, parameters: readonly string[], input = ''): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, parameters, { stdio: ['pipe', 'pipe', 'pipe'] });

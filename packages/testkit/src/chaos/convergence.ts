@@ -14,9 +14,9 @@ import type { Leaders } from './leaders.ts';
 const withinMs = 60_000;
 
 export interface Convergence {
-  /** Undefined: all is well. */
+  /** Undefined if the members converged. */
   readonly finding: string | undefined;
-  /** From the call on. */
+  /** The time since `converge` was called. */
   readonly tookMs: number;
   readonly topics: number;
   readonly version: number;
@@ -56,7 +56,7 @@ async function differenceOfIndexes({ members }: Cluster, leaders: Leaders): Prom
   }
 }
 
-/** As this controller gives it to a watcher that has nothing; undefined: it gave nothing in time. */
+/** Returns the metadata that this controller serves to a new watcher, or undefined on a timeout. */
 async function metadataOf(seat: Seat, deadlineMs: number): Promise<MetadataSnapshotImage | undefined> {
   await using pool = createClientPool();
   await using watch = new MetadataWatch({

@@ -11,13 +11,13 @@ import type { Cluster, Seat } from './cluster.ts';
 import { between, type Fault, type FaultContext } from './fault.ts';
 import type { Findings } from './findings.ts';
 
-/** Without load a quorum syncs little: the prober writes 20 times a second. */
+/** An idle quorum rarely syncs, but the prober writes 20 times per second. */
 const endsWithinMs = 30_000;
-/** From the failed call to the end of the driver. */
+/** The time allowed between the failed call and the Raft driver stopping. */
 const noticeMs = 250;
 
 export async function failFsync({ cluster, findings, prober, random }: FaultContext, seat: Seat): Promise<Fault> {
-  // Of each of the four threads that sync; some 30 in all belong to the start.
+  // The count applies to each of the four threads that sync. Startup takes about 30 syncs in total.
   const first = Math.floor(between(random, 12, 40));
   const traceFile = path.join(cluster.logFolder, `strace-${seat.id}-${Date.now()}.log`);
   seat.mayEnd = true;
@@ -46,14 +46,14 @@ export async function failFsync({ cluster, findings, prober, random }: FaultCont
   };
 }
 
-/** -D keeps the service the process that is signalled; io_uring would not go through these calls. */
+/** With -D, signals still reach the service itself. io_uring is disabled because it would bypass these calls. */
 function tracing(traceFile: string, first: number): readonly string[] {
   const calls = 'fdatasync,fsync';
   const inject = ['-e', `trace=${calls}`, '-e', `inject=${calls}:error=EIO:when=${first}+`];
   return ['env', 'UV_USE_IO_URING=0', 'strace', '-D', '-f', '-qq', '-ttt', '--seccomp-bpf', '-o', traceFile, ...inject];
 }
 
-/** When it ended; undefined: it did not. A start that fails is an end, too. */
+/** Returns when the process exited, or undefined if it kept running. A failed start counts as an exit. */
 async function runUntilItEnds(cluster: Cluster, seat: Seat): Promise<number | undefined> {
   try {
     await cluster.start(seat);
@@ -66,7 +66,7 @@ async function runUntilItEnds(cluster: Cluster, seat: Seat): Promise<number | un
   return Promise.race([end, deadline]);
 }
 
-/** On the clock of `performance.now()`. */
+/** Returns the time of the first injected failure, on the `performance.now()` clock. */
 function firstFailureMs(traceFile: string): number | undefined {
   const failed = /(\d+\.\d+) [^\n]*EIO[^\n]*INJECTED/.exec(fs.readFileSync(traceFile, 'utf8'));
   return failed === null ? undefined : Number(failed[1]) * 1_000 - performance.timeOrigin;

@@ -18,30 +18,30 @@ export interface SeriesOptions extends FaultContext {
   readonly electionTimeoutMs: number;
   /** Shared by all series of a run. */
   readonly state: SeriesState;
-  /** What the machine may be late, in ms. */
+  /** The extra time allowed for a slow machine. */
   readonly slackMs: number;
-  /** Longest a fault lasts. Default: as long as it was meant to. */
+  /** Caps the duration of a fault. By default, each fault lasts as long as planned. */
   readonly lastsMaxMs?: number | undefined;
 }
 
 export interface SeriesState {
-  /** What is broken now. */
+  /** The active faults. */
   readonly broken: Set<Fault>;
-  /** Faults so far. */
+  /** The number of faults started so far. */
   begun: number;
-  /** When a fault was last mended. */
+  /** When a fault was last healed. */
   mendedMs: number;
 }
 
-/** Whatever the machine is doing at that moment. */
+/** Long enough for recovery however busy the machine is. */
 const giveUpMs = 60_000;
-/** Between controllers a dead connection is found within four election timeouts. */
+/** Controllers detect a dead peer connection within four election timeouts. */
 const settledAfterMs = 5_000;
-/** Half of the faults follow soon, at random within this on average, half once things have settled. */
+/** Half of the faults follow after a random delay with this mean. The others wait for the cluster to settle. */
 const soonMs = 1_000;
 const calmMs = [5_000, 8_000] as const;
 
-/** Until the signal aborts. The fault that is going on then is mended first. */
+/** Runs random faults until the signal aborts, and heals the active fault before it returns. */
 export async function runDrawnFaults(
   options: SeriesOptions,
   kinds: readonly FaultKind[],
@@ -59,7 +59,7 @@ export async function runDrawnFaults(
   }
 }
 
-/** One after the other; one that is not possible yet is waited for. */
+/** Runs the faults in order, waiting until each becomes possible. */
 export async function runListedFaults(
   options: SeriesOptions,
   kinds: readonly FaultKind[],
@@ -70,7 +70,7 @@ export async function runListedFaults(
   }
 }
 
-/** False: it was not possible. */
+/** Returns false if the fault is currently impossible. */
 async function runFault(options: SeriesOptions, kind: FaultKind, signal: AbortSignal): Promise<boolean> {
   const { announce, state, measures, prober, lastsMaxMs = Number.POSITIVE_INFINITY } = options;
   const startedMs = performance.now();
@@ -104,12 +104,12 @@ async function runFault(options: SeriesOptions, kind: FaultKind, signal: AbortSi
   return true;
 }
 
-/** Three election timeouts, and the start of a process. */
+/** Allows three election timeouts plus a process startup. */
 function recoversWithinMs({ electionTimeoutMs, cluster, slackMs }: SeriesOptions): number {
   return 3 * electionTimeoutMs + cluster.startMaxMs + slackMs;
 }
 
-/** Whether enough members are touched by no fault. */
+/** Whether a majority of the members is unaffected by faults. */
 function hasMajority({ cluster, state }: SeriesOptions): boolean {
   const victims = new Set<Seat>([...state.broken].flatMap((fault) => fault.victims));
   const { members } = cluster;

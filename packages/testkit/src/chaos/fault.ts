@@ -15,15 +15,15 @@ export interface FaultContext {
   readonly random: Random;
 }
 
-/** A fault that is going on. */
+/** An active fault. */
 export interface Fault {
-  /** Whom it hits, and how. */
+  /** Describes the fault and its targets. */
   readonly text: string;
-  /** Seats that cannot take part in a majority until it is mended. */
+  /** The seats that cannot count toward a majority until the fault is healed. */
   readonly victims: readonly Seat[];
-  /** The leader cannot go on: another one must be found. */
+  /** Whether the fault forces the election of a new leader. */
   readonly endsLeadership: boolean;
-  /** How long it shall last. */
+  /** The planned duration. */
   readonly lastsMs: number;
   mend(): Promise<void>;
 }

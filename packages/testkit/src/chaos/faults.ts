@@ -34,7 +34,7 @@ export type FaultKind = (typeof faultKinds)[number];
 
 type Begin = (context: FaultContext, random: Random) => Promise<Fault | undefined>;
 
-/** Undefined: not possible now. */
+/** Returns undefined if the fault is currently impossible. */
 export function beginFault(kind: FaultKind, context: FaultContext): Promise<Fault | undefined> {
   return beginnings[kind](context, context.random);
 }
@@ -99,7 +99,7 @@ async function kill({ cluster, random }: FaultContext, seat: Seat): Promise<Faul
   };
 }
 
-/** With members that wait to be added. */
+/** Kills every controller, including the spare. */
 async function killAll({ cluster, random }: FaultContext): Promise<Fault | undefined> {
   const { seats } = cluster;
   if (seats.some(({ isHeld }) => isHeld)) return undefined;
@@ -128,7 +128,7 @@ async function pause({ cluster, random }: FaultContext, seat: Seat): Promise<Fau
   };
 }
 
-/** From the other controllers alone, or from clients and brokers, too. */
+/** Isolates a controller from the other controllers, and sometimes from clients and brokers as well. */
 async function isolate(context: FaultContext, seat: Seat | undefined): Promise<Fault | undefined> {
   if (seat === undefined) return undefined;
   const { cluster, leaders, random } = context;
@@ -164,7 +164,7 @@ async function split(context: FaultContext): Promise<Fault | undefined> {
   );
 }
 
-/** It hears nothing of the others, or the others hear nothing of it; of all of them or of one. */
+/** Drops either the inbound or the outbound traffic between a controller and one or all of its peers. */
 async function oneWay(context: FaultContext, seat: Seat | undefined): Promise<Fault | undefined> {
   if (seat === undefined) return undefined;
   const { cluster, leaders, random } = context;
@@ -213,7 +213,10 @@ async function cut(
   return { ...fault, lastsMs: between(random, 2_000, 10_000), mend: () => network.heal(name) };
 }
 
-/** To the last byte, or until only the reserve is left, where ordinary commands are refused. A node that ends is started again. */
+/**
+ * Fills the disk completely, or into the reserve, where ordinary commands are rejected. If the node exits, healing
+ * restarts it.
+ */
 async function fill({ cluster, random, findings }: FaultContext, seat: Seat): Promise<Fault> {
   const leaveBytes = random.next() < 0.5 ? 0 : 4 * 1024 * 1024;
   seat.mayEnd = true;
@@ -233,7 +236,7 @@ async function fill({ cluster, random, findings }: FaultContext, seat: Seat): Pr
   };
 }
 
-/** A clean stop; it is started again when the fault is mended. */
+/** Stops the controller gracefully, and restarts it when the fault is healed. */
 async function restart({ cluster, random }: FaultContext, seat: Seat): Promise<Fault> {
   await cluster.stop(seat);
   return {
@@ -252,7 +255,7 @@ function anySeat({ cluster, random }: FaultContext): Seat | undefined {
   return members[Math.floor(random.next() * members.length)];
 }
 
-/** The leader's, if it has one. */
+/** Picks a member that has a small disk, favoring the leader. */
 function smallDisk(context: FaultContext): Seat | undefined {
   const { cluster, leaders, random } = context;
   if (leaders.current?.hasSmallDisk === true && random.next() < 0.5) return leaders.current;

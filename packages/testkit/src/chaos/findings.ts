@@ -7,7 +7,7 @@ const findingsMax = 50;
 export class Findings {
   readonly #print: (line: string) => void;
   readonly #counts = new Map<string, number>();
-  /** In the order in which they came. */
+  /** The findings in chronological order. */
   readonly all: string[] = [];
 
   constructor(print: (line: string) => void) {
@@ -23,7 +23,7 @@ export class Findings {
     this.#counts.set(what, (this.#counts.get(what) ?? 0) + 1);
   }
 
-  /** By name. */
+  /** Returns the counts, sorted by name. */
   counts(): readonly (readonly [string, number])[] {
     return [...this.#counts].sort(([left], [right]) => (left < right ? -1 : 1));
   }

@@ -29,7 +29,7 @@ export interface Run {
 export interface Verdict {
   readonly name: string;
   readonly isGood: boolean;
-  /** Of what was checked, or what is wrong. */
+  /** Describes what was checked, or what is wrong. */
   readonly text: string;
 }
 
@@ -38,13 +38,13 @@ export interface Summary {
   readonly controllers: number;
   readonly seconds: number;
   readonly isGood: boolean;
-  /** By kind: how many were ok, refused with an answer, failed, unknown. */
+  /** The outcome counts for each kind of operation. */
   readonly operations: Readonly<Record<string, OutcomeCounts>>;
   readonly faults: Readonly<Record<string, number>>;
   readonly counts: Readonly<Record<string, number>>;
-  /** In ms: the longest time without an acknowledged change once the leader was hit. */
+  /** The longest time without an acknowledged change after each fault that hit the leader. */
   readonly outagesMs: Readonly<Record<string, Spread>>;
-  /** In ms, from the end of a fault to the next acknowledged change. */
+  /** The time from the end of a fault to the next acknowledged change. */
   readonly recoveriesMs: Spread;
   readonly terms: number;
   readonly verdicts: readonly Verdict[];
@@ -98,7 +98,7 @@ export function judge(run: Run): Summary {
   };
 }
 
-/** What can be said of a history alone, such as one that was kept. */
+/** Runs the checks that need only a history, such as a saved one. */
 export function judgeHistory(operations: readonly Operation[]): readonly Verdict[] {
   const settings = operations.filter(({ kind }) => kind.endsWith('Setting')) as readonly SettingOperation[];
   const topics = topicsOf(operations);

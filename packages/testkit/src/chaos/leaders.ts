@@ -11,7 +11,7 @@ import type { Cluster, Seat } from './cluster.ts';
 const everyMs = 200;
 const timeoutMs = 500;
 
-/** What a controller says of itself. */
+/** The state that a controller reports about itself. */
 export interface ControllerView {
   readonly leaderId: number;
   readonly term: number;
@@ -20,10 +20,10 @@ export interface ControllerView {
   readonly state: string;
 }
 
-/** Terms and their leaders. Whoever is named first for a term stays. */
+/** Maps terms to their leaders, keeping the first leader reported for each term. */
 export class Terms {
   readonly #leaders = new Map<number, number>();
-  /** In words. */
+  /** Describes each conflicting report. */
   readonly findings: string[] = [];
 
   note(term: number, leaderId: number, source: string): void {
@@ -33,12 +33,12 @@ export class Terms {
       this.findings.push(`term ${term} is led by ${known}, but also by ${leaderId} according to ${source}`);
   }
 
-  /** Terms that had a leader. */
+  /** The number of terms that had a leader. */
   get count(): number {
     return this.#leaders.size;
   }
 
-  /** 0: none is known. */
+  /** 0 if no leader is known. */
   get newestLeader(): number {
     return this.#leaders.get(Math.max(...this.#leaders.keys())) ?? 0;
   }
@@ -63,7 +63,7 @@ export class Leaders implements AsyncDisposable {
     return this.#cluster.members.find(({ id }) => id === this.terms.newestLeader);
   }
 
-  /** Throws when it does not answer. */
+  /** Throws if the controller does not respond. */
   async ask(seat: Seat): Promise<ControllerView> {
     const caller = directCaller(this.#pool, urlOf(seat));
     const request = { version: apiVersion };
@@ -78,7 +78,7 @@ export class Leaders implements AsyncDisposable {
     };
   }
 
-  /** Adds what the controllers' logs tell of elections. */
+  /** Adds the elections recorded in the controllers' logs. */
   readLogs(): void {
     for (const seat of this.#cluster.seats) {
       for (const [, id, term] of this.#cluster.readLog(seat).matchAll(/"([0-9a-f]+) became leader at term (\d+)"/g)) {
@@ -99,7 +99,7 @@ export class Leaders implements AsyncDisposable {
       const { leaderId, term } = await this.ask(seat);
       if (leaderId !== 0) this.terms.note(term, leaderId, `controller ${seat.id}`);
     } catch {
-      // Down, paused or cut off: it is asked again.
+      // The controller is down, paused or isolated. The next poll tries again.
     } finally {
       this.#asking.delete(seat);
     }

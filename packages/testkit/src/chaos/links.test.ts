@@ -14,7 +14,7 @@ const rulesOf = (node: string, ...faults: Parameters<typeof rulesetOf>[1]): stri
     .map((line) => line.trim())
     .filter((line) => line.endsWith('drop'));
 
-test('a node without faults drops nothing, and what was there before goes', () => {
+test('a node without faults drops nothing, and its old rules are deleted', () => {
   assert.deepEqual(rulesOf('c1'), []);
   assert.match(
     rulesetOf('c1', [], () => ''),
@@ -22,23 +22,23 @@ test('a node without faults drops nothing, and what was there before goes', () =
   );
 });
 
-test('a cut between nodes holds on arrival, at both ends', () => {
+test('a cut between nodes drops inbound packets at both ends', () => {
   const cut = { cuts: cutBetween(['c1'], ['c2', 'c3']) };
   assert.deepEqual(rulesOf('c1', cut), ['ip saddr 10.0.0.2 drop', 'ip saddr 10.0.0.3 drop']);
   assert.deepEqual(rulesOf('c2', cut), ['ip saddr 10.0.0.1 drop']);
 });
 
-test('one direction alone leaves the other', () => {
+test('a one-way cut leaves the other direction open', () => {
   const cut = { cuts: cutToward(['c2'], ['c1']) };
   assert.deepEqual([rulesOf('c1', cut), rulesOf('c2', cut)], [['ip saddr 10.0.0.2 drop'], []]);
 });
 
-test('what goes to clients is dropped when it leaves', () => {
+test('packets to clients are dropped on departure', () => {
   const cut = { cuts: cutBetween(['c1'], [clients]) };
   assert.deepEqual(rulesOf('c1', cut), ['ip saddr 10.0.0.254 drop', 'ip daddr 10.0.0.254 drop']);
 });
 
-test('faults add up, each rule once; losses concern one node, both ways', () => {
+test('faults combine without duplicate rules, and packet loss affects one node in both directions', () => {
   const loss = { losses: [{ node: 'c1', percent: 30 }] };
   const cut = { cuts: cutToward(['c2'], ['c1']) };
   const lossy = 'numgen random mod 100 < 30 drop';

@@ -6,7 +6,7 @@
  * departure.
  */
 
-/** `c1`, `b1`, `gw`; `clients`: everybody on the host itself. */
+/** For example `c1`, `b1` or `gw`. `clients` stands for every process in the host's namespace. */
 export type NodeName = string;
 
 export const clients: NodeName = 'clients';
@@ -18,7 +18,7 @@ export interface Cut {
 
 export interface Loss {
   readonly node: NodeName;
-  /** Of what comes and of what goes, 0 to 100. */
+  /** The share of inbound and outbound packets to drop, from 0 to 100. */
   readonly percent: number;
 }
 
@@ -27,7 +27,7 @@ export interface LinkFault {
   readonly losses?: readonly Loss[];
 }
 
-/** Both directions of every pair of one side and the other. */
+/** Cuts every link between the two sides in both directions. */
 export function cutBetween(one: readonly NodeName[], other: readonly NodeName[]): readonly Cut[] {
   return one.flatMap((left) =>
     other.flatMap((right) => [
@@ -37,12 +37,12 @@ export function cutBetween(one: readonly NodeName[], other: readonly NodeName[])
   );
 }
 
-/** One direction alone. */
+/** Cuts the links in one direction only. */
 export function cutToward(from: readonly NodeName[], to: readonly NodeName[]): readonly Cut[] {
   return from.flatMap((left) => to.map((right) => ({ from: left, to: right })));
 }
 
-/** What nft is to read on this node: it replaces, at one stroke, what was before. */
+/** Returns the nft script that atomically replaces this node's rules. */
 export function rulesetOf(node: NodeName, faults: readonly LinkFault[], addressOf: (node: NodeName) => string): string {
   const cuts = faults.flatMap((fault) => fault.cuts ?? []);
   const losses = faults.flatMap((fault) => fault.losses ?? []).filter((loss) => loss.node === node);

@@ -11,12 +11,12 @@ import type { Recorder } from './recorder.ts';
 import type { TopicNames } from './topic-names.ts';
 
 export interface LoadClientOptions {
-  /** Its number in the history. */
+  /** The client's process number in the history. */
   readonly process: number;
   readonly timeoutMs: number;
   readonly recorder: Recorder;
   readonly names: TopicNames;
-  /** Something that no server should answer. */
+  /** Reports a response that no server should return. */
   readonly onBug: (text: string) => void;
 }
 
@@ -33,12 +33,12 @@ export class LoadClient implements AsyncDisposable {
     return this.#options.process;
   }
 
-  /** Milliseconds that nobody else sets. */
+  /** Returns a unique setting value, in milliseconds. */
   value(): string {
     return String(1_000_000_000 + this.process * 10_000_000 + this.#values++);
   }
 
-  /** The answer, noted; undefined: there was none. */
+  /** Runs and records an operation. Returns its result, or undefined if it had none. */
   async perform<K extends Kind>(caller: Caller, kind: K, input: InputOf<K>): Promise<OutputOf<K> | undefined> {
     const { recorder, timeoutMs, names, onBug } = this.#options;
     const type = operationTypes[kind];

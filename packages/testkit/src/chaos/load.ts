@@ -14,7 +14,7 @@ export interface LoadOptions {
   readonly cluster: Cluster;
   readonly recorder: Recorder;
   readonly random: (name: string) => Random;
-  /** Something that no server should answer. */
+  /** Reports a response that no server should return. */
   readonly onBug: (text: string) => void;
 }
 
@@ -48,13 +48,13 @@ export class Load implements AsyncDisposable {
     this.#running = Promise.all(behaviours);
   }
 
-  /** Begins nothing more; resolves when everything has an answer or has waited long enough. */
+  /** Stops starting operations, and resolves when those in flight have completed or timed out. */
   async stop(): Promise<void> {
     this.#resting.abort();
     await this.#running;
   }
 
-  /** Reads every topic that there ever was, and the setting; it must work. Ids by name. */
+  /** Reads the setting and every topic ever used. The topic reads must succeed. Returns the topic IDs by name. */
   async readAll(): Promise<ReadonlyMap<string, string>> {
     const { cluster, random, onBug } = this.#options;
     const found = new Map<string, string>();

@@ -26,10 +26,10 @@ import { formatSummary, formatVerdicts } from './report.ts';
 import { missingRequirement } from './requirements.ts';
 import { runChaos } from './run.ts';
 
-/** The history of a run is judged in memory. */
+/** Runs are limited because their history is checked in memory. */
 const minutesMax = 60;
 
-/** By scenario. */
+/** The fault names of each scenario. */
 const faultsOf: Readonly<Record<string, readonly string[]>> = {
   controllers: faultKinds,
   fleet: fleetFaultKinds,
@@ -82,7 +82,7 @@ interface Plan {
   readonly run: () => Promise<{ readonly isGood: boolean; readonly lines: readonly string[] }>;
 }
 
-/** A text: what is wrong. */
+/** Returns an error message if the flags are invalid. */
 function planOf(flags: Flags): Plan | string {
   const { scenario } = flags;
   const seed = Number(flags.seed);
@@ -130,7 +130,7 @@ function outOf({ out, seed }: Flags): string {
   return path.resolve(out ?? path.join(os.tmpdir(), `fleetmq-chaos-${seed}`));
 }
 
-/** The first signal ends the run early, in order; the second ends the process, and the reaper cleans up. */
+/** The first signal ends the run gracefully. The second kills the process, and the reaper cleans up. */
 function interrupted(): AbortSignal {
   const controller = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => controller.abort());

@@ -20,19 +20,19 @@ export class Measures {
   readonly #fired = new Map<FaultKind, number>();
   readonly #outages = new Map<string, number[]>();
   readonly #recoveries: number[] = [];
-  /** In words: what took too long. */
+  /** Describes each recovery that took too long. */
   readonly late: string[] = [];
 
   fired(kind: FaultKind): void {
     this.#fired.set(kind, (this.#fired.get(kind) ?? 0) + 1);
   }
 
-  /** The longest time without an acknowledged change once the leader was hit, in ms. */
+  /** Records the longest time without an acknowledged change after the leader was hit. */
   outage(what: string, tookMs: number): void {
     this.#outages.set(what, [...(this.#outages.get(what) ?? []), tookMs]);
   }
 
-  /** From the end of a fault to the next acknowledged change. */
+  /** Records the time from the end of a fault to the next acknowledged change. */
   recovered(kind: FaultKind, { tookMs, boundMs, atMs }: Recovery): void {
     this.#recoveries.push(tookMs);
     if (tookMs <= boundMs) return;
@@ -46,7 +46,7 @@ export class Measures {
     return Object.fromEntries([...this.#fired].sort(([left], [right]) => (left < right ? -1 : 1)));
   }
 
-  /** In ms: per fault of the leader, by name, and of all together. */
+  /** Returns the outage times in ms, for each kind of leader fault and overall. */
   outages(): Readonly<Record<string, Spread>> {
     const sorted = [...this.#outages].sort(([left], [right]) => (left < right ? -1 : 1));
     const each = sorted.map(([what, values]) => [what, spreadOf(values)] as const);
@@ -59,14 +59,14 @@ export class Measures {
   }
 }
 
-/** By the nearest rank. Zeros when there are no values. */
+/** Computes nearest-rank percentiles. Returns zeros if there are no values. */
 export function spreadOf(values: readonly number[]): Spread {
   const sorted = values.toSorted((left, right) => left - right);
   const at = (share: number): number => sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0;
   return { count: sorted.length, p50: at(0.5), p99: at(0.99), max: at(1) };
 }
 
-/** The longest time between two of these ascending moments that touches the interval; it counts from the interval's begin. */
+/** Returns the longest gap between ascending times that overlaps the interval, ignoring any part before `fromMs`. */
 export function longestGap(momentsMs: readonly number[], { fromMs, toMs }: { fromMs: number; toMs: number }): number {
   const within = momentsMs.filter((each) => each > fromMs && each <= toMs);
   const next = momentsMs.find((each) => each > toMs);

@@ -15,7 +15,7 @@ import type { Findings } from './findings.ts';
 const { method } = AdminService;
 const version = apiVersion;
 const callTimeoutMs = 10_000;
-/** Of one exchange, faults and all. */
+/** The time limit for replacing one member, including delays caused by faults. */
 const exchangeMaxMs = 120_000;
 
 export interface MembersOptions {
@@ -39,7 +39,7 @@ export class Members implements AsyncDisposable {
     await this.#pool.close();
   }
 
-  /** One for another. A seat that is held by a fault is left alone. */
+  /** Replaces one member with the spare. Skips seats that a fault holds. */
   async exchange(): Promise<void> {
     const { cluster, announce, findings } = this.#options;
     const deadlineMs = performance.now() + exchangeMaxMs;
@@ -62,7 +62,7 @@ export class Members implements AsyncDisposable {
   }
 
   async #add({ id, host, port }: Seat, deadlineMs: number): Promise<void> {
-    // Repeated with the same disk it changes nothing.
+    // The call is idempotent as long as the controller keeps its disk.
     await this.#until(`controller ${id} is added`, deadlineMs, async () => {
       const request = { version, controllerId: id, host, port };
       await this.#caller.call(method.addController, request, { timeoutMs: callTimeoutMs });
@@ -79,7 +79,7 @@ export class Members implements AsyncDisposable {
     });
   }
 
-  /** Any other member that no fault is at work on. */
+  /** Picks and holds another member that no fault is using. */
   async #hold(added: Seat, deadlineMs: number): Promise<Seat> {
     const { cluster, random } = this.#options;
     let chosen: Seat | undefined;
@@ -99,7 +99,7 @@ export class Members implements AsyncDisposable {
     return controllers.find(({ controllerId }) => controllerId === id);
   }
 
-  /** Whatever refuses it for now: faults go on. */
+  /** Retries after any DomainError, because faults continue in the meantime. */
   async #until(what: string, deadlineMs: number, attempt: () => Promise<boolean>): Promise<void> {
     let last: unknown;
     while (performance.now() < deadlineMs) {
@@ -116,7 +116,9 @@ export class Members implements AsyncDisposable {
   }
 }
 
-/** To whoever is most advanced, or to a voter that chance chooses. What came of it; undefined: nobody could. */
+/**
+ * Transfers leadership to the most up-to-date voter or a random one. Returns a description, or undefined on failure.
+ */
 export async function transferLeadership({ seats, members }: Cluster, random: Random): Promise<string | undefined> {
   await using pool = createClientPool();
   const caller = followingCaller(pool, seats, random);

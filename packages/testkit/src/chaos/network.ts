@@ -9,14 +9,14 @@ import { run } from './command.ts';
 import { clients, type LinkFault, type NodeName, rulesetOf } from './links.ts';
 import type { Slot } from './slot.ts';
 
-/** A burst that may go at once, and the longest that a packet waits before it is dropped. */
+/** The token bucket's burst size, and the longest that a packet waits before it is dropped. */
 const bucket = ['burst', '16kb', 'latency', '400ms'];
 
 export class PrivateNetwork {
   readonly #slot: Slot;
   readonly #nodes: readonly NodeName[];
   readonly #faults = new Map<string, LinkFault>();
-  /** As it was last applied. */
+  /** The ruleset last applied to each node. */
   readonly #rulesets = new Map<NodeName, string>();
   readonly #limited = new Set<NodeName>();
   #applying: Promise<void> = Promise.resolve();
@@ -26,7 +26,7 @@ export class PrivateNetwork {
     this.#nodes = nodes;
   }
 
-  /** At most 200 nodes. It goes with the slot. */
+  /** Creates a network of at most 200 nodes, which is removed with the slot. */
   static async create(slot: Slot, nodes: readonly NodeName[]): Promise<PrivateNetwork> {
     assert(nodes.length <= 200, `${nodes.length} nodes do not fit into a /24`);
     const network = new PrivateNetwork(slot, nodes);
@@ -61,12 +61,15 @@ export class PrivateNetwork {
     return `${subnet}.${position + 1}`;
   }
 
-  /** What a process is started through to live on that node. It sees the host's mounts, not a copy that would keep them busy. */
+  /**
+   * Returns the command prefix that runs a process on this node. The process shares the host's mounts, because a copy
+   * would keep them busy.
+   */
   through(node: NodeName): readonly string[] {
     return ['nsenter', `--net=/var/run/netns/${this.#namespaceOf(node)}`];
   }
 
-  /** Resolves when it holds on all nodes. */
+  /** Resolves when the fault is in effect on all nodes. */
   inject(name: string, fault: LinkFault): Promise<void> {
     this.#faults.set(name, fault);
     return this.#apply();
@@ -82,7 +85,7 @@ export class PrivateNetwork {
     return this.#apply();
   }
 
-  /** What the node sends and what it is sent is held to so many bytes per second each, until `unlimit`. */
+  /** Limits the node's bandwidth in each direction until `unlimit` is called. */
   async limit(node: NodeName, bytesPerSecond: number): Promise<void> {
     this.#limited.add(node);
     const rate = ['root', 'tbf', 'rate', `${Math.round(bytesPerSecond)}bps`, ...bucket];
@@ -98,7 +101,7 @@ export class PrivateNetwork {
     return this.#limited.has(node);
   }
 
-  /** Traffic is shaped where it leaves: the node's own end of its link, and the bridge's. */
+  /** tc shapes only egress traffic, so this configures both the node's end of the link and the bridge's. */
   async #shape(node: NodeName, verb: string, discipline: readonly string[]): Promise<void> {
     const name = this.#namespaceOf(node);
     await run('tc', ['-netns', name, 'qdisc', verb, 'dev', 'eth0', ...discipline]);
@@ -114,7 +117,7 @@ export class PrivateNetwork {
     return `${this.#slot.prefix}-${node}`;
   }
 
-  /** One after the other: two faults may come at once. */
+  /** Serializes updates, because two faults may start at once. */
   #apply(): Promise<void> {
     this.#applying = this.#applying.then(async () => {
       const faults = [...this.#faults.values()];

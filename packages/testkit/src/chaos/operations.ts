@@ -18,18 +18,18 @@ export type OutputOf<K extends Kind> = Exclude<Extract<Checked, { kind: K }>['ou
 
 export interface OperationType<K extends Kind> {
   readonly call: (caller: Caller, input: InputOf<K>, options: CallOptions) => Promise<OutputOf<K>>;
-  /** Refusals that are answers. */
+  /** The error codes that count as results. */
   readonly refusals: readonly ErrorName[];
-  /** Repeating it does no harm. */
+  /** Whether the operation is read-only, and so safe to retry. */
   readonly isRead?: boolean;
-  /** Codes that leave open whether it was done, beside those that always do. */
+  /** Additional error codes that leave this operation's outcome unknown. */
   readonly unknown?: readonly ErrorName[];
 }
 
 const version = apiVersion;
 const admin = AdminService.method;
 const cluster = ControllerBrokerService.method;
-/** The setting that topics and the cluster have a value of. */
+/** A setting that exists at both the topic and the cluster level. */
 const setting = 'retention.ms';
 
 interface Versioned {
@@ -48,7 +48,7 @@ export const operationTypes: { readonly [K in Kind]: OperationType<K> } = {
       return { topicId: answer.topic?.topicId ?? '', ...versionOf(answer) };
     },
     refusals: ['TOPIC_ALREADY_EXISTS'],
-    // It was made, and deleted before the answer was written.
+    // The topic was created, but deleted before the response was built.
     unknown: ['TOPIC_NOT_FOUND'],
   },
   deleteTopic: {

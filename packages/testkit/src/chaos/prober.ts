@@ -31,7 +31,7 @@ export class Prober implements AsyncDisposable {
   readonly #timer: NodeJS.Timeout;
   #value = 1_000;
   #last: Acknowledgment | undefined;
-  /** When acknowledgments came, ascending. */
+  /** The acknowledgment times, in ascending order. */
   readonly answeredMs: number[] = [];
   /** By controller id: when the newest acknowledged change was sent. */
   readonly lastSentMs: Map<number, number> = new Map();
@@ -42,7 +42,7 @@ export class Prober implements AsyncDisposable {
     }, everyMs);
   }
 
-  /** Makes its topic first. */
+  /** Creates the probe topic and starts probing. */
   static async start(cluster: Cluster): Promise<Prober> {
     await using pool = createClientPool();
     const caller = followingCaller(pool, cluster.seats, seededRandom(1));
@@ -51,7 +51,7 @@ export class Prober implements AsyncDisposable {
     return new Prober(cluster);
   }
 
-  /** The first acknowledgment of a change that was sent after this moment; undefined: none came in time. */
+  /** Resolves with the first acknowledgment of a change sent after `sinceMs`, or with undefined on a timeout. */
   nextAfter(sinceMs: number, withinMs: number): Promise<Acknowledgment | undefined> {
     if (this.#last !== undefined && this.#last.sentMs > sinceMs) return Promise.resolve(this.#last);
     return new Promise((resolve) => {
@@ -77,7 +77,7 @@ export class Prober implements AsyncDisposable {
     try {
       await directCaller(this.#pool, urlOf(seat)).call(AdminService.method.alterTopicConfig, request, { timeoutMs });
     } catch {
-      return; // Another one, or a later one, works.
+      return; // Another controller, or a later probe, will succeed.
     }
     this.#last = { seat, sentMs, answeredMs: performance.now() };
     this.answeredMs.push(this.#last.answeredMs);

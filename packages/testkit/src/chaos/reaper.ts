@@ -8,7 +8,7 @@ const number = Number(process.argv[2]);
 process.stdin.resume();
 process.stdin.once('close', () => void reap());
 
-/** Unless another run has the slot by now, which has emptied it first. */
+/** Cleans up the slot, unless another run has claimed it and so has already done that. */
 async function reap(): Promise<void> {
   const lock = await lockSlot(number);
   if (lock !== undefined) await emptySlot(number);

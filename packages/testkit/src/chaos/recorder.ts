@@ -10,7 +10,7 @@ export class Recorder implements AsyncDisposable {
   readonly #events: HistoryEvent[] = [];
   readonly #file: fs.WriteStream;
 
-  /** `path` is written anew. */
+  /** Overwrites the file at `path`. */
   constructor(path: string) {
     this.#file = fs.createWriteStream(path);
   }
@@ -22,7 +22,7 @@ export class Recorder implements AsyncDisposable {
     this.#file.write(`${formatEvent(whole)}\n`);
   }
 
-  /** By the moment of their call. */
+  /** Returns the operations in invocation order. */
   operations(): readonly Operation[] {
     return operationsOf(this.#events);
   }

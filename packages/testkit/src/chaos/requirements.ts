@@ -2,17 +2,17 @@
 import { run } from './command.ts';
 import { rulesetOf } from './links.ts';
 
-/** By program: the package that brings it. */
+/** Maps each program to the package that provides it. */
 type Packages = Readonly<Record<string, string>>;
 
 const common: Packages = { ip: 'iproute2', nft: 'nftables', mount: 'mount', nsenter: 'util-linux' };
 
-/** What is missing, and how to get it; undefined: nothing. */
+/** Describes a missing requirement and how to install it. Returns undefined if all are met. */
 export async function missingRequirement(): Promise<string | undefined> {
   return (await missingBasics({ strace: 'strace' })) ?? (await whyNoTracing());
 }
 
-/** Of private networks alone, and of more programs. */
+/** Checks the requirements of private networks, and the programs in `more`. */
 export async function missingBasics(more: Packages): Promise<string | undefined> {
   if (process.platform !== 'linux') return `network namespaces require Linux, and this is ${process.platform}`;
   if (process.getuid?.() !== 0) return 'network namespaces and private disks require root';

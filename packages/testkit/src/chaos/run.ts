@@ -25,22 +25,22 @@ import { Recorder } from './recorder.ts';
 import { inSlot, type Slot } from './slot.ts';
 
 export interface ChaosOptions {
-  /** Chooses faults and operations; what the machine makes of them it does not. */
+  /** Determines the faults and operations, but not their timing or outcomes. */
   readonly seed: number;
   /** 3 or 5. */
   readonly controllers: number;
   /** Length of the phase with faults. Ignored with `faults`. */
   readonly minutes: number;
-  /** These, one after the other, instead of faults that are drawn; and no change of the members. */
+  /** Runs these faults in order instead of random ones, without membership changes. */
   readonly faults?: readonly FaultKind[];
-  /** Folder for `history.jsonl`, `summary.json` and, when something was found, the logs. Is made. */
+  /** The directory for `history.jsonl`, `summary.json` and, after a finding, the logs. It is created if needed. */
   readonly out: string;
-  /** Longest a fault lasts. Default: as long as it was meant to, a pause up to 30 s. */
+  /** Caps the duration of a fault. By default, each lasts as long as planned (up to 30 s for a pause). */
   readonly lastsMaxMs?: number;
-  /** What a busy machine may be late beyond the bound of a recovery. Default 0. */
+  /** The extra recovery time allowed for a busy machine. Default 0. */
   readonly slackMs?: number;
   readonly print: (line: string) => void;
-  /** Ends the run early: it is healed and judged as it is. */
+  /** Ends the run early. The cluster is still healed and checked. */
   readonly signal?: AbortSignal;
 }
 
@@ -116,7 +116,7 @@ async function runIn(slot: Slot, options: ChaosOptions, findings: Findings) {
   };
 }
 
-/** Until the time is over, or the listed faults are through. Errors of the harness itself end the run. */
+/** Injects faults until the time is up or the listed faults have run. An error in the harness ends the run. */
 async function breakThings(options: ChaosOptions, series: SeriesOptions): Promise<void> {
   const { faults, controllers, minutes, seed } = options;
   const ending = new AbortController();
@@ -129,7 +129,7 @@ async function breakThings(options: ChaosOptions, series: SeriesOptions): Promis
   }
   const timer = setTimeout(() => ending.abort(), minutes * 60_000);
   const random = streamsOf(seed);
-  // Five controllers bear two faults at a time.
+  // Five controllers tolerate two concurrent faults.
   const drawn = Array.from({ length: controllers >= 5 ? 2 : 1 }, (_, number) => {
     return runDrawnFaults({ ...series, random: random(`faults ${number}`) }, faultKinds, signal);
   });
@@ -141,7 +141,7 @@ async function breakThings(options: ChaosOptions, series: SeriesOptions): Promis
   }
 }
 
-/** An exchange that does not come about is a finding. */
+/** Replaces members periodically. A replacement that does not complete is a finding. */
 async function exchangeMembers(
   series: SeriesOptions,
   random: SeriesOptions['random'],
@@ -169,7 +169,7 @@ async function healAll(cluster: Cluster, network: PrivateNetwork): Promise<void>
   }
 }
 
-/** When something was found, or FLEETMQ_KEEP_DATA is set. */
+/** Saves the logs if there was a finding or FLEETMQ_KEEP_DATA is set. */
 function keepLogs({ logFolder }: Cluster, findings: Findings, out: string): void {
   const isWanted = findings.all.length > 0 || process.env['FLEETMQ_KEEP_DATA'] !== undefined;
   if (isWanted) fs.cpSync(logFolder, path.join(out, 'logs'), { recursive: true });

@@ -15,7 +15,7 @@ import { claimSlot, leftoversOf } from './slot.ts';
 const missing = await missingRequirement();
 
 describe('slots', { skip: missing ?? false, timeout: 60_000 }, () => {
-  test('two runs do not share one, and each leaves nothing behind', async () => {
+  test('two runs get different slots and leave nothing behind', async () => {
     const prefixes: string[] = [];
     {
       await using one = await claimSlot();
@@ -47,7 +47,7 @@ describe('slots', { skip: missing ?? false, timeout: 60_000 }, () => {
     assert.doesNotMatch(await rules(), /drop/);
   });
 
-  test('what a killed run leaves is removed without it', async () => {
+  test('the reaper cleans up after a killed run', async () => {
     const entryPoint = fileURLToPath(new URL('./testing/slot.ts', import.meta.url));
     const child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', entryPoint], {
       stdio: ['ignore', 'pipe', 'inherit'],

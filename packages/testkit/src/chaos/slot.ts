@@ -23,15 +23,15 @@ const endsWithinMs = 10_000;
 
 export interface Slot extends AsyncDisposable {
   readonly number: number;
-  /** Of all names: `fmq3`. */
+  /** The prefix of all resource names, such as `fmq3`. */
   readonly prefix: string;
-  /** Goes with the slot. */
+  /** A temporary directory that is removed with the slot. */
   readonly folder: string;
-  /** What could not be removed, once it has been disposed of. */
+  /** The resources that disposal could not remove. */
   readonly leftovers: readonly string[];
 }
 
-/** The first free slot, emptied. LIMIT_EXCEEDED when all are in use. */
+/** Claims and cleans the first free slot. Throws LIMIT_EXCEEDED if all are in use. */
 export async function claimSlot(): Promise<Slot> {
   for (let number = 0; number < slots; number++) {
     const lock = await lockSlot(number);
@@ -60,7 +60,7 @@ export async function claimSlot(): Promise<Slot> {
   );
 }
 
-/** Runs in a slot of its own; what is left behind is a finding. */
+/** Runs `body` in its own slot. Each leaked resource is a finding. */
 export async function inSlot<Result>(findings: Findings, body: (slot: Slot) => Promise<Result>): Promise<Result> {
   await using slot = await claimSlot();
   const result = await body(slot);
@@ -69,7 +69,7 @@ export async function inSlot<Result>(findings: Findings, body: (slot: Slot) => P
   return result;
 }
 
-/** Undefined when another process has it. */
+/** Resolves with undefined if another process holds the lock. */
 export function lockSlot(number: number): Promise<net.Server | undefined> {
   const server = net.createServer((socket) => socket.destroy());
   return new Promise((resolve) => {
@@ -78,7 +78,7 @@ export function lockSlot(number: number): Promise<net.Server | undefined> {
   });
 }
 
-/** Removes everything that has the slot's name. For whoever holds the lock. */
+/** Removes everything that has the slot's prefix. The caller must hold the lock. */
 export async function emptySlot(number: number): Promise<void> {
   const prefix = prefixOf(number);
   const namespaces = await namespacesOf(prefix);
@@ -92,7 +92,7 @@ export async function emptySlot(number: number): Promise<void> {
   }
 }
 
-/** What there is of a slot. */
+/** Lists a slot's existing resources. */
 export async function leftoversOf({ prefix }: Pick<Slot, 'prefix'>): Promise<readonly string[]> {
   const folders = fs.readdirSync(os.tmpdir()).filter((name) => name.startsWith(`${prefix}-`));
   return [
@@ -113,7 +113,7 @@ async function namespacesOf(prefix: string): Promise<readonly string[]> {
   return lines.map((line) => line.split(' ')[0] as string).filter((name) => name.startsWith(`${prefix}-`));
 }
 
-/** The end of the clients; and, of a network that was left half made, anything else. */
+/** Lists the clients' end of the veth pair, and any links left by a partially created network. */
 async function linksOf(prefix: string): Promise<readonly string[]> {
   const links = JSON.parse((await run('ip', ['-json', 'link', 'show'])) || '[]') as { readonly ifname: string }[];
   return links.map(({ ifname }) => ifname).filter((name) => name === prefix || name.startsWith(`${prefix}-`));
@@ -129,18 +129,18 @@ function mountsOf(prefix: string): readonly string[] {
   return own.map(([, target]) => target).reverse();
 }
 
-/** `/dev/loop3`: attached to files in the slot's folder. */
+/** Lists the loop devices, such as `/dev/loop3`, that are attached to files in the slot's directory. */
 function loopsOf(prefix: string): readonly string[] {
   return loopsOn(path.join(os.tmpdir(), `${prefix}-`));
 }
 
-/** Loop devices of files whose path begins so. */
+/** Lists the loop devices whose backing file's path starts with `inside`. */
 export function loopsOn(inside: string): readonly string[] {
   const loops = fs.readdirSync('/sys/block').filter((name) => name.startsWith('loop'));
   return loops.filter((name) => backingFileOf(name).startsWith(inside)).map((name) => `/dev/${name}`);
 }
 
-/** Empty when it has none, or is gone by now. */
+/** Returns an empty string if the device has no backing file or no longer exists. */
 function backingFileOf(loop: string): string {
   try {
     return fs.readFileSync(`/sys/block/${loop}/loop/backing_file`, 'utf8').trim();
@@ -149,7 +149,7 @@ function backingFileOf(loop: string): string {
   }
 }
 
-/** The kernel lets them go by itself once their last user has: so one that is gone meanwhile is no failure. */
+/** The kernel detaches a loop device when its last user closes it, so a missing device is not an error. */
 async function detachLoops(prefix: string): Promise<void> {
   const deadlineMs = performance.now() + endsWithinMs;
   for (let loops = loopsOf(prefix); loops.length > 0; loops = loopsOf(prefix)) {
@@ -168,7 +168,7 @@ async function endProcesses(namespace: string): Promise<void> {
       try {
         process.kill(Number(pid), 'SIGKILL');
       } catch {
-        // It has ended by itself.
+        // The process has already exited.
       }
     }
     if (performance.now() > deadlineMs)
@@ -177,7 +177,7 @@ async function endProcesses(namespace: string): Promise<void> {
   }
 }
 
-/** A process that empties the slot once its stdin ends, which is when this one does. */
+/** Starts a process that cleans up the slot when its stdin closes, which happens when this process exits. */
 function startReaper(number: number): () => void {
   const entryPoint = fileURLToPath(new URL('./reaper.ts', import.meta.url));
   const reaper = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', entryPoint, String(number)], {

@@ -6,13 +6,13 @@ import type { Slot } from './slot.ts';
 
 const ballast = 'ballast';
 
-/** It goes with the slot. `target` is made. */
+/** Creates `target` and mounts the disk there. The disk is removed with the slot. */
 export async function mountSmallDisk(slot: Slot, target: string, sizeMiB: number): Promise<void> {
   fs.mkdirSync(target, { recursive: true });
   await run('mount', ['-t', 'tmpfs', '-o', `size=${sizeMiB}m`, `${slot.prefix}-disk`, target]);
 }
 
-/** Until so many bytes are left. */
+/** Fills the disk until only `leaveBytes` are free. */
 export function fillDisk(target: string, leaveBytes: number): void {
   const file = fs.openSync(path.join(target, ballast), 'w');
   const chunk = Buffer.alloc(64 * 1024, 1);
@@ -24,7 +24,7 @@ export function fillDisk(target: string, leaveBytes: number): void {
       fs.writeSync(file, chunk, 0, Math.min(chunk.length, freeBytes));
     }
   } catch (error) {
-    // Others write here, too: somebody has taken the rest.
+    // Another writer may have used the remaining space.
     if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
   } finally {
     fs.closeSync(file);

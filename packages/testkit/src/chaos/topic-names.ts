@@ -6,7 +6,7 @@ import type { Random } from '@fleetmq/shared';
 
 const slots = 10;
 const operationsMax = 800;
-/** Operations of unknown outcome make every later answer ambiguous. */
+/** Operations with an unknown outcome make every later response ambiguous. */
 const unknownMax = 25;
 
 interface Used {
@@ -34,7 +34,7 @@ export class TopicNames {
     return name;
   }
 
-  /** One that is given out only once. */
+  /** Registers a name without adding it to the rotation. */
   add(name: string): string {
     this.all.push(name);
     return name;

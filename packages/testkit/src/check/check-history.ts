@@ -4,9 +4,9 @@ import { checkLinearizable, type Verdict, type Violation } from './linearizable.
 import type { Model } from './model.ts';
 
 export interface CheckOptions {
-  /** Of the model, per key. Default 20,000,000. */
+  /** The maximum number of model steps per key. Default 20,000,000. */
   readonly stepsMax?: number;
-  /** Per key. Default 60 s. */
+  /** The time limit per key. Default 60 s. */
   readonly timeMaxMs?: number;
   /** The monotonic clock. */
   readonly nowMs: () => number;
@@ -16,7 +16,7 @@ export interface HistoryReport {
   readonly keys: number;
   readonly operations: number;
   readonly steps: number;
-  /** One text per key. */
+  /** One description for each key that is not linearizable. */
   readonly violations: readonly string[];
   /** Keys whose search took too long. */
   readonly gaveUp: readonly string[];
@@ -45,7 +45,7 @@ export function checkHistory<State, Op extends Operation>(
   return { keys: byKey.size, operations: operations.length, steps, violations, gaveUp };
 }
 
-/** What cannot be, what was possible before it, and what else was going on. */
+/** Describes the impossible response, the possible states before it, and the concurrent operations. */
 function describeViolation<State, Op extends Operation>(
   model: Model<State, Op>,
   key: string,

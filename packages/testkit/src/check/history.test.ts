@@ -13,11 +13,11 @@ const events: readonly HistoryEvent[] = [
 ];
 
 describe('history', () => {
-  test('a file holds what was recorded', () => {
+  test('events round-trip through the file format', () => {
     assert.deepEqual(parseEvents(`${events.map(formatEvent).join('\n')}\n`), events);
   });
 
-  test('calls and answers become operations; without an answer the outcome is unknown', () => {
+  test('pairs calls with responses, and a call without one has an unknown outcome', () => {
     const rows = operationsOf(events).map(({ process, kind, outcome, output, invokedMs, returnedMs }) => {
       return [process, kind, outcome, output, invokedMs, returnedMs];
     });
@@ -30,7 +30,7 @@ describe('history', () => {
     ]);
   });
 
-  test('what is no history is refused, with the line', () => {
+  test('rejects a malformed history and reports the line', () => {
     const invoke = '{"type":"invoke","process":1,"timeMs":0,"kind":"read"}';
     for (const [text, message] of [
       ['{', /line 1 is not valid JSON/],

@@ -15,7 +15,7 @@ export interface Operation {
   readonly process: number;
   readonly kind: string;
   readonly input: unknown;
-  /** Of `ok` alone. */
+  /** Set only if the outcome is `ok`. */
   readonly output: unknown;
   readonly outcome: Outcome;
   readonly invokedMs: number;
@@ -23,7 +23,7 @@ export interface Operation {
   readonly returnedMs: number;
 }
 
-/** The operations of a table of calls: a union that is told apart by `kind`. `output` is undefined unless the outcome is `ok`. */
+/** Turns a table of calls into a union discriminated by `kind`. `output` is undefined unless the outcome is `ok`. */
 export type OperationOf<Calls extends { readonly [Kind in keyof Calls]: CallType }> = {
   readonly [Kind in keyof Calls & string]: Omit<Operation, keyof CallType | 'kind'> & {
     readonly kind: Kind;
@@ -42,25 +42,28 @@ export interface HistoryEvent {
   readonly process: number;
   readonly timeMs: number;
   readonly kind: string;
-  /** Of `invoke`. */
+  /** Set for `invoke`. */
   readonly input?: unknown;
-  /** Of `ok`. */
+  /** Set for `ok`. */
   readonly output?: unknown;
-  /** Of `fail` and `info`: why, for people. */
+  /** A human-readable reason for `fail` or `info`. */
   readonly error?: string;
 }
 
-/** One line, without its end. */
+/** Returns one line, without a trailing newline. */
 export function formatEvent(event: HistoryEvent): string {
   return JSON.stringify(event);
 }
 
-/** The events of a file. INVALID_REQUEST with the number of the first line that is no event; empty lines are skipped. */
+/** Parses a file, skipping empty lines. Throws INVALID_REQUEST with the number of the first invalid line. */
 export function parseEvents(text: string): readonly HistoryEvent[] {
   return text.split('\n').flatMap((line, position) => (line.trim() === '' ? [] : [parseEvent(line, position + 1)]));
 }
 
-/** By the moment of their call. INVALID_REQUEST when a process does two things at a time, or answers what nobody asked. */
+/**
+ * Pairs events into operations, in invocation order. Throws INVALID_REQUEST if a process has overlapping calls, or a
+ * response without a call.
+ */
 export function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
   const open = new Map<number, HistoryEvent>();
   const operations: Operation[] = [];

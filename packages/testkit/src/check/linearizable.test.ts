@@ -19,7 +19,7 @@ import { topicModel } from './topics.ts';
 
 const limits: SearchLimits = { stepsMax: 10_000_000, hasTime: () => true };
 const key = 'x';
-/** The clock stands still, so only the step limit ends a search. */
+/** The clock is frozen, so only the step limit ends a search. */
 const nowMs = () => 0;
 
 type Times = readonly [number, number?];
@@ -35,10 +35,10 @@ const verdictOf = (operations: readonly RegisterOperation[]) => {
   return checkLinearizable(registerModel, byCall, limits);
 };
 
-describe('registers by hand', () => {
+describe('example register histories', () => {
   const good: Record<string, readonly RegisterOperation[]> = {
-    'nothing at all': [],
-    'one after the other': [write([0, 1], 1), read([2, 3], 1)],
+    'an empty history': [],
+    'sequential operations': [write([0, 1], 1), read([2, 3], 1)],
     'a read during a write may see it or not': [write([0, 9], 1), read([1, 2], null), read([3, 4], 1)],
     'two concurrent writes, in the order that the reads show': [
       write([0, 9], 1),
@@ -52,9 +52,14 @@ describe('registers by hand', () => {
       read([3, 4], 2),
       read([5, 6], 1),
     ],
-    'a write of unknown outcome that never does': [write([0, 1], 1), write([2], 2), read([3, 4], 1), read([90, 91], 1)],
+    'a write of unknown outcome that never takes effect': [
+      write([0, 1], 1),
+      write([2], 2),
+      read([3, 4], 1),
+      read([90, 91], 1),
+    ],
     'an unknown compare-and-set explains the value': [write([0, 1], 1), swap([2], 1, 2, undefined), read([3, 4], 2)],
-    'what touches is concurrent': [write([0, 1], 1), read([1, 2], null)],
+    'operations that share an endpoint are concurrent': [write([0, 1], 1), read([1, 2], null)],
     'one of two compare-and-sets wins': [swap([0, 5], null, 1, true), swap([0, 5], null, 2, false), read([6, 7], 1)],
   };
   for (const [name, operations] of Object.entries(good)) {
@@ -81,13 +86,13 @@ describe('registers by hand', () => {
     test(name, () => assert.equal(verdictOf(operations).kind, 'violation'));
   }
 
-  test('what failed did not happen', () => {
+  test('a failed operation has no effect', () => {
     const failed = { ...write([0, 1], 1), outcome: 'fail' as const };
     assert.equal(verdictOf([failed, read([2, 3], null)]).kind, 'linearizable');
     assert.equal(verdictOf([failed, read([2, 3], 1)]).kind, 'violation');
   });
 
-  test('a violation names the first answer that cannot be, what it could have been, and what was open', () => {
+  test('a violation reports the first impossible response, the possible states and the open operations', () => {
     const later = [read([20, 21], 5), write([22, 23], 6)];
     const operations = [write([0, 1], 1), write([2, 3], 2), write([4], 3), read([5, 9], 1), ...later];
     const verdict = verdictOf(operations);
@@ -108,7 +113,7 @@ describe('registers by hand', () => {
     );
   });
 
-  test('gives up when its work or its time is over', () => {
+  test('gives up at the step limit or the time limit', () => {
     const operations = atomicRegisterHistory({ seed: 1, operations: 2_000, processes: 5, keys: 1, unknownRate: 0 });
     assert.equal(checkLinearizable(registerModel, operations, { ...limits, stepsMax: 100 }).kind, 'gave-up');
     assert.equal(checkLinearizable(registerModel, operations, { ...limits, hasTime: () => false }).kind, 'gave-up');
@@ -117,7 +122,7 @@ describe('registers by hand', () => {
   });
 });
 
-describe('against every order there is', () => {
+describe('compared with a brute-force search', () => {
   const agree = <State, Op extends Operation>(model: Model<State, Op>, operations: readonly Op[]): void => {
     const expected = isLinearizable(model, operations) ? 'linearizable' : 'violation';
     assert.equal(checkLinearizable(model, operations, limits).kind, expected);
@@ -130,20 +135,20 @@ describe('against every order there is', () => {
     );
   });
 
-  test('arbitrary small histories of the setting, where values that nobody reads are left out', () => {
+  test('arbitrary small histories of the setting, with unread values pruned', () => {
     fc.assert(
       fc.property(anySettingHistory, (operations) => agree(settingModel(operations), operations)),
       { numRuns: 3_000 },
     );
   });
 
-  test('the shortest wrong prefix is named', () => {
+  test('reports the shortest non-linearizable prefix', () => {
     fc.assert(
       fc.property(anyRegisterHistory, (operations) => {
         const verdict = checkLinearizable(registerModel, operations, limits);
         if (verdict.kind !== 'violation') return;
         const { operation: wrong } = verdict.violation;
-        // What is answered later may have taken effect, with just that answer.
+        // An operation that returns later may already have taken effect, but only with that response.
         const cutAt = (isKnown: (returnedMs: number) => boolean) =>
           operations
             .filter(({ invokedMs }) => invokedMs <= wrong.returnedMs)
@@ -173,7 +178,7 @@ describe('against every order there is', () => {
 
   const small = { operations: 8, processes: 3, keys: 1, unknownRate: 0.2 };
 
-  test('an answer that is changed is found', () => {
+  test('detects an altered response', () => {
     let found = 0;
     for (let seed = 1; seed <= 400; seed++) {
       const operations = atomicTopicHistory({ ...small, seed });
@@ -192,8 +197,8 @@ describe('against every order there is', () => {
   });
 });
 
-describe('what an atomic object answers', () => {
-  test('is linearizable, with answers that are lost and effects that come late', () => {
+describe('histories of an atomic object', () => {
+  test('are linearizable despite lost responses and delayed effects', () => {
     for (let seed = 1; seed <= 100; seed++) {
       const options = { seed, operations: 300, processes: 6, keys: 2, unknownRate: 0.05 };
       const registers = checkHistory(registerModel, atomicRegisterHistory(options), { nowMs });

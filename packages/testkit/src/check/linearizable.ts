@@ -16,9 +16,9 @@ import type { Operation } from './history.ts';
 import type { Model } from './model.ts';
 
 export interface SearchLimits {
-  /** Steps of the model. */
+  /** The maximum number of model steps. */
   readonly stepsMax: number;
-  /** Asked now and then; false ends the search. */
+  /** Polled periodically. Returning false ends the search. */
   readonly hasTime: () => boolean;
 }
 
@@ -28,34 +28,34 @@ export type Verdict<State, Op> =
   | { readonly kind: 'gave-up'; readonly steps: number };
 
 export interface Violation<State, Op> {
-  /** The answer that cannot be. Whatever was called later has no part in it. */
+  /** The operation whose response is impossible. Operations invoked after that response play no part. */
   readonly operation: Op;
-  /** Operations up to and with it, of those that were called before it was answered. */
+  /** The number of operations invoked by the time of that response, including this one. */
   readonly prefixLength: number;
-  /** Every way in which all answers before it were possible; equal states once, at most 5. */
+  /** The valid orders of all earlier responses: one for each distinct state, and at most 5. */
   readonly before: readonly PartialOrder<State, Op>[];
-  /** Called, and not answered by then; of unknown outcome included. */
+  /** The operations still in flight at that point, including those with an unknown outcome. */
   readonly open: readonly Op[];
 }
 
 export interface PartialOrder<State, Op> {
   readonly state: State;
-  /** What took effect last, oldest first; at most 8. */
+  /** The last operations to take effect, oldest first and at most 8. */
   readonly last: readonly Op[];
 }
 
-/** A state, and how it came about. */
+/** A state, and the path that led to it. */
 interface Configuration<State> {
   readonly state: State;
-  /** Of the state and of `placed`. */
+  /** A key that identifies the state and `placed`. */
   readonly identity: string;
-  /** Operations that took effect and have an answer to come, ascending. */
+  /** The operations that have taken effect but not yet returned, in ascending order. */
   readonly placed: readonly number[];
-  /** Operations of unknown outcome that took effect, as bits, and how many these are. */
+  /** A bit set of the unknown-outcome operations that have taken effect. `spentCount` is its size. */
   readonly spent: bigint;
   readonly spentCount: number;
   readonly previous: Configuration<State> | undefined;
-  /** What took effect last; -1: nothing has. */
+  /** The last operation to take effect, or -1 if there is none. */
   readonly operation: number;
 }
 
@@ -63,7 +63,7 @@ const timeEverySteps = 1_024;
 const alternativesMax = 5;
 const lastMax = 8;
 
-/** Of one key. */
+/** Checks the operations of a single key. */
 export function checkLinearizable<State, Op extends Operation>(
   model: Model<State, Op>,
   operations: readonly Op[],
@@ -81,11 +81,11 @@ class Search<State, Op extends Operation> {
   readonly #model: Model<State, Op>;
   readonly #operations: readonly Op[];
   readonly #limits: SearchLimits;
-  /** Called, with an answer to come. */
+  /** The operations that have been invoked and will return later. */
   readonly #open = new Set<number>();
-  /** Of unknown outcome, called by now, oldest first. Their positions here are their bits in `spent`. */
+  /** The unknown-outcome operations invoked so far, oldest first. Each one's index is its bit in `spent`. */
   readonly #unknown: number[] = [];
-  /** The bits of those that do the same, by what they do. */
+  /** The bits of equivalent operations, grouped by their effect. */
   readonly #alike = new Map<string, bigint[]>();
   #frontier: readonly Configuration<State>[];
   #hasGivenUp = false;
@@ -112,7 +112,7 @@ class Search<State, Op extends Operation> {
     this.#unknown.push(operation);
   }
 
-  /** Whether the answer is possible. */
+  /** Advances past an operation's response, and returns whether that response is possible. */
   answer(due: number): boolean {
     const survivors = new Minimal<State>();
     const levels = new Levels<State>();
@@ -133,7 +133,7 @@ class Search<State, Op extends Operation> {
     return true;
   }
 
-  /** After `answer` has said no. */
+  /** Builds the verdict after `answer` has returned false. */
   verdict(due: number): Verdict<State, Op> {
     const { steps } = this;
     if (this.#hasGivenUp) return { kind: 'gave-up', steps };
@@ -184,7 +184,7 @@ class Search<State, Op extends Operation> {
     return this.#hasGivenUp ? undefined : this.#model.step(state, this.#at(operation));
   }
 
-  /** The same, once the answer to what was placed is out. */
+  /** Returns the configuration after the placed operation `due` has returned. */
   #settled(configuration: Configuration<State>, due: number): Configuration<State> {
     const placed = configuration.placed.filter((each) => each !== due);
     return { ...configuration, placed, identity: identityOf(this.#model.identify(configuration.state), placed) };
@@ -204,12 +204,12 @@ class Search<State, Op extends Operation> {
   }
 }
 
-/** Configurations of which none can do what another can, with less spent. */
+/** A set in which no configuration dominates another, by having the same identity and a subset of its `spent`. */
 class Minimal<State> {
   readonly #byIdentity = new Map<string, Configuration<State>[]>();
   size = 0;
 
-  /** False: it was of no use. */
+  /** Returns false if an existing configuration dominates this one. */
   add(configuration: Configuration<State>): boolean {
     const { identity, spent } = configuration;
     const rivals = this.#byIdentity.get(identity) ?? [];
@@ -225,7 +225,7 @@ class Minimal<State> {
   }
 }
 
-/** Hands out each minimal configuration once, those with the least spent first, so that the others need not be looked at. */
+/** Yields each minimal configuration once, lowest `spentCount` first, so that dominated ones can be skipped. */
 class Levels<State> {
   readonly #seen = new Minimal<State>();
   readonly #levels: Configuration<State>[][] = [];
@@ -247,7 +247,7 @@ interface Moment {
   readonly isReturn: boolean;
 }
 
-/** Calls and answers in order. At one moment calls come first: what touches counts as concurrent. */
+/** Orders invocations and responses by time. Invocations win ties, so operations that touch count as concurrent. */
 function momentsOf(operations: readonly Operation[]): readonly Moment[] {
   const moments: Moment[] = [];
   for (const [operation, { outcome, invokedMs, returnedMs }] of operations.entries()) {

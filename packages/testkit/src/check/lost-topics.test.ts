@@ -15,7 +15,7 @@ const create = (times: readonly [number, number?], name: string, topicId?: strin
 const remove = (times: readonly [number, number?], name: string): TopicOperation =>
   of(times, { kind: 'deleteTopic', input: { name }, output: { version } });
 
-test('what was acknowledged and not deleted must exist, under its id', () => {
+test('an acknowledged topic that was not deleted must exist with the same ID', () => {
   const refused = of([7, 8], { kind: 'deleteTopic', input: { name: 'a' }, output: { refused: 'TOPIC_NOT_FOUND' } });
   const expected = expectedTopics([
     create([0, 1], 'a', 'x'),

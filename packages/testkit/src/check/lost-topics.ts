@@ -6,9 +6,9 @@
 import type { TopicOperation } from './topics.ts';
 
 export interface ExpectedTopics {
-  /** Acknowledged creations. */
+  /** The number of acknowledged creations. */
   readonly created: number;
-  /** Name and id. */
+  /** Topic IDs by name. */
   readonly mustExist: ReadonlyMap<string, string>;
 }
 
@@ -29,7 +29,7 @@ export function expectedTopics(operations: readonly TopicOperation[]): ExpectedT
   return { created, mustExist };
 }
 
-/** In words; empty: none is lost. `found`: what a reading at the end has found, by name. */
+/** Describes each lost topic. `found` holds the topic IDs from the final read, by name. */
 export function lostTopics({ mustExist }: ExpectedTopics, found: ReadonlyMap<string, string>): readonly string[] {
   return [...mustExist].flatMap(([name, topicId]) => {
     const foundId = found.get(name);

@@ -5,23 +5,23 @@
 import type { Operation } from './history.ts';
 
 export interface Model<State, Op extends Operation> {
-  /** Operations of different keys do not see each other: each key is checked for itself. */
+  /** Operations on different keys are independent, so each key is checked separately. */
   keyOf(operation: Op): string;
   readonly initial: State;
   /**
-   * The state after the operation took effect in this one. Undefined: it cannot have, with this answer. Without an answer
-   * (`info`) whatever it may have done.
+   * Returns the state after applying the operation, or undefined if its response is impossible in this state. For an
+   * operation without a response (`info`), returns the state that it may have produced.
    */
   step(state: State, operation: Op): State | undefined;
   /**
-   * Of an operation of unknown outcome: what it would do. Equal texts for operations that can stand for each other; undefined
-   * when no answer in the history can tell whether it happened.
+   * Identifies the effect of an operation with an unknown outcome. Interchangeable operations get the same string.
+   * Returns undefined if no response in the history can reveal whether it happened.
    */
   effectOf(operation: Op): string | undefined;
-  /** Equal texts for equal states alone. */
+  /** Returns a string that is equal for two states only if the states are equal. */
   identify(state: State): string;
-  /** For people. */
+  /** Formats a state for a report. */
   describeState(state: State): string;
-  /** What was asked for and answered, for people. */
+  /** Formats an operation's request and response for a report. */
   describe(operation: Op): string;
 }

@@ -10,7 +10,7 @@ interface Keyed {
 interface RegisterCalls {
   readonly read: { readonly input: Keyed; readonly output: number | null };
   readonly write: { readonly input: Keyed & { readonly value: number }; readonly output: null };
-  /** Whether it was set. */
+  /** The output is whether the value was set. */
   readonly compareAndSet: {
     readonly input: Keyed & { readonly expected: number | null; readonly value: number };
     readonly output: boolean;

@@ -22,8 +22,8 @@ const verdictOf = (operations: readonly SettingOperation[]): string =>
     ? 'linearizable'
     : 'violation';
 
-describe('the setting of the cluster', () => {
-  test('a change under a condition finds the value that its caller has read', () => {
+describe('the cluster setting model', () => {
+  test('a conditional update must find the value that its caller read', () => {
     assert.equal(
       verdictOf([read([0, 1], null), change([2, 3], null, 'a'), change([4, 5], 'a', 'b'), read([6, 7], 'b')]),
       'linearizable',
@@ -31,7 +31,7 @@ describe('the setting of the cluster', () => {
     assert.equal(verdictOf([write([0, 1], 'a'), write([2, 3], 'b'), change([4, 5], 'a', 'c')]), 'violation');
   });
 
-  test('of two that expect the same one wins', () => {
+  test('only one of two updates that expect the same value wins', () => {
     assert.equal(
       verdictOf([write([0, 1], 'a'), change([2, 9], 'a', 'b'), change([2, 9], 'a', 'c', false)]),
       'linearizable',
@@ -39,14 +39,14 @@ describe('the setting of the cluster', () => {
     assert.equal(verdictOf([write([0, 1], 'a'), change([2, 9], 'a', 'b'), change([2, 9], 'a', 'c')]), 'violation');
   });
 
-  test('it is refused for a reason alone, and then it changed nothing', () => {
+  test('an update is rejected only on a mismatch, and then changes nothing', () => {
     const refused = change([4, 5], 'a', 'c', false);
     assert.equal(verdictOf([write([0, 1], 'a'), write([2, 3], 'b'), refused, read([6, 7], 'b')]), 'linearizable');
     assert.equal(verdictOf([write([0, 1], 'a'), write([2, 3], 'b'), refused, read([6, 7], 'c')]), 'violation');
     assert.equal(verdictOf([write([0, 1], 'a'), refused]), 'violation');
   });
 
-  test('an unknown write between reading and changing is found when it was read', () => {
+  test('an unknown write that was read invalidates a later update that expects the old value', () => {
     const unknown = of([4], { kind: 'writeSetting', input: { value: 'u' }, output: undefined });
     assert.equal(verdictOf([write([0, 1], 'a'), unknown, change([5, 6], 'a', 'b'), read([7, 8], 'u')]), 'linearizable');
     assert.equal(verdictOf([write([0, 1], 'a'), unknown, read([5, 6], 'u'), change([7, 8], 'a', 'b')]), 'violation');

@@ -14,7 +14,7 @@ interface Versioned {
 interface SettingCalls {
   readonly readSetting: {
     readonly input: Readonly<Record<string, never>>;
-    /** Null: it was never set. */
+    /** The value is null if it was never set. */
     readonly output: Versioned & { readonly value: string | null };
   };
   readonly writeSetting: { readonly input: { readonly value: string }; readonly output: Versioned };
@@ -33,10 +33,10 @@ export type SettingOperation = OperationOf<SettingCalls>;
 
 export type SettingState = string | null;
 
-/** Stands for all values that nobody reads or expects: they cannot be told apart. */
+/** Represents all values that are never read or expected, since they are indistinguishable. */
 const another = 'another';
 
-/** `operations`: the whole history. */
+/** `operations` must be the whole history. */
 export function settingModel(operations: readonly SettingOperation[]): Model<SettingState, SettingOperation> {
   const told = new Set<string | null>();
   for (const { kind, input, output } of operations) {

@@ -39,7 +39,7 @@ const verdictOf = (operations: readonly TopicOperation[]): string => {
 
 describe('topics', () => {
   const good: Record<string, readonly TopicOperation[]> = {
-    'a life': [
+    'a full topic lifecycle': [
       readNothing([0, 1]),
       create([2, 3], 'x'),
       read([4, 5], 'x'),
@@ -56,29 +56,34 @@ describe('topics', () => {
       alter([26, 27], 'w', done),
     ],
     'one of two creations wins': [create([0, 5], 'x'), create([0, 5], exists)],
-    'an unknown creation tells its id later': [
+    'a later read reveals the ID of an unknown creation': [
       create([0]),
       create([1, 2], exists),
       read([3, 4], 'x'),
       read([5, 6], 'x'),
     ],
-    'an unknown creation that comes late': [
+    'an unknown creation takes effect late': [
       create([0]),
       readNothing([1, 2]),
       create([3, 4], 'x'),
       remove([5, 6], done),
       read([7, 8], 'y'),
     ],
-    'an unknown creation that never comes': [create([0]), readNothing([1, 2]), readNothing([80, 81])],
-    'an unknown deletion that comes late': [create([0, 1], 'x'), remove([2]), read([3, 4], 'x'), readNothing([5, 6])],
-    'an unknown change that comes late': [
+    'an unknown creation never takes effect': [create([0]), readNothing([1, 2]), readNothing([80, 81])],
+    'an unknown deletion takes effect late': [create([0, 1], 'x'), remove([2]), read([3, 4], 'x'), readNothing([5, 6])],
+    'an unknown config change takes effect late': [
       create([0, 1], 'x'),
       alter([2], 'v'),
       read([3, 4], 'x'),
       read([5, 6], 'x', 2, 'v'),
     ],
-    'an unknown growth that comes late': [create([0, 1], 'x'), grow([2], 4), read([3, 4], 'x'), read([5, 6], 'x', 4)],
-    'refused, since it was absent for a moment': [
+    'an unknown partition increase takes effect late': [
+      create([0, 1], 'x'),
+      grow([2], 4),
+      read([3, 4], 'x'),
+      read([5, 6], 'x', 4),
+    ],
+    'a change is rejected because the topic was briefly absent': [
       create([0, 1], 'x'),
       remove([2, 9], done),
       alter([3, 8], 'v', notFound),
@@ -91,11 +96,11 @@ describe('topics', () => {
 
   const bad: Record<string, readonly TopicOperation[]> = {
     'created twice': [create([0, 1], 'x'), create([2, 3], 'y')],
-    'created at once, twice': [create([0, 5], 'x'), create([0, 5], 'y')],
+    'created twice concurrently': [create([0, 5], 'x'), create([0, 5], 'y')],
     'a lost topic': [create([0, 1], 'x'), readNothing([2, 3])],
-    'a topic that comes back': [create([0, 1], 'x'), remove([2, 3], done), read([4, 5], 'x')],
-    'another id': [create([0, 1], 'x'), read([2, 3], 'y')],
-    'the unknown id changes': [create([0]), read([1, 2], 'x'), read([3, 4], 'y')],
+    'a deleted topic reappears': [create([0, 1], 'x'), remove([2, 3], done), read([4, 5], 'x')],
+    'a read returns a different ID': [create([0, 1], 'x'), read([2, 3], 'y')],
+    'the ID of an unknown creation changes': [create([0]), read([1, 2], 'x'), read([3, 4], 'y')],
     'an unknown creation has the id of a known one': [
       create([0]),
       read([1, 2], 'x'),
@@ -111,8 +116,8 @@ describe('topics', () => {
     'a lost change': [create([0, 1], 'x'), alter([2, 3], 'v', done), read([4, 5], 'x')],
     'a change seen, then unseen': [create([0, 1], 'x'), alter([2], 'v'), read([3, 4], 'x', 2, 'v'), read([5, 6], 'x')],
     'lost partitions': [create([0, 1], 'x'), grow([2, 3], 4, done), read([4, 5], 'x', 2)],
-    'it had fewer': [create([0, 1], 'x'), grow([2, 3], 4, { refused: 'INVALID_REQUEST' })],
-    'grown to what it had': [create([0, 1], 'x'), grow([2, 3], 2, done)],
+    'a valid partition increase is rejected': [create([0, 1], 'x'), grow([2, 3], 4, { refused: 'INVALID_REQUEST' })],
+    'an increase to the current partition count succeeds': [create([0, 1], 'x'), grow([2, 3], 2, done)],
     'deleted twice': [create([0, 1], 'x'), remove([2, 3], done), remove([4, 5], done)],
   };
   for (const [title, operations] of Object.entries(bad)) {

@@ -13,7 +13,7 @@ interface Named {
   readonly name: string;
 }
 
-/** The answer's metadata version. */
+/** The metadata version of the response. */
 interface Versioned {
   readonly version: number;
 }
@@ -32,7 +32,7 @@ interface TopicCalls {
     readonly input: Named & { readonly value: string };
     readonly output: Versioned | Refusal<'TOPIC_NOT_FOUND'>;
   };
-  /** INVALID_REQUEST: it has as many already. */
+  /** INVALID_REQUEST means that the topic already has at least that many partitions. */
   readonly addPartitions: {
     readonly input: Named & { readonly total: number };
     readonly output: Versioned | Refusal<'TOPIC_NOT_FOUND' | 'INVALID_REQUEST'>;
@@ -46,16 +46,16 @@ interface TopicCalls {
 export interface TopicDescription {
   readonly topicId: string;
   readonly partitions: number;
-  /** Null: the topic has none of its own. */
+  /** Null if the topic does not override the setting. */
   readonly value: string | null;
 }
 
 export type TopicOperation = OperationOf<TopicCalls>;
 
-/** Null: absent. An id of null is not known yet. */
+/** Null if the topic is absent. `topicId` is null while the ID is unknown. */
 export type TopicState = null | (Omit<TopicDescription, 'topicId'> & { readonly topicId: string | null });
 
-/** `operations`: the whole history. */
+/** `operations` must be the whole history. */
 export function topicModel(operations: readonly TopicOperation[]): Model<TopicState, TopicOperation> {
   const answeredIds = idsOfCreations(operations);
   const readValues = valuesOfDescriptions(operations);
@@ -86,7 +86,7 @@ function valuesOfDescriptions(operations: readonly TopicOperation[]): ReadonlySe
   return values;
 }
 
-/** A value that nobody has read may as well never have been set: it stands in nobody's way. */
+/** A value that is never read can be treated as never set, because it affects no other response. */
 function effectOf({ kind, input }: TopicOperation, readValues: ReadonlySet<string | null>): string | undefined {
   switch (kind) {
     case 'createTopic':
@@ -134,7 +134,7 @@ function step(state: TopicState, operation: TopicOperation, answeredIds: Readonl
   }
 }
 
-/** A description changes nothing, but it may be the first to tell an id. */
+/** A description changes nothing, but it may be the first response to reveal an ID. */
 function stepDescription(
   state: TopicState,
   output: TopicCalls['describeTopic']['output'] | undefined,

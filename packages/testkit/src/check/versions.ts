@@ -5,10 +5,10 @@
  */
 import type { Operation } from './history.ts';
 
-/** At most so many are told. */
+/** The maximum number of findings to report. */
 const findingsMax = 10;
 
-/** In words; empty: all is well. Answers without a version count for nothing. */
+/** Returns a description of each violation. Responses without a version are ignored. */
 export function checkVersions(operations: readonly Operation[]): readonly string[] {
   const findings: string[] = [];
   const answers = operations.flatMap((operation) => {

@@ -12,7 +12,7 @@ import { xxHash32 } from './xxhash32.ts';
 export const codecs = { lz4: 1, zstd: 2, snappy: 3 } as const;
 export type CodecName = keyof typeof codecs;
 
-/** The `records` entry of one record with so many zero bytes of value: everything before the zeros. */
+/** Encodes the `records` entry of one record, up to the start of its value of `valueBytes` bytes. */
 function recordHead(valueBytes: number): Buffer {
   const value = Buffer.concat([Buffer.from([0x12]), varint(valueBytes)]);
   return Buffer.concat([Buffer.from([0x3a]), varint(value.length + valueBytes), value]);
@@ -25,7 +25,7 @@ function varint(value: number): Buffer {
   return Buffer.from([...bytes, rest]);
 }
 
-/** `pattern` again and again behind `head`, as the codec says it: about `bytes` in all, for a few bytes carried. */
+/** Encodes `head` followed by repetitions of `pattern`. The small result decompresses to about `bytes`. */
 function repeated(codec: CodecName, head: Buffer, pattern: Buffer, bytes: number): Buffer {
   const times = Math.ceil((bytes - head.length) / pattern.length);
   if (codec === 'zstd') return zstdCompressSync(Buffer.concat([head, Buffer.alloc(times * pattern.length, pattern)]));
@@ -41,8 +41,8 @@ export function zeros(codec: CodecName, bytes: number): Buffer {
 }
 
 /**
- * What is carried is allowed to become 256 times as much, and zstd makes next to nothing of zeros: the worst that gets through
- * carries so much that cannot be compressed.
+ * Returns incompressible padding. A payload may expand by at most 256 times, and zstd compresses zeros to almost
+ * nothing, so the largest accepted batch needs this padding.
  */
 function noise(codec: CodecName, bytes: number): Buffer {
   return codec === 'zstd' && bytes > 1024 * 1024 ? randomBytes(17_000) : Buffer.alloc(0);
@@ -58,7 +58,7 @@ export interface Bomb {
   readonly recordCount: number;
 }
 
-/** As many records as there may be, each of 36 bytes: work for whoever looks at each of them. */
+/** The maximum number of records, of 36 bytes each. This stresses code that visits every record. */
 export function manyRecords(codec: CodecName): Bomb {
   const recordCount = 100_000;
   const one = Buffer.concat([recordHead(32), Buffer.alloc(32)]);
@@ -66,7 +66,7 @@ export function manyRecords(codec: CodecName): Bomb {
   return { carried: repeated(codec, first, one, one.length * (recordCount - 1) + first.length), recordCount };
 }
 
-/** Records of 990 empty headers each: the most structure that fits into so many bytes. */
+/** Records with 990 empty headers each, which is the most structure that fits into `bytes`. */
 export function manyHeaders(codec: CodecName, bytes: number): Bomb {
   const content = Buffer.alloc(990 * 2, Buffer.from([0x1a, 0]));
   const one = Buffer.concat([Buffer.from([0x3a]), varint(content.length), content]);
@@ -75,13 +75,13 @@ export function manyHeaders(codec: CodecName, bytes: number): Bomb {
   return { carried: repeated(codec, first, one, one.length * count + first.length), recordCount: count + 1 };
 }
 
-/** A frame that claims another size than it has, where the codec has a place for such a claim. */
+/** A frame that declares the wrong decompressed size. */
 export function lyingSize(codec: CodecName): Buffer {
   const honest = zeros(codec, 1_000_000);
   if (codec === 'snappy') return Buffer.concat([varint(0x7fff_ffff), honest.subarray(varint(1_000_000).length)]);
   if (codec === 'lz4') return lz4Frame(recordHead(1_000_000), 1, 1_000_000, 4_000_000_000);
   const lying = Buffer.from(honest);
-  // The content size of a zstd frame follows its descriptor, and its window's byte unless it is a single segment.
+  // A zstd frame's content size follows the header descriptor and, unless it is single-segment, the window byte.
   lying.writeUInt32LE(0x0fff_ffff, ((lying[4] as number) & 0x20) === 0 ? 6 : 5);
   return lying;
 }
@@ -107,7 +107,7 @@ function lz4Frame(start: Buffer, distance: number, copied: number, claimed?: num
   return Buffer.concat([Buffer.from([0x04, 0x22, 0x4d, 0x18]), descriptor, checksum, ...blocks, Buffer.alloc(4)]);
 }
 
-/** The last five bytes of a block are literals (the format asks for it): zeros, or the end of the pattern if it is longer. */
+/** The format requires a block to end with five literals. They are zeros, or the end of a longer pattern. */
 function lz4Block(literals: Buffer, distance: number, copied: number): Buffer {
   const tail = lastBytes(literals, distance, copied);
   const match = copied - tail.length - 4;
@@ -126,13 +126,13 @@ function lz4Block(literals: Buffer, distance: number, copied: number): Buffer {
   return Buffer.concat([head, content]);
 }
 
-/** What the copied bytes end with: the pattern goes round. */
+/** Returns the last five bytes that repeating the pattern produces. */
 function lastBytes(literals: Buffer, distance: number, copied: number): Buffer {
   const pattern = literals.length >= distance ? literals.subarray(literals.length - distance) : Buffer.alloc(distance);
   return Buffer.from(Array.from({ length: 5 }, (_, i) => pattern[(copied - 5 + i) % distance] as number));
 }
 
-/** What is above 15, in bytes of up to 255. */
+/** Encodes the part of a length above 15, as bytes of up to 255. */
 function lengthBytes(length: number): Buffer {
   if (length < 15) return Buffer.alloc(0);
   const rest = length - 15;

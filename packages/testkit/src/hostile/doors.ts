@@ -11,14 +11,17 @@ import type { HostileOrder } from './tally.ts';
 export interface Door {
   readonly name: string;
   readonly producer: Client<typeof ProducerService>;
-  /** Code of the first partition, or of the call. A long answer is an OK, and is not decoded: that would cost more than asking. */
+  /**
+   * Returns the first partition's error code, or the call's. A large response counts as OK without being decoded,
+   * because decoding would cost more than the request.
+   */
   readonly fetchCode: (request: FetchInit) => Promise<string>;
 }
 
 type FetchInit = MessageInitShape<typeof FetchRequestSchema>;
 const longAnswerBytes = 64 * 1024;
 
-/** Runs `use` at every door at once; the connections are closed behind it. */
+/** Runs `use` on every endpoint concurrently, and then closes the connections. */
 export async function atEachDoor({ doors }: HostileOrder, use: (door: Door) => Promise<void>): Promise<void> {
   await Promise.all(
     Object.entries(doors).map(async ([name, address]) => {

@@ -1,4 +1,4 @@
-/** The hostile caller's verdict on doors that behave and doors that do not: it must blame the second kind alone. */
+/** Runs the abusive client against correct and faulty servers. It must report only the faulty ones. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import net from 'node:net';
@@ -13,7 +13,7 @@ function cut(socket: net.Socket, answer: string): void {
   socket.destroy();
 }
 
-/** What the caller complains of at a door that treats each connection so, once its first bytes have come. */
+/** Returns the client's complaints about a server that calls `treat` on each connection after its first bytes. */
 async function complaintsAt(treat: (socket: net.Socket) => void): Promise<string[]> {
   await using door = net.createServer((socket) => {
     socket.on('error', () => socket.destroy());
@@ -25,11 +25,11 @@ async function complaintsAt(treat: (socket: net.Socket) => void): Promise<string
   return [...new Set(tally.report().unexpected)];
 }
 
-test('a door that answers 408 is not blamed', async () => {
+test('a server that returns 408 is not reported', async () => {
   assert.deepEqual(await complaintsAt((socket) => cut(socket, timedOut)), []);
 });
 
-test('nor is it if the caller stands still meanwhile, and writes again before it reads', async () => {
+test('a server that returns 408 is not reported even if the client stalls and writes again before reading', async () => {
   const waiting: net.Socket[] = [];
   const cutAndStandStill = (): void => {
     for (const socket of waiting) cut(socket, timedOut);
@@ -43,14 +43,14 @@ test('nor is it if the caller stands still meanwhile, and writes again before it
 });
 
 const badDoors: Record<string, [treat: (socket: net.Socket) => void, complaint: RegExp]> = {
-  'closes without a word': [(socket) => socket.destroy(), /that stop: no answer, not 408$/],
-  'resets without a word': [(socket) => socket.resetAndDestroy(), /that stop: no answer, not 408$/],
-  'gives another answer': [(socket) => cut(socket, 'HTTP/1.1 500 Oh\r\n\r\n'), /that stop: 500, not 408$/],
-  'waits for ever': [() => undefined, /that never end: kept, not 408/],
+  'closes without a response': [(socket) => socket.destroy(), /that stop: no answer, not 408$/],
+  'resets without a response': [(socket) => socket.resetAndDestroy(), /that stop: no answer, not 408$/],
+  'returns another status': [(socket) => cut(socket, 'HTTP/1.1 500 Oh\r\n\r\n'), /that stop: 500, not 408$/],
+  'waits forever': [() => undefined, /that never end: kept, not 408/],
 };
 
 for (const [name, [treat, complaint]] of Object.entries(badDoors)) {
-  test(`a door that ${name} is blamed`, async () => {
+  test(`a server that ${name} is reported`, async () => {
     const complaints = await complaintsAt(treat);
     assert.ok(
       complaints.some((each) => complaint.test(each)),

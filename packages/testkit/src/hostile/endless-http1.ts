@@ -6,19 +6,22 @@
 import net from 'node:net';
 import { paced, type Tally, within } from './tally.ts';
 
-/** Connections to one door. */
+/** The number of connections to each endpoint. */
 export const http1Callers = 25;
-/** How long a connection may stay after the last byte. Less than the door's limit, or a door that waits for silence would pass. */
+/**
+ * How long a connection may stay open after the last byte. It must be below the server's limit, or a server with only
+ * an idle timeout would pass.
+ */
 const graceMs = 1_000;
 
 interface Caller {
   readonly socket: net.Socket;
   readonly isSilent: boolean;
-  /** Once the connection is closed: the status of the answer, else `write refused` or `no answer`. */
+  /** Resolves on close with the response status, or else `write refused` or `no answer`. */
   readonly ending: Promise<string>;
 }
 
-/** Calls `address` (host:port) for `seconds`, and notes in `tally` how each connection ends. `door` names it in complaints. */
+/** Calls `address` (host:port) for `seconds`, and records how each connection ends. `door` labels the complaints. */
 export async function endlessHttp1Headers(tally: Tally, door: string, address: string, seconds: number): Promise<void> {
   const callers = Array.from({ length: http1Callers }, (_, number) => beginHeaders(address, number % 2 === 0));
   tally.act(callers.length);

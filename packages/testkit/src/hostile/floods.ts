@@ -6,23 +6,25 @@
 import { flag, frame, frameType, grpcHeaders, RawHttp2, settings, uint32 } from './raw-http2.ts';
 import { type HostileOrder, paced, Tally, within } from './tally.ts';
 
-/** Streams opened and reset at each door: 10,000 in five seconds. */
+/** The rate per endpoint, which makes 10,000 resets in five seconds. */
 const resetsPerSecond = 2_000;
 const cancel = uint32(8);
 const path = '/rustmq.client.ProducerService/ProduceBatch';
-/** With the rest of a flood still unread, the GOAWAY may be lost to a TCP reset; nghttp2's own limit says INTERNAL_ERROR. */
+/** While input is still unread, a TCP reset may discard the GOAWAY. nghttp2's own limit sends INTERNAL_ERROR. */
 const calm = ['GOAWAY ENHANCE_YOUR_CALM', 'GOAWAY INTERNAL_ERROR', 'closed'];
-/** A server that is slow to close streams finds too many of them open at once, which nghttp2 calls an error of the protocol. */
+/**
+ * A server that is slow to close streams exceeds its concurrent stream limit, which nghttp2 treats as a protocol error.
+ */
 const calmOrFull = [...calm, 'GOAWAY PROTOCOL_ERROR'];
 
-/** All of them on one connection, and a new one as soon as it is closed. */
+/** Sends all resets on one connection, and reconnects as soon as it is closed. */
 export async function resetsOnOneConnection(order: HostileOrder): Promise<Tally> {
   const tally = new Tally();
   await eachDoor(order, (door, address) => runFlood(tally, resets, door, address, order));
   return tally;
 }
 
-/** So many connections that each of them stays below the limit: nobody is cut off, and nobody else may notice. */
+/** Keeps each of many connections below the limit. None may be closed, and other clients must be unaffected. */
 export async function resetsOnManyConnections(order: HostileOrder): Promise<Tally> {
   const tally = new Tally();
   await eachDoor(order, async (door, address) => {
@@ -49,7 +51,7 @@ function openAndReset(connection: RawHttp2): void {
   );
 }
 
-/** A body that is longer than its content-length is an error of the stream: the server has to reset it. */
+/** A body that exceeds its content-length is a stream error, so the server must reset the stream. */
 function provokeReset(connection: RawHttp2): void {
   const id = connection.nextStreamId();
   connection.write(
@@ -61,7 +63,7 @@ function provokeReset(connection: RawHttp2): void {
 interface Flood {
   readonly what: string;
   readonly perSecond: number;
-  /** Acts that one call of `send` stands for. */
+  /** The number of operations that one call of `send` performs. */
   readonly burst: number;
   readonly endings: readonly string[];
   readonly begin?: (connection: RawHttp2) => void;
@@ -79,7 +81,7 @@ const resets: Flood = {
   },
 };
 
-/** The same frame again and again, twenty in a write. */
+/** Repeats one frame, twenty times per write. */
 function repeating(one: Buffer): Pick<Flood, 'burst' | 'send'> {
   const frames = Array.from({ length: 20 }, () => one);
   return { burst: frames.length, send: (connection) => connection.write(...frames) };
@@ -138,7 +140,7 @@ async function runFlood(
     connection.destroy();
     connection = await open();
   };
-  // Sending returns no promise: bursts that are late would be left out, and what remains might be within the door's limit.
+  // `send` is synchronous. Otherwise `paced` would skip late bursts, and the rest might stay within the server's limit.
   const send = (index: number): void => {
     flood.send(connection, index);
     tally.act(flood.burst);

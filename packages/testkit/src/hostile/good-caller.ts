@@ -9,10 +9,10 @@ import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
 
-/** Calls per second: a quarter each of writes and reads at either door. */
+/** The calls are split evenly between writes and reads on both endpoints. */
 const callsPerSecond = 200;
 const valueBytes = 100;
-/** What a timer of a millisecond may be late by. */
+/** How late the 1 ms timer may fire without counting as a stall. */
 const toleranceMs = 3;
 const acks = AcknowledgmentLevel.ACK_ALL;
 
@@ -31,7 +31,7 @@ interface Way {
 }
 
 export class GoodCaller implements AsyncDisposable {
-  /** Value by offset, of every write that was acknowledged. */
+  /** The value of every acknowledged write, by offset. */
   readonly acknowledged: Map<bigint, string> = new Map();
   readonly failures: string[] = [];
   readonly #topic: string;
@@ -55,7 +55,7 @@ export class GoodCaller implements AsyncDisposable {
     this.#timer = setInterval(() => this.#callWhatIsDue(), 1);
   }
 
-  /** The calls that became due since the last time, once all of them have been answered. */
+  /** Waits for the calls started since the last `take`, and returns their latencies. */
   async take(): Promise<Latencies> {
     const latencies = this.#latencies;
     this.#latencies = [];
@@ -75,7 +75,7 @@ export class GoodCaller implements AsyncDisposable {
     for (const { transport } of this.#ways) await transport.close();
   }
 
-  /** How long this process has stood still so far: the timer should have run every millisecond. */
+  /** Returns this process's total stall time, given that the timer should fire every millisecond. */
   #standstillMs(nowMs: number): number {
     return this.#stoodStillMs + Math.max(0, nowMs - this.#lookedAtMs - toleranceMs);
   }
@@ -111,7 +111,7 @@ export class GoodCaller implements AsyncDisposable {
     if (this.#newest === undefined || answer.offset > this.#newest) this.#newest = answer.offset;
   }
 
-  /** The newest record that was acknowledged. */
+  /** Reads and verifies the newest acknowledged record. */
   async #read({ consumer }: Way): Promise<void> {
     const fetchOffset = this.#newest;
     if (fetchOffset === undefined) return;

@@ -12,8 +12,9 @@ export class HostileCallers implements AsyncDisposable {
   readonly #ended: Promise<unknown>;
 
   /**
-   * `isMeek`: with the lowest priority there is beside this process. Attackers have machines of their own: on that of the servers they
-   * should take no processor time from them. Not for tests: on a busy machine it would be no attack.
+   * With `isMeek`, the child runs at the lowest priority relative to this process. Real abusive clients have their own
+   * machines, so they should not take CPU time from the servers. Tests must not use it, because on a busy machine the
+   * child would generate too little load.
    */
   constructor({ isMeek = false } = {}) {
     this.#child = fork(fileURLToPath(new URL('./worker.ts', import.meta.url)));
@@ -25,12 +26,12 @@ export class HostileCallers implements AsyncDisposable {
     return this.#child.pid as number;
   }
 
-  /** The kinds of hostile callers there are. To be called once, at the beginning. */
+  /** Returns the available kinds of abusive client. Call this once, before anything else. */
   kinds(): Promise<readonly string[]> {
     return this.#answer<readonly string[]>();
   }
 
-  /** Lets one kind loose; resolves when its time is over. */
+  /** Runs one kind of client, and resolves when its time is up. */
   async run(order: HostileOrder): Promise<HostileReport> {
     const answer = this.#answer<HostileReport | { readonly failure: string }>();
     this.#child.send(order);
@@ -67,7 +68,7 @@ export class MemoryWatch implements Disposable {
     this.#timer = setInterval(() => this.#look(), 100);
   }
 
-  /** The most since the last time. */
+  /** Returns the peak since the previous call. */
   takePeakMb(): number {
     this.#look();
     const peakMb = this.#peakMb;

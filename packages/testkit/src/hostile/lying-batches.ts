@@ -9,7 +9,7 @@ import { type HostileOrder, paced, Tally } from './tally.ts';
 
 type BatchInit = MessageInitShape<typeof RecordBatchSchema>;
 
-/** Per door. */
+/** The request rate per endpoint. */
 const perSecond = 100;
 const record = { value: new Uint8Array(50) };
 
@@ -47,7 +47,7 @@ const lies: readonly LyingBatch[] = [
   { what: '100,001 records', batch: { records: manyRecords(100_001) }, codes: ['RECORD_TOO_LARGE'] },
 ];
 
-/** A field of wire type 2 whose content says what it likes; protobuf writes unknown fields as they are. */
+/** Adds a field of wire type 2 with arbitrary content. Protobuf writes unknown fields verbatim. */
 function withUnknown(no: number, data: Uint8Array): BatchInit {
   const batch = create(RecordBatchSchema);
   batch.$unknown = [{ no, wireType: 2, data }];
@@ -61,7 +61,7 @@ function manyRecords(count: number): { value: Uint8Array }[] {
 export async function lyingBatches(order: HostileOrder): Promise<Tally> {
   const tally = new Tally();
   const topicPartition = { topic: order.topic, partition: 0 };
-  // Encoded once: the caller's own work is not what is measured.
+  // Encode the batches once, so that the client's own work does not affect the measurement.
   const encoded = lies.map(({ batch }) => encodeOnce(batch));
   await atEachDoor(order, ({ name, producer }) =>
     paced({ perSecond, seconds: order.seconds }, async (index) => {
@@ -79,12 +79,12 @@ export async function lyingBatches(order: HostileOrder): Promise<Tally> {
   return tally;
 }
 
-/** The last lie is 400 KB long: one call in fifty. */
+/** The last batch is 400 KB long, so only one call in fifty uses it. */
 function pick(index: number): number {
   return index % 50 === 49 ? lies.length - 1 : index % (lies.length - 1);
 }
 
-/** The same batch as one with unknown fields only, which costs nothing to encode again. */
+/** Converts a batch to an equivalent one with only unknown fields, which is almost free to encode again. */
 function encodeOnce(init: BatchInit): BatchInit {
   const bytes = toBinary(RecordBatchSchema, create(RecordBatchSchema, init));
   const batch = create(RecordBatchSchema);
@@ -94,7 +94,7 @@ function encodeOnce(init: BatchInit): BatchInit {
 
 type UnknownField = NonNullable<ReturnType<typeof create<typeof RecordBatchSchema>>['$unknown']>[number];
 
-/** All of it as one field: the first tag is cut off, and written again in front of the rest. */
+/** Wraps the bytes as one field by removing the first tag, which the encoder then writes back. */
 function fieldsOf(bytes: Uint8Array): UnknownField[] {
   const tag = bytes[0] as number;
   return [{ no: tag >> 3, wireType: tag & 7, data: bytes.subarray(1) }];

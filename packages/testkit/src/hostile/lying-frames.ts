@@ -6,7 +6,7 @@ import http2 from 'node:http2';
 import { grpcFrame } from './raw-http2.ts';
 import { type HostileOrder, paced, Tally, within } from './tally.ts';
 
-/** Per door. */
+/** The request rate per endpoint. */
 const perSecond = 100;
 const mebibyte = 1024 * 1024;
 const body = Buffer.alloc(40, 7);
@@ -21,7 +21,7 @@ interface LyingFrame {
 
 const lies: readonly LyingFrame[] = [
   { what: 'longer than the body', bytes: grpcFrame(body, 100), status: 'INVALID_ARGUMENT' },
-  // What is left over is taken for the head of the next frame, and its first byte for a flag.
+  // The server reads the remainder as the next frame's header, and its first byte as the flags.
   { what: 'shorter than the body', bytes: grpcFrame(body, 10), status: 'INVALID_ARGUMENT' },
   { what: 'of 4 GiB', bytes: grpcFrame(body, 0xffff_ffff), status: 'RESOURCE_EXHAUSTED' },
   { what: 'one byte over the limit', bytes: grpcFrame(body, 4 * mebibyte + 1), status: 'RESOURCE_EXHAUSTED' },
@@ -55,7 +55,7 @@ export async function lyingFrames({ doors, seconds }: HostileOrder): Promise<Tal
   return tally;
 }
 
-/** Sends these bytes as the body of a ProduceBatch; the grpc-status, or what happened instead. */
+/** Sends the bytes as a ProduceBatch body. Resolves with the grpc-status, or a description of the failure. */
 function callWith(session: http2.ClientHttp2Session, bytes: Buffer): Promise<string> {
   return new Promise((resolve) => {
     const stream = session.request({

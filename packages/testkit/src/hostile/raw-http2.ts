@@ -83,7 +83,7 @@ export class RawHttp2 {
   onReset: (streamId: number, code: string) => void = () => undefined;
   /** Called for each HEADERS frame; `isLast` for trailers. */
   onHeaders: (streamId: number, isLast: boolean) => void = () => undefined;
-  /** Whether SETTINGS of the server are answered, which must not be between the frames of a header block. */
+  /** Whether to acknowledge the server's SETTINGS. That is illegal between the frames of a header block. */
   acksSettings = true;
   goAway: string | undefined;
   pingAcks = 0;
@@ -99,7 +99,7 @@ export class RawHttp2 {
     this.closed = new Promise((resolve) => socket.once('close', () => resolve()));
   }
 
-  /** Connects and says the preface and `first`, which should be SETTINGS. */
+  /** Connects, and sends the preface and `first`, which should be a SETTINGS frame. */
   static async open(address: string, first: Buffer = frame(frameType.settings, 0, 0)): Promise<RawHttp2> {
     const { hostname, port } = new URL(`http://${address}`);
     const socket = net.connect(Number(port), hostname);
@@ -114,7 +114,7 @@ export class RawHttp2 {
     return !this.socket.destroyed && this.socket.writable && this.goAway === undefined;
   }
 
-  /** What the connection came to, in one word. */
+  /** How the connection ended. */
   get ending(): string {
     return this.goAway === undefined ? 'closed' : `GOAWAY ${this.goAway}`;
   }

@@ -3,7 +3,7 @@ import type { Client } from '@fleetmq/client/node';
 
 export const topics = { good: 'good', hostile: 'hostile' } as const;
 
-/** Flags of a broker and of a gateway. */
+/** The flags for both the broker and the gateway. */
 export const shortLimits: readonly string[] = [
   '--limits.first-bytes-ms=2000',
   '--limits.request-ms=2000',
@@ -12,7 +12,7 @@ export const shortLimits: readonly string[] = [
   '--limits.idle-ms=3000',
 ];
 
-/** Makes the topics; that of the hostile callers has 16 MB, which readers can be slow with. */
+/** Creates the topics, and writes 16 MB to the abusive clients' topic for the slow readers. */
 export async function setScene(client: Pick<Client, 'admin' | 'producer'>): Promise<void> {
   for (const topic of Object.values(topics))
     await client.admin.createTopic(topic, { partitions: 1, replicationFactor: 1 });

@@ -9,13 +9,13 @@ import { endlessHttp1Headers } from './endless-http1.ts';
 import { flag, frame, frameType, grpcFrame, grpcHeaders, RawHttp2, settings, uint32 } from './raw-http2.ts';
 import { type HostileOrder, paced, Tally, within } from './tally.ts';
 
-/** Of each door and kind. */
+/** The number of connections per endpoint and kind of client. */
 const connections = 4;
 const streamsPerConnection = 25;
 const farDeadline = { 'grpc-timeout': '10M' };
-/** The test sets `limits.stall-ms` to so much; a busy machine may be late. */
+/** `stallMs` matches the test's `limits.stall-ms`, and `graceMs` allows for a busy machine. */
 const [stallMs, graceMs] = [2_000, 1_500];
-/** Each connection opens a stream per tick until it has all of them; half of the readers take a byte per second. */
+/** Each connection opens one stream per tick until all are open. Half of the readers read one byte per second. */
 const ticksPerSecond = 20;
 
 export async function slowReaders({ doors, topic, seconds }: HostileOrder): Promise<Tally> {
@@ -25,7 +25,7 @@ export async function slowReaders({ doors, topic, seconds }: HostileOrder): Prom
   await eachConnection(doors, async (door, address, number) => {
     const connection = await RawHttp2.open(address);
     const open = new Set<number>();
-    /** When the first bytes of an answer came: who waits for its turn holds nothing, and may wait. */
+    /** When each response started. A stream that is still queued holds no memory, so it may keep waiting. */
     const answeredMs = new Map<number, number>();
     connection.onHeaders = (id, isLast) => {
       answeredMs.set(id, performance.now());
@@ -62,7 +62,7 @@ export async function slowWriters(order: HostileOrder): Promise<Tally> {
   return tally;
 }
 
-/** Bodies of ProduceBatch, ten bytes per second each. Half of the callers name a deadline far away. */
+/** Sends ProduceBatch bodies at ten bytes per second each. Half of the calls set a distant deadline. */
 async function dribble(tally: Tally, door: string, address: string, seconds: number): Promise<void> {
   const connection = await RawHttp2.open(address);
   const open = new Set<number>();
@@ -98,7 +98,8 @@ async function endlessHeaders(tally: Tally, door: string, address: string, secon
   await Promise.all(
     all.map(async (connection) => {
       await within(connection.closed, seconds * 1_000);
-      // A door looks once a second: it sees both the last byte and the end of `limits.idle-ms` up to so much later.
+      // The server checks once per second, so it may notice both the last byte and the `limits.idle-ms` expiry that
+      // late.
       if (connection.isOpen) await within(connection.closed, graceMs);
       const answer = connection.isOpen ? 'kept' : connection.ending;
       tally.expect(`${door}: headers that never end`, answer, ['closed', 'GOAWAY NO_ERROR']);
@@ -107,13 +108,14 @@ async function endlessHeaders(tally: Tally, door: string, address: string, secon
   );
 }
 
-/** Per connection: 80 MB a second from all of them, none of which is ever taken. */
+/** The rate per connection. Together they request 80 MB/s, and never read any of it. */
 const fetchesPerSecond = 10;
-/** Given up, too late, answered without having heard all, or lost with its connection. */
+/** The stream was abandoned, timed out, completed before the request was fully read, or lost with its connection. */
 const resetCodes = ['RST ENHANCE_YOUR_CALM', 'RST CANCEL', 'RST NO_ERROR', 'RST INTERNAL_ERROR'];
 
 /**
- * Windows that are never opened: Fetches of a megabyte whose answers cannot leave, as many at a time as there may be streams. Half of the callers name a deadline of ten minutes.
+ * Keeps the flow-control windows closed, and fills every stream with a 1 MiB Fetch whose response cannot be sent. Half
+ * of the clients set a ten-minute deadline.
  */
 export async function closedWindows({ doors, topic, seconds }: HostileOrder): Promise<Tally> {
   const tally = new Tally();

@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { paced } from './tally.ts';
 
-/** All acts but the first few are due within one pause of the loop, as they are for a process that has stood still. */
+/** Almost all operations become due during one pause of the loop, as they do after a process stalls. */
 const pace = { perSecond: 100_000, seconds: 0.001, underWayMax: 1 };
 
-test('acts that are done at once are all made up for, however late', async () => {
+test('synchronous operations all run, however late', async () => {
   const done: number[] = [];
   await paced(pace, (index) => void done.push(index));
   assert.deepEqual(
@@ -15,7 +15,7 @@ test('acts that are done at once are all made up for, however late', async () =>
   );
 });
 
-test('acts that take time are left out beyond the bound, and waited for in the end', async () => {
+test('asynchronous operations over the in-flight limit are skipped, and the rest are awaited', async () => {
   let [underWay, most] = [0, 0];
   await paced(pace, async () => {
     most = Math.max(most, ++underWay);

@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** One process plays all hostile callers; this is what it is told, and what it says in the end. */
+/** A request to the process that runs all abusive clients. It responds with a `HostileReport`. */
 export interface HostileOrder {
   readonly kind: string;
   readonly doors: Readonly<Record<DoorName, string>>;
@@ -17,7 +17,7 @@ export type DoorName = 'gateway' | 'broker';
 export interface HostileReport {
   readonly operations: number;
   readonly answers: Readonly<Record<string, number>>;
-  /** Answers that were not among the expected ones, the first few of them. */
+  /** The first few unexpected responses. */
   readonly unexpected: readonly string[];
 }
 
@@ -28,17 +28,17 @@ export class Tally {
   readonly #answers: Record<string, number> = {};
   readonly #unexpected: string[] = [];
 
-  /** A hostile act without an answer of its own. */
+  /** Counts operations, whether or not they get a response. */
   act(count = 1): void {
     this.#operations += count;
   }
 
-  /** An answer that needs no more check. */
+  /** Counts a response without checking it. */
   note(answer: string): void {
     this.#answers[answer] = (this.#answers[answer] ?? 0) + 1;
   }
 
-  /** An answer, and what it may be. */
+  /** Counts a response, and complains unless it is in `allowed`. */
   expect(what: string, answer: string, allowed: readonly string[]): void {
     this.note(answer);
     if (!allowed.includes(answer)) this.complain(`${what}: ${answer}, not ${allowed.join(' or ')}`);
@@ -60,13 +60,13 @@ export class Tally {
 export interface Pace {
   readonly perSecond: number;
   readonly seconds: number;
-  /** Acts under way at most; beyond, one is left out. Default 256. */
+  /** The maximum number of operations in flight. Further ones are skipped. Default 256. */
   readonly underWayMax?: number;
 }
 
 /**
- * Acts at a steady rate, then waits for those that are under way: the acts that returned a promise. Those that return nothing are
- * done, so a process that has stood still makes up for all of them.
+ * Calls `act` at a steady rate, and then waits for the calls in flight, which are those that returned a promise.
+ * Synchronous calls never count as in flight, so they all run even after the process stalls.
  */
 export async function paced(pace: Pace, act: (index: number) => Promise<void> | void): Promise<void> {
   const { perSecond, seconds, underWayMax = 256 } = pace;
@@ -87,7 +87,7 @@ export async function paced(pace: Pace, act: (index: number) => Promise<void> | 
   await Promise.all(underWay);
 }
 
-/** Resolves when the promise does, or with `undefined` when the time is over. */
+/** Resolves with the promise's value, or with `undefined` after `ms`. */
 export async function within<Value>(promise: Promise<Value>, ms: number): Promise<Value | undefined> {
   const abort = new AbortController();
   const late = delay(ms, undefined, { signal: abort.signal }).catch(() => undefined);

@@ -1,4 +1,4 @@
-/** xxHash32 (github.com/Cyan4973/xxHash, doc/xxhash_spec.md) of up to 15 bytes: the check byte of an LZ4 frame's head. */
+/** xxHash32 of up to 15 bytes, for the LZ4 frame header checksum (github.com/Cyan4973/xxHash, doc/xxhash_spec.md). */
 const prime1 = 0x9e37_79b1;
 const prime2 = 0x85eb_ca77;
 const prime3 = 0xc2b2_ae3d;

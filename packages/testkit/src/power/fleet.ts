@@ -16,16 +16,16 @@ import type { PowerCut } from './rounds.ts';
 
 export interface PowerFleetOptions {
   readonly slot: Slot;
-  /** An end that nobody asked for. */
+  /** Called when a process exits unexpectedly. */
   readonly onUnexpectedEnd: (text: string) => void;
-  /** Brokers will be started so often that one start more, to make the others quicker, is worth it. */
+  /** Whether brokers will restart often enough to justify one extra restart that warms the compile cache. */
   readonly startsOften: boolean;
 }
 
 export const brokerIds: readonly number[] = [1, 2, 3];
 const controllers = 3;
 const basePort = 7_600;
-/** Sparse: only what is written takes room. */
+/** The image is sparse, so only written data uses space. */
 const diskMiB = 2_048;
 
 const nodeOf = (role: FleetRole, id: number): NodeName =>
@@ -101,7 +101,7 @@ export class PowerFleet implements TrialFleet {
     return this.#diskOf(id).folder;
   }
 
-  /** The power of these brokers is gone: their disks, their processes and, if nobody shall hear of it, their cables. */
+  /** Cuts the power to the brokers' disks and processes. A silent cut also drops their network links. */
   async cut({ victims, isSilent }: PowerCut): Promise<void> {
     const folders = victims.map((id) => this.diskFolder(id));
     const pids = victims.map((id) => this.#processes.member('broker', id).pid);
@@ -109,7 +109,7 @@ export class PowerFleet implements TrialFleet {
     await Promise.all(victims.map((id) => this.#processes.kill('broker', id)));
   }
 
-  /** The power is back: disk and cables. */
+  /** Restores a broker's disk and network links. */
   async supply(id: number): Promise<void> {
     await this.#diskOf(id).recover();
     await this.#network.heal(brokerNode(id));
@@ -139,7 +139,7 @@ export class PowerFleet implements TrialFleet {
   }
 }
 
-/** A process leaves its compiled modules for the next ones when it ends in order, which those that lose their power never do. */
+/** Fills the compile cache. A process writes it only on a clean exit, which never happens in a power cut. */
 async function warm(processes: FleetProcesses): Promise<void> {
   await processes.kill('broker', 1, 'SIGTERM');
   await processes.restart('broker', 1);

@@ -12,8 +12,8 @@ import { missingRequirement } from './requirements.ts';
 const content = 'every byte of it';
 const missing = await missingRequirement();
 
-describe('disks that lose their power', { skip: missing ?? false, timeout: 60_000 }, () => {
-  test('what was synced is there, what was not is gone, and no other disk is touched', async () => {
+describe('disks that lose power', { skip: missing ?? false, timeout: 60_000 }, () => {
+  test('synced data survives, unsynced data is lost, and other disks are unaffected', async () => {
     await using slot = await claimSlot();
     await shareMounts(slot.folder);
     await using plug = await Plug.start();
@@ -43,7 +43,7 @@ describe('disks that lose their power', { skip: missing ?? false, timeout: 60_00
   });
 });
 
-/** A process with mounts of its own, as there may be any on the machine. */
+/** Starts a process with its own mount namespace, as any other process on the machine might have. */
 async function copyMounts(): Promise<AsyncDisposable> {
   const child = spawn('unshare', ['-m', '--propagation', 'slave', 'sh', '-c', 'echo ready; exec sleep 60'], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -68,7 +68,7 @@ function writeAs(name: string, flags: string | number, then: (file: number) => v
   }
 }
 
-/** Empty when there is no such file. */
+/** Returns an empty string if the file does not exist. */
 function readText({ folder }: ImageDisk, name: string): string {
   const file = path.join(folder, name);
   return fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '';

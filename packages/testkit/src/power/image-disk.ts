@@ -10,7 +10,7 @@ import { loopsOn } from '../chaos/slot.ts';
 const busyMaxMs = 10_000;
 
 export class ImageDisk {
-  /** Where it is mounted. */
+  /** The mount point. */
   readonly folder: string;
   readonly #image: string;
 
@@ -19,7 +19,7 @@ export class ImageDisk {
     this.#image = `${folder}.ext4`;
   }
 
-  /** `folder` is made; the image lies beside it. */
+  /** Creates `folder`, and stores the image next to it. */
   static async create(folder: string, sizeMiB: number): Promise<ImageDisk> {
     const disk = new ImageDisk(folder);
     await makeImage(disk.#image, sizeMiB);
@@ -28,10 +28,10 @@ export class ImageDisk {
     return disk;
   }
 
-  /** After its power was cut and whoever used it is gone: mounted anew, from what had reached the image and by its journal. */
+  /** Remounts the image after a power cut, which replays its journal. Every process that used it must have exited. */
   async recover(): Promise<void> {
     await insist(() => run('umount', [this.folder]));
-    // As long as anybody holds the file system that was cut off, a mount would be of that one.
+    // While anything holds the file system that was shut down, a new mount would reuse it.
     await insist(async () => {
       if (loopsOn(this.#image).length > 0) throw new DomainError('NOT_AVAILABLE', `${this.#image} is still in use`);
     });
@@ -39,16 +39,16 @@ export class ImageDisk {
   }
 }
 
-/** Whoever gets a copy of this machine's mounts (a new mount namespace does) lets go of those below the folder when they go here. */
+/** Makes unmounts below `folder` propagate to the mount namespaces that copy this machine's mounts. */
 export async function shareMounts(folder: string): Promise<void> {
   await run('mount', ['--bind', folder, folder]);
   await run('mount', ['--make-shared', folder]);
 }
 
-/** Sparse: it takes the room that is written. */
+/** Creates a sparse ext4 image. */
 export async function makeImage(image: string, sizeMiB: number): Promise<void> {
   await run('truncate', ['-s', `${sizeMiB}M`, image]);
-  // Nothing is left for a thread of the kernel to do later.
+  // Disable lazy initialization, so that no kernel thread has work to do later.
   await run('mkfs.ext4', ['-q', '-F', '-m', '0', '-E', 'lazy_itable_init=0,lazy_journal_init=0', image]);
 }
 
@@ -56,7 +56,7 @@ export async function mountImage(image: string, folder: string): Promise<void> {
   await run('mount', ['-o', 'loop', image, folder]);
 }
 
-/** The last user of a file system, or of a loop device, may be gone a moment later than its process. */
+/** Retries `action`, because a file system or loop device can stay busy briefly after its last user exits. */
 async function insist(action: () => Promise<unknown>): Promise<void> {
   const deadlineMs = performance.now() + busyMaxMs;
   for (;;) {

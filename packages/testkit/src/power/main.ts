@@ -12,7 +12,7 @@ import { missingRequirement } from './requirements.ts';
 import { type CutKind, cutKinds } from './rounds.ts';
 import { type PowerOptions, runPower } from './run.ts';
 
-/** What a run has read stays in memory until its end. */
+/** Rounds are limited because a run keeps everything that it reads in memory. */
 const roundsMax = 2_000;
 
 process.exitCode = await main();
@@ -46,7 +46,7 @@ function readFlags() {
   return values;
 }
 
-/** A text: what is wrong. */
+/** Returns an error message if the flags are invalid. */
 function optionsOf(values: ReturnType<typeof readFlags>): PowerOptions | string {
   const seed = Number(values.seed);
   const rounds = Number(values.rounds);
@@ -70,7 +70,7 @@ function optionsOf(values: ReturnType<typeof readFlags>): PowerOptions | string 
   };
 }
 
-/** The first signal ends the rounds, in order; the second ends the process, and the reaper cleans up. */
+/** The first signal ends the run gracefully. The second kills the process, and the reaper cleans up. */
 function interrupted(): AbortSignal {
   const controller = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => controller.abort());

@@ -31,9 +31,9 @@ for line in sys.stdin:
 `;
 
 export interface PlugTarget {
-  /** That ext4 is mounted on. */
+  /** The ext4 mount points. */
   readonly folders: readonly string[];
-  /** Processes that use them: they are left stopped. */
+  /** The processes that use them. They are left stopped. */
   readonly pids: readonly number[];
 }
 
@@ -46,17 +46,17 @@ export class Plug implements AsyncDisposable {
     this.#lines = lines;
   }
 
-  /** Ends with its stdin, so with this process, too. */
+  /** Starts the Python process. It exits when its stdin closes, so it cannot outlive this process. */
   static async start(): Promise<Plug> {
     const child = spawn('python3', ['-c', program], { stdio: ['pipe', 'pipe', 'inherit'] });
-    child.on('error', () => undefined); // Its stdout ends then.
+    child.on('error', () => undefined); // `#expect` reports it when stdout closes.
     child.stdin.on('error', () => undefined);
     const plug = new Plug(child, createInterface({ input: child.stdout })[Symbol.asyncIterator]());
     await plug.#expect('ready');
     return plug;
   }
 
-  /** Resolves when all are cut off. */
+  /** Resolves when all the file systems are shut down. */
   async pull(target: PlugTarget): Promise<void> {
     this.#child.stdin?.write(`${JSON.stringify(target)}\n`);
     await this.#expect('done');

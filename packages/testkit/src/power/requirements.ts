@@ -13,7 +13,7 @@ import { Plug } from './plug.ts';
 const packages = { 'mkfs.ext4': 'e2fsprogs', losetup: 'mount', umount: 'mount', python3: 'python3' };
 const probeMiB = 8;
 
-/** What is missing, and how to get it; undefined: nothing. */
+/** Describes a missing requirement and how to install it. Returns undefined if all are met. */
 export async function missingRequirement(): Promise<string | undefined> {
   return (await missingBasics(packages)) ?? (await whyNoPowerLoss());
 }

@@ -10,7 +10,7 @@ const drawMany = (seed: number) => {
 };
 
 describe('rounds', () => {
-  test('a seed is a plan: everything comes, and comes again the same', () => {
+  test('a seed produces every kind of round, deterministically', () => {
     const rounds = drawMany(1);
     assert.deepEqual(rounds, drawMany(1));
     assert.notDeepEqual(rounds, drawMany(2));
@@ -22,7 +22,7 @@ describe('rounds', () => {
     assert.deepEqual([...sorts].sort(), ['1 false', '2 false', '2 true']);
   });
 
-  test('victims are different brokers, each with an outage; nobody is hit twice at a time', () => {
+  test('victims are distinct brokers with one outage each, and overlapping cuts hit different brokers', () => {
     for (const { blows, isOverlapping } of drawMany(3)) {
       for (const { victims, outagesMs } of blows) {
         assert.equal(new Set(victims).size, victims.length);
@@ -34,14 +34,14 @@ describe('rounds', () => {
     }
   });
 
-  test('a kind can be asked for', () => {
+  test('a specific kind of cut can be requested', () => {
     for (const kind of cutKinds) {
       const { blows } = drawRound(brokers, seededRandom(4), kind);
       assert.deepEqual(blows.map(kindOf), [kind]);
     }
   });
 
-  test('a cut in words', () => {
+  test('describes a cut', () => {
     assert.equal(describeCut({ victims: [3, 1], isSilent: true }), 'brokers 3, 1 lose their power, in silence');
   });
 });

@@ -3,21 +3,21 @@ import type { Random } from '@fleetmq/shared';
 import { between } from '../chaos/fault.ts';
 
 export interface PowerCut {
-  /** Ids of brokers; at once. */
+  /** The IDs of the brokers that lose power simultaneously. */
   readonly victims: readonly number[];
-  /** Their cables are dead, too, so that nobody is told of a closed connection. */
+  /** Whether their links are cut too, so that peers do not see their connections close. */
   readonly isSilent: boolean;
 }
 
-/** A cut and its end. */
+/** A power cut and its timing. */
 export interface Blow extends PowerCut {
-  /** From the begin of the round, or from the blow before it, to the cut. */
+  /** The delay before the cut, from the start of the round or from the previous cut. */
   readonly afterMs: number;
-  /** Per victim: from the cut to its start. */
+  /** The time from the cut to each victim's restart. */
   readonly outagesMs: readonly number[];
 }
 
-/** One blow or two. The second comes before all replicas are in sync again, or even before the victims of the first are back. */
+/** One or two cuts. The second comes before all replicas are back in sync, or even before the first victims restart. */
 export interface Round {
   readonly blows: readonly Blow[];
   readonly isOverlapping: boolean;
@@ -26,13 +26,13 @@ export interface Round {
 export const cutKinds = ['one', 'two', 'all'] as const;
 export type CutKind = (typeof cutKinds)[number];
 
-/** Half of the cuts hit one broker, a quarter each two and all. */
+/** Half of the cuts hit one broker, a quarter hit two, and a quarter hit all. */
 const drawnKinds: readonly CutKind[] = ['one', 'one', 'two', 'all'];
 const silentShare = 0.25;
 const longShare = 0.2;
 const secondShare = 0.3;
 
-/** With a kind the first blow is of this kind, and the only one. */
+/** If `kind` is given, the round has a single cut of that kind. */
 export function drawRound(brokers: readonly number[], random: Random, kind?: CutKind): Round {
   const first = drawBlow(brokers, random, kind ?? chooseOne(drawnKinds, random));
   const unharmed = brokers.filter((id) => !first.victims.includes(id));
@@ -47,7 +47,7 @@ export function drawRound(brokers: readonly number[], random: Random, kind?: Cut
 function drawBlow(targets: readonly number[], random: Random, kind: CutKind): Blow {
   const count = countOf(kind, targets);
   const isSilent = random.next() < silentShare;
-  // A long outage is seen by the controllers, in a short one they have not missed anybody yet.
+  // The controllers notice a long outage, but a short one ends before they do.
   const outageMaxMs = random.next() < longShare ? 4_000 : 400;
   return {
     victims: chooseSome(targets, count, random),

@@ -9,7 +9,7 @@ import { type CutKind, describeCut, drawRound, kindOf, type Round } from './roun
 
 export interface PowerOptions extends TrialOptions {
   readonly rounds: number;
-  /** Of the first rounds: how many brokers, in one blow; the others are drawn. */
+  /** The kind of the single cut in each of the first rounds. The remaining rounds are random. */
   readonly kinds?: readonly CutKind[];
 }
 
@@ -26,7 +26,7 @@ export async function runPower(options: PowerOptions): Promise<TrialSummary> {
   return await runTrial(
     {
       hasNext: (number) => number <= rounds,
-      // A broker that loses its power is stopped before its disk fails, and what it has synced is whole.
+      // A broker is stopped before its disk fails, and its synced data stays intact, so no log may fail.
       excusedFailures: [],
       startFleet: (slot, findings) => {
         const onUnexpectedEnd = (text: string): void => findings.add(text);

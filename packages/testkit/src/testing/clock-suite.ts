@@ -1,4 +1,4 @@
-/** What every implementation of the Clock and Timers ports keeps, as tests. Real clocks are waited for, simulated ones advanced. */
+/** Contract tests for implementations of the Clock and Timers ports. They wait on real clocks and advance fake ones. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Clock, Timers } from '@fleetmq/shared';
@@ -6,17 +6,17 @@ import type { Clock, Timers } from '@fleetmq/shared';
 export interface ClockUnderTest {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Lets `ms` pass and everything run that is due by then. */
+  /** Lets `ms` pass, and runs every timer that is due by then. */
   advance(ms: number): Promise<void>;
 }
 
 export function clockSuite(name: string, create: () => ClockUnderTest): void {
-  describe(`${name} keeps the Clock port`, () => clockTests(create));
-  describe(`${name} keeps the Timers port`, () => timerTests(create));
+  describe(`${name} implements the Clock port`, () => clockTests(create));
+  describe(`${name} implements the Timers port`, () => timerTests(create));
 }
 
 function clockTests(create: () => ClockUnderTest): void {
-  test('monotonic time passes and never goes back', async () => {
+  test('monotonic time advances and never decreases', async () => {
     const { clock, advance } = create();
     const started = clock.monotonicMs();
     let last = started;
@@ -29,7 +29,7 @@ function clockTests(create: () => ClockUnderTest): void {
     assert.ok(clock.monotonicMs() - started >= 5);
   });
 
-  test('wall time is whole milliseconds of this century', () => {
+  test('wall time is an integer number of milliseconds in this century', () => {
     const now = create().clock.wallMs();
     assert.ok(Number.isSafeInteger(now), `${now}`);
     assert.ok(now > 946_684_800_000 && now < 4_102_444_800_000, `${now}`);
@@ -71,7 +71,7 @@ function timerTests(create: () => ClockUnderTest): void {
     assert.equal(runs, 0);
   });
 
-  test('a delay beyond 2^31 ms waits', async () => {
+  test('a delay above 2^31 ms does not fire early', async () => {
     const { timers, advance } = create();
     let runs = 0;
     const timer = timers.after(2 ** 40, () => runs++);
@@ -80,13 +80,13 @@ function timerTests(create: () => ClockUnderTest): void {
     timer.cancel();
   });
 
-  test('a period runs again and again until it is cancelled, by itself too', async () => {
+  test('a periodic timer repeats until it is cancelled, even from its own callback', async () => {
     const { clock, timers, advance } = create();
     const started = clock.monotonicMs();
     let runs = 0;
     const timer = timers.every(5, () => {
       runs++;
-      // Two milliseconds of grace: Node rounds each period on its own.
+      // Allow 2 ms of slack, because Node rounds each period separately.
       assert.ok(clock.monotonicMs() - started >= 5 - 2, 'the first run is one period away');
       if (runs === 3) timer.cancel();
     });

@@ -10,7 +10,7 @@ after(async () => {
   for (const folder of folders) await rm(folder, { recursive: true, force: true });
 });
 
-diskSuite('the disk on node:fs', async () => {
+diskSuite('the node:fs disk', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'fleetmq-disk-'));
   folders.push(folder);
   return openNodeDisk(folder);

@@ -1,6 +1,6 @@
 /**
- * What every implementation of the Disk port keeps, as tests: call `diskSuite` in a test file with a factory that makes an
- * empty disk. It holds the port's contract alone; crash behaviour is tested where faults can be caused.
+ * Contract tests for implementations of the Disk port. Call `diskSuite` in a test file with a factory that creates an
+ * empty disk. Crash behavior is tested elsewhere, where faults can be injected.
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -9,11 +9,11 @@ import type { Disk } from '@fleetmq/shared';
 const bytes = (...values: readonly number[]): Uint8Array => Uint8Array.from(values);
 const isStorageFailure = { name: 'DomainError', code: 'STORAGE_FAILED' };
 
-/** `createDisk` makes an empty disk for each test; the caller removes what it has made. */
+/** `createDisk` creates an empty disk for each test. The caller is responsible for removing them. */
 export function diskSuite(name: string, createDisk: () => Promise<Disk>): void {
-  describe(`${name} keeps the Disk port: files`, () => fileTests(createDisk));
-  describe(`${name} keeps the Disk port: folders`, () => folderTests(createDisk));
-  describe(`${name} keeps the Disk port: whole files`, () => wholeFileTests(createDisk));
+  describe(`${name} implements the Disk port: files`, () => fileTests(createDisk));
+  describe(`${name} implements the Disk port: directories`, () => folderTests(createDisk));
+  describe(`${name} implements the Disk port: whole files`, () => wholeFileTests(createDisk));
 }
 
 function fileTests(createDisk: () => Promise<Disk>): void {
@@ -26,7 +26,7 @@ function fileTests(createDisk: () => Promise<Disk>): void {
     await file.close();
   });
 
-  test('writes many buffers as one run of bytes', async () => {
+  test('writes many buffers contiguously', async () => {
     const file = await (await createDisk()).open('a', 'create');
     const parts = Array.from({ length: 3000 }, (_, index) => bytes(index & 0xff, index >> 8));
     await file.write([bytes(), ...parts, bytes()], 0);
@@ -53,7 +53,7 @@ function fileTests(createDisk: () => Promise<Disk>): void {
     await file.close();
   });
 
-  test('reads less only at the end of the file', async () => {
+  test('returns a short read only at the end of the file', async () => {
     const file = await (await createDisk()).open('a', 'create');
     await file.write([bytes(1, 2, 3)], 0);
     assert.deepEqual(await file.read(2, 5), bytes(3));
@@ -63,7 +63,7 @@ function fileTests(createDisk: () => Promise<Disk>): void {
     await file.close();
   });
 
-  test('hands out reads that later writes do not change', async () => {
+  test('returns buffers that later writes do not change', async () => {
     const file = await (await createDisk()).open('a', 'create');
     await file.write([bytes(1, 2)], 0);
     const before = await file.read(0, 2);
@@ -74,7 +74,7 @@ function fileTests(createDisk: () => Promise<Disk>): void {
     await file.close();
   });
 
-  test('keeps a copy of what it was given', async () => {
+  test('copies the buffers that it writes', async () => {
     const file = await (await createDisk()).open('a', 'create');
     const source = bytes(1, 2);
     await file.write([source], 0);
@@ -83,7 +83,7 @@ function fileTests(createDisk: () => Promise<Disk>): void {
     await file.close();
   });
 
-  test('truncates, and goes on from there', async () => {
+  test('truncates a file and appends from there', async () => {
     const file = await (await createDisk()).open('a', 'create');
     await file.write([bytes(1, 2, 3, 4)], 0);
     await file.truncate(2);
@@ -94,7 +94,7 @@ function fileTests(createDisk: () => Promise<Disk>): void {
     await file.close();
   });
 
-  test('opens again what was closed; create keeps the content', async () => {
+  test('reopens a closed file, and create mode keeps its content', async () => {
     const disk = await createDisk();
     const first = await disk.open('a', 'create');
     await first.write([bytes(1, 2)], 0);
@@ -108,7 +108,7 @@ function fileTests(createDisk: () => Promise<Disk>): void {
     }
   });
 
-  test('two openings of one file see the same bytes', async () => {
+  test('two handles to one file see the same bytes', async () => {
     const disk = await createDisk();
     const writer = await disk.open('a', 'create');
     const reader = await disk.open('a', 'read');
@@ -117,7 +117,7 @@ function fileTests(createDisk: () => Promise<Disk>): void {
     await Promise.all([writer.close(), reader.close()]);
   });
 
-  test('refuses to open what is absent, to write what is open for reading, and to use what is closed', async () => {
+  test('rejects opening a missing file, writing to a read-only handle and using a closed one', async () => {
     const disk = await createDisk();
     await assert.rejects(disk.open('absent', 'read'), isStorageFailure);
     await assert.rejects(disk.open('absent', 'read-write'), isStorageFailure);
@@ -131,7 +131,7 @@ function fileTests(createDisk: () => Promise<Disk>): void {
 }
 
 function folderTests(createDisk: () => Promise<Disk>): void {
-  test('lists names sorted; an absent folder is empty', async () => {
+  test('lists sorted names, and treats a missing directory as empty', async () => {
     const disk = await createDisk();
     assert.deepEqual(await disk.list('absent'), []);
     await disk.makeFolder('deep/er');
@@ -141,7 +141,7 @@ function folderTests(createDisk: () => Promise<Disk>): void {
     assert.deepEqual(await disk.list(''), ['deep']);
   });
 
-  test('makes folders that are there already', async () => {
+  test('creating an existing directory succeeds', async () => {
     const disk = await createDisk();
     await disk.makeFolder('deep/er');
     await disk.makeFolder('deep/er');
@@ -149,7 +149,7 @@ function folderTests(createDisk: () => Promise<Disk>): void {
     assert.deepEqual(await disk.list('deep'), ['er']);
   });
 
-  test('renames files and folders; a file replaces a file', async () => {
+  test('renames files and directories, replacing an existing file', async () => {
     const disk = await createDisk();
     await disk.makeFolder('deep');
     await disk.writeFileAtomic('deep/a', bytes(1));
@@ -162,7 +162,7 @@ function folderTests(createDisk: () => Promise<Disk>): void {
     await assert.rejects(disk.rename('absent', 'other/c'), isStorageFailure);
   });
 
-  test('an open file stays readable when its name changes or goes', async () => {
+  test('an open file stays readable after it is renamed or removed', async () => {
     const disk = await createDisk();
     const file = await disk.open('a', 'create');
     await file.write([bytes(1, 2)], 0);
@@ -173,7 +173,7 @@ function folderTests(createDisk: () => Promise<Disk>): void {
     await file.close();
   });
 
-  test('removes files, folders with all they hold, and what is absent', async () => {
+  test('removes files and directories recursively, and ignores missing paths', async () => {
     const disk = await createDisk();
     await disk.makeFolder('deep/er');
     await disk.writeFileAtomic('deep/er/a', bytes(1));
@@ -184,7 +184,7 @@ function folderTests(createDisk: () => Promise<Disk>): void {
     assert.deepEqual(await disk.list(''), []);
   });
 
-  test('refuses paths that leave the root', async () => {
+  test('rejects paths that escape the root', async () => {
     const disk = await createDisk();
     for (const path of ['..', '../a', 'a/../../b', '/etc/passwd', 'a//b', './a', 'a/', 'a/.', '']) {
       await assert.rejects(disk.open(path, 'create'), isStorageFailure, path);
@@ -195,14 +195,14 @@ function folderTests(createDisk: () => Promise<Disk>): void {
     assert.deepEqual(await disk.list(''), []);
   });
 
-  test('knows its free space', async () => {
+  test('reports its free space', async () => {
     const free = await (await createDisk()).freeBytes();
     assert.ok(Number.isFinite(free) && free > 0, `${free}`);
   });
 }
 
 function wholeFileTests(createDisk: () => Promise<Disk>): void {
-  test('reads a file whole, or undefined', async () => {
+  test('reads a whole file, or returns undefined if it is missing', async () => {
     const disk = await createDisk();
     assert.equal(await disk.readFile('a'), undefined);
     assert.equal(await disk.readFile('absent/a'), undefined);
@@ -210,7 +210,7 @@ function wholeFileTests(createDisk: () => Promise<Disk>): void {
     assert.deepEqual(await disk.readFile('a'), bytes());
   });
 
-  test('replaces a file whole, shorter or longer', async () => {
+  test('replaces a file with shorter or longer content', async () => {
     const disk = await createDisk();
     for (const content of [bytes(1, 2, 3), bytes(4), bytes(5, 6, 7, 8, 9)]) {
       await disk.writeFileAtomic('a', content);
@@ -219,14 +219,14 @@ function wholeFileTests(createDisk: () => Promise<Disk>): void {
     assert.deepEqual(await disk.list(''), ['a'], 'no temporary file is left');
   });
 
-  test('replacements of one file at the same time leave the last one', async () => {
+  test('the last of several concurrent replacements wins', async () => {
     const disk = await createDisk();
     const contents = Array.from({ length: 20 }, (_, index) => new Uint8Array(1000 - index * 40).fill(index));
     await Promise.all(contents.map((content) => disk.writeFileAtomic('a', content)));
     assert.deepEqual(await disk.readFile('a'), contents[19]);
   });
 
-  test('refuses to replace a file in a folder that is not there', async () => {
+  test('rejects a write to a missing directory', async () => {
     const disk = await createDisk();
     await assert.rejects(disk.writeFileAtomic('absent/a', bytes(1)), isStorageFailure);
     await disk.makeFolder('absent');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Acknowledgments } from './acknowledgments.ts';
 
-test('what was promised is open until it is taken, also when one offset was promised twice', () => {
+test('acknowledgments stay pending until they are taken, even if two share an offset', () => {
   const acknowledgments = new Acknowledgments();
   assert.equal(acknowledgments.endOf('all/0'), 0);
   acknowledgments.note('all/0', { producer: 1, offset: 4, value: '1-1', sentMs: 10 });
@@ -19,7 +19,7 @@ test('what was promised is open until it is taken, also when one offset was prom
   assert.equal(acknowledgments.endOf('all/1'), 8);
 });
 
-test('a partition is written to when each of its producers has an answer to something new', () => {
+test('a partition is writable once each producer has an acknowledgment for a new send', () => {
   const acknowledgments = new Acknowledgments();
   const note = (producer: number, sentMs: number): void => {
     acknowledgments.note('all/0', { producer, offset: 0, value: '1-0', sentMs });

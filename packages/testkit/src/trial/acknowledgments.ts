@@ -13,18 +13,20 @@ export interface Acknowledgment {
 }
 
 export class Acknowledgments {
-  /** By partition. An offset that was promised to two values is here twice, and one of them will not be found. */
+  /**
+   * The pending records of each partition. An offset acknowledged for two values appears twice, and fails the audit.
+   */
   readonly #open = new Map<string, Promised[]>();
-  /** By partition and producer: when its youngest acknowledged record was sent. */
+  /** When the newest acknowledged record was sent, by partition and producer. */
   readonly #newestSentMs = new Map<string, Map<number, number>>();
 
-  /** This producer will write there. */
+  /** Registers a producer that will write to the partition. */
   expect(partition: string, producer: number): void {
     const newest = this.#newestSentMs.get(partition) ?? new Map<number, number>();
     this.#newestSentMs.set(partition, newest.set(producer, 0));
   }
 
-  /** Of a producer that was expected. */
+  /** Records an acknowledgment. The producer must have been registered with `expect`. */
   note(partition: string, { producer, offset, value, sentMs }: Acknowledgment): void {
     const open = this.#open.get(partition) ?? [];
     this.#open.set(partition, open);
@@ -33,12 +35,12 @@ export class Acknowledgments {
     newest?.set(producer, Math.max(sentMs, newest.get(producer) ?? 0));
   }
 
-  /** The offset after the last one that is open, 0 when none is. */
+  /** Returns the offset after the last pending record, or 0 if there is none. */
   endOf(partition: string): number {
     return (this.#open.get(partition) ?? []).reduce((end, [offset]) => Math.max(end, offset + 1), 0);
   }
 
-  /** Those below an offset; they are not open any more. */
+  /** Removes and returns the pending records below `end`. */
   takeBelow(partition: string, end: number): readonly Promised[] {
     const { below = [], above = [] } = Object.groupBy(this.#open.get(partition) ?? [], ([offset]) => {
       return offset < end ? 'below' : 'above';
@@ -47,7 +49,7 @@ export class Acknowledgments {
     return below;
   }
 
-  /** Whether a record of each producer was acknowledged that was sent after this moment. */
+  /** Whether every producer has an acknowledged record that was sent after `sinceMs`. */
   hasSince(partition: string, sinceMs: number): boolean {
     const newest = [...(this.#newestSentMs.get(partition)?.values() ?? [])];
     return newest.length > 0 && newest.every((sentMs) => sentMs > sinceMs);

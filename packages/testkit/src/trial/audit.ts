@@ -25,14 +25,16 @@ export interface AuditOptions {
   readonly findings: Findings;
 }
 
-/** A replica that was just in sync may have fallen behind and be cut back at this very moment. */
+/**
+ * Comparisons are retried, because a replica that was just in sync may have fallen behind and be truncating its log.
+ */
 const equalWithinMs = 20_000;
 
-/** What the rounds have found of a partition. */
+/** The contents of a partition that earlier rounds have verified. */
 interface Known {
-  /** By offset. */
+  /** The values, indexed by offset. */
   readonly values: string[];
-  /** By producer: the number of its last value. */
+  /** The number of each producer's last value. */
   readonly lastNumbers: Map<string, number>;
 }
 
@@ -44,16 +46,16 @@ interface Deviation {
 export class Audit {
   readonly #options: AuditOptions;
   readonly #known = new Map<string, Known>();
-  /** Records that were found and compared. */
+  /** The number of records compared. */
   records = 0;
-  /** Bytes that were compared, of one replica. */
+  /** The number of bytes compared, counting one replica. */
   bytes = 0;
 
   constructor(options: AuditOptions) {
     this.#options = options;
   }
 
-  /** What has come since the last call. `where` names the round. */
+  /** Checks the records written since the last call. `where` names the round. */
   async check(where: string): Promise<void> {
     for (const { name } of topics) {
       const description = await this.#options.client.admin.describeTopic(name);
@@ -61,7 +63,7 @@ export class Audit {
     }
   }
 
-  /** Every byte from the start, once more. */
+  /** Rechecks every log from the start. */
   async checkAll(where: string): Promise<void> {
     for (const { name } of topics) {
       const { topic } = await this.#options.client.admin.describeTopic(name);
@@ -107,7 +109,7 @@ export class Audit {
     for (const all of [disordered, lost]) this.#foundFirst(place, all, where);
   }
 
-  /** The log of one replica, when all are the same; else what that one has, and a finding. */
+  /** Waits until all replicas' logs are identical, and returns the first. A timeout also records a finding. */
   async #whenEqual(
     folder: string,
     replicas: readonly number[],
@@ -135,7 +137,7 @@ export class Audit {
     return known;
   }
 
-  /** The lowest tells enough. */
+  /** Reports only the deviation with the lowest offset, and counts the rest. */
   #foundFirst(place: string, all: readonly Deviation[], where: string): void {
     const [first] = all.toSorted((left, right) => left.offset - right.offset);
     if (first === undefined) return;
@@ -148,7 +150,7 @@ export class Audit {
   }
 }
 
-/** A record that follows what is known. */
+/** Adds the next record to the known ones, and checks its producer's order. */
 function takeRecord({ values, lastNumbers }: Known, offset: number, value: string): readonly Deviation[] {
   const [producer = '', number] = value.split('-');
   const last = lastNumbers.get(producer) ?? -1;

@@ -7,13 +7,13 @@ import * as path from 'node:path';
 import type { ErrorName } from '@fleetmq/shared';
 
 export interface BrokerLogs {
-  /** How often each of these was said. */
+  /** How often each event was logged. */
   readonly counts: Readonly<Record<string, number>>;
-  /** In words: data that were durable and cannot be read. */
+  /** The log lines that report unreadable durable data. */
   readonly damage: readonly string[];
 }
 
-/** Message, and what it is counted as. */
+/** Maps log messages to counter names. */
 const told: Readonly<Record<string, string>> = {
   'truncated a torn write at the end of the log': 'torn tails cut at a start',
   'truncating the log where it diverges from the leader': 'followers cut back by leader epoch',
@@ -22,7 +22,7 @@ const told: Readonly<Record<string, string>> = {
 
 const damage: readonly unknown[] = ['log failed', 'the scrubber found a corrupt log'];
 
-/** `excused`: codes of failures that are right, since disks were made to fail. They are counted. */
+/** `excused` lists the error codes that injected disk faults may cause. Those failures are only counted. */
 export function readBrokerLogs(logFolder: string, excused: readonly ErrorName[]): BrokerLogs {
   const counts: Record<string, number> = {};
   const found: string[] = [];
@@ -43,7 +43,7 @@ interface LogLine {
   readonly code?: string;
 }
 
-/** Empty for what is no line of the logger, such as one that the power cut short. */
+/** Returns an empty object for a line that is not JSON, such as one truncated by a power cut. */
 function parse(line: string): LogLine {
   try {
     return JSON.parse(line) as LogLine;

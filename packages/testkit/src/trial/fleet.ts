@@ -4,9 +4,9 @@ export interface TrialFleet extends AsyncDisposable {
   readonly brokerAddresses: readonly string[];
   readonly brokerIds: readonly number[];
   readonly logFolder: string;
-  /** Longest start of a broker so far. */
+  /** The longest broker startup so far. */
   readonly startMaxMs: number;
-  /** The data folder of a broker. */
+  /** Returns a broker's data directory. */
   diskFolder(brokerId: number): string;
 }
 

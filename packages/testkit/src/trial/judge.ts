@@ -7,9 +7,9 @@ import { checkRecords, type RecordCounts } from '../check/records/check-records.
 import { readRecordFile } from '../check/records/record-file.ts';
 import type { BrokerLogs } from './broker-logs.ts';
 
-/** A round that was seen to its end, or as far as it came. */
+/** The result of a complete or partial round. */
 export interface RoundResult {
-  /** In ms, from the moment at which all processes were ready. Undefined: not in time. */
+  /** Measured from when all processes were ready. Undefined on a timeout. */
   readonly writableMs: number | undefined;
   readonly wholeMs: number | undefined;
   readonly tookMs: number;
@@ -20,14 +20,14 @@ export interface TrialSummary {
   readonly rounds: number;
   readonly seconds: number;
   readonly isGood: boolean;
-  /** By kind: how often it happened. */
+  /** The number of faults of each kind. */
   readonly faults: Readonly<Record<string, number>>;
-  /** What brokers said of their logs, and what else was counted. */
+  /** The counts of events in the brokers' log output, and other counters. */
   readonly counts: Readonly<Record<string, number>>;
   readonly records: RecordCounts;
-  /** Compared on the disks. */
+  /** How much data the disk audits compared. */
   readonly compared: { readonly records: number; readonly bytes: number };
-  /** In ms: from the last process being ready. */
+  /** Measured from when the last process was ready. */
   readonly writableMs: Spread;
   readonly wholeMs: Spread;
   readonly roundMs: Spread;
@@ -37,13 +37,13 @@ export interface TrialSummary {
 export interface TrialRun {
   readonly seed: number;
   readonly rounds: readonly RoundResult[];
-  /** By kind. */
+  /** The number of faults of each kind. */
   readonly faults: ReadonlyMap<string, number>;
   readonly tookMs: number;
   readonly compared: { readonly records: number; readonly bytes: number };
   readonly logs: BrokerLogs;
   readonly findings: Findings;
-  /** In words: rounds after which writes were not possible in time. */
+  /** Describes each round after which writes resumed too late. */
   readonly late: readonly string[];
   readonly historyFile: string;
 }

@@ -10,22 +10,22 @@ import type { Acknowledgments } from './acknowledgments.ts';
 import { partitionName, type TrialTopic, topics } from './topics.ts';
 
 export interface LoadOptions {
-  /** Each with the sort of the entrance that it has. */
+  /** One client for each kind of endpoint. */
   readonly clients: readonly Client[];
   readonly recorder: RecordRecorder;
   readonly acknowledgments: Acknowledgments;
-  /** Something that no client should be told. */
+  /** Reports an error that no client should receive. */
   readonly onBug: (text: string) => void;
 }
 
-/** Records per second and producer. */
+/** The number of records that each producer sends per second. */
 const rate = 40;
 const tickMs = 10;
-/** Of one producer without an answer; it sends no more until some have one. */
+/** The maximum number of in-flight sends per producer. At the limit, it pauses until some complete. */
 const openMax = 2_000;
-/** Longer than any outage: an idempotent producer gets everything through. */
+/** Longer than any outage, so that an idempotent producer delivers every record. */
 const deliveryTimeoutMs = 90_000;
-/** Bytes behind the value, so that a batch fills more than a sector, and some more than two pages. */
+/** The padding after each value, so that a batch spans more than a sector, and sometimes more than two pages. */
 const paddingBytes = 100;
 const longPaddingBytes = 8_192;
 const longEvery = 64;
@@ -36,7 +36,7 @@ const nothingHappened: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'DISK_FULL',
 ]);
 
-/** Of topics that are there all the time. */
+/** These errors are always bugs, because the topics exist throughout the trial. */
 const neverTrue: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'UNKNOWN_ERROR',
   'TOPIC_NOT_FOUND',
@@ -63,7 +63,7 @@ export class TrialLoad implements AsyncDisposable {
     }
   }
 
-  /** Sends no more; resolves when everything has an answer and the consumers have ended. */
+  /** Stops sending, and resolves when all sends have completed and the consumers have stopped. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     await Promise.all(this.#producers);
@@ -74,7 +74,7 @@ export class TrialLoad implements AsyncDisposable {
     await this.stop();
   }
 
-  /** Every topic from its start to its end, once through each entrance. */
+  /** Reads every topic from start to end, once through each client. */
   async readAll(): Promise<void> {
     for (const client of this.#options.clients) {
       for (const { name, partitions } of topics) {
@@ -141,7 +141,7 @@ export class TrialLoad implements AsyncDisposable {
     }
   }
 
-  /** Follows the topic from its start; goes on where it was when a consumer gives up. */
+  /** Consumes the topic from the start. If the consumer fails, a new one resumes from the same positions. */
   async #consume(client: Client, { name, partitions }: TrialTopic): Promise<void> {
     const process = ++this.#processes;
     const { signal } = this.#stopping;
@@ -180,7 +180,7 @@ export class TrialLoad implements AsyncDisposable {
     this.#options.recorder.invoke(process, 'assign', input).ok({});
   }
 
-  /** Until the consumer ends. */
+  /** Records polls until the consumer ends. */
   async #poll(process: number, consumer: Consumer, onBatch: (partition: number, next: number) => void): Promise<void> {
     const { recorder } = this.#options;
     const batches = consumer.batches();
@@ -203,7 +203,7 @@ export class TrialLoad implements AsyncDisposable {
   }
 }
 
-/** A value as the history has it: without its padding, which must be there whole. */
+/** Verifies and strips the padding, and returns the value as it appears in the history. */
 export function readValue(bytes: Uint8Array | undefined): string {
   const text = new TextDecoder().decode(bytes);
   const value = text.slice(0, text.indexOf('.'));

@@ -24,7 +24,7 @@ function frame(baseOffset: number, leaderEpoch = 1): Uint8Array {
   return joinFrame(sealFrame(batch, { baseOffset, leaderEpoch, appendTimeMs: 1 }, nodeChecksum));
 }
 
-/** A log's folder: frames by the base offset of their segment. */
+/** Creates a log directory from frames grouped by segment base offset. */
 function logOf(name: string, segments: Readonly<Record<number, readonly Uint8Array[]>>): string {
   const folder = path.join(root, name);
   fs.mkdirSync(folder);
@@ -37,7 +37,7 @@ function logOf(name: string, segments: Readonly<Record<number, readonly Uint8Arr
 describe('stored frames', () => {
   const one = logOf('one', { 0: [frame(0), frame(2)], 4: [frame(4), frame(6)] });
 
-  test('a range is read over segments, from inside of one', () => {
+  test('reads a range that starts inside a segment and spans several', () => {
     const { frames, fault } = readStoredLog(one, { from: 2, end: 6 });
     assert.equal(fault, undefined);
     const records = frames.flatMap((each) => [...recordsOfFrame(each)]);
@@ -47,13 +47,13 @@ describe('stored frames', () => {
     );
   });
 
-  test('segments that are closed at other places make no difference', () => {
+  test('logs that roll their segments at different offsets are equal', () => {
     const other = logOf('other', { 0: [frame(0)], 2: [frame(2), frame(4)], 6: [frame(6)] });
     const range = { from: 0, end: 8 };
     assert.equal(differenceOf(new Map([one, other].map((each, id) => [id, readStoredLog(each, range)]))), undefined);
   });
 
-  test('one byte does, a missing end does, and so does a torn frame', () => {
+  test('detects a changed byte, a missing tail, a torn frame and a gap', () => {
     const cases: readonly (readonly [string, readonly Uint8Array[], RegExp])[] = [
       ['epoch', [frame(0), frame(2, 2), frame(4), frame(6)], /broker 2 has a frame of .* at 2 to 3 of leader epoch 2/],
       ['short', [frame(0), frame(2), frame(4)], /on broker 2 is incomplete: it ends at 6/],
@@ -69,7 +69,7 @@ describe('stored frames', () => {
     }
   });
 
-  test('a folder that is not there holds nothing', () => {
+  test('a missing directory reads as an empty log', () => {
     assert.deepEqual(readStoredLog(path.join(root, 'none'), { from: 0, end: 1 }), {
       frames: [],
       fault: 'it ends at 0',

@@ -11,18 +11,18 @@ export interface StoredFrame {
   readonly baseOffset: number;
   readonly endOffset: number;
   readonly leaderEpoch: number;
-  /** With its head. */
+  /** The whole frame, including its header. */
   readonly bytes: Uint8Array;
   readonly batch: Uint8Array;
 }
 
 export interface StoredLog {
   readonly frames: readonly StoredFrame[];
-  /** Why the frames end where they do; undefined: they reach the end of the range. */
+  /** Why the frames end early, or undefined if they reach the end of the range. */
   readonly fault: string | undefined;
 }
 
-/** The frames that lie in the range. A log that is being written to may be read: what ends below `end` has a fault. */
+/** Reads the frames in the range, even while the log is being written. Sets `fault` if they stop short of `end`. */
 export function readStoredLog(folder: string, { from, end }: { from: number; end: number }): StoredLog {
   const frames: StoredFrame[] = [];
   let next = from;
@@ -40,14 +40,14 @@ export function readStoredLog(folder: string, { from, end }: { from: number; end
   return { frames, fault: next >= end ? undefined : `it ends at ${next}` };
 }
 
-/** Values by offset; a batch without records has none. */
+/** Yields the offset and value of each record. An empty batch yields nothing. */
 export function* recordsOfFrame({ batch }: StoredFrame): Generator<readonly [offset: number, value: Uint8Array]> {
   for (const { offset, value } of viewRecords(openBatch(batch, { checksum: nodeChecksum }))) {
     yield [offset, value ?? new Uint8Array()];
   }
 }
 
-/** Of the segment that has the offset, and of those behind it; rising. */
+/** Returns the ascending base offsets of the segment that contains `from` and of all later segments. */
 function segmentBases(folder: string, from: number): readonly number[] {
   const names = fs.existsSync(folder) ? fs.readdirSync(folder) : [];
   const bases = names.filter((name) => /^[0-9]{20}\.log$/.test(name)).map((name) => Number.parseInt(name, 10));
@@ -56,7 +56,7 @@ function segmentBases(folder: string, from: number): readonly number[] {
   return bases.slice(Math.max(first, 0));
 }
 
-/** Up to the first that is not whole. */
+/** Yields frames until the first incomplete or corrupt one. */
 function* framesOf(bytes: Uint8Array): Generator<StoredFrame> {
   const cursor = new FrameCursor(bytes);
   while (cursor.next() === 'frame' && cursor.hasValidChecksum(nodeChecksum)) {
@@ -71,7 +71,7 @@ function* framesOf(bytes: Uint8Array): Generator<StoredFrame> {
   }
 }
 
-/** In words, with the offset: where a replica's log is not that of the first one. Undefined: they are the same, byte for byte. */
+/** Describes where a replica's log differs from the first one. Returns undefined if all are byte-identical. */
 export function differenceOf(logs: ReadonlyMap<number, StoredLog>): string | undefined {
   const [first, ...others] = [...logs];
   for (const [id, { fault }] of logs) if (fault !== undefined) return `the log on broker ${id} is incomplete: ${fault}`;

@@ -14,10 +14,10 @@ export const topics: readonly TrialTopic[] = [
   { name: 'single', replicas: 1, partitions: 3, acks: 'all' },
 ];
 
-/** Small, so that every few rounds meet a segment that is being closed. */
+/** Segments are small, so that a fault coincides with a segment roll every few rounds. */
 const segmentBytes = 512 * 1024;
 
-/** `isUnsafe`: no acknowledgment waits for the disk, which a run must find out. */
+/** With `isUnsafe`, acknowledgments do not wait for the disk. A run must detect the resulting loss. */
 export async function makeTopics(client: Client, isUnsafe: boolean): Promise<void> {
   const flush = isUnsafe ? { 'flush.policy': 'unsafe-os-cache' } : {};
   for (const { name, replicas, partitions } of topics) {

@@ -24,31 +24,31 @@ import { makeTopics } from './topics.ts';
 import { waitUntilWhole } from './wholeness.ts';
 
 export interface TrialOptions {
-  /** Chooses what is broken, and when; what the machine makes of it it does not. */
+  /** Determines the faults and their schedule, but not their outcomes. */
   readonly seed: number;
-  /** No acknowledgment waits for the disk: a run that finds nothing then would find nothing at all. */
+  /** Acknowledges writes without waiting for the disk, to show that a run can detect data loss. */
   readonly isUnsafe?: boolean;
-  /** Folder for `history.jsonl`, `summary.json` and, when something was found, logs and data. Is made. */
+  /** The directory for `history.jsonl`, `summary.json` and, after a finding, logs and data. It is created if needed. */
   readonly out: string;
   readonly print: (line: string) => void;
-  /** Ends the rounds early; what was done is judged. */
+  /** Ends the run early. The completed rounds are still checked. */
   readonly signal?: AbortSignal;
 }
 
 export interface Trial<Fleet extends TrialFleet> {
-  /** Whether there is a round of this number; the first is 1. */
+  /** Whether to run the round with this number, counting from 1. */
   readonly hasNext: (number: number) => boolean;
-  /** Codes of failures of a broker's logs that are right, since its disk was made to fail. Others are findings. */
+  /** The error codes of log failures that injected disk faults may cause. Other failures are findings. */
   readonly excusedFailures: readonly ErrorName[];
   readonly startFleet: (slot: Slot, findings: Findings) => Promise<Fleet>;
-  /** Breaks and mends; resolves when every process is ready again, with what happened in words. */
+  /** Injects and heals faults. Resolves with a description when every process is ready again. */
   readonly strike: (context: StrikeContext<Fleet>, number: number) => Promise<string>;
 }
 
 export interface StrikeContext<Fleet> {
   readonly fleet: Fleet;
   readonly findings: Findings;
-  /** For the summary: this sort of fault has happened once more. */
+  /** Counts a fault of this kind for the summary. */
   readonly noteFault: (kind: string) => void;
 }
 
@@ -57,12 +57,12 @@ interface Context<Fleet extends TrialFleet> extends StrikeContext<Fleet> {
   readonly client: Client;
   readonly acknowledgments: Acknowledgments;
   readonly audit: Audit;
-  /** Of rounds after which writes were not possible in time. */
+  /** Describes each round after which writes resumed too late. */
   readonly late: string[];
   readonly announce: (text: string) => void;
 }
 
-/** P25. A machine that starts processes slowly is slow with writes, too, and gets the longest start of a broker on top. */
+/** The limit for P25. The longest broker startup is added, because a machine that starts slowly also writes slowly. */
 const writableWithinMs = 10_000;
 const wholeWithinMs = 60_000;
 const connectTimeoutMs = 30_000;
@@ -130,7 +130,7 @@ async function runIn<Fleet extends TrialFleet>(
   };
 }
 
-/** What cannot be read after everything was healed is a finding. */
+/** A read failure after all faults are healed is a finding. */
 async function readAll(load: TrialLoad, findings: Findings): Promise<void> {
   try {
     await load.readAll();
@@ -181,7 +181,7 @@ async function runRound<Fleet extends TrialFleet>(
   return { writableMs, wholeMs, tookMs: performance.now() - startedMs };
 }
 
-/** Logs and data, as far as they can be read, when something was found or FLEETMQ_KEEP_DATA is set. */
+/** Saves the readable logs and data if there was a finding or FLEETMQ_KEEP_DATA is set. */
 function keep({ fleet, findings, late, options }: Context<TrialFleet>): void {
   if (findings.all.length + late.length === 0 && process.env['FLEETMQ_KEEP_DATA'] === undefined) return;
   const folders = fleet.brokerIds.map((id) => {

@@ -11,10 +11,10 @@ import { partitionName, topics } from './topics.ts';
 const everyMs = 100;
 
 export interface Wholeness {
-  /** From `sinceMs` on. Undefined: not in time. */
+  /** Measured from `sinceMs`. Undefined on a timeout. */
   readonly writableMs: number | undefined;
   readonly wholeMs: number | undefined;
-  /** What is missing; undefined: nothing. */
+  /** Describes what has not recovered, or is undefined if everything has. */
   readonly missing: string | undefined;
 }
 
@@ -48,7 +48,7 @@ const allPartitions = topics.flatMap(({ name, partitions }) => {
   return Array.from({ length: partitions }, (_, partition) => partitionName(name, partition));
 });
 
-/** In words; undefined: none is missing. */
+/** Describes a partition that lacks a leader or an in-sync replica. Returns undefined if there is none. */
 async function missingReplicas({ admin }: Client): Promise<string | undefined> {
   try {
     for (const { name, replicas } of topics) {

@@ -6,16 +6,16 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { assert } from '@fleetmq/shared';
 
-/** The library looks into its file so often, in whole seconds of its own clock: what is set holds within two. */
+/** How often libfaketime rereads its file. It counts whole seconds, so a change takes effect within two. */
 const cacheSeconds = 1;
 const sharedMemory = '/dev/shm';
 
 export class FakeClock {
-  /** What a process is started through to have this clock. */
+  /** The command prefix that gives a process this clock. */
   readonly through: readonly string[];
   readonly #file: string;
 
-  /** `file` is made. */
+  /** Creates `file`. */
   constructor(file: string) {
     this.#file = file;
     this.set(0);
@@ -29,7 +29,7 @@ export class FakeClock {
     ];
   }
 
-  /** Ahead of the true time by so many seconds. */
+  /** Sets the clock this many seconds ahead of real time. */
   set(seconds: number): void {
     const next = `${this.#file}.next`;
     fs.writeFileSync(next, `${seconds < 0 ? '' : '+'}${seconds}\n`);
@@ -37,7 +37,7 @@ export class FakeClock {
   }
 }
 
-/** The library leaves two files in memory for each process that was killed. Those of processes that live are not touched. */
+/** Removes the two shared memory files that libfaketime leaks per killed process. Skips live processes. */
 export function removeDeadClocks(): void {
   const names = fs.existsSync(sharedMemory) ? fs.readdirSync(sharedMemory) : [];
   for (const name of names) {

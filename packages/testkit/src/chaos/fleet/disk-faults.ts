@@ -8,13 +8,13 @@ import { fillDisk, freeDisk } from '../small-disk.ts';
 import { type BeginFault, chooseOne, chooseSome, hold, namesOf } from './fault.ts';
 import type { ChaosFleet, Member } from './fleet.ts';
 
-/** Brokers write with O_DSYNC: a write of theirs is a sync, too. */
+/** Brokers write with O_DSYNC, so each write is also a sync. */
 const calls = 'pwrite64,pwritev,fdatasync,fsync';
-/** Of one thread, of which four write. */
+/** The range of successful calls per thread before failures start. Four threads write. */
 const goodCalls = [20, 150] as const;
 const failsWithinMs = 30_000;
 
-/** To the last byte, or so that a few batches still fit. */
+/** Fills disks completely, or leaves space for a few batches. */
 export const diskFull: BeginFault = ({ fleet, random }) =>
   hold(chooseSome(fleet.membersOf('broker'), random), async (members) => {
     const leaveBytes = random.next() < 0.5 ? 0 : 64 * 1024;
@@ -30,8 +30,8 @@ export const diskFull: BeginFault = ({ fleet, random }) =>
   });
 
 /**
- * The broker is started again under strace, which makes its writes and syncs fail with EIO without carrying them out, from the N-th of
- * a thread on. It lives on without its logs, or ends, until it is started without strace.
+ * Restarts a broker under strace, which skips its writes and syncs from each thread's Nth call onward and returns EIO.
+ * The broker either exits or keeps running without its logs, until it is restarted without strace.
  */
 export const failingDisk: BeginFault = ({ fleet, random, findings }) =>
   hold([chooseOne(fleet.membersOf('broker'), random)], async ([member]) => {
@@ -53,7 +53,7 @@ export const failingDisk: BeginFault = ({ fleet, random, findings }) =>
     };
   });
 
-/** -D keeps the service the process that is signalled; io_uring would not go through these calls. */
+/** With -D, signals still reach the service itself. io_uring is disabled because it would bypass these calls. */
 function tracing(traceFile: string, first: number): readonly string[] {
   const inject = [
     '-e',
@@ -68,13 +68,13 @@ function tracing(traceFile: string, first: number): readonly string[] {
   return ['env', 'UV_USE_IO_URING=0', 'strace', '-D', '-f', '-qq', '--seccomp-bpf', '-o', traceFile, ...inject];
 }
 
-/** False: nothing has failed in time. */
+/** Returns false if no call failed before the deadline. */
 async function runUntilItFails(fleet: ChaosFleet, member: Member, traceFile: string): Promise<boolean> {
   const deadlineMs = performance.now() + failsWithinMs;
   try {
     await fleet.start(member);
   } catch (error) {
-    if (!isDomainError(error)) throw error; // It has failed while it started, which may end it.
+    if (!isDomainError(error)) throw error; // A disk failure during startup may make the broker exit.
   }
   const hasFailed = (): boolean => fs.existsSync(traceFile) && fs.statSync(traceFile).size > 0;
   while (!hasFailed() && performance.now() < deadlineMs) await delay(50);

@@ -10,31 +10,31 @@ export interface FleetFaultContext {
   readonly random: Random;
 }
 
-/** A fault that is going on. */
+/** An active fault. */
 export interface FleetFault {
-  /** Whom it hits, and how. */
+  /** Describes the fault and its targets. */
   readonly text: string;
-  /** How long it shall last. */
+  /** The planned duration. */
   readonly lastsMs: number;
   /** Resolves when every process that it hit is ready again. */
   mend(): Promise<void>;
 }
 
-/** Undefined: it is not possible now. */
+/** Starts a fault. Returns undefined if the fault is currently impossible. */
 export type BeginFault = (context: FleetFaultContext) => Promise<FleetFault | undefined>;
 
 export function chooseOne<Value>(values: readonly Value[], random: Random): Value | undefined {
   return values[Math.floor(random.next() * values.length)];
 }
 
-/** One, several or all, each number as likely as another. */
+/** Picks a random non-empty subset. Every size is equally likely. */
 export function chooseSome<Value>(values: readonly Value[], random: Random): readonly Value[] {
   const left = [...values];
   const count = Math.floor(random.next() * left.length) + 1;
   return Array.from({ length: count }, () => left.splice(Math.floor(random.next() * left.length), 1)[0] as Value);
 }
 
-/** Of every ten seven are brokers, two controllers. */
+/** Picks a broker (70%), a controller (20%) or the gateway (10%). */
 export function anyMember({ fleet, random }: FleetFaultContext): Member | undefined {
   const share = random.next();
   const role: FleetRole = share < 0.7 ? 'broker' : share < 0.9 ? 'controller' : 'gateway';
@@ -45,7 +45,7 @@ export function namesOf(members: readonly Member[]): string {
   return members.map(({ name }) => name).join(', ');
 }
 
-/** Holds the members while the fault lasts; undefined when another fault does, or when there are none. */
+/** Holds the members while the fault lasts. Returns undefined if there are none, or if another fault holds one. */
 export async function hold(
   members: readonly (Member | undefined)[],
   begin: (members: readonly Member[]) => Promise<FleetFault>,

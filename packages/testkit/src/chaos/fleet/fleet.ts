@@ -18,7 +18,7 @@ import type { Slot } from '../slot.ts';
 import { mountSmallDisk } from '../small-disk.ts';
 import { FakeClock, removeDeadClocks } from './clocks.ts';
 
-/** One process of the fleet, and what the harness does to it. */
+/** One process of the cluster, and its fault state. */
 export interface Member {
   readonly role: FleetRole;
   readonly id: number;
@@ -26,18 +26,18 @@ export interface Member {
   readonly name: string;
   readonly node: NodeName;
   readonly clock: FakeClock;
-  /** A fault is at work on its process, or on its disk. */
+  /** Whether a fault is affecting its process or its disk. */
   isHeld: boolean;
-  /** Its end by itself would be right. */
+  /** Whether the process is allowed to exit on its own. */
   mayEnd: boolean;
-  /** What it is started through when it is started next, such as strace. */
+  /** The command prefix for the next start, such as strace. */
   tracing: readonly string[];
 }
 
 export interface ChaosFleetOptions {
   readonly slot: Slot;
   readonly diskMiB: number;
-  /** An end that nobody asked for. */
+  /** Called when a process exits unexpectedly. */
   readonly onUnexpectedEnd: (text: string) => void;
 }
 
@@ -48,7 +48,7 @@ const letters: Readonly<Record<FleetRole, string>> = { controller: 'c', broker: 
 export class ChaosFleet implements TrialFleet {
   readonly members: readonly Member[];
   readonly network: PrivateNetwork;
-  /** Longest start of a broker so far. */
+  /** The longest broker startup so far. */
   startMaxMs = 0;
   readonly #processes: FleetProcesses;
 
@@ -119,12 +119,12 @@ export class ChaosFleet implements TrialFleet {
     removeDeadClocks();
   }
 
-  /** SIGTERM, as an operator would. */
+  /** Sends SIGTERM, as an operator would. */
   async stop({ role, id }: Member): Promise<void> {
     await this.#processes.kill(role, id, 'SIGTERM');
   }
 
-  /** Resolves when it is ready. One that runs is stopped first. */
+  /** Starts the process, stopping it first if it is running. Resolves when it is ready. */
   async start(member: Member): Promise<void> {
     const { role, id, tracing } = member;
     if (this.process(member).isRunning) await this.stop(member);

@@ -15,7 +15,7 @@ import {
 import type { Member } from './fleet.ts';
 
 const lossPercent = 30;
-/** The load needs some 200 kB/s of a broker. */
+/** The workload needs about 200 kB/s per broker. */
 const bytesPerSecond = [20_000, 400_000] as const;
 
 let linkFaults = 0;
@@ -26,7 +26,7 @@ async function cut({ fleet, random }: FleetFaultContext, linkFault: LinkFault, t
   return { text, lastsMs: between(random, 1_000, 10_000), mend: () => fleet.network.heal(name) };
 }
 
-/** From brokers, from controllers, from all processes, or from everybody. */
+/** Isolates a process from the brokers, the controllers, all other processes, or all processes and clients. */
 export const isolate: BeginFault = async (context) => {
   const { fleet, random } = context;
   const victim = anyMember(context);
@@ -41,7 +41,7 @@ export const isolate: BeginFault = async (context) => {
   return await cut(context, { cuts }, `${victim.name} is cut off from ${whom}`);
 };
 
-/** It hears nothing of the others, or the others hear nothing of it; of all of them or of one. */
+/** Drops either the inbound or the outbound traffic between a process and one or all of the others. */
 export const oneWay: BeginFault = async (context) => {
   const { fleet, random } = context;
   const victim = anyMember(context);
@@ -56,7 +56,7 @@ export const oneWay: BeginFault = async (context) => {
   return await cut(context, { cuts }, `${victim.name} ${isDeaf ? 'cannot receive from' : 'cannot send to'} ${whom}`);
 };
 
-/** Two sides that do not hear each other; clients reach both. */
+/** Partitions the cluster into two sides. Clients can reach both. */
 export const split: BeginFault = async (context) => {
   const { fleet, random } = context;
   const one = fleet.members.filter(() => random.next() < 0.5);
@@ -73,7 +73,7 @@ export const loss: BeginFault = async (context) => {
   return await cut(context, { losses }, `${lossPercent} % of the packets of ${namesOf(members)} are lost`);
 };
 
-/** Less than the load needs, or somewhat more. */
+/** Limits some brokers' bandwidth to less, or somewhat more, than the workload needs. */
 export const slowLink: BeginFault = async ({ fleet, random }) => {
   const members = chooseSome(fleet.membersOf('broker'), random);
   if (members.some(({ node }) => fleet.network.isLimited(node))) return undefined;

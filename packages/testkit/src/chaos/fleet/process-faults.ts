@@ -15,12 +15,12 @@ import type { ChaosFleet, Member } from './fleet.ts';
 
 const hour = 3_600;
 const clockJumps = [hour, -hour, 30 * 24 * hour, -24 * hour];
-/** Longer than the library takes to see what was set. */
+/** Long enough for libfaketime to notice a change. */
 const strobeEveryMs = 1_500;
 
 export const kill: BeginFault = (context) => hold([anyMember(context)], (members) => killThese(context, members));
 
-/** One, two or all brokers at the same moment. */
+/** Kills one, two or all brokers simultaneously. */
 export const killBrokers: BeginFault = (context) => {
   const { fleet, random } = context;
   return hold(chooseSome(fleet.membersOf('broker'), random), (members) => killThese(context, members));
@@ -35,7 +35,7 @@ async function killThese({ fleet, random }: FleetFaultContext, members: readonly
   };
 }
 
-/** Up to ten seconds: far longer than a session of a broker lasts. */
+/** Pauses a process for up to ten seconds, which is far longer than a broker's session timeout. */
 export const pause: BeginFault = (context) =>
   hold([anyMember(context)], async (members) => {
     const { fleet, random } = context;
@@ -60,14 +60,14 @@ export const restart: BeginFault = (context) =>
     };
   });
 
-/** Everybody, one after the other, without waiting for anything but that each is ready again. */
+/** Restarts every process in turn, waiting only for each to become ready. */
 export const rollingRestart: BeginFault = ({ fleet }) =>
   hold(fleet.members, async (members) => {
     for (const member of members) await fleet.start(member);
     return { text: 'every process was restarted, one after the other', lastsMs: 0, mend: async () => undefined };
   });
 
-/** Of one process or of several: once, or to and fro. */
+/** Moves the clocks of one or more processes, either once or back and forth. */
 export const clockJump: BeginFault = async ({ fleet, random }) => {
   const members =
     random.next() < 0.5 ? chooseSome(fleet.members, random) : chooseSome(fleet.membersOf('broker'), random);

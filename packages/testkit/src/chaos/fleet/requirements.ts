@@ -2,7 +2,7 @@
 import { run } from '../command.ts';
 import { missingBasics, missingRequirement as missingForControllers } from '../requirements.ts';
 
-/** What is missing, and how to get it; undefined: nothing. */
+/** Describes a missing requirement and how to install it. Returns undefined if all are met. */
 export async function missingFleetRequirement(): Promise<string | undefined> {
   return (
     (await missingForControllers()) ??

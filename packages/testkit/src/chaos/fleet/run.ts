@@ -9,15 +9,15 @@ import { beginnings, type FleetFaultKind, fleetFaultKinds } from './faults.ts';
 import { ChaosFleet } from './fleet.ts';
 
 export interface FleetChaosOptions extends TrialOptions {
-  /** No round begins after so long. Ignored with `faults`. */
+  /** No round starts after this time. Ignored if `faults` is set. */
   readonly minutes: number;
-  /** These, a round each, instead of faults that are drawn. */
+  /** Runs these faults, one per round, instead of random ones. */
   readonly faults?: readonly FleetFaultKind[];
 }
 
 const doubleShare = 0.5;
 const secondAfterMaxMs = 4_000;
-/** What a broker stores of the load in a minute is a fraction of this. */
+/** A broker stores only a fraction of this per minute of load. */
 const diskMiBPerMinute = 16;
 const diskMiBLeast = 128;
 
@@ -49,7 +49,7 @@ function strikeByChance(context: StrikeContext<ChaosFleet>, random: Random): Pro
   return strike(context, random, random.next() < doubleShare ? [first, second] : [first]);
 }
 
-/** Resolves when all is mended. */
+/** Resolves when all faults are healed. */
 async function strike(
   context: StrikeContext<ChaosFleet>,
   random: Random,
@@ -60,7 +60,7 @@ async function strike(
   for (const kind of kinds) {
     if (going.length > 0) await delay(random.next() * secondAfterMaxMs);
     const fault = await beginnings[kind]({ ...context, random });
-    // One that is not possible beside the first is left out.
+    // Skip a fault that cannot run concurrently with the first.
     if (fault === undefined) continue;
     context.noteFault(kind);
     texts.push(fault.text);

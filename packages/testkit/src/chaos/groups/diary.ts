@@ -6,9 +6,11 @@
 import * as fs from 'node:fs';
 
 export type DiaryEvent =
-  /** Partitions have come; were given up, and all that counts of them was committed; were taken while the member was silent. */
+  /**
+   * Partitions were assigned, revoked (after their offsets were committed), or lost while the member was unresponsive.
+   */
   | { readonly what: 'taken' | 'given-up' | 'lost'; readonly atMs: number; readonly partitions: readonly number[] }
-  /** Records from `first` to before `end` were handed to the program. */
+  /** The records from `first` up to, but excluding, `end` were delivered to the application. */
   | {
       readonly what: 'read';
       readonly atMs: number;
@@ -17,7 +19,7 @@ export type DiaryEvent =
       readonly end: number;
     };
 
-/** In ms, the same for all processes of a machine. */
+/** Reads the monotonic clock that all processes on a machine share. */
 export function machineMs(): number {
   return Number(process.hrtime.bigint() / 1_000n) / 1_000;
 }
@@ -34,10 +36,10 @@ export class Diary {
   }
 }
 
-/** Empty when the member never came to write. */
+/** Returns no events if the member never wrote any. */
 export function readDiary(file: string): readonly DiaryEvent[] {
   if (!fs.existsSync(file)) return [];
   const lines = fs.readFileSync(file, 'utf8').split('\n');
-  lines.pop(); // Empty, or cut off.
+  lines.pop(); // The last line is empty or incomplete.
   return lines.map((line) => JSON.parse(line) as DiaryEvent);
 }

@@ -9,15 +9,15 @@ export type MemberFaultKind = (typeof memberFaultKinds)[number];
 export interface MemberFaultContext {
   readonly members: GroupMembers;
   readonly random: Random;
-  /** So many are to be there in the long run. */
+  /** The target number of members. */
   readonly count: number;
   readonly sessionMs: number;
 }
 
-/** Whoever joins beyond the usual number leaves again later; others are made up for. */
+/** The maximum number of members above the target. Surplus members are not replaced when they leave. */
 const surplusMax = 3;
 
-/** Resolves with what was done, when it is over. */
+/** Resolves with a description of the fault once it is over. */
 export async function strikeMembers(kind: MemberFaultKind, context: MemberFaultContext): Promise<string> {
   const { members, random, count, sessionMs } = context;
   const victim = kind === 'join' ? undefined : hold(members, random);

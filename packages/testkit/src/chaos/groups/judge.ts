@@ -11,11 +11,11 @@ export interface GroupRun {
   readonly faults: ReadonlyMap<string, number>;
   readonly findings: Findings;
   readonly evidence: Evidence;
-  /** By partition: the offset that the group has committed at the end. */
+  /** The group's final committed offsets, by partition. */
   readonly committed: readonly number[];
-  /** By partition of the input: its values in the output, as READ_COMMITTED gives them. Undefined: the members only read. */
+  /** The READ_COMMITTED output values, by input partition. Undefined if the members only read. */
   readonly output: readonly (readonly string[])[] | undefined;
-  /** A transaction may hold up the next holder for so long. 0: there are none. */
+  /** How long a transaction may block a partition's next owner, or 0 without transactions. */
   readonly transactionTimeoutMs: number;
 }
 
@@ -26,19 +26,19 @@ export interface GroupSummary {
   readonly isGood: boolean;
   readonly faults: Readonly<Record<string, number>>;
   readonly records: Readonly<Record<string, number>>;
-  /** In ms: the longest of each tenure of a partition. */
+  /** The longest stall in each tenure of a partition. */
   readonly unmovedMs: Spread;
-  /** In ms: from the last record at one member to the first at the next. */
+  /** The time from the previous owner's last record to the next owner's first. */
   readonly handOverMs: Readonly<Record<HandOver, Spread>>;
-  /** In ms: how long the harness itself did not run. */
+  /** How long the harness itself stalled. */
   readonly lapsesMs: Spread;
   readonly verdicts: readonly Verdict[];
 }
 
-/** Of a partition that stays where it is. */
+/** The stall limit for a partition that keeps its owner. */
 const unmovedMaxMs = 1_000;
 const cleanP99Ms = 3_000;
-/** Of a hand-over that had to wait for the end of a session or a transaction, beyond that. */
+/** The extra time allowed for a handover that must wait for a session or transaction timeout. */
 const afterSilenceP99Ms = 5_000;
 
 export function judgeGroup(run: GroupRun): GroupSummary {

@@ -9,26 +9,26 @@ import { inputTopic } from './names.ts';
 import type { Span } from './tenures.ts';
 
 const tickMs = 25;
-/** A harness that is later than this has not been running: the machine was busy elsewhere, or somebody had stopped it. */
+/** A longer gap between ticks means that the harness stalled, because the machine was busy or it was suspended. */
 const lapseMs = 500;
 
 export interface SteadyLoadOptions {
   readonly client: Client;
   readonly partitions: number;
-  /** Between two rounds, in each of which every partition gets `records` records. */
+  /** The interval between rounds. Each round sends `records` records to every partition. */
   readonly everyMs: number;
   readonly records: number;
   readonly findings: Findings;
 }
 
 export class SteadyLoad {
-  /** By partition and offset. */
+  /** The acknowledgment times, by partition and offset. */
   readonly acknowledgedMs: number[][];
-  /** In which the harness stood still. */
+  /** The periods in which the harness stalled. */
   readonly lapses: Span[] = [];
   readonly #options: SteadyLoadOptions;
   readonly #stopping = new AbortController();
-  /** By partition: the next one. */
+  /** The next value of each partition. */
   readonly #values = new Map<number, number>();
   #running: Promise<void> = Promise.resolve();
 
@@ -41,7 +41,7 @@ export class SteadyLoad {
     this.#running = this.#run();
   }
 
-  /** Resolves when all that was sent is acknowledged. */
+  /** Resolves when all sent records are acknowledged. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#running;
@@ -61,7 +61,7 @@ export class SteadyLoad {
       lastMs = nowMs;
       const due = Math.floor((nowMs - startedMs) / everyMs);
       if (due === round) continue;
-      // What was missed while the harness stood still is not made up for. All at once, so that partitions share requests.
+      // Skip the rounds missed during a stall. Send everything at once, so that partitions share requests.
       round = due;
       for (let index = 0; index < partitions * records; index++) sent.push(this.#send(producer, index % partitions));
     }

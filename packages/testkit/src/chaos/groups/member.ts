@@ -12,19 +12,19 @@ import { group, inputTopic, outputTopic } from './names.ts';
 
 export interface MemberPlan {
   readonly entrance: { readonly url: string } | { readonly brokers: readonly string[] };
-  /** Its client id, and its transactional id. */
+  /** Used as both the client ID and the transactional ID. */
   readonly name: string;
   readonly diary: string;
-  /** False: it only reads. */
+  /** If false, the member only reads. */
   readonly isTransactional: boolean;
   readonly transactionTimeoutMs: number;
 }
 
 type Poll = readonly ConsumedBatch<Uint8Array, string>[];
 
-/** What comes meanwhile goes into the next one: each costs the cluster much the same, however much is in it. */
+/** Records that arrive in between join the next transaction, whose cost barely depends on its size. */
 const transactionEveryMs = 300;
-/** After these the records of the transaction come again. */
+/** After these errors, the transaction's records are redelivered. */
 const passing: ReadonlySet<ErrorName> = new Set(['STALE_EPOCH', 'TRANSACTION_ABORTED']);
 
 async function run(plan: MemberPlan, signal: AbortSignal): Promise<void> {

@@ -11,9 +11,9 @@ import type { MemberPlan } from './member.ts';
 import type { MemberLife, Span } from './tenures.ts';
 
 export interface GroupMembersOptions {
-  /** They take turns. */
+  /** The endpoints, which are assigned to members round-robin. */
   readonly entrances: readonly MemberPlan['entrance'][];
-  /** Of the diaries. */
+  /** The directory for the members' event logs. */
   readonly folder: string;
   readonly isTransactional: boolean;
   readonly transactionTimeoutMs: number;
@@ -29,7 +29,7 @@ export class RunningMember {
   readonly process: ChildProcess;
   readonly pauses: Span[] = [];
   end: MemberLife['end'];
-  /** A fault has it. */
+  /** Whether a fault is using this member. */
   isHeld = false;
 
   constructor(name: string, diary: string, child: ChildProcess) {
@@ -69,7 +69,7 @@ export class GroupMembers implements AsyncDisposable {
     };
     const parameters = ['--disable-warning=ExperimentalWarning', program, JSON.stringify(plan)];
     const child = spawn(process.execPath, parameters, { stdio: ['pipe', 'ignore', 'pipe'] });
-    // As if it had a machine of its own: a program that starts takes a processor for a second or two, and the brokers have only these.
+    // A starting member uses a core for a second or two. Lower its priority so that it does not starve the brokers.
     if (child.pid !== undefined) os.setPriority(child.pid, os.constants.priority.PRIORITY_BELOW_NORMAL);
     const member = new RunningMember(name, diary, child);
     let said = '';
@@ -85,7 +85,7 @@ export class GroupMembers implements AsyncDisposable {
     return member;
   }
 
-  /** As a program should end. Resolves when it has. TIMEOUT. */
+  /** Stops the member gracefully and waits for it to exit. Throws TIMEOUT if it does not. */
   async leave(member: RunningMember): Promise<void> {
     await this.#end(member, 'leave', 'SIGTERM');
   }
@@ -98,7 +98,7 @@ export class GroupMembers implements AsyncDisposable {
     await this.#end(member, 'kill', 'SIGKILL');
   }
 
-  /** Returns what lets it go on. */
+  /** Returns a function that resumes the member. */
   pause(member: RunningMember): () => void {
     const fromMs = machineMs();
     member.process.kill('SIGSTOP');
@@ -108,7 +108,7 @@ export class GroupMembers implements AsyncDisposable {
     };
   }
 
-  /** What each that there ever was has written down. */
+  /** Returns the events of every member, including those that have exited. */
   lives(): readonly MemberLife[] {
     return this.#all.map(({ name, diary, pauses, end }): MemberLife => {
       const events: readonly DiaryEvent[] = readDiary(diary);

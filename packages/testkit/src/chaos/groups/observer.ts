@@ -17,7 +17,7 @@ export class GroupObserver {
     this.#findings = findings;
   }
 
-  /** Until these are the members, nobody else is, and no partition is on its way. Returns how long it took, in ms. */
+  /** Waits until the group is stable with exactly these members. Returns the elapsed time in ms. */
   async untilAtRest(names: () => readonly string[], withinMs: number): Promise<number> {
     const fromMs = machineMs();
     await this.#until(withinMs, async () => {
@@ -32,7 +32,7 @@ export class GroupObserver {
     return machineMs() - fromMs;
   }
 
-  /** Until the group has committed up to these ends. */
+  /** Waits until the group has committed these end offsets. */
   async untilCommitted(ends: readonly number[], withinMs: number): Promise<void> {
     await this.#until(withinMs, async () => {
       const committed = await this.committed();
@@ -41,7 +41,7 @@ export class GroupObserver {
     });
   }
 
-  /** By partition; 0: nothing. */
+  /** Returns the committed offset of each partition, or 0 if it has none. */
   async committed(): Promise<readonly number[]> {
     const committed = Array.from({ length: this.#partitions }, () => 0);
     for (const { topicPartition, committedOffset } of (await this.#client.admin.groups.describe(group)).lags) {
@@ -50,7 +50,7 @@ export class GroupObserver {
     return committed;
   }
 
-  /** The values in the output that come from each partition of the input, as committed. */
+  /** Returns the committed output values, by input partition. */
   async output(): Promise<readonly (readonly string[])[]> {
     const output: string[][] = Array.from({ length: this.#partitions }, () => []);
     const consumer = this.#client.consumer({
@@ -64,7 +64,7 @@ export class GroupObserver {
     return output;
   }
 
-  /** `whatIsMissing` until it says nothing; a finding when that takes too long. */
+  /** Polls `whatIsMissing` until it returns undefined. A timeout is recorded as a finding. */
   async #until(withinMs: number, whatIsMissing: () => Promise<string | undefined>): Promise<void> {
     let missing: string | undefined;
     const look = async (): Promise<boolean> => {

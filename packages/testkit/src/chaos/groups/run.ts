@@ -19,22 +19,22 @@ import { GroupObserver } from './observer.ts';
 
 export interface GroupChaosOptions {
   readonly seed: number;
-  /** No round begins after so long. Ignored with `faults`. */
+  /** No round starts after this time. Ignored if `faults` is set. */
   readonly minutes: number;
-  /** These, a round each, instead of faults that are drawn. */
+  /** Runs these faults, one per round, instead of random ones. */
   readonly faults?: readonly MemberFaultKind[];
   /** Default 12. */
   readonly members?: number;
   /** Default 120. */
   readonly partitions?: number;
-  /** After which a silent member is removed. Default 10 s. */
+  /** The session timeout, after which an unresponsive member is removed. Default 10 s. */
   readonly sessionMs?: number;
   /** Members write what they read to another topic, in transactions. */
   readonly isTransactional?: boolean;
-  /** Diaries and summary go there. */
+  /** The directory for the event logs and the summary. */
   readonly out: string;
   readonly print: (line: string) => void;
-  /** Ends the run after its round. */
+  /** Ends the run after the current round. */
   readonly signal?: AbortSignal;
 }
 
@@ -50,15 +50,15 @@ interface Pace {
   /** See `SteadyLoadOptions`. */
   readonly everyMs: number;
   readonly records: number;
-  /** Of each partition, before the first fault. */
+  /** The number of records per partition to send before the first fault. */
   readonly leadRecords: number;
 }
 
-/** Who has read nothing hands nothing over. */
+/** The lead records matter because a handover is measured only if the previous owner has read something. */
 const pace: Pace = { everyMs: 250, records: 1, leadRecords: 8 };
 /**
- * As many records, in fewer requests: two processors cannot do both, transactions and so many requests. And brokers that have just started need twice
- * the time for a transaction, since nothing of it is compiled.
+ * The same record rate in fewer requests, because two cores cannot handle both transactions and the usual request rate.
+ * The warmup is longer because a transaction takes twice as long before the JIT has compiled its code.
  */
 const transactionalPace: Pace = { everyMs: 1_000, records: 4, leadRecords: 120 };
 /** All members start at once, on a machine that may be small. */
@@ -131,7 +131,7 @@ function emptyFolder(folder: string): string {
   return folder;
 }
 
-/** How many there were. The first finding ends them. */
+/** Runs rounds, stopping at the first finding, and returns their number. */
 async function runRounds(context: Context): Promise<number> {
   const { options, findings, observer, members, random, announce } = context;
   const deadlineMs = machineMs() + options.minutes * 60_000;
@@ -154,7 +154,7 @@ function draw(random: Random): readonly MemberFaultKind[] {
   return random.next() < doubleShare ? [one(), one()] : [one()];
 }
 
-/** Resolves when all is over. */
+/** Resolves when all faults are over. */
 async function strike(kinds: readonly MemberFaultKind[], context: Context): Promise<string> {
   const { faults, random } = context;
   const going: Promise<string>[] = [];

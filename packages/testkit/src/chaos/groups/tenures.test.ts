@@ -14,8 +14,8 @@ const evidence = (lives: readonly MemberLife[], more: Partial<Evidence> = {}): E
   return { lives, acknowledgedMs: [[0, 0, 0, 0, 0, 0]], lapses: [], fromMs: 0, sessionMs: 1_000, ...more };
 };
 
-describe('how long a partition stands still', () => {
-  test('while it stays: only if there is something to read, and its member runs', () => {
+describe('partition stall time', () => {
+  test('an unmoved partition stalls only while it has unread records and its owner is running', () => {
     const events = [changes('taken', 0), read(10, 0), read(30, 1), read(130, 2), read(900, 3)];
     const longest = (more: Partial<Evidence>, lifeMore: Partial<MemberLife> = {}): number | undefined =>
       standStillsOf(evidence([life(events, lifeMore)], more)).unmoved[0]?.tookMs;
@@ -44,11 +44,11 @@ describe('how long a partition stands still', () => {
     ['kill', life(first, { end: { how: 'kill', atMs: 110 } })],
     ['rebalance', life([...first, changes('given-up', 110)])],
     ['rebalance', life([...first, changes('given-up', 110)], { end: { how: 'kill', atMs: 900 } })],
-    // It went on for a moment after its pause.
+    // The member kept reading briefly after it resumed.
     ['silent', life([...first, read(450, 2), changes('lost', 460)], { pauses: [{ fromMs: 110, toMs: 440 }] })],
   ] as const;
   for (const [how, one] of cases) {
-    test(`when it moves: ${how}`, () => {
+    test(`classifies a handover: ${how}`, () => {
       const { moved } = standStillsOf(evidence([next(400), one]));
       assert.deepEqual(
         Object.entries(moved).flatMap(([kind, all]) => all.map(({ tookMs }) => [kind, tookMs])),
@@ -57,7 +57,7 @@ describe('how long a partition stands still', () => {
     });
   }
 
-  test('a hand-over that may have waited for another member is counted apart', () => {
+  test('a handover that may have waited for another member is counted separately', () => {
     const left = life(first, { end: { how: 'leave', atMs: 110 } });
     const dead = life([], { end: { how: 'kill', atMs: 50 } });
     assert.equal(standStillsOf(evidence([left, dead, next(400)])).moved.silent.length, 1);
@@ -65,7 +65,7 @@ describe('how long a partition stands still', () => {
   });
 });
 
-test('records that nobody has read are named', () => {
+test('reports the records that no member read', () => {
   const events = [changes('taken', 0), read(10, 0, 2), read(30, 3, 5)];
   assert.deepEqual(unreadOf(evidence([life(events)])), [[2, 5]]);
 });

@@ -17,15 +17,15 @@ export interface Span {
 export interface MemberLife {
   readonly name: string;
   readonly events: readonly DiaryEvent[];
-  /** Its process stood still. */
+  /** The periods in which the process was paused. */
   readonly pauses: readonly Span[];
-  /** Undefined: it lives. */
+  /** Undefined while the member is running. */
   readonly end: { readonly how: 'leave' | 'kill'; readonly atMs: number } | undefined;
 }
 
 /**
- * How a partition has changed hands: its member has left, was killed, or lives and has given it up for another one. `silent`: another member was
- * silent meanwhile, or it was removed for its silence, so that the group had to wait for the end of a session.
+ * Why a partition changed owners: its owner left, was killed, or released it in a rebalance. `silent` means that the
+ * owner or another member was unresponsive, so the group had to wait for a session timeout.
  */
 export type HandOver = 'leave' | 'kill' | 'rebalance' | 'silent';
 
@@ -35,10 +35,10 @@ export interface StandStill extends Span {
 }
 
 export interface StandStills {
-  /** Of partitions that stayed where they were: the longest of each tenure. */
+  /** The longest stall within each tenure. */
   readonly unmoved: readonly StandStill[];
   readonly moved: Readonly<Record<HandOver, readonly StandStill[]>>;
-  /** Hand-overs that were left out, since the harness stood still. */
+  /** The number of handovers that were excluded because the harness stalled. */
   readonly leftOut: number;
 }
 
@@ -46,11 +46,11 @@ export interface Evidence {
   readonly lives: readonly MemberLife[];
   /** By partition and offset: when the record was acknowledged. */
   readonly acknowledgedMs: readonly (readonly number[])[];
-  /** Of the harness. */
+  /** The periods in which the harness stalled. */
   readonly lapses: readonly Span[];
-  /** What began before, while the brokers were new to their work, counts for no partition that stays. */
+  /** The end of the warmup. Stalls of unmoved partitions that began earlier are ignored. */
   readonly fromMs: number;
-  /** So long a member may be silent before it is removed. */
+  /** How long a member may be unresponsive before it is removed. */
   readonly sessionMs: number;
 }
 
@@ -82,7 +82,7 @@ export function standStillsOf(evidence: Evidence): StandStills {
   return { unmoved, moved, leftOut };
 }
 
-/** Records that nobody has read, by partition, of all that were acknowledged. */
+/** Returns the acknowledged offsets that no member read, by partition. */
 export function unreadOf({ lives, acknowledgedMs }: Evidence): readonly (readonly number[])[] {
   const isRead = acknowledgedMs.map((all) => new Uint8Array(all.length));
   for (const event of lives.flatMap(({ events }) => events)) {
@@ -91,7 +91,7 @@ export function unreadOf({ lives, acknowledgedMs }: Evidence): readonly (readonl
   return isRead.map((all) => [...all.keys()].filter((offset) => all[offset] === 0));
 }
 
-/** How often records were handed over, of all members. */
+/** Counts the record deliveries to all members. */
 export function countReads({ lives }: Evidence): number {
   const events = lives.flatMap((life) => life.events);
   return events.reduce((sum, event) => sum + (event.what === 'read' ? event.end - event.first : 0), 0);
@@ -120,7 +120,7 @@ function tenuresOf(life: MemberLife): readonly Tenure[] {
   return all;
 }
 
-/** Who was paused may have gone on reading for a moment when the next one had begun. */
+/** A member that was paused may keep reading briefly after the next owner has started. */
 function handOver({ reads, partition }: Tenure, next: Tenure, { acknowledgedMs }: Evidence): StandStill {
   const first = next.reads[0] as Read;
   const last = reads.findLast(({ atMs }) => atMs < first.atMs) ?? (reads[0] as Read);
@@ -151,7 +151,7 @@ function howOf({ life, end }: Tenure, span: Span, { lives, sessionMs }: Evidence
   return isOwnEnd ? 'leave' : 'rebalance';
 }
 
-/** Paused, or dead and not removed yet. */
+/** Returns the periods in which the member was paused, or dead but not yet removed. */
 function silencesOf({ pauses, end }: MemberLife, sessionMs: number): readonly Span[] {
   return end?.how === 'kill' ? [...pauses, { fromMs: end.atMs, toMs: end.atMs + sessionMs }] : pauses;
 }

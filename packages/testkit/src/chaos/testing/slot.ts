@@ -1,4 +1,4 @@
-/** Plays a run in the tests of slot.ts: takes a slot, fills it, says where it is, and waits to be killed. */
+/** Imitates a run for the tests of slot.ts. It claims and populates a slot, prints it, and waits to be killed. */
 
 import { spawn } from 'node:child_process';
 import * as path from 'node:path';

@@ -10,12 +10,12 @@ import { partition, WrittenHistory } from './testing/written-history.ts';
 
 const cases = [...writtenCases, ...transactionCases, ...orderCases];
 
-/** Names with what was found. */
+/** Returns the names of the anomalies that were found. */
 function namesIn({ anomalies }: RecordReport): readonly string[] {
   return findingNames.filter((name) => anomalies[name].found > 0);
 }
 
-describe('each name has a history with exactly that, and neighbours with nothing', () => {
+describe('each anomaly is found in its own history, and not in similar valid ones', () => {
   for (const { name, what, found, neighbours, options } of cases) {
     test(`${name}: ${what}`, () => {
       const report = checkRecords(found(new WrittenHistory()).events, options);
@@ -35,14 +35,14 @@ describe('each name has a history with exactly that, and neighbours with nothing
     });
   }
 
-  test('int-send-skip is counted and no finding', () => {
+  test('int-send-skip is counted but is not a finding', () => {
     const sent = new WrittenHistory().send(['a', 'c'], [0, 2]).send(['b'], [1], { process: 2 });
     const report = checkRecords(sent.poll(9, [...both, [2, 'c']]).events);
     assert.ok(report.isGood);
     assert.deepEqual(report.anomalies['int-send-skip'], { found: 0, exempt: 1 });
   });
 
-  test('every name is here', () => {
+  test('every anomaly has a test case', () => {
     const named = new Set([...cases.map(({ name }) => name), 'int-send-skip']);
     assert.deepEqual([...named].sort(), [...findingNames].sort());
   });
@@ -62,7 +62,7 @@ describe('the report', () => {
     });
   });
 
-  test('counts all and keeps a few', () => {
+  test('counts all findings and keeps a few', () => {
     const history = new WrittenHistory();
     const values = Array.from({ length: 100 }, (_, number) => `v${number}`);
     history.send(
@@ -74,7 +74,7 @@ describe('the report', () => {
     assert.equal(findings.length, 3);
   });
 
-  test('counts operations, records and exempt ones', () => {
+  test('counts operations, records and exempt anomalies', () => {
     const history = two(new WrittenHistory()).send(['c'], 'fail').send(['d'], 'info').send(['e'], 'open');
     const report = checkRecords(history.send(['f'], [9], { acks: 'leader' }).poll(9, both).poll(8, both).events);
     assert.deepEqual(report.counts, {
@@ -92,7 +92,7 @@ describe('the report', () => {
     assert.ok(report.isGood);
   });
 
-  test('the lag counts from when something newer was known to when a poll began', () => {
+  test('measures lag from when a newer record was known to when a poll began', () => {
     const history = new WrittenHistory().assign(9, { from: 'earliest' }).send(['a'], [0]).poll(9, [a]);
     // b is acknowledged at 7; polls begin at 108 and at 209.
     history.send(['b'], [1]).wait(100).poll(9, []).wait(99).poll(9, [b]);
@@ -102,11 +102,11 @@ describe('the report', () => {
   });
 });
 
-describe('what is no history is refused', () => {
+describe('rejects a malformed history', () => {
   const [invoke, answer] = new WrittenHistory().send(['a'], [0]).events;
   for (const [what, events, message] of [
-    ['an answer to nothing', [answer], /send 0 has a response but was never called/],
-    ['a call twice', [invoke, invoke], /operation 0 is called twice/],
+    ['a response without a call', [answer], /send 0 has a response but was never called/],
+    ['a duplicate call', [invoke, invoke], /operation 0 is called twice/],
     ['too few offsets', [invoke, { ...answer, output: { offsets: [] } }], /response to 1 values has 0 offsets/],
     ['a value sent twice', new WrittenHistory().send(['a'], 'info').send(['a'], [0]).events, /a is sent to t\/0 twice/],
   ] as const) {

@@ -22,25 +22,25 @@ import { checkSends } from './sends.ts';
 import { checkTorn } from './torn.ts';
 import { checkValues } from './values.ts';
 
-/** The exemptions are added to those that the history names. */
+/** These exemptions are added to those recorded in the history. */
 export interface RecordCheckOptions extends Exemptions {
-  /** Kept with their evidence, of each name. Default 8. */
+  /** How many findings of each anomaly to keep with their evidence. Default 8. */
   readonly findingsMax?: number;
-  /** How late a poll may be, counted from the moment at which all faults were over. Default: that is not judged. */
+  /** The maximum lag of a poll, counted from when all faults were healed. Default: unlimited. */
   readonly lagMaxMs?: number;
 }
 
 export interface RecordCounts {
   readonly partitions: number;
   readonly processes: number;
-  /** Values, by what became of their sends. */
+  /** The number of values sent. The next three fields break it down by outcome. */
   readonly sent: number;
   readonly acknowledged: number;
   readonly failed: number;
   readonly unknown: number;
-  /** Records that were handed over, by all polls. */
+  /** The number of records that all polls returned. */
   readonly polled: number;
-  /** Different values among them. */
+  /** The number of distinct values polled. */
   readonly distinct: number;
 }
 
@@ -49,12 +49,12 @@ export interface RecordReport {
   readonly counts: RecordCounts;
   readonly operations: Readonly<Record<RecordKind, Readonly<Record<Certainty, number>>>>;
   readonly anomalies: Readonly<Record<FindingName, FindingCount>>;
-  /** Some of each name. */
+  /** A few examples of each anomaly. */
   readonly findings: readonly Finding[];
   readonly lags: Lags;
 }
 
-/** INVALID_REQUEST when the events are no history: an answer to nothing, a value that is sent twice. */
+/** Throws INVALID_REQUEST for a malformed history, such as a response without a call or a value sent twice. */
 export function checkRecords(history: Iterable<RecordEvent>, options: RecordCheckOptions = {}): RecordReport {
   const { findingsMax = 8, lagMaxMs = Number.POSITIVE_INFINITY } = options;
   const ledger = new Ledger();

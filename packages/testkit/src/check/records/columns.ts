@@ -20,7 +20,7 @@ export class Column<Kind extends Cells = Cells> {
     return this.#length;
   }
 
-  /** At which row it stands. */
+  /** Appends a value and returns its row. */
   push(value: number): number {
     if (this.#length === this.#cells.length) {
       const larger = new this.#create(this.#length * 2);
@@ -46,5 +46,5 @@ export const floats = (): Column<Float64Array<ArrayBuffer>> => new Column(Float6
 export const integers = (): Column<Uint32Array<ArrayBuffer>> => new Column(Uint32Array);
 export const bytes = (): Column<Uint8Array<ArrayBuffer>> => new Column(Uint8Array);
 
-/** No row: of columns of integers. */
+/** The null row reference in integer columns. */
 export const none = 0xffff_ffff;

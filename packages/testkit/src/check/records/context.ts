@@ -8,6 +8,6 @@ export interface CheckContext {
   readonly ledger: Ledger;
   readonly rules: Rules;
   readonly findings: Findings;
-  /** By index of the partition. */
+  /** Indexed by `Partition.index`. */
   readonly orders: readonly PartitionOrder[];
 }

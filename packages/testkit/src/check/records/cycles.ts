@@ -7,13 +7,13 @@ import type { CheckContext } from './context.ts';
 import { describePoll, describeSend } from './describe.ts';
 import type { Ledger } from './ledger.ts';
 
-/** One transaction polled a value of another one. */
+/** A transaction polled a value that another transaction wrote. */
 interface Edge {
   readonly writer: number;
   readonly value: number;
 }
 
-/** By reader. */
+/** The edges of each reading transaction. */
 type Edges = ReadonlyMap<number, readonly Edge[]>;
 
 export function checkCycles({ ledger, findings }: CheckContext): void {
@@ -31,7 +31,7 @@ export function checkCycles({ ledger, findings }: CheckContext): void {
   }
 }
 
-/** Those who see what is not committed may well see it in a circle. */
+/** Skips READ_UNCOMMITTED readers, for which cycles are legal. */
 function edgesOf(ledger: Ledger): Edges {
   const { readings, operations, parts, records, values } = ledger;
   const edges = new Map<number, Edge[]>();
@@ -95,7 +95,7 @@ function componentsOf(edges: Edges): readonly (readonly number[])[] {
   return components;
 }
 
-/** One cycle of a component: from each node to some writer inside, until one comes again. */
+/** Finds one cycle in a component by following edges within it until a node repeats. */
 function cycleIn(edges: Edges, component: ReadonlySet<number>): readonly { reader: number; value: number }[] {
   const path: { reader: number; value: number }[] = [];
   const places = new Map<number, number>();

@@ -1,10 +1,10 @@
 /** Formats the operations that explain a finding, one per line. */
 import type { Ledger } from './ledger.ts';
 
-/** How many records around the one that matters are shown. */
+/** How many records of context are shown on each side. */
 const around = 2;
 
-/** The operation that sent a value, and what became of it. */
+/** Describes the operation that sent a value, and its outcome. */
 export function describeSend(ledger: Ledger, value: number): string {
   const operation = ledger.values.sender.at(value);
   const certainty = ledger.certaintyOf(operation);
@@ -24,11 +24,11 @@ export interface PollFocus {
   readonly operation: number;
   /** Index of a partition. */
   readonly partition: number;
-  /** What is shown is near to this one. */
+  /** The offset to center the excerpt on. */
   readonly offset: number;
 }
 
-/** What an operation polled of one partition: `38=a 39=b ...`. */
+/** Describes the records that an operation polled from one partition: `38=a 39=b ...`. */
 export function describePoll(ledger: Ledger, { operation, partition, offset }: PollFocus): string {
   const rows = recordsOf(ledger, operation, partition);
   const found = rows.findIndex((row) => ledger.records.offset.at(row) === offset);
@@ -41,7 +41,7 @@ export function describePoll(ledger: Ledger, { operation, partition, offset }: P
   return `${head(ledger, operation)} ${ledger.partitions[partition]?.name}: ${before}${shown.join(' ')}${after}`;
 }
 
-/** Rows of records that an operation polled of one partition. */
+/** Returns the rows of the records that an operation polled from one partition. */
 function recordsOf({ operations, parts }: Ledger, operation: number, partition: number): readonly number[] {
   const rows: number[] = [];
   const first = operations.firstPart.at(operation);

@@ -8,16 +8,16 @@
  */
 import { type HistoryEvent, isHistoryEvent } from '../history.ts';
 
-/** At which acknowledgment a send is answered; a number is that many replicas. */
+/** The acknowledgment level of a send. A number is a replica count. */
 export type Acks = 'none' | 'leader' | 'majority' | 'all' | number;
 
 export interface SendPart {
   readonly partition: string;
-  /** In the order in which they are sent. */
+  /** The values in send order. */
   readonly values: readonly string[];
   /** One per value, for topics that are compacted. */
   readonly keys?: readonly (string | null)[];
-  /** One per value: whether it deletes the record of its key. Default: none does. */
+  /** Whether each value is a tombstone for its key. Default: none is. */
   readonly tombstones?: readonly boolean[];
 }
 
@@ -25,24 +25,24 @@ export interface SendInput {
   readonly sends: readonly SendPart[];
   /** Default `all`. */
   readonly acks?: Acks;
-  /** Default true: the producer's id and sequence numbers keep the order of what it has under way. */
+  /** Whether a producer ID and sequence numbers preserve the order of in-flight sends. Default true. */
   readonly idempotent?: boolean;
 }
 
 export interface SendOutput {
-  /** One per value, over all parts; null: the answer names none. */
+  /** One offset per value, across all parts. It is null if the response has none. */
   readonly offsets: readonly (number | null)[];
 }
 
 export interface PollPart {
   readonly partition: string;
-  /** In the order in which they were handed over. */
+  /** The records in delivery order. */
   readonly records: readonly (readonly [offset: number, value: string])[];
 }
 
 export interface PollOutput {
   readonly polls: readonly PollPart[];
-  /** Partitions that the process got or lost meanwhile, or whose position it was told to set anew. */
+  /** The partitions that were assigned, revoked or had their position reset during the poll. */
   readonly rebalanced?: readonly string[];
 }
 
@@ -52,7 +52,7 @@ export interface AssignInput {
   readonly partitions: readonly string[];
   /** `earliest`: the process is known to begin at the start of the log. */
   readonly from?: 'earliest';
-  /** Of the polls to come. Default `read-committed`. */
+  /** The isolation level of subsequent polls. Default `read-committed`. */
   readonly isolation?: Isolation;
 }
 
@@ -61,7 +61,7 @@ export interface SubscribeInput {
   readonly isolation?: Isolation;
 }
 
-/** `txn` is a transaction of sends and polls; `fail` says that it was aborted. */
+/** `txn` is a transaction of sends and polls. An outcome of `fail` means that it was aborted. */
 export interface RecordCalls {
   readonly send: { readonly input: SendInput; readonly output: SendOutput };
   readonly poll: { readonly input: object; readonly output: PollOutput };
@@ -73,15 +73,15 @@ export interface RecordCalls {
 export type RecordKind = keyof RecordCalls;
 export const recordKinds: readonly RecordKind[] = ['send', 'poll', 'txn', 'assign', 'subscribe'];
 
-/** What a run cannot be blamed for, and the history alone does not tell. */
+/** Legitimate reasons for missing records that cannot be inferred from the operations. */
 export interface Exemptions {
-  /** By partition: the first offset that retention or DeleteRecords has left. */
+  /** Each partition's log start offset after retention or DeleteRecords. */
   readonly logStarts?: Readonly<Record<string, number>>;
   /** Topics with an `unsafe-*` flush policy, in a run in which the power was lost. */
   readonly unsafeFlush?: readonly string[];
-  /** Topics that are compacted: of records of one key all but the last may be gone. */
+  /** Compacted topics, in which all but the last record of each key may be gone. */
   readonly compacted?: readonly string[];
-  /** Some of them, where tombstones may be gone, too. */
+  /** The compacted topics in which tombstones may also be gone. */
   readonly expiredTombstones?: readonly string[];
 }
 
@@ -91,7 +91,7 @@ interface Head {
 }
 
 interface CallHead extends Head {
-  /** Of the operation; no other one of the history has it. */
+  /** The operation's ID, which is unique within the history. */
   readonly id: number;
 }
 
@@ -99,11 +99,11 @@ export type CallEvent = {
   [Kind in RecordKind]:
     | (CallHead & { readonly kind: Kind; readonly type: 'invoke'; readonly input: RecordCalls[Kind]['input'] })
     | (CallHead & { readonly kind: Kind; readonly type: 'ok'; readonly output: RecordCalls[Kind]['output'] })
-    /** `error` is for people, and begins with its code. */
+    /** `error` is a human-readable message that starts with the error code. */
     | (CallHead & { readonly kind: Kind; readonly type: 'fail' | 'info'; readonly error: string });
 }[RecordKind];
 
-/** Of no client: all faults are over, or something is exempt. */
+/** An event from the harness rather than a client. It marks the end of all faults, or declares exemptions. */
 export type NoteEvent =
   | (Head & { readonly kind: 'healed'; readonly type: 'info' })
   | (Head & { readonly kind: 'exempt'; readonly type: 'info'; readonly input: Exemptions });

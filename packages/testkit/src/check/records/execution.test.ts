@@ -11,7 +11,7 @@ const steps = 300;
 const seed = fc.integer();
 
 describe('random executions', () => {
-  test('a correct one has no finding', () => {
+  test('a correct execution has no findings', () => {
     let [exempt, unknown, failed] = [0, 0, 0];
     const property = fc.property(seed, (each) => {
       const { findings, anomalies, counts } = checkRecords(new Execution(each).run(steps).events);
@@ -27,7 +27,7 @@ describe('random executions', () => {
   });
 
   for (const [name, plant] of Object.entries(plants) as [FindingName, (typeof plants)['unseen'] & object][]) {
-    test(`a planted ${name} is found`, () => {
+    test(`finds an injected ${name}`, () => {
       let planted = 0;
       const property = fc.property(seed, (each) => {
         const events = structuredClone(new Execution(each).run(steps).events);

@@ -43,12 +43,12 @@ export class Findings {
   readonly #counts = new Map<FindingName, { found: number; exempt: number }>();
   readonly #keptMax: number;
 
-  /** `keptMax` of each name. */
+  /** Keeps at most `keptMax` findings of each anomaly. */
   constructor(keptMax: number) {
     this.#keptMax = keptMax;
   }
 
-  /** `evidence` is called only if it is kept. */
+  /** Calls `evidence` only if the finding is kept. */
   add(name: FindingName, isExempt: boolean, evidence: () => Omit<Finding, 'name'>): void {
     const count = this.#counts.get(name) ?? { found: 0, exempt: 0 };
     this.#counts.set(name, count);
@@ -56,7 +56,7 @@ export class Findings {
     else if (++count.found <= this.#keptMax) this.kept.push({ name, ...evidence() });
   }
 
-  /** Of all names, in their order. */
+  /** Returns the counts of all anomalies, in the order of `findingNames`. */
   counts(): Readonly<Record<FindingName, FindingCount>> {
     const rows = findingNames.map((name) => [name, this.#counts.get(name) ?? { found: 0, exempt: 0 }] as const);
     return Object.fromEntries(rows) as Record<FindingName, FindingCount>;

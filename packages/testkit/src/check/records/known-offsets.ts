@@ -8,9 +8,9 @@ import type { Rules } from './rules.ts';
 export interface KnownOffsets {
   readonly value: Column;
   readonly offset: Column;
-  /** Since when it is known to be there. */
+  /** When the value was observed at this offset. */
   readonly knownMs: Column;
-  /** The operation that polled it there; none: it was acknowledged. */
+  /** The operation that polled it there, or `none` if the offset comes from an acknowledgment. */
   readonly reader: Column;
 }
 

@@ -10,13 +10,13 @@ export interface Lag {
   readonly lagMs: number;
   readonly partition: string;
   readonly process: number;
-  /** The process had polled up to here; -1: nothing yet. */
+  /** The last offset that the process had polled, or -1 if none. */
   readonly offset: number;
   /** When the poll began. */
   readonly atMs: number;
 }
 
-/** undefined: nobody was late. */
+/** A field is undefined if no reader lagged. */
 export interface Lags {
   readonly worst: Lag | undefined;
   /** Counted from the moment at which all faults were over. */
@@ -29,7 +29,7 @@ interface Reader {
   readonly process: number;
   /** When the last poll of its assignment began. */
   polledMs: number;
-  /** Up to where it has polled, by partition; without those whose start is unknown. */
+  /** The highest polled offset of each partition. Partitions with an unknown starting position are omitted. */
   readonly offsets: Map<number, number>;
 }
 

@@ -22,7 +22,7 @@ import {
 export type Certainty = 'open' | 'ok' | 'fail' | 'info';
 const certainties: readonly Certainty[] = ['open', 'ok', 'fail', 'info'];
 
-/** What an answer binds: the place of the record for good, only if somebody reads the record, or nothing. */
+/** Whether an acknowledgment guarantees the record's offset: always, only if the record is read, or never. */
 export type Binding = 'binding' | 'if-read' | 'nothing';
 const bindings: readonly Binding[] = ['binding', 'if-read', 'nothing'];
 
@@ -30,11 +30,11 @@ export interface Partition {
   readonly index: number;
   readonly name: string;
   readonly topic: string;
-  /** Rows of its values. */
+  /** Maps each value to its row. */
   readonly values: Map<string, number>;
 }
 
-/** A value at one more offset than where it was read first. */
+/** An offset at which a value was read, other than the first. */
 export interface OtherOffset {
   readonly offset: number;
   readonly reader: number;
@@ -48,10 +48,10 @@ export class Ledger {
     certainty: bytes(),
     binding: bytes(),
     isIdempotent: bytes(),
-    /** Of an assignment: the polls to come see what is not committed. Of a poll: it did. */
+    /** Whether a poll reads uncommitted records. For an assignment, whether the subsequent polls do. */
     isUncommitted: bytes(),
     invokedMs: floats(),
-    /** Infinity unless it was answered. */
+    /** Infinity if there was no response. */
     returnedMs: floats(),
     error: integers(),
     firstSent: integers(),
@@ -65,20 +65,20 @@ export class Ledger {
     sender: integers(),
     key: integers(),
     isTombstone: bytes(),
-    /** -1: none. */
+    /** -1 if unknown. */
     ackedOffset: floats(),
     readOffset: floats(),
-    /** The operation that read it first; one that reads committed records alone, if there is any. */
+    /** The first operation that read it, preferring READ_COMMITTED readers. */
     reader: integers(),
     isReadCommitted: bytes(),
   };
   readonly texts: string[] = [];
-  /** Rows of values. */
+  /** The rows of the sent values. */
   readonly sent: Column = integers();
-  /** Of a poll what it got of one partition; of an assignment a partition whose log it begins at its start. */
+  /** For a poll, its records from one partition. For an assignment, a partition that is read from the log start. */
   readonly parts = { partition: integers(), firstRecord: integers(), recordCount: integers(), isRebalanced: bytes() };
   readonly records = { offset: floats(), value: integers() };
-  /** Operations that read, or change who reads what. */
+  /** The operations that read records or change an assignment. */
   readonly readings: Column = integers();
   readonly otherPlaces: Map<number, OtherOffset[]> = new Map();
   readonly exemptions: Exemptions[] = [];
@@ -112,7 +112,7 @@ export class Ledger {
     return this.partitions[this.values.partition.at(value)] as Partition;
   }
 
-  /** The code of the error that it was answered with; empty: none. */
+  /** Returns the operation's error code, or an empty string if it has none. */
   errorOf(operation: number): string {
     return [...this.#errors.keys()][this.operations.error.at(operation)] ?? '';
   }
@@ -183,7 +183,7 @@ export class Ledger {
     if (event.kind === 'poll' || event.kind === 'txn') this.#read(operation, event.output);
   }
 
-  /** One that may have happened ends what is known of the one before. */
+  /** Even an assignment with an unknown outcome invalidates the previous one. */
   #assign(operation: number, { type, process }: CallEvent): void {
     if (type === 'fail') return;
     this.readings.push(operation);

@@ -11,16 +11,16 @@ import type { Ledger, Partition } from './ledger.ts';
 import type { Rules } from './rules.ts';
 
 export class PartitionOrder {
-  /** By offset: the values of those that have several. */
+  /** The values at each offset that holds more than one. */
   readonly conflicts: ReadonlyMap<number, ReadonlySet<number>>;
-  /** What lies highest of all that was polled, and who polled it; -1: nothing was. */
+  /** The highest polled offset, or -1 if nothing was polled, and the operation that polled it. */
   readonly highestRead: { readonly offset: number; readonly reader: number };
   readonly #offsets: Float64Array;
-  /** By rank. */
+  /** The value at each rank. */
   readonly #values: Uint32Array;
-  /** By rank: how many required ones are smaller. */
+  /** For each rank, the number of required records below it. */
   readonly #required: Uint32Array;
-  /** By rank: since when a required record is known at it or above. */
+  /** For each rank, the earliest time at which a required record was known at or above it. */
   readonly #newerSinceMs: Float64Array;
 
   constructor(ledger: Ledger, rules: Rules, partition: Partition) {
@@ -47,7 +47,7 @@ export class PartitionOrder {
     }
   }
 
-  /** How many records between two offsets nobody may pass over. */
+  /** Counts the required records strictly between two offsets. */
   requiredBetween(after: number, before: number): number {
     const passed =
       (this.#required[this.#rankOf(before)] as number) - (this.#required[this.#rankOf(after + 1)] as number);
@@ -58,7 +58,7 @@ export class PartitionOrder {
     return this.requiredBetween(offset - 1, offset + 1) > 0;
   }
 
-  /** What is known to lie between two offsets and may not be passed over: the first values, in order. */
+  /** Returns the first `countMax` required values strictly between two offsets, in order. */
   valuesBetween(after: number, before: number, countMax: number): readonly number[] {
     const found: number[] = [];
     for (let rank = this.#rankOf(after + 1); rank < this.#rankOf(before) && found.length < countMax; rank++) {
@@ -67,7 +67,7 @@ export class PartitionOrder {
     return found;
   }
 
-  /** Since when a required record above an offset is known; Infinity: there is none. */
+  /** Returns when a required record past `offset` first became known, or Infinity if there is none. */
   newerSinceMs(offset: number): number {
     return this.#newerSinceMs[this.#rankOf(offset + 1)] as number;
   }
@@ -123,8 +123,9 @@ function highestReadOf({ offset, reader }: KnownOffsets): PartitionOrder['highes
 }
 
 /**
- * The ranks of records that have a later one of their key, or are tombstones that may be gone. One that may have been aborted takes nobody's
- * place, unless it is such a tombstone, too: then no reader of committed records can tell any more.
+ * Returns the ranks of records that have a later record with the same key, or are tombstones that may have expired. A
+ * record that may have been aborted supersedes nothing, unless it is such a tombstone, because then a READ_COMMITTED
+ * reader can no longer tell whether it was committed.
  */
 function supersededOf(ledger: Ledger, rules: Rules, partition: Partition, values: Uint32Array): ReadonlySet<number> {
   const later = hiddenTombstones(ledger, rules, partition, values);
@@ -141,7 +142,7 @@ function supersededOf(ledger: Ledger, rules: Rules, partition: Partition, values
   return superseded;
 }
 
-/** Keys that a tombstone may have deleted that nobody saw before its time was over: only its sender knows of it, and not where it lay. */
+/** Returns the keys that may have been deleted by a tombstone that expired unread, so that its offset is unknown. */
 function hiddenTombstones(ledger: Ledger, rules: Rules, partition: Partition, seen: Uint32Array): Set<number> {
   const placed = new Set(seen);
   const keys = new Set<number>();

@@ -11,7 +11,7 @@ interface Position {
   readonly operation: number;
 }
 
-/** How many of the values that were passed over are named. */
+/** How many skipped values a finding lists. */
 const skippedMax = 3;
 
 export function checkPolls(context: CheckContext): void {
@@ -31,7 +31,7 @@ export function checkPolls(context: CheckContext): void {
     const first = operations.firstPart.at(operation);
     for (let part = first; part < first + operations.partCount.at(operation); part++) {
       const partition = parts.partition.at(part);
-      // Nobody knows when in between it was taken away or given.
+      // The partition may have been revoked or assigned at any point during the poll.
       if (parts.isRebalanced.at(part) === 1) positions.delete(partition);
       else {
         const position = followPart(context, positions.get(partition), { operation, part });
@@ -41,7 +41,7 @@ export function checkPolls(context: CheckContext): void {
   }
 }
 
-/** The position behind what was polled. */
+/** Returns the position of the last polled record. */
 function followPart(
   context: CheckContext,
   start: Position | undefined,

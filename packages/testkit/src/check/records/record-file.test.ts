@@ -21,8 +21,8 @@ function write(name: string, events: readonly RecordEvent[]): string {
   return file;
 }
 
-describe('a file of records', () => {
-  test('holds what was noted, however long it is', () => {
+describe('a record history file', () => {
+  test('round-trips a history that spans several chunks', () => {
     const { events } = new Execution(1).run(20_000);
     const file = write('long', events);
     assert.ok(fs.statSync(file).size > 2 << 20, 'more than one piece');
@@ -30,7 +30,7 @@ describe('a file of records', () => {
     assert.deepEqual(checkRecords(readRecordFile(file)), checkRecords(events));
   });
 
-  test('with a line that is none is refused, with its number', () => {
+  test('is rejected with the line number if a line is invalid', () => {
     const head = '"process":1,"timeMs":0,"id":1';
     for (const line of [
       `{${head},"type":"invoke","kind":"read"}`,
@@ -65,7 +65,7 @@ describe('npm run check:history', () => {
     .send(['b'], [1])
     .poll(9, [[1, 'b']]);
 
-  test('a table with the evidence, and code 1', () => {
+  test('prints a table with the evidence and exits with code 1', () => {
     const { status, stdout } = run(write('lost', lost.events));
     assert.equal(status, 1);
     assert.match(stdout, /^lost-write +1 +0$/m);
@@ -73,13 +73,13 @@ describe('npm run check:history', () => {
     assert.match(stdout, /NOT WELL\n$/);
   });
 
-  test('JSON, and code 0', () => {
+  test('prints JSON and exits with code 0 for a valid history', () => {
     const { status, stdout } = run(write('good', lost.poll(8, [[0, 'a']]).events), '-o', 'json');
     assert.equal(status, 0);
     assert.deepEqual(JSON.parse(stdout).anomalies['lost-write'], { found: 0, exempt: 0 });
   });
 
-  test('what it cannot judge is code 2', () => {
+  test('exits with code 2 on bad arguments or a missing file', () => {
     for (const parameters of [[], ['missing'], [write('one', lost.events), '-o', 'xml'], ['a', 'b']]) {
       const { status, stderr } = run(...parameters);
       assert.equal(status, 2, parameters.join(' '));

@@ -5,10 +5,10 @@ import { DomainError } from '@fleetmq/shared';
 import { isRecordEvent, type RecordEvent } from './events.ts';
 
 const pieceBytes = 1 << 20;
-/** Kept in memory until then. */
+/** The number of lines to buffer before writing. */
 const linesMax = 256;
 
-/** Writes a history anew. What is noted is in the file after `close`, or after a few hundred events. */
+/** Writes a history, overwriting the file. Events are flushed every few hundred lines and on disposal. */
 export class RecordFile implements Disposable {
   readonly #file: number;
   #lines: string[] = [];
@@ -33,7 +33,7 @@ export class RecordFile implements Disposable {
   }
 }
 
-/** INVALID_REQUEST with the number of the line that is no event; empty lines are skipped. */
+/** Skips empty lines. Throws INVALID_REQUEST with the number of the first invalid line. */
 export function* readRecordFile(path: string): Generator<RecordEvent> {
   let number = 1;
   for (const lines of linesOf(path)) {
@@ -42,7 +42,7 @@ export function* readRecordFile(path: string): Generator<RecordEvent> {
   }
 }
 
-/** Many lines at once cost half of what they cost one by one, which finds the line that is none. */
+/** Parses the lines together, which takes half the time. Falls back to one at a time to locate an invalid line. */
 function parseLines(lines: readonly string[], firstNumber: number): readonly RecordEvent[] {
   const events = parse(`[${lines.join(',')}]`);
   const areAll = Array.isArray(events) && events.length === lines.length && events.every(isRecordEvent);
@@ -58,7 +58,7 @@ function parseLines(lines: readonly string[], firstNumber: number): readonly Rec
   });
 }
 
-/** Undefined for what is no JSON. */
+/** Returns undefined for invalid JSON. */
 function parse(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -67,7 +67,7 @@ function parse(text: string): unknown {
   }
 }
 
-/** Piece by piece. */
+/** Yields the file's lines, one chunk at a time. */
 function* linesOf(path: string): Generator<readonly string[]> {
   const file = fs.openSync(path, 'r');
   try {

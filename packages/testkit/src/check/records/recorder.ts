@@ -10,12 +10,12 @@ export interface RecorderOptions {
   readonly write: (event: RecordEvent) => void;
 }
 
-/** An operation under way; exactly one of these is called, or none when nobody learns the outcome. */
+/** An operation in flight. Call exactly one method, or none if the operation never completes. */
 export interface RecordedCall<Kind extends RecordKind> {
   ok(output: RecordCalls[Kind]['output']): void;
-  /** Certainly not done. `error` begins with its code. */
+  /** The operation certainly had no effect. `error` starts with the error code. */
   fail(error: string): void;
-  /** Nobody knows. */
+  /** The outcome is unknown. */
   info(error: string): void;
 }
 
@@ -27,7 +27,7 @@ export class RecordRecorder {
     this.#options = options;
   }
 
-  /** Before the client is called. */
+  /** Records an invocation. Call this before calling the client. */
   invoke<Kind extends RecordKind>(process: number, kind: Kind, input: RecordCalls[Kind]['input']): RecordedCall<Kind> {
     const id = this.#id++;
     const note = (event: object): void => this.#write({ process, kind, id, ...event });
@@ -50,7 +50,7 @@ export class RecordRecorder {
 
   #write(event: object): void {
     const { nowMs, write } = this.#options;
-    // To the microsecond: what is finer only makes lines longer.
+    // Round to microseconds, because more precision only makes the lines longer.
     write({ timeMs: Math.round(nowMs() * 1_000) / 1_000, ...event } as RecordEvent);
   }
 }

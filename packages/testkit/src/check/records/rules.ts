@@ -10,7 +10,7 @@ export class Rules {
   readonly #compacted: ReadonlySet<string>;
   readonly #expiredTombstones: ReadonlySet<string>;
 
-  /** `given` is added to what the history itself says. */
+  /** `given` is added to the exemptions recorded in the history. */
   constructor(ledger: Ledger, given: Exemptions) {
     const all = [...ledger.exemptions, given];
     const logStarts = new Map<string, number>();
@@ -32,20 +32,20 @@ export class Rules {
     return this.#compacted.has(topic);
   }
 
-  /** Whether it is a tombstone that may be gone. */
+  /** Whether the value is a tombstone that may have expired. */
   isExpired(value: number): boolean {
     const { topic } = this.#ledger.partitionOf(value);
     return this.#ledger.values.isTombstone.at(value) === 1 && this.#expiredTombstones.has(topic);
   }
 
-  /** Whether its acknowledgment promises that it stays. */
+  /** Whether the value's acknowledgment guarantees durability. */
   isKept(value: number): boolean {
     const { sender } = this.#ledger.values;
     const isBinding = this.#ledger.bindingOf(sender.at(value)) === 'binding';
     return isBinding && !this.#unsafe.has(this.#ledger.partitionOf(value).topic);
   }
 
-  /** Whether it was acknowledged at an offset that is nobody else's. */
+  /** Whether the value was acknowledged at an offset that no other value may have. */
   isPlaced(value: number): boolean {
     if (!this.isAcknowledged(value) || this.#ledger.values.ackedOffset.at(value) < 0) return false;
     const binding = this.#ledger.bindingOf(this.#ledger.values.sender.at(value));
@@ -58,7 +58,7 @@ export class Rules {
     return sender !== none && this.#ledger.certaintyOf(sender) === 'ok';
   }
 
-  /** What only readers of uncommitted records have seen of a transaction may have been aborted. */
+  /** An unacknowledged transactional record that only READ_UNCOMMITTED readers saw may have been aborted. */
   isCommitted(value: number): boolean {
     const { sender, isReadCommitted } = this.#ledger.values;
     const operation = sender.at(value);

@@ -45,11 +45,11 @@ function compareSends({ ledger, findings, orders }: CheckContext, last: Sent, ne
     return;
   }
   const between = (orders[index] as PartitionOrder).requiredBetween(last.offset, next.offset);
-  // What others send meanwhile may always come between.
+  // Other producers' records may always be interleaved.
   if (isInside && between > 0) findings.add('int-send-skip', true, () => ({ text: '', operations: [] }));
 }
 
-/** Without a producer's id nothing orders what is under way at the same time. */
+/** Without idempotence, concurrent sends have no guaranteed order. */
 function isOrdered({ operations }: Ledger, last: Sent, next: Sent): boolean {
   const areIdempotent = [last, next].every(({ operation }) => operations.isIdempotent.at(operation) === 1);
   return areIdempotent || operations.returnedMs.at(last.operation) < operations.invokedMs.at(next.operation);

@@ -37,7 +37,7 @@ function sentIn({ operations, sent }: Ledger, operation: number): readonly numbe
   return Array.from({ length: operations.sentCount.at(operation) }, (_, position) => sent.at(first + position));
 }
 
-/** Nobody has told its offset: what may be gone from the log cannot be missed. */
+/** The value's offset is unknown, so it is required only if nothing can have been removed from the log. */
 function mustBeThere(ledger: Ledger, rules: Rules, value: number): boolean {
   const partition = ledger.partitionOf(value);
   return rules.logStart(partition) === 0 && !rules.isCompacted(partition);

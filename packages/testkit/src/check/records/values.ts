@@ -29,7 +29,7 @@ function checkPartition(check: PartitionCheck): void {
     if (!isRead) checkUnread(check, value);
     else if (sender.at(value) === none) addRead(check, value, 'unwritten-read');
     else if (ledger.certaintyOf(sender.at(value)) === 'fail') {
-      // What was told as not written nobody may see, unless a transaction was aborted, and the reader asked for what is not committed.
+      // A failed send must be invisible, except that READ_UNCOMMITTED readers may see aborted transactions.
       addRead(check, value, 'G1a', !check.rules.isCommitted(value));
     }
     const offsets = offsetsOf(ledger, check.rules, value);
@@ -38,7 +38,7 @@ function checkPartition(check: PartitionCheck): void {
   for (const [offset, values] of check.order.conflicts) addConflict(check, offset, values);
 }
 
-/** Above everything that was polled it may still come; below it is gone. */
+/** An unread value is `lost-write` if a higher offset was polled. Otherwise it may still appear, and is `unseen`. */
 function checkUnread(check: PartitionCheck, value: number): void {
   const { ledger, rules, findings, partition, order } = check;
   if (!rules.isAcknowledged(value)) return;
@@ -74,7 +74,7 @@ function addRead(check: PartitionCheck, value: number, name: FindingName, isExem
   });
 }
 
-/** Where the value was sent to instead. */
+/** Describes the sends of the same value to other partitions. */
 function sendsElsewhere(ledger: Ledger, value: number): readonly string[] {
   return ledger.partitions.flatMap(({ values }) => {
     const other = values.get(ledger.texts[value] as string);
@@ -104,7 +104,7 @@ function addConflict(check: PartitionCheck, offset: number, values: ReadonlySet<
   });
 }
 
-/** Who sent it, and who polled it where. */
+/** Describes the value's send, and a poll for each offset at which it was read. */
 function evidenceOf(ledger: Ledger, value: number): readonly string[] {
   const { sender, readOffset, reader, partition } = ledger.values;
   const first = { offset: readOffset.at(value), reader: reader.at(value) };

@@ -1,4 +1,4 @@
-/** Histories for the tests of the checker: hand-made ones in short, arbitrary ones, and what an atomic object would answer. */
+/** Histories for testing the checker: explicit examples, arbitrary ones, and those of an atomic object. */
 import { type Random, seededRandom } from '@fleetmq/shared';
 import fc from 'fast-check';
 import type { Operation, Outcome } from '../history.ts';
@@ -6,10 +6,10 @@ import type { RegisterOperation } from '../register.ts';
 import type { SettingOperation } from '../settings.ts';
 import type { TopicOperation, TopicState } from '../topics.ts';
 
-/** When an operation was called and answered; no answer: nobody knows. */
+/** An operation's invocation and response times. Without a response time, its outcome is unknown. */
 type Times = readonly [invokedMs: number, returnedMs?: number];
 
-/** One operation of a hand-made history, by a process of its own. */
+/** Builds one operation of an example history, with its own process. */
 export function operation<Op extends Operation>(
   [invokedMs, returnedMs = Number.POSITIVE_INFINITY]: Times,
   call: Pick<Op, 'kind' | 'input' | 'output'>,
@@ -25,7 +25,7 @@ type AnyCall = Pick<Operation, 'kind' | 'input' | 'output'>;
 const key = 'x';
 const small = fc.nat(2);
 
-/** Of one register; most are not linearizable. */
+/** Generates histories of one register. Most are not linearizable. */
 export const anyRegisterHistory: fc.Arbitrary<readonly RegisterOperation[]> = anyHistory(
   fc.oneof<fc.Arbitrary<AnyCall>[]>(
     fc.record({ kind: fc.constant('read'), input: fc.constant({ key }), output: fc.option(small) }),
@@ -45,7 +45,7 @@ export const anyRegisterHistory: fc.Arbitrary<readonly RegisterOperation[]> = an
 const value = fc.constantFrom('1', '2', '3');
 const written = fc.constant({ version: 1 });
 
-/** Of the cluster's setting; most are not linearizable. */
+/** Generates histories of the cluster setting. Most are not linearizable. */
 export const anySettingHistory: fc.Arbitrary<readonly SettingOperation[]> = anyHistory(
   fc.oneof<fc.Arbitrary<AnyCall>[]>(
     fc.record({
@@ -82,7 +82,7 @@ export interface AtomicOptions {
   readonly operations: number;
   readonly processes: number;
   readonly keys: number;
-  /** Share of calls whose answer is lost; half of them take effect, soon or late. */
+  /** The share of calls whose response is lost. Half of them take effect, after an arbitrary delay. */
   readonly unknownRate: number;
 }
 
@@ -90,12 +90,12 @@ interface Call {
   readonly process: number;
   readonly random: Random;
   readonly invokedMs: number;
-  /** When it takes effect; never for some of unknown outcome. */
+  /** When the call takes effect. Some calls with an unknown outcome never do. */
   readonly effectMs: number;
   readonly returnedMs: number;
 }
 
-/** What registers answer that do one thing at a time. */
+/** Generates a history of registers that execute operations serially. */
 export function atomicRegisterHistory(options: AtomicOptions): readonly RegisterOperation[] {
   const values = new Map<string, number>();
   return atomicHistory(options, ({ random }, number) => {
@@ -113,7 +113,7 @@ export function atomicRegisterHistory(options: AtomicOptions): readonly Register
   });
 }
 
-/** What one controller answers that does one thing at a time, without versions. */
+/** Generates a history of one controller that executes operations serially. It has no metadata versions. */
 export function atomicTopicHistory(options: AtomicOptions): readonly TopicOperation[] {
   const topics = new Map<string, TopicState>();
   return atomicHistory(options, ({ random }, number) => {
@@ -146,7 +146,7 @@ export function atomicTopicHistory(options: AtomicOptions): readonly TopicOperat
   });
 }
 
-/** Calls of processes that overlap; `perform` is told of them in the order in which they take effect. */
+/** Generates overlapping calls, and passes them to `perform` in the order in which they take effect. */
 function atomicHistory<Op extends Operation>(
   options: AtomicOptions,
   perform: (call: Call, number: number) => AnyCall,
@@ -175,7 +175,7 @@ function callsOf({ seed, operations, processes, unknownRate }: AtomicOptions): C
     if (random.next() >= unknownRate) {
       return { ...call, effectMs: invokedMs + random.next() * tookMs, returnedMs: invokedMs + tookMs };
     }
-    // What never happens is done after everything else, where nobody sees it.
+    // A call that never takes effect is applied after all others, where no response observes it.
     const effectMs = random.next() < 0.5 ? Number.MAX_VALUE : invokedMs + random.next() ** 3 * lastMs;
     return { ...call, effectMs, returnedMs: Number.POSITIVE_INFINITY };
   });

@@ -1,4 +1,4 @@
-/** The definition itself: every order of the operations that respects real time is tried. For a handful of operations. */
+/** Checks linearizability by trying every order that respects real time. It suits only a handful of operations. */
 import type { Operation } from '../history.ts';
 import type { Model } from '../model.ts';
 

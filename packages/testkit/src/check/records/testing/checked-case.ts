@@ -1,4 +1,4 @@
-/** What a case of the checker of records is: a history in which one thing is wrong, and neighbours of it that are good. */
+/** A test case for the record checker: a history with exactly one anomaly, and similar histories that are valid. */
 import type { RecordCheckOptions } from '../check-records.ts';
 import type { FindingName } from '../findings.ts';
 import type { WrittenHistory } from './written-history.ts';
@@ -13,7 +13,7 @@ export interface Case {
   readonly options?: RecordCheckOptions;
 }
 
-/** Two values in the log, of one process. */
+/** One process writes two values to the log. */
 export const two: Write = (history) => history.send(['a'], [0]).send(['b'], [1]);
 export const both = [
   [0, 'a'],

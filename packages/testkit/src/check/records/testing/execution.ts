@@ -1,7 +1,7 @@
 /**
- * A random correct execution: partitions with a committed log and a tail that may be cut off, idempotent producers with several
- * sends under way, whose answers get lost and whose batches are repeated, and readers that see what is committed, are assigned anew and
- * rebalanced, and poll everything at the end. Whatever the seed, there is nothing to find.
+ * Generates a random correct execution, which has no anomalies for any seed. Each partition has a committed log and a
+ * tail that may be truncated. Idempotent producers have several sends in flight, lose responses and retry batches.
+ * Readers see only committed records, are reassigned and rebalanced, and poll everything at the end.
  */
 import { type Random, seededRandom } from '@fleetmq/shared';
 import type { Acks, PollPart, RecordEvent, SendInput } from '../events.ts';
@@ -10,7 +10,7 @@ import { type RecordedCall, RecordRecorder } from '../recorder.ts';
 interface Batch {
   readonly producer: number;
   readonly values: readonly string[];
-  /** Undefined: its answer is out, or lost. */
+  /** Undefined once the response has been delivered or lost. */
   call: RecordedCall<'send'> | undefined;
   readonly acks: Acks;
   offset: number;
@@ -97,7 +97,7 @@ export class Execution {
     waiting.push({ producer, values, call, acks, offset: -1 });
   }
 
-  /** The oldest of a producer, once: a repeated one is answered with its first offset. */
+  /** Appends a producer's oldest waiting batch exactly once, since a retry would return the original offset. */
   #append(log: Log): void {
     const producer = this.#pick(producers);
     const batch = this.#waitingOf(producer, log.name).shift();
@@ -115,7 +115,9 @@ export class Execution {
     this.#answer(batch);
   }
 
-  /** A leader is lost with what it had alone; the producers repeat what has no answer, in their order, or never do. */
+  /**
+   * Loses a leader and its unreplicated tail. Producers either retry their pending batches in order or abandon them.
+   */
   #cutTail(log: Log): void {
     const cut = log.tail.splice(this.#below(log.tail.length + 1));
     for (const batch of cut) if (this.#random.next() < 0.5) this.#lose(batch);
@@ -127,7 +129,7 @@ export class Execution {
   #answer(batch: Batch): void {
     if (this.#random.next() < 0.1) this.#lose(batch);
     const { values, offset, acks } = batch;
-    // That of the lowest level binds nobody.
+    // An offset returned with acks=none is not binding.
     const first = acks === 'none' ? 1_000_000 : offset;
     batch.call?.ok({ offsets: values.map((_, position) => first + position) });
     batch.call = undefined;
@@ -138,7 +140,7 @@ export class Execution {
     batch.call = undefined;
   }
 
-  /** The client waits no longer for a send that is still on its way. */
+  /** The client stops waiting for a send that is still in flight. */
   #giveUp(producer: number, { name }: Log): void {
     const batch = this.#waitingOf(producer, name)[0];
     if (batch !== undefined) this.#lose(batch);
@@ -179,7 +181,7 @@ export class Execution {
     }
   }
 
-  /** The next records of one partition, at most so many offsets. */
+  /** Returns the next records of one partition, spanning at most `offsetsMax` offsets. */
   #take(reader: number, { name, start, committed }: Log, offsetsMax: number): readonly PollPart[] {
     const position = Math.max(start, this.#positions.get(`${reader} ${name}`) ?? 0);
     const end = Math.min(committed.length, position + 1 + this.#below(offsetsMax));

@@ -1,4 +1,4 @@
-/** Order and age of what is sent and polled. */
+/** Test cases for the order of sends and polls, and for lag. */
 import { a, b, both, type Case, two } from './checked-case.ts';
 import { partition } from './written-history.ts';
 
@@ -49,7 +49,7 @@ export const orderCases: readonly Case[] = [
           .poll(9, [a]);
         return read.poll(9, [], { rebalanced: [partition] }).poll(9, [[2, 'c']]);
       },
-      'the log starts behind it': (history) => {
+      'the log starts after it': (history) => {
         const read = two(history)
           .send(['c'], [2])
           .poll(8, [...both, [2, 'c']])
@@ -70,7 +70,7 @@ export const orderCases: readonly Case[] = [
   },
   {
     name: 'nonmonotonic-poll',
-    what: 'a record is handed over twice',
+    what: 'a record is delivered twice',
     found: (history) => two(history).poll(9, [a]).poll(9, both),
     neighbours: {},
   },
@@ -93,17 +93,17 @@ export const orderCases: readonly Case[] = [
   },
   {
     name: 'int-nonmonotonic-poll',
-    what: 'one poll hands over in another order',
+    what: 'one poll delivers records out of order',
     found: (history) => two(history).poll(9, [b, a]),
     neighbours: { 'in order': (history) => two(history).poll(9, both) },
   },
   {
     name: 'nonmonotonic-send',
-    what: 'a later send lies lower',
+    what: 'a later send has a lower offset',
     found: (history) => history.send(['b'], [1]).send(['a'], [0]).poll(9, both),
     neighbours: {
       'another process': (history) => history.send(['b'], [1]).send(['a'], [0], { process: 2 }).poll(9, both),
-      'without a producer, both under way': (history) => {
+      'concurrent sends without idempotence': (history) => {
         const answerB = history.start(['b'], { idempotent: false });
         history.start(['a'], { idempotent: false })([0]);
         answerB([1]);
@@ -113,10 +113,10 @@ export const orderCases: readonly Case[] = [
   },
   {
     name: 'nonmonotonic-send',
-    what: 'an answer was lost, and a later send lies lower',
+    what: 'a response was lost, and a later send has a lower offset',
     found: (history) => history.send(['b'], 'info').send(['a'], [0]).poll(9, both),
     neighbours: {
-      'without a producer, it may come late': (history) => {
+      'without idempotence, it may arrive late': (history) => {
         const idempotent = false;
         return history.send(['b'], 'info', { idempotent }).send(['a'], [0], { idempotent }).poll(9, both);
       },
@@ -124,7 +124,7 @@ export const orderCases: readonly Case[] = [
   },
   {
     name: 'nonmonotonic-send',
-    what: 'of one producer, both under way',
+    what: 'concurrent sends of one idempotent producer are reordered',
     found: (history) => {
       const answerB = history.start(['b']);
       history.start(['a'])([0]);
@@ -135,13 +135,13 @@ export const orderCases: readonly Case[] = [
   },
   {
     name: 'int-nonmonotonic-send',
-    what: 'values of one send in another order',
+    what: 'the values of one send are reordered',
     found: (history) => history.send(['b', 'a'], [1, 0]).poll(9, both),
     neighbours: { 'in order': (history) => history.send(['a', 'b'], [0, 1]).poll(9, both) },
   },
   {
     name: 'worst-realtime-lag',
-    what: 'after healing a process polls and does not get what is there',
+    what: 'a poll after healing misses an available record',
     found: (history) => {
       const early = two(history).healed().assign(9, { from: 'earliest' }).poll(9, [a]);
       return early.wait(100).poll(9, []).poll(9, [b]);

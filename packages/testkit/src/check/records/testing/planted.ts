@@ -1,10 +1,12 @@
-/** Anomalies that are planted into the history of a correct execution: each changes what somebody was told, and names what must be found. */
+/**
+ * Injects anomalies into a correct history. Each alters what a client observed, and is keyed by the expected finding.
+ */
 import type { Random } from '@fleetmq/shared';
 import type { CallEvent, RecordEvent } from '../events.ts';
 import type { FindingName } from '../findings.ts';
 import { finalReader } from './execution.ts';
 
-/** Changes the events; false: there is no place for it. */
+/** Mutates the events. Returns false if the history offers no opportunity for this anomaly. */
 type Plant = (events: RecordEvent[], random: Random) => boolean;
 
 type PollAnswer = CallEvent & { readonly kind: 'poll'; readonly type: 'ok' };
@@ -13,7 +15,7 @@ type SendAnswer = CallEvent & { readonly kind: 'send'; readonly type: 'ok' };
 
 type MutableRecords = [offset: number, value: string][];
 
-/** What one poll got of one partition. */
+/** The records that one poll returned from one partition. */
 interface Part {
   readonly event: PollAnswer;
   readonly partition: string;
@@ -124,7 +126,7 @@ export const plants: Readonly<Partial<Record<FindingName, Plant>>> = {
   },
 };
 
-/** Sends whose acknowledgment binds, and that the last reader has read. */
+/** Returns the sends that have a binding acknowledgment and that the final reader has read. */
 function readSends(events: readonly RecordEvent[]): readonly Acknowledged[] {
   const calls = new Map<number, SendCall>();
   const read = new Set(finalParts(events).flatMap(({ records }) => records.map(([, value]) => value)));
@@ -176,14 +178,14 @@ function isReadByOthers(events: readonly RecordEvent[], part: Part, position: nu
   return others.some(({ records }) => records.some(([each]) => each === offset));
 }
 
-/** Behind everything that the last reader got of the partition. */
+/** Appends a value after the final reader's last record of the partition. */
 function appendLast(events: readonly RecordEvent[], partition: string, value: string): boolean {
   const last = finalParts(events).findLast((part) => part.partition === partition);
   last?.records.push([highestOf(events, partition) + 1, value]);
   return last !== undefined;
 }
 
-/** A poll of the same process, just before another one. */
+/** Inserts a poll by the same process just before the given one. */
 function insertPoll(events: RecordEvent[], { event, partition }: Part, records: MutableRecords): void {
   const invoked = events.findIndex(({ type, ...other }) => type === 'invoke' && 'id' in other && other.id === event.id);
   const { process, timeMs } = event;
@@ -192,13 +194,13 @@ function insertPoll(events: RecordEvent[], { event, partition }: Part, records: 
   events.splice(invoked, 0, { ...head, type: 'invoke', input: {} }, { ...head, type: 'ok', output: { polls } });
 }
 
-/** A send of another process without an answer, before everything else. */
+/** Prepends a send by another process that never gets a response. */
 function insertSend(events: RecordEvent[], partition: string, value: string): void {
   const input = { sends: [{ partition, values: [value] }] };
   events.unshift({ process: 99, timeMs: 0, kind: 'send', id: events.length + 1_000, type: 'invoke', input });
 }
 
-/** Each happens when the other one did. */
+/** Swaps the positions and times of two events. */
 function exchange(events: RecordEvent[], one: RecordEvent, other: RecordEvent): void {
   const places = [events.indexOf(one), events.indexOf(other)] as const;
   events[places[0]] = { ...other, timeMs: one.timeMs };

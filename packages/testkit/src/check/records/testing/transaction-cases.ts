@@ -1,4 +1,4 @@
-/** What a transaction promises, and what its end does to the records of others. */
+/** Test cases for transaction guarantees, and for the effect of a commit or abort on other records. */
 import { a, b, both, type Case } from './checked-case.ts';
 import { partition } from './written-history.ts';
 
@@ -38,7 +38,7 @@ export const transactionCases: readonly Case[] = [
       return one.txn(2, [{ partition: 't/1', values: ['b'] }], second);
     },
     neighbours: {
-      'one of the other': (history) => {
+      'only one polled from the other': (history) => {
         const second = { offsets: [0], polls: [{ partition, records: [a] }] };
         const one = history.txn(1, [{ partition, values: ['a'] }], { offsets: [0], polls: [] });
         return one.txn(2, [{ partition: 't/1', values: ['b'] }], second).poll(9, [[0, 'b']], { of: 't/1' });
@@ -52,11 +52,11 @@ export const transactionCases: readonly Case[] = [
       return history.txn(1, [{ partition, values: ['a'] }], { offsets: [0], polls: [{ partition, records: [a] }] });
     },
     neighbours: {
-      'the next one of its process': (history) => {
+      'the next transaction of the same process': (history) => {
         const one = history.txn(1, [{ partition, values: ['a'] }], { offsets: [0], polls: [] });
         return one.txn(1, [], { offsets: [], polls: [{ partition, records: [a] }] });
       },
-      'it reads what is not committed': (history) => {
+      'it uses READ_UNCOMMITTED': (history) => {
         const outcome = { offsets: [0], polls: [{ partition, records: [a] }] };
         return history.assign(1, { isolation: 'read-uncommitted' }).txn(1, [{ partition, values: ['a'] }], outcome);
       },
@@ -73,7 +73,7 @@ export const transactionCases: readonly Case[] = [
         const sent = history.txn(1, [{ partition, values: ['a', 'b'] }], 'info');
         return sent.assign(9, { isolation: 'read-uncommitted' }).poll(9, [a]);
       },
-      'the rest may be behind the start of the log': (history) => {
+      'the rest may be before the log start': (history) => {
         const sent = history.txn(1, [{ partition, values: ['a', 'b'] }], 'info').poll(9, [b]);
         return sent.exempt({ logStarts: { [partition]: 1 } });
       },
@@ -98,7 +98,7 @@ export const transactionCases: readonly Case[] = [
         const all = sent.txn(1, [{ partition, values: ['b'], keys: ['k'] }], { offsets: [1], polls: [] });
         return all.poll(9, [b]).exempt({ compacted: ['t'] });
       },
-      'nobody knows how it ended, and it was a tombstone, which is gone': (history) => {
+      'it was an expired tombstone with an unknown outcome': (history) => {
         const sent = history
           .send(['a'], [0], { keys: ['k'] })
           .txn(1, [{ partition, values: ['b'], keys: ['k'], tombstones: [true] }], 'info');

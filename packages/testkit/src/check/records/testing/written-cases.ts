@@ -1,20 +1,20 @@
-/** What was written and is lost, is there twice, or was never to be there. */
+/** Test cases for records that are lost, are duplicated or should never have been stored. */
 import { a, b, type Case, two } from './checked-case.ts';
 import { partition } from './written-history.ts';
 
 export const writtenCases: readonly Case[] = [
   {
     name: 'lost-write',
-    what: 'acknowledged, and only what lies above it was polled',
+    what: 'acknowledged, but only later records were polled',
     found: (history) => two(history).assign(9).poll(9, [b]),
     neighbours: {
       'somebody polled it': (history) => two(history).assign(9).poll(9, [b]).poll(8, [a]),
       'it was not acknowledged': (history) => history.send(['a'], 'info').send(['b'], [1]).poll(9, [b]),
-      'it has no answer': (history) => history.send(['a'], 'open').send(['b'], [1]).poll(9, [b]),
+      'it has no response': (history) => history.send(['a'], 'open').send(['b'], [1]).poll(9, [b]),
       'acknowledged by its leader alone': (history) => {
         return history.send(['a'], [0], { acks: 'leader' }).send(['b'], [1]).poll(9, [b]);
       },
-      'behind the start of the log': (history) =>
+      'before the log start': (history) =>
         two(history)
           .poll(9, [b])
           .exempt({ logStarts: { [partition]: 1 } }),
@@ -39,19 +39,19 @@ export const writtenCases: readonly Case[] = [
   },
   {
     name: 'lost-write',
-    what: 'a tombstone, and tombstones stay',
+    what: 'a tombstone that has not expired',
     found: (history) => {
       const sent = history.send(['a'], [0], { keys: ['k'], tombstones: [true] }).send(['b'], [1], { keys: ['other'] });
       return sent.poll(9, [b]).exempt({ compacted: ['t'] });
     },
     neighbours: {
-      'its time is over': (history) => {
+      'it has expired': (history) => {
         const sent = history
           .send(['a'], [0], { keys: ['k'], tombstones: [true] })
           .send(['b'], [1], { keys: ['other'] });
         return sent.poll(9, [b]).exempt({ compacted: ['t'], expiredTombstones: ['t'] });
       },
-      'what it deleted, though nobody saw it': (history) => {
+      'a record deleted by a tombstone that was never read': (history) => {
         const sent = history
           .send(['a'], [0], { keys: ['k'] })
           .send(['b'], [1], { keys: ['other'] })
@@ -65,8 +65,8 @@ export const writtenCases: readonly Case[] = [
     what: 'acknowledged above everything that was polled',
     found: (history) => two(history).poll(9, [a]),
     neighbours: {
-      'polled at last': (history) => two(history).poll(9, [a]).poll(9, [b]),
-      'acknowledged at no level': (history) => {
+      'eventually polled': (history) => two(history).poll(9, [a]).poll(9, [b]),
+      'sent with ACK_NONE': (history) => {
         return history.send(['a'], [0]).send(['b'], [null], { acks: 'none' }).poll(9, [a]);
       },
     },
@@ -76,8 +76,8 @@ export const writtenCases: readonly Case[] = [
     what: 'one value at two offsets',
     found: (history) => history.send(['a'], [0]).poll(9, [a, [1, 'a']]),
     neighbours: {
-      'polled twice at one offset, by two': (history) => history.send(['a'], [0]).poll(9, [a]).poll(8, [a]),
-      'the offset of ACK_NONE binds nobody': (history) => {
+      'polled at the same offset by two readers': (history) => history.send(['a'], [0]).poll(9, [a]).poll(8, [a]),
+      'an ACK_NONE offset is not binding': (history) => {
         return history.send(['a'], [5], { acks: 'none' }).poll(9, [a]);
       },
     },
@@ -87,7 +87,7 @@ export const writtenCases: readonly Case[] = [
     what: 'acknowledged at one offset, polled at another',
     found: (history) => history.send(['a'], [0]).poll(9, [[3, 'a']]),
     neighbours: {
-      'the answer was lost': (history) => history.send(['a'], 'info').poll(9, [[3, 'a']]),
+      'the response was lost': (history) => history.send(['a'], 'info').poll(9, [[3, 'a']]),
     },
   },
   {
@@ -134,11 +134,11 @@ export const writtenCases: readonly Case[] = [
   },
   {
     name: 'G1a',
-    what: 'told as not written, and polled',
+    what: 'a failed send was polled',
     found: (history) => history.send(['a'], 'fail').poll(9, [a]),
     neighbours: {
       'of unknown outcome': (history) => history.send(['a'], 'info').poll(9, [a]),
-      'an aborted transaction, for who reads what is not committed': (history) => {
+      'an aborted transaction under READ_UNCOMMITTED': (history) => {
         const sent = history.txn(1, [{ partition, values: ['a'] }], 'fail');
         return sent.assign(9, { isolation: 'read-uncommitted' }).poll(9, [a]);
       },
@@ -146,7 +146,7 @@ export const writtenCases: readonly Case[] = [
   },
   {
     name: 'G1a',
-    what: 'not written, and polled by who reads what is not committed',
+    what: 'a failed send was polled under READ_UNCOMMITTED',
     found: (history) => history.send(['a'], 'fail').assign(9, { isolation: 'read-uncommitted' }).poll(9, [a]),
     neighbours: {},
   },

@@ -1,4 +1,4 @@
-/** Hand-made histories in short: one millisecond between two events, one partition unless another one is named. */
+/** A compact builder for test histories. Events are one millisecond apart, and use one partition by default. */
 import type { AssignInput, Exemptions, PollPart, RecordEvent, SendInput } from '../events.ts';
 import { RecordRecorder } from '../recorder.ts';
 
@@ -6,7 +6,7 @@ export const partition = 't/0';
 
 type Records = readonly (readonly [offset: number, value: string])[];
 
-/** Offsets, or how it ended otherwise. */
+/** The acknowledged offsets, or another outcome. */
 type Answer = readonly (number | null)[] | 'fail' | 'info' | 'open';
 
 interface SendOptions extends Omit<SendInput, 'sends'> {
@@ -36,7 +36,7 @@ export class WrittenHistory {
     return this;
   }
 
-  /** Calls now, and answers later. */
+  /** Invokes a send, and returns a function that completes it. */
   start(values: readonly string[], options: SendOptions = {}): (answer: Answer) => void {
     const { to = partition, keys, tombstones, process = 1, ...rest } = options;
     const sends = [
@@ -66,7 +66,7 @@ export class WrittenHistory {
     return this;
   }
 
-  /** `offsets` of what it sends; without them it fails. */
+  /** Records a transaction. It commits if `outcome` gives the offsets of its sends. */
   txn(
     process: number,
     sends: SendInput['sends'],
